@@ -15,7 +15,7 @@ internal sealed class AnnouncedWrites
     /// <summary>Records a write, and returns whether it has the key's highest timestamp.</summary>
     public bool Record(Notification write)
     {
-        var slot = (uint)write.Key.GetHashCode(StringComparison.Ordinal) % Slots;
+        var slot = SlotOf(write);
         lock (_gate)
         {
             var isHighest = write.Timestamp > _timestamps[slot];
@@ -23,4 +23,11 @@ internal sealed class AnnouncedWrites
             return isHighest;
         }
     }
+
+    /// <summary>Whether all recorded timestamps of a key are lower than that of a change.</summary>
+    public bool Precede(Notification change) =>
+        Volatile.Read(ref _timestamps[SlotOf(change)]) < change.Timestamp;
+
+    private static uint SlotOf(Notification change) =>
+        (uint)change.Key.GetHashCode(StringComparison.Ordinal) % Slots;
 }

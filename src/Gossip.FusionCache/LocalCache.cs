@@ -31,6 +31,9 @@ internal sealed class LocalCache(
         .Duplicate().SetSkipDistributedCacheWrite(true, skipBackplaneNotifications: true);
 
     private readonly AnnouncedWrites _writes = new();
+
+    /// <summary>When each key was last expired or removed, which can renew its timestamp.</summary>
+    private readonly AnnouncedWrites _invalidations = new();
     private readonly Lock _gate = new();
 
     /// <summary>The highest timestamp that an entry of this cache is known to have.</summary>
@@ -38,6 +41,9 @@ internal sealed class LocalCache(
 
     /// <summary>When this class last expired an entry, which renews its timestamp.</summary>
     private long _expiredAt;
+
+    /// <summary>Since when this cache has kept its entries and markers.</summary>
+    private long _keptSince = Now;
     private long _drops;
     private long _dropsCaughtUp;
     private bool _hasWarnedOfClock;
@@ -55,7 +61,7 @@ internal sealed class LocalCache(
         NoteWrite(own);
         if (markers.TagOf(own) is not { } tag)
         {
-            _writes.Record(own);
+            RecordAndCheckOrder(own);
             return own;
         }
 
@@ -99,7 +105,7 @@ internal sealed class LocalCache(
         // A change that is out of order is late or has a wrong time, so the distributed cache must
         // decide. FusionCache can judge a write that is in order. A newer local entry is then one
         // that auto-recovery has yet to write to the distributed cache, and it must stay.
-        if (cache.HasDistributedCache && !_writes.Record(notification))
+        if (cache.HasDistributedCache && !RecordAndCheckOrder(notification))
         {
             RemoveEntry(notification.Key);
         }
@@ -128,6 +134,7 @@ internal sealed class LocalCache(
         var keys = memory.Keys.OfType<string>().Where(IsOwnEntry).OrderBy(markers.IsMarker)
             .ToList();
         keys.ForEach(memory.Remove);
+        Interlocked.Exchange(ref _keptSince, Now);
         Interlocked.Increment(ref _drops);
         return keys.Count;
     }
@@ -201,8 +208,24 @@ internal sealed class LocalCache(
 
             // The renewed timestamp would hide a write whose notification is still on its way.
             _expiredAt = Now;
-            _writes.Record(notification with { Timestamp = _expiredAt });
+            _invalidations.Record(notification with { Timestamp = _expiredAt });
         }
+    }
+
+    /// <summary>
+    /// Records a change, and returns whether it is newer than those that it conflicts with. Two
+    /// expiries do not conflict, so the second one leaves the value to fail-safe.
+    /// </summary>
+    private bool RecordAndCheckOrder(Notification change)
+    {
+        if (change.Action == BackplaneMessageAction.EntrySet)
+        {
+            var isNewestWrite = _writes.Record(change);
+            return isNewestWrite && _invalidations.Precede(change);
+        }
+
+        _invalidations.Record(change);
+        return _writes.Precede(change);
     }
 
     private void RemoveEntry(string key)
@@ -228,7 +251,12 @@ internal sealed class LocalCache(
                 DropEntries();
             }
 
-            RaiseMarker(tag, timestamp);
+            // A newer removal may have been dropped or never seen. Without a local marker,
+            // FusionCache reads the newest one from the distributed cache.
+            if (timestamp > Interlocked.Read(ref _keptSince) || markers.IsKeptLocally(tag))
+            {
+                RaiseMarker(tag, timestamp);
+            }
         }
         else
         {

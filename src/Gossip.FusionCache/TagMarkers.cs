@@ -40,6 +40,10 @@ internal sealed class TagMarkers(
     /// <summary>Returns the key of a marker, without the cache's prefix.</summary>
     public string KeyOf(string tag) => options.InternalStrings.TagCacheKeyPrefix + tag;
 
+    /// <summary>Whether FusionCache would not ask the distributed cache for a marker.</summary>
+    public bool IsKeptLocally(string tag) =>
+        ClearTags.Contains(tag) || cache.TryGet<long>(KeyOf(tag), _localOnly).HasValue;
+
     /// <summary>
     /// Sets a marker unless it has a later time already. A removal that arrives late would
     /// otherwise bring back the entries that a newer one has covered.

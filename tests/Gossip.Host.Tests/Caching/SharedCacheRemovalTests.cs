@@ -1,3 +1,4 @@
+using Gossip.FusionCache;
 using Gossip.Tests;
 using Microsoft.Extensions.Caching.Distributed;
 using Microsoft.Extensions.Caching.Memory;
@@ -95,6 +96,38 @@ public sealed class SharedCacheRemovalTests : IAsyncLifetime
     }
 
     [Theory]
+    [MemberData(nameof(Removals))]
+    public async Task A_late_removal_does_not_undo_one_whose_marker_was_dropped(string removal)
+    {
+        var (a, b) = await _rig.StartPairAsync();
+        await _rig.CutAsync();
+
+        await a.Node.PublishAsync(NotificationBatch.Topic, "An unreadable message causes a drop.");
+        await RemoveAsync(a, removal);
+        await WriteAsync(b, "between");
+        await RemoveAsync(b, removal);
+        await HealAsync(a, b);
+
+        Assert.Null(Read(b, "between"));
+    }
+
+    [Fact]
+    public async Task Two_late_expiries_leave_the_value_to_fail_safe()
+    {
+        var (a, b) = await _rig.StartPairAsync();
+        var failSafe = Local.SetFailSafe(true).SetAllowStaleOnReadOnly(true);
+        await b.Cache.SetAsync("key", "old", failSafe);
+        await _rig.CutAsync();
+
+        await a.Cache.ExpireAsync("key");
+        await a.Cache.ExpireAsync("key");
+        await HealAsync(a, b);
+
+        Assert.False(b.Has("key"));
+        Assert.Equal("old", await b.Cache.GetOrDefaultAsync<string>("key", options: failSafe));
+    }
+
+    [Theory]
     [InlineData("a")]
     [InlineData("b")]
     public async Task A_late_expiry_does_not_hide_the_value_that_follows_it(string writer)
@@ -155,13 +188,20 @@ public sealed class SharedCacheRemovalTests : IAsyncLifetime
     private static string? Read(Instance instance, string key) =>
         instance.Cache.GetOrDefault<string>(key);
 
-    /// <summary>Delivers twice, because a clearing can end the first wait early.</summary>
+    /// <summary>
+    /// Waits for a notification of each instance. A clearing or a drop would also remove the entry
+    /// that <see cref="DeliverAsync"/> watches.
+    /// </summary>
     private async Task HealAsync(Instance a, Instance b)
     {
         _rig.Heal();
-        foreach (var (from, to) in new[] { (a, b), (a, b), (b, a), (b, a) })
+        foreach (var (from, to) in new[] { (a, b), (b, a) })
         {
-            await DeliverAsync(from, to);
+            var arrived = new TaskCompletionSource();
+            to.Cache.Events.Backplane.MessageReceived += (_, e) =>
+                _ = e.Message.CacheKey == "last" && arrived.TrySetResult();
+            await from.Cache.RemoveAsync("last");
+            await UntilAsync(() => arrived.Task.IsCompleted, "the last notification arrives");
         }
     }
 }

@@ -72,8 +72,8 @@ internal sealed class PeerCopies(
     }
 
     /// <summary>
-    /// Counts those of the slots that no connected peer reports to hold. A peer that does not count
-    /// as a copy is not asked.
+    /// Counts those of the slots that no connected peer reports to hold. A peer that keeps less of
+    /// the topic than this node is not asked.
     /// </summary>
     public async Task<long> CountUncopiedAsync(
         TopicId topic, Dictionary<LogId, IntervalSet> slots, CancellationToken stop)
@@ -81,7 +81,7 @@ internal sealed class PeerCopies(
         var known = await calls.CallAsync<SoleCopies>(
             new MachineId.VersionVectors(), call => new Signal.FindSoleCopies(topic, call, [], []))
             .WaitAsync(stop).ConfigureAwait(false);
-        var peers = KeepersOf(topic).Except(known.Uncounted.All).ToList();
+        var peers = KeepersOf(topic).Except(known.ShorterPeers).ToList();
         var count = 0L;
         foreach (var (log, held) in slots)
         {

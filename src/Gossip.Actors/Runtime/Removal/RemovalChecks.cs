@@ -129,8 +129,7 @@ internal sealed class RemovalChecks(
         return entries == 0 ? [] :
         [
             $"no connected peer holds {entries} of its entries, which may be lost for good (only "
-                + "cluster members and invited writers count, unless their limits are shorter or "
-                + "they have no disk)",
+                + "cluster members and invited writers count, unless their limits are shorter)",
         ];
     }
 
