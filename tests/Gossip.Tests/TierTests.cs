@@ -23,6 +23,9 @@ public sealed class TierTests
         Assert.NotEmpty(starting);
         var untagged = starting.Where(type => !type.IsDefined(typeof(SlowAttribute))).ToList();
         Assert.True(untagged.Count == 0, $"Add [Slow] to:\n{string.Join('\n', untagged)}");
+        Assert.DoesNotContain(
+            starting.SelectMany(type => type.GetMethods()),
+            method => method.IsDefined(typeof(QuickAttribute)));
     }
 
     private static bool IsTest(MethodInfo method) => method.IsDefined(typeof(FactAttribute));

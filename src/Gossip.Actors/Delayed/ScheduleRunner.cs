@@ -234,7 +234,9 @@ internal sealed partial class ScheduleRunner(
         try
         {
             // If a peer got only the deletion, the message would be lost with this node's disk.
-            var options = parts.Facts.HasCountedPeer(_schedules) ? WithPeer : null;
+            var canGetCopy = parts.Facts.HasCountedPeer(_schedules)
+                && parts.Facts.HasCountedPeer(topic.Id);
+            var options = canGetCopy ? WithPeer : null;
             await _node.PublishBatchAsync(
                 topic.Name.Value, due.Select(schedule => schedule.ToOutgoing()), options, stop)
                 .ConfigureAwait(false);

@@ -125,7 +125,8 @@ internal sealed class BatchAttempt(
                 AddFailure(
                     row,
                     $"{GossipErrorCodes.AcksMissing}: Only {receipt.Holders.Count} of {row.Peers} "
-                    + "peers have acknowledged the message.");
+                    + "peers have acknowledged the message. To list the peers that do not count, "
+                    + "such as those without a disk, run: gossip topics");
                 continue;
             }
 

@@ -1,5 +1,6 @@
 using Gossip.Host.Contracts;
 using Gossip.Host.Tests.Embedded;
+using Gossip.Tests;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
@@ -8,6 +9,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Gossip.Host.Tests.Api;
 
 /// <summary>Checks that a name or key in a path does not lead to another route.</summary>
+[Slow]
 public sealed class PathParameterTests : IAsyncLifetime
 {
     private const string Prefix = "/ops/gossip";

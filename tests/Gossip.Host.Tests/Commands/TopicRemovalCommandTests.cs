@@ -42,6 +42,24 @@ public sealed class TopicRemovalCommandTests : IDisposable
     }
 
     [Fact]
+    public async Task The_list_names_the_peers_that_do_not_count_for_lack_of_a_disk()
+    {
+        await using var rig = await ApiRig.StartAsync(new(), listen: "127.0.0.1:0");
+        await using var peers = new Cluster();
+        await peers.StartAsync("disk", null, rig.Node);
+        await peers.StartAsync(
+            "worker", options => options with { DataDirectory = null, NodeName = "worker" },
+            rig.Node);
+        await Cluster.UntilAsync(
+            () => Task.FromResult(rig.Node.ConnectedPeersOf("news").Count == 2), () => "no peers");
+        await Cluster.CompareAsync(rig.Node, peers: 2);
+
+        var (_, output, _) = await RunAsync(rig, "topics list");
+
+        Assert.Matches("only in memory, so their copies do not count: worker\n", output);
+    }
+
+    [Fact]
     public async Task Keys_are_listed_by_prefix_and_by_page_and_go_with_their_topic()
     {
         await using var rig = await ApiRig.StartAsync(new());

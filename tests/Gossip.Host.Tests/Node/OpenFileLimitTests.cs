@@ -48,7 +48,8 @@ public sealed class OpenFileLimitTests : IDisposable
         using var peer = await GossipProcess.StartNodeAsync(
             Path.Combine(_folder, "peer"), "--bootstrap", node.Listen, "--topic", "news");
         using var copied = await _http.PostAsync(
-            $"{node.Api}/topics/news/entries?acks=peers(1)", new StringContent("copied"));
+            $"{node.Api}/topics/news/entries?acks=peers(1)&acks-timeout=90s",
+            new StringContent("copied"));
         Assert.Equal((200, ""), await ApiRig.ReadAsync(copied));
 
         await EndShortageAsync(node);

@@ -10,7 +10,7 @@ namespace Gossip.Mqtt.Tests;
 public sealed class PeerWithoutDiskTests
 {
     [Fact]
-    public async Task A_listener_neither_waits_for_a_peer_in_memory_nor_counts_it_as_a_copy()
+    public async Task A_listener_does_not_count_a_peer_in_memory_as_a_copy()
     {
         await using var cluster = new Cluster(new MemoryNetwork());
         var node = await cluster.StartAsync("node", AsMember);

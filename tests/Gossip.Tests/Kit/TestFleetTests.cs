@@ -44,6 +44,7 @@ public sealed class TestFleetTests
     }
 
     [Fact]
+    [Quick]
     public async Task Each_site_has_its_own_group_and_cannot_use_the_topic_of_another()
     {
         await using var fleet = await StartAsync();

@@ -25,7 +25,6 @@ public abstract class AccessSuite
 
     [Fact]
     [Row("D6")]
-    [Quick]
     public async Task The_invited_read_and_write_and_the_revoked_no_more()
     {
         await using var cluster = NewCluster();

@@ -14,7 +14,6 @@ public sealed class ErasureTests : ErasureSuite
     private protected override Cluster NewCluster() => new();
 }
 
-[Slow]
 public sealed class KeyRotationTests : KeyRotationSuite
 {
     private protected override Cluster NewCluster() => new();

@@ -15,7 +15,6 @@ namespace Gossip.Tests.Nodes;
 
 /// <summary>Topic actors in an application that Akka.Hosting configures.</summary>
 [Row("G9")]
-[Slow]
 public sealed class HostedActorTests
 {
     private static readonly GossipOptions Alone = new() { Listen = null, Network = "test" };

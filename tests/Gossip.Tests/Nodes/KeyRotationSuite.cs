@@ -12,7 +12,6 @@ public abstract class KeyRotationSuite
     private protected abstract Cluster NewCluster();
 
     [Fact]
-    [Quick]
     public async Task Its_logs_end_its_rights_follow_and_it_is_another_after_a_restart()
     {
         await using var cluster = NewCluster();

@@ -147,7 +147,6 @@ public abstract class LeaveTopicSuite : IAsyncLifetime
     }
 
     [StoreFact]
-    [Quick]
     public async Task Purged_messages_stay_away_and_new_ones_are_replicated()
     {
         var (node, peer) = await StartBothAsync();

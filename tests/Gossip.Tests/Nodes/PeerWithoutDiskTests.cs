@@ -97,14 +97,14 @@ public sealed class PeerWithoutDiskTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task A_purge_needs_force_if_it_has_the_only_other_copy()
+    public async Task A_purge_warns_if_it_has_the_only_other_copy()
     {
         var node = await Nodes.StartAsync("node", OnDisk);
         await ReplicateAsync(node, await Nodes.StartAsync("worker", InMemory, node));
 
-        var refusal = await Assert.ThrowsAsync<GossipException>(() => node.PurgeTopicAsync(News));
+        await node.PurgeTopicAsync(News);
 
-        Assert.Equal(GossipErrorCodes.ForceRequired, refusal.Code);
+        Assert.NotEmpty(_log.With("without a disk have copies of 1 entries of topic 'news'"));
     }
 
     [Fact]

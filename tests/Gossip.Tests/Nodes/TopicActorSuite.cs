@@ -17,7 +17,6 @@ public abstract class TopicActorSuite
 
     [Fact]
     [Row("A12")]
-    [Quick]
     public async Task It_is_given_every_entry_once_and_a_restart_replays_the_recorded_order()
     {
         await using var cluster = NewCluster();

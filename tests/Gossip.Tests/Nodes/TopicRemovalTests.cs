@@ -179,6 +179,7 @@ public sealed class TopicRemovalTests : IDisposable
     }
 
     [Fact]
+    [Quick]
     public async Task Of_two_nodes_that_purge_at_the_same_time_one_keeps_the_entries()
     {
         await using var nodes = new Cluster(new(), onDisk: false);

@@ -9,8 +9,6 @@ internal sealed record UncountedPeers(ImmutableArray<Did> Shorter, ImmutableArra
 {
     public static UncountedPeers None { get; } = new([], []);
 
-    public IEnumerable<Did> All => Shorter.Union(WithoutDisk);
-
     public bool HasSamePeers(UncountedPeers other) =>
         Shorter.SequenceEqual(other.Shorter) && WithoutDisk.SequenceEqual(other.WithoutDisk);
 }

@@ -34,8 +34,7 @@ internal sealed class ShutdownHandover(
     private readonly HashSet<Did> _stopping = [];
     private bool _isAnnounced;
 
-    private IEnumerable<SoleCopies> Fetchable =>
-        _awaited.Values.Where(sole => !sole.Peers.IsEmpty && !sole.Slots.IsEmpty);
+    private IEnumerable<SoleCopies> Fetchable => _awaited.Values.Where(IsFetchable);
 
     /// <summary>
     /// The time for which running writes delay the handover. A commit takes milliseconds, and one
@@ -65,6 +64,8 @@ internal sealed class ShutdownHandover(
             Report(isInMemory, _remaining);
         }
     }
+
+    private static bool IsFetchable(SoleCopies sole) => !sole.Peers.IsEmpty && !sole.Slots.IsEmpty;
 
     private async Task ServeAsync(bool isInMemory, CancellationToken deadline)
     {
@@ -221,7 +222,7 @@ internal sealed class ShutdownHandover(
         {
             node.Logger.SoleCopiesLost(text);
         }
-        else if (unconfirmed.Keys.Any(topic => !_remaining[topic].Peers.IsEmpty))
+        else if (unconfirmed.Keys.Any(topic => IsFetchable(_awaited[topic])))
         {
             node.Logger.HandoverUnfinished(text);
         }

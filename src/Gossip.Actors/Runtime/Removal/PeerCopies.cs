@@ -73,7 +73,7 @@ internal sealed class PeerCopies(
 
     /// <summary>
     /// Counts those of the slots that no connected peer reports to hold. A peer that keeps less of
-    /// the topic than this node is not asked.
+    /// the topic than this node is not asked. Relying on a peer without a disk causes a warning.
     /// </summary>
     public async Task<long> CountUncopiedAsync(
         TopicId topic, Dictionary<LogId, IntervalSet> slots, CancellationToken stop)
@@ -81,7 +81,28 @@ internal sealed class PeerCopies(
         var known = await calls.CallAsync<SoleCopies>(
             new MachineId.VersionVectors(), call => new Signal.FindSoleCopies(topic, call, [], []))
             .WaitAsync(stop).ConfigureAwait(false);
-        var peers = KeepersOf(topic).Except(known.ShorterPeers).ToList();
+        var peers = KeepersOf(topic).Except(known.Uncounted.Shorter).ToList();
+        var counted = peers.Except(known.Uncounted.WithoutDisk).ToList();
+        var onNoDisk = await CountMissingAsync(topic, slots, counted, stop).ConfigureAwait(false);
+        if (onNoDisk == 0 || counted.Count == peers.Count)
+        {
+            return onNoDisk;
+        }
+
+        var uncopied = await CountMissingAsync(topic, slots, peers, stop).ConfigureAwait(false);
+        if (uncopied == 0)
+        {
+            node.Logger.CopiesOnlyInMemory(onNoDisk, topics.NameOf(topic).Value);
+        }
+
+        return uncopied;
+    }
+
+    private async Task<long> CountMissingAsync(
+        TopicId topic, Dictionary<LogId, IntervalSet> slots, IEnumerable<Did> asked,
+        CancellationToken stop)
+    {
+        var peers = asked.ToList();
         var count = 0L;
         foreach (var (log, held) in slots)
         {
