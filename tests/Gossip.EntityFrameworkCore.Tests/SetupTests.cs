@@ -156,13 +156,9 @@ public sealed class SetupTests
     /// <summary>If a change is intended, GOSSIP_APPROVE=1 rewrites the approved file.</summary>
     private static void AssertApproved(string name, string text)
     {
-        var file = Path.Combine(SourceTree.Root, "tests/Gossip.EntityFrameworkCore.Tests", name);
-        if (Environment.GetEnvironmentVariable("GOSSIP_APPROVE") == "1")
-        {
-            File.WriteAllText(file, text);
-        }
-
-        Assert.Equal(File.ReadAllText(file), text, ignoreLineEndingDifferences: true);
+        var file = $"tests/Gossip.EntityFrameworkCore.Tests/{name}";
+        var approved = ApprovedFile.ReadOrApprove(file, text);
+        Assert.Equal(approved, text, ignoreLineEndingDifferences: true);
     }
 
     private static async Task<string> ReadFirstAsync(IHost host, string topic)

@@ -50,9 +50,13 @@ public sealed class BackplanePartsTests
     }
 
     [Fact]
-    public void The_public_surface_is_the_approved_one() => Assert.Equal(
-        SourceTree.Read("tests/Gossip.Host.Tests/Caching/Gossip.FusionCache.api.txt"),
-        PublicSurface.Of(typeof(GossipBackplaneExtensions).Assembly));
+    public void The_public_surface_is_the_approved_one()
+    {
+        var surface = PublicSurface.Of(typeof(GossipBackplaneExtensions).Assembly);
+        var file = "tests/Gossip.Host.Tests/Caching/Gossip.FusionCache.api.txt";
+
+        Assert.Equal(ApprovedFile.ReadOrApprove(file, surface), surface);
+    }
 
     [Fact]
     public void A_cache_without_a_node_names_the_missing_call()

@@ -174,14 +174,9 @@ public sealed class MapGossipTests(SharedNode shared) : IClassFixture<SharedNode
     public void The_public_surface_is_the_approved_one()
     {
         var surface = PublicSurface.Of(typeof(GossipEndpointRouteBuilderExtensions).Assembly);
-        var file = Path.Combine(
-            SourceTree.Root, "tests/Gossip.Host.Tests/Embedded/Gossip.AspNetCore.api.txt");
-        if (Environment.GetEnvironmentVariable("GOSSIP_APPROVE") == "1")
-        {
-            File.WriteAllText(file, surface);
-        }
+        var file = "tests/Gossip.Host.Tests/Embedded/Gossip.AspNetCore.api.txt";
 
-        Assert.Equal(File.ReadAllText(file).ReplaceLineEndings("\n"), surface);
+        Assert.Equal(ApprovedFile.ReadOrApprove(file, surface), surface);
     }
 
     /// <summary>Holds the application's start after its server has begun to listen.</summary>

@@ -12,13 +12,9 @@ public sealed class ApiApprovalTests
     public void The_public_surface_is_the_approved_one(string package)
     {
         var surface = PublicSurface.Of(System.Reflection.Assembly.Load(package));
-        var file = Path.Combine(SourceTree.Root, $"tests/Gossip.Tests/Library/{package}.api.txt");
-        if (Environment.GetEnvironmentVariable("GOSSIP_APPROVE") == "1")
-        {
-            File.WriteAllText(file, surface);
-        }
+        var file = $"tests/Gossip.Tests/Library/{package}.api.txt";
 
-        var approved = File.ReadAllText(file).ReplaceLineEndings("\n").Split('\n');
+        var approved = ApprovedFile.ReadOrApprove(file, surface).Split('\n');
         var now = surface.Split('\n');
         var changes = approved.Except(now).Select(line => $"- {line.Trim()}")
             .Concat(now.Except(approved).Select(line => $"+ {line.Trim()}"))
