@@ -13,13 +13,16 @@ public sealed class ReleaseTableTests(PostgresServer server) : IClassFixture<Pos
     [Theory, On(Provider.Sqlite), On(Provider.Postgres)]
     public async Task Waiting_rows_are_relayed_and_handled_messages_are_skipped(Provider provider)
     {
-        using var fixture = provider == Provider.Postgres
-            ? await HubFixture.LoadAsync("e742d7bf/hub-postgres", server)
-            : new HubFixture("e742d7bf/hub-sqlite");
+        foreach (var release in HubFixture.Releases)
+        {
+            using var fixture = provider == Provider.Postgres
+                ? await HubFixture.LoadAsync($"{release}/hub-postgres", server)
+                : new HubFixture($"{release}/hub-sqlite");
 
-        var lines = await ReleaseSales.ContinueAsync(fixture.Hub);
+            var lines = await ReleaseSales.ContinueAsync(fixture.Hub);
 
-        Assert.Equal(fixture.ReportOf(ReleaseSales.Feature), lines);
+            Assert.Equal(fixture.ReportOf(ReleaseSales.Feature), lines);
+        }
     }
 
     [Theory, On(Provider.Sqlite), On(Provider.Postgres)]

@@ -9,6 +9,9 @@ internal sealed class HubFixture(string name) : IDisposable
     private readonly ReleaseArchive _archive = new(name);
     private string? _database;
 
+    /// <summary>The commits of the releases that have written a hub.</summary>
+    public static IReadOnlyList<string> Releases { get; } = ["e742d7bf", "56e5b473"];
+
     public ReleaseHub Hub => field ??= new(_archive.Folder, _database);
 
     /// <summary>Unpacks an archive, and loads its dump into a new database.</summary>

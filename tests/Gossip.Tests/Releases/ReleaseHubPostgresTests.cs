@@ -8,7 +8,9 @@ namespace Gossip.Tests.Releases;
 public sealed class ReleaseHubPostgresTests(PostgresServer server) : IClassFixture<PostgresServer>
 {
     public static IEnumerable<object[]> Cases =>
-        HubFeatures.All.Keys.Select(feature => new object[] { "e742d7bf/hub-postgres", feature });
+        from release in HubFixture.Releases
+        from feature in HubFeatures.All.Keys
+        select new object[] { $"{release}/hub-postgres", feature };
 
     [PostgresTheory]
     [MemberData(nameof(Cases))]

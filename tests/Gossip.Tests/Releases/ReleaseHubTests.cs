@@ -4,12 +4,13 @@ namespace Gossip.Tests.Releases;
 /// </summary>
 public sealed class ReleaseHubTests
 {
-    private static readonly string[] Archives = ["e742d7bf/hub-sqlite", "e742d7bf/hub-killed"];
+    private static readonly string[] Archives = ["hub-sqlite", "hub-killed"];
 
     public static IEnumerable<object[]> Cases =>
+        from release in HubFixture.Releases
         from archive in Archives
         from feature in HubFeatures.All.Keys
-        select new object[] { archive, feature };
+        select new object[] { $"{release}/{archive}", feature };
 
     [Theory]
     [MemberData(nameof(Cases))]

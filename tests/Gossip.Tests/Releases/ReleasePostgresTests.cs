@@ -20,6 +20,10 @@ public sealed class ReleasePostgresTests(PostgresServer server) : IClassFixture<
         CompareAsync("e742d7bf/postgres");
 
     [StoreFact]
+    public Task The_database_of_56e5b473_has_everything_that_it_read_back() =>
+        CompareAsync("56e5b473/postgres");
+
+    [StoreFact]
     public async Task A_migration_is_logged_once()
     {
         using var fixture = new ReleaseFixture("b8309c05/postgres");
@@ -34,6 +38,7 @@ public sealed class ReleasePostgresTests(PostgresServer server) : IClassFixture<
     [PostgresTheory]
     [InlineData("b8309c05/postgres")]
     [InlineData("e742d7bf/postgres")]
+    [InlineData("56e5b473/postgres")]
     public async Task A_migrated_database_has_the_schema_of_a_new_one(string name)
     {
         using var migrated = new ReleaseFixture(name);

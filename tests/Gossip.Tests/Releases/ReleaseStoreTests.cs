@@ -13,6 +13,7 @@ public sealed class ReleaseStoreTests
     [InlineData("50a6274/sqlite")]
     [InlineData("b8309c05/sqlite")]
     [InlineData("e742d7bf/sqlite")]
+    [InlineData("56e5b473/sqlite")]
     public async Task A_store_has_everything_that_its_release_read_back(string name)
     {
         using var fixture = new ReleaseFixture(name);
@@ -24,6 +25,7 @@ public sealed class ReleaseStoreTests
     [InlineData("50a6274/sqlite")]
     [InlineData("b8309c05/sqlite")]
     [InlineData("e742d7bf/sqlite")]
+    [InlineData("56e5b473/sqlite")]
     public async Task A_backup_has_everything_that_its_release_read_back(string name)
     {
         using var fixture = new ReleaseFixture(name);
@@ -48,6 +50,7 @@ public sealed class ReleaseStoreTests
     [Theory]
     [InlineData("b8309c05/killed")]
     [InlineData("e742d7bf/killed")]
+    [InlineData("56e5b473/killed")]
     public async Task The_store_of_a_killed_node_has_its_last_commits_and_their_ids(string name)
     {
         using (var untouched = new ReleaseFixture(name))
@@ -72,6 +75,7 @@ public sealed class ReleaseStoreTests
     [InlineData("50a6274/sqlite")]
     [InlineData("b8309c05/sqlite")]
     [InlineData("e742d7bf/sqlite")]
+    [InlineData("56e5b473/sqlite")]
     public async Task A_migrated_store_has_the_schema_of_a_new_one(string name)
     {
         using var migrated = new ReleaseFixture(name);

@@ -34,7 +34,27 @@ internal static class DelayedScenario
             ],
             new() { Delay = TimeSpan.FromHours(2) });
         await node.PublishAsync(Topic, Last, After(hours: 5, Last));
+#if DELAY_KEYS
+        await WriteKeysAsync(node);
+#endif
     }
+
+#if DELAY_KEYS
+    private static async Task WriteKeysAsync(GossipNode node)
+    {
+        await PublishAsync("key/replaced", "replaced-by-key");
+        await PublishAsync("key/replaced", "replacement-by-key");
+
+        await PublishAsync("key/reused", "canceled-by-key");
+        await node.CancelDelayedAsync(Topic, "key/reused");
+        await PublishAsync("key/reused", "reuses-a-key");
+
+        await PublishAsync("key/unwanted", "unwanted-with-a-key");
+
+        Task PublishAsync(string key, string id) =>
+            node.PublishAsync(Topic, id, After(hours: 4, id) with { DelayKey = key });
+    }
+#endif
 
     private static PublishOptions After(int hours, string id) =>
         new() { Delay = TimeSpan.FromHours(hours), MessageId = id };

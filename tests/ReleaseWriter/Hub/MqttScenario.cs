@@ -23,6 +23,9 @@ internal sealed class MqttScenario(GossipNode node, MqttListener listener) : IDi
     public async Task WriteAsync()
     {
         var publisher = await ConnectAsync("publisher");
+#if OFFLINE_QUEUES
+        await WriteOfflineQueueAsync(publisher);
+#endif
         await WriteRetainedAsync(publisher);
         await WriteSharedSubscriptionAsync(publisher);
         await WriteWillsAsync();
@@ -41,6 +44,20 @@ internal sealed class MqttScenario(GossipNode node, MqttListener listener) : IDi
         .WithUserProperty("to", "Zoë"u8.ToArray().AsMemory())
         .WithUserProperty("to", "Ada"u8.ToArray().AsMemory())
         .WithMessageExpiryInterval(SecondsPerDay);
+
+#if OFFLINE_QUEUES
+    /// <summary>The listener stores the queue when it stops.</summary>
+    private async Task WriteOfflineQueueAsync(ReleaseMqttClient publisher)
+    {
+        var sleeper = await ConnectAsync("sleeper");
+        await sleeper.SubscribeAsync("letters/#");
+        await DisconnectAsync(sleeper.DisconnectAsync);
+        await publisher.PublishAsync("letters/1", "in an offline queue", AddProperties);
+
+        // The listener fills queues in the background. ReleaseQueueTests fails if it has not.
+        await Task.Delay(TimeSpan.FromSeconds(5), TimeProvider.System);
+    }
+#endif
 
     private async Task WriteRetainedAsync(ReleaseMqttClient publisher)
     {

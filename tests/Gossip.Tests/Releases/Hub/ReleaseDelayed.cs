@@ -17,6 +17,13 @@ internal static class ReleaseDelayed
         {
             var wasWaiting = await early.CancelDelayedAsync(Topic, "unwanted");
             lines.Add($"'unwanted' was waiting: {wasWaiting}");
+
+            // The fixtures of 0.3.0 have no delay keys, so their reports lack this line.
+            if (await early.CancelDelayedAsync(Topic, "key/unwanted"))
+            {
+                lines.Add("'key/unwanted' was waiting");
+            }
+
             await early.PublishAsync(Topic, "nothing is due yet", new() { MessageId = "marker" });
         }
 
