@@ -32,4 +32,14 @@ public sealed class ReleasedSurfaceTests
         var ofOutbox = items.Where(item => item.Contains("outbox", StringComparison.Ordinal));
         ReleasedItems.AssertNoneIsMissing("outbox", ofOutbox, since: "e742d7bf");
     }
+
+    [Fact]
+    public void Released_log_events_and_problem_codes_of_the_outbox_still_exist()
+    {
+        var package = typeof(OutboxMessage).Assembly;
+        var items = AssemblySurface.ListLogEvents(package)
+            .Concat(AssemblySurface.ListProblemCodes(package));
+
+        ReleasedItems.AssertNoneIsMissing("outbox-reports", items, ReleaseLists.FirstWithFormats);
+    }
 }

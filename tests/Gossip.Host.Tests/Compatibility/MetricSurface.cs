@@ -29,7 +29,11 @@ internal static partial class MetricSurface
     };
 
     public static async Task<IEnumerable<string>> ListAsync() =>
-        [.. (await ListNodeAsync()).Union(await ListSitesAsync()), .. await ListMqttAsync()];
+    [
+        .. (await ListNodeAsync()).Union(await ListSitesAsync()),
+        .. await ListProblemsAsync(),
+        .. await ListMqttAsync(),
+    ];
 
     /// <summary>Only a hub with a site that has been connected has these series.</summary>
     private static async Task<IEnumerable<string>> ListSitesAsync()
@@ -38,8 +42,25 @@ internal static partial class MetricSurface
         await using var hub = await ServedHub.StartAsync(cluster);
         await cluster.EnrolAsync("oslo", hub.Node);
         await hub.Node.WaitForSiteAsync("oslo", site => site.State == SiteState.Connected);
+
+        // The name of the site's topic contains the hub's random identity.
         return (await ReadAsync(hub.Node, hub.Api))
-            .Where(item => item.Contains("site", StringComparison.Ordinal));
+            .Where(item => item.Contains("site", StringComparison.Ordinal))
+            .Where(item => !item.Contains($"{hub.Node.Did}", StringComparison.Ordinal));
+    }
+
+    /// <summary>The metric of problems has labels only while there is a problem.</summary>
+    private static async Task<IEnumerable<string>> ListProblemsAsync()
+    {
+        await using var cluster = new Cluster(onDisk: false);
+        var node = await cluster.StartAsync("node", null);
+        var problem = new NodeProblem("example", "It failed.", "Repair it.") { Topic = "news" };
+        using var source = node.AddProblemSource(() => [problem]);
+        await Cluster.UntilAsync(() => Task.FromResult(ListLabels().Any()), () => "the problem");
+        return ListLabels();
+
+        IEnumerable<string> ListLabels() => InstrumentSurface.List(node).Intersect(
+            ["instrument gossip.problems code=example", "instrument gossip.problems topic=news"]);
     }
 
     private static async Task<IEnumerable<string>> ListNodeAsync()

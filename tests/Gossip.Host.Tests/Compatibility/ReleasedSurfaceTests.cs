@@ -1,3 +1,5 @@
+using System.Reflection;
+using Gossip.Mqtt.Hosting;
 using Gossip.Tests;
 using Gossip.Tests.Releases;
 
@@ -10,6 +12,12 @@ namespace Gossip.Host.Tests.Compatibility;
 [Slow]
 public sealed class ReleasedSurfaceTests
 {
+    /// <summary>The tests of the EF Core package list that package.</summary>
+    private static readonly string[] AssemblyNames =
+        ["gossip", "Gossip.Actors", "Gossip.AspNetCore", "Gossip.FusionCache", "Gossip.Mqtt"];
+
+    private static IEnumerable<Assembly> Assemblies => AssemblyNames.Select(Assembly.Load);
+
     [Fact]
     public void Released_commands_arguments_and_flags_still_exist() =>
         ReleasedItems.AssertNoneIsMissing("commands", CommandSurface.List());
@@ -41,4 +49,25 @@ public sealed class ReleasedSurfaceTests
     [Fact]
     public void Released_server_sent_events_still_exist() =>
         ReleasedItems.AssertNoneIsMissing("events", EventSurface.List());
+
+    [Fact]
+    public void Released_MQTT_settings_of_applications_still_exist()
+    {
+        var keys = ListenerKeys.All.Select(setting => setting.Key.Name);
+        ReleasedItems.AssertNoneIsMissing("mqtt-settings", keys, ReleaseLists.FirstWithFormats);
+    }
+
+    [Fact]
+    public void Released_log_events_still_have_their_ids_and_properties()
+    {
+        var events = Assemblies.SelectMany(AssemblySurface.ListLogEvents);
+        ReleasedItems.AssertNoneIsMissing("log-events", events, ReleaseLists.FirstWithFormats);
+    }
+
+    [Fact]
+    public void Released_problem_codes_still_exist()
+    {
+        var codes = Assemblies.SelectMany(AssemblySurface.ListProblemCodes);
+        ReleasedItems.AssertNoneIsMissing("problems", codes, ReleaseLists.FirstWithFormats);
+    }
 }

@@ -2,14 +2,14 @@ namespace Gossip.Tests.Releases;
 
 /// <summary>
 /// Stores what each release offered, as one sorted text file for each release and kind of item.
-/// To record a new release, run this command at its commit and commit the new folder:
-/// <code>
-/// RECORD_RELEASE=COMMIT dotnet test GossipActors.sln --filter ReleasedSurfaceTests
-/// </code>
+/// The script tests/ReleaseWriter/record writes the lists of a new release.
 /// </summary>
 internal sealed class ReleaseLists(string folder)
 {
     public const string FirstRelease = "50a6274";
+
+    /// <summary>The first release with lists of formats, log events and problem codes.</summary>
+    public const string FirstWithFormats = "56e5b473";
 
     /// <summary>It has no GOSSIP_ prefix, because commands refuse unknown ones.</summary>
     public const string RecordVariable = "RECORD_RELEASE";
@@ -18,6 +18,10 @@ internal sealed class ReleaseLists(string folder)
         new(Path.Combine(SourceTree.Root, "tests/Gossip.Host.Tests/Compatibility/Releases"));
 
     public string[] Read(string release, string kind) => File.ReadAllLines(PathOf(release, kind));
+
+    /// <summary>Returns the distinct items of all releases.</summary>
+    public IReadOnlyList<string> ReadAll(string kind) =>
+        [.. ReleasesWith(kind).SelectMany(release => Read(release, kind)).Distinct()];
 
     /// <exception cref="IOException">The list exists. A list is never overwritten.</exception>
     public void Record(string release, string kind, IEnumerable<string> items)
@@ -33,11 +37,15 @@ internal sealed class ReleaseLists(string folder)
     /// <summary>Returns the items of all releases that are not among the current ones.</summary>
     public IReadOnlyList<string> Missing(string kind, IReadOnlyCollection<string> current) =>
     [
-        .. from release in new DirectoryInfo(folder).EnumerateDirectories()
-           where File.Exists(PathOf(release.Name, kind))
-           from item in Read(release.Name, kind).Except(current)
-           select $"{release.Name}: {item}",
+        .. from release in ReleasesWith(kind)
+           from item in Read(release, kind).Except(current)
+           select $"{release}: {item}",
     ];
+
+    private IEnumerable<string> ReleasesWith(string kind) =>
+        from release in new DirectoryInfo(folder).EnumerateDirectories()
+        where File.Exists(PathOf(release.Name, kind))
+        select release.Name;
 
     private string PathOf(string release, string kind) =>
         Path.Combine(folder, release, $"{kind}.txt");
