@@ -26,10 +26,11 @@ public sealed class OldGroupMemberTests : IDisposable
 
     public void Dispose() => _directory.Delete(recursive: true);
 
-    [ReleaseFact(Builds.FirstWithGroups)]
-    public async Task It_relays_a_start_and_a_deletion_between_newer_members()
+    [Theory]
+    [WithRelease(Builds.FirstWithGroups)]
+    public async Task It_relays_a_start_and_a_deletion_between_newer_members(string release)
     {
-        using var old = await RunningBuild.StartAsync(Builds.FirstWithGroups, Data);
+        using var old = await RunningBuild.StartAsync(release, Data);
         await using var cluster = new Cluster(onDisk: false);
         var a = await StartAsync(cluster, "a", old);
         var b = await StartAsync(cluster, "b", old);
@@ -52,10 +53,11 @@ public sealed class OldGroupMemberTests : IDisposable
         Assert.Equal(["after", "after", "before"], handled.Order());
     }
 
-    [ReleaseFact(Builds.FirstWithGroups)]
-    public async Task Its_worker_is_reported_because_it_names_no_types()
+    [Theory]
+    [WithRelease(Builds.FirstWithGroups)]
+    public async Task Its_worker_is_reported_because_it_names_no_types(string release)
     {
-        using var old = await RunningBuild.StartAsync(Builds.FirstWithGroups, Data);
+        using var old = await RunningBuild.StartAsync(release, Data);
         await using var cluster = new Cluster(onDisk: false);
         var node = await StartAsync(cluster, "a", old);
         await JoinAsync(node, [], Options);

@@ -79,9 +79,9 @@ public sealed class RealClientTests
             addresses.SelectMany(at => new[] { $"{at} 3", $"{at} 4", $"{at} 5" }), passed);
     }
 
-    [ReleaseTheory(Builds.OldestCompatible, Builds.FirstWithGroups)]
-    [InlineData(Builds.OldestCompatible)]
-    [InlineData(Builds.FirstWithGroups)]
+    [Theory]
+    [WithRelease(Builds.OldestCompatible)]
+    [WithRelease(Builds.FirstWithGroups)]
     public async Task A_releases_token_file_opens_and_the_release_refuses_it_with_an_MQTT_token(
         string release)
     {

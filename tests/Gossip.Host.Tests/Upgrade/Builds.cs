@@ -18,6 +18,9 @@ internal static class Builds
     /// <summary>Version 0.3.0.</summary>
     public const string FirstWithMqtt = "e742d7bf";
 
+    /// <summary>Version 0.4.0.</summary>
+    public const string FirstWithRequests = "56e5b473";
+
     public static string FolderOf(string build) => build == Current
         ? AppContext.BaseDirectory
         : Path.Combine(SourceTree.Root, "artifacts", "releases", build);
@@ -34,11 +37,4 @@ internal static class Builds
 internal sealed class ReleaseFactAttribute : FactAttribute
 {
     public ReleaseFactAttribute(params string[] releases) => Skip = Builds.ReasonToSkip(releases);
-}
-
-/// <summary>A theory that is skipped unless the given releases are built.</summary>
-[AttributeUsage(AttributeTargets.Method)]
-internal sealed class ReleaseTheoryAttribute : TheoryAttribute
-{
-    public ReleaseTheoryAttribute(params string[] releases) => Skip = Builds.ReasonToSkip(releases);
 }

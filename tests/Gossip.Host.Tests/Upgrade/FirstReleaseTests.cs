@@ -16,9 +16,9 @@ public sealed class FirstReleaseTests : IDisposable
 
     public void Dispose() => _directory.Delete(recursive: true);
 
-    [ReleaseTheory(Builds.FirstRelease)]
-    [InlineData(Builds.FirstRelease, Builds.Current)]
-    [InlineData(Builds.Current, Builds.FirstRelease)]
+    [Theory]
+    [WithRelease(Builds.FirstRelease, Builds.Current)]
+    [WithRelease(Builds.Current, Builds.FirstRelease)]
     public async Task Both_sides_log_the_version_difference_and_neither_bans_the_other(
         string listening, string dialing)
     {

@@ -5,7 +5,7 @@ using Gossip.Tests.Nodes;
 
 namespace Gossip.Host.Tests.Upgrade;
 
-/// <summary>Runs a consumer group with workers on release 0.2.0 and on the current build.</summary>
+/// <summary>Runs a consumer group with workers on a release and on the current build.</summary>
 [Slow]
 [Row("G23")]
 public sealed class GroupUpgradeTests : IDisposable
@@ -18,10 +18,13 @@ public sealed class GroupUpgradeTests : IDisposable
 
     public void Dispose() => _directory.Delete(recursive: true);
 
-    [ReleaseFact(Builds.FirstWithGroups)]
-    public async Task Both_builds_share_the_work_and_the_upgraded_node_keeps_the_progress()
+    [Theory]
+    [WithRelease(Builds.FirstWithGroups)]
+    [WithRelease(Builds.FirstWithRequests)]
+    public async Task Both_builds_share_the_work_and_the_upgraded_node_keeps_the_progress(
+        string release)
     {
-        using var old = await RunningBuild.StartAsync(Builds.FirstWithGroups, DataOf("old"));
+        using var old = await RunningBuild.StartAsync(release, DataOf("old"));
         using var current = await RunningBuild.StartAsync(Builds.Current, DataOf("current"), old);
         HttpWorker[] workers = [new(old), new(current)];
         await ShareWorkAsync(old, workers);
@@ -48,10 +51,13 @@ public sealed class GroupUpgradeTests : IDisposable
         await ShareWorkAsync(upgraded, [new(upgraded), new(other)]);
     }
 
-    [ReleaseFact(Builds.FirstWithGroups)]
-    public async Task A_handler_shares_the_work_and_its_dead_letters_with_an_old_worker()
+    [Theory]
+    [WithRelease(Builds.FirstWithGroups)]
+    [WithRelease(Builds.FirstWithRequests)]
+    public async Task A_handler_shares_the_work_and_its_dead_letters_with_an_old_worker(
+        string release)
     {
-        using var old = await RunningBuild.StartAsync(Builds.FirstWithGroups, DataOf("old"));
+        using var old = await RunningBuild.StartAsync(release, DataOf("old"));
         await using var cluster = new Cluster(onDisk: false);
         var current = await cluster.StartAsync(
             "current", o => o with { Network = "default", Bootstrap = [old.Listen] });
@@ -83,8 +89,9 @@ public sealed class GroupUpgradeTests : IDisposable
         });
     }
 
-    [ReleaseFact(Builds.FirstWithGroups)]
-    public async Task An_old_worker_behind_a_relay_shares_a_group_with_many_logs()
+    [Theory]
+    [WithRelease(Builds.FirstWithGroups)]
+    public async Task An_old_worker_behind_a_relay_shares_a_group_with_many_logs(string release)
     {
         var topic = new TopicName(Topic);
         await using var cluster = new Cluster(onDisk: false)
@@ -108,7 +115,7 @@ public sealed class GroupUpgradeTests : IDisposable
                 return Task.CompletedTask;
             });
         await current.Groups.WaitUntilIdleAsync(Topic, HttpWorker.Group);
-        using var old = await RunningBuild.StartAsync(Builds.FirstWithGroups, DataOf("old"));
+        using var old = await RunningBuild.StartAsync(release, DataOf("old"));
         await cluster.StartAsync(
             "relay", o => o with { Bootstrap = [old.Listen, current.Address!] });
         await old.UntilAsync("the other worker", async () =>

@@ -11,12 +11,13 @@ public sealed class LatestUpgradeTests
 {
     private const string Topic = RunningBuild.PublicTopic;
 
-    [ReleaseFact(Builds.FirstWithGroups)]
-    public async Task An_old_node_relays_the_topic_while_the_others_compact_it()
+    [Theory]
+    [WithRelease(Builds.FirstWithGroups)]
+    public async Task An_old_node_relays_the_topic_while_the_others_compact_it(string release)
     {
         await using var cluster = new Cluster();
         using var old =
-            await RunningBuild.StartAsync(Builds.FirstWithGroups, cluster.DirectoryOf("old"));
+            await RunningBuild.StartAsync(release, cluster.DirectoryOf("old"));
         var retention = new GossipRetentionOptions
         {
             Grace = TimeSpan.Zero,

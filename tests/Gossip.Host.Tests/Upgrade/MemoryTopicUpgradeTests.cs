@@ -9,8 +9,9 @@ namespace Gossip.Host.Tests.Upgrade;
 [Row("G38")]
 public sealed class MemoryTopicUpgradeTests
 {
-    [ReleaseFact(Builds.FirstWithMqtt)]
-    public async Task A_released_site_is_offered_no_memory_topic_until_its_upgrade()
+    [Theory]
+    [WithRelease(Builds.FirstWithMqtt)]
+    public async Task A_released_site_is_offered_no_memory_topic_until_its_upgrade(string release)
     {
         await using var cluster = new Cluster();
         var hub = await cluster.StartHubAsync("hub", options => options with
@@ -21,7 +22,7 @@ public sealed class MemoryTopicUpgradeTests
         var data = cluster.DirectoryOf("site");
         var hocon = $"gossip {{ preset = site, bootstrap = [\"{hub.Address}\"], "
             + $"join-offers-from = [\"{hub.Did}\"] }}";
-        using var old = await RunningBuild.StartAsync(Builds.FirstWithMqtt, data, hocon: hocon);
+        using var old = await RunningBuild.StartAsync(release, data, hocon: hocon);
         await hub.Fleet.AddAsync("oslo", [old.Did]);
         await hub.PublishAsync("memory:fleet@hub", "price");
         await hub.PublishAsync("memory:site/oslo@hub", "blink");

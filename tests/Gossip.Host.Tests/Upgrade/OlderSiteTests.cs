@@ -8,9 +8,9 @@ namespace Gossip.Host.Tests.Upgrade;
 [Slow]
 public sealed class OlderSiteTests
 {
-    [ReleaseTheory(Builds.OldestCompatible, Builds.FirstWithGroups)]
-    [InlineData(Builds.OldestCompatible)]
-    [InlineData(Builds.FirstWithGroups)]
+    [Theory]
+    [WithRelease(Builds.OldestCompatible)]
+    [WithRelease(Builds.FirstWithGroups)]
     public async Task It_joins_by_reference_and_by_itself_after_its_upgrade(string release)
     {
         await using var fleet = new HubAndSites();

@@ -17,9 +17,9 @@ public sealed class RetentionUpgradeTests : IDisposable
 
     public void Dispose() => _directory.Delete(recursive: true);
 
-    [ReleaseTheory(Builds.OldestCompatible, Builds.FirstWithGroups)]
-    [InlineData(Builds.OldestCompatible)]
-    [InlineData(Builds.FirstWithGroups)]
+    [Theory]
+    [WithRelease(Builds.OldestCompatible)]
+    [WithRelease(Builds.FirstWithGroups)]
     public async Task An_upgrade_deletes_down_to_the_quota_and_an_old_node_replicates_the_rest(
         string release)
     {
@@ -52,9 +52,9 @@ public sealed class RetentionUpgradeTests : IDisposable
             && (string?)round["outcome"] == "equal");
     }
 
-    [ReleaseTheory(Builds.OldestCompatible, Builds.FirstWithMqtt)]
-    [InlineData(Builds.OldestCompatible)]
-    [InlineData(Builds.FirstWithMqtt)]
+    [Theory]
+    [WithRelease(Builds.OldestCompatible)]
+    [WithRelease(Builds.FirstWithMqtt)]
     public async Task A_node_with_limits_for_a_topic_replicates_with_an_old_node(string release)
     {
         const string Limits = "gossip.retention { topics = [{ topic = \"*\", bytes-max = 70000 }], "
@@ -71,10 +71,12 @@ public sealed class RetentionUpgradeTests : IDisposable
         await ExpectAsync(small, News, "5cd");
     }
 
-    [ReleaseFact(Builds.FirstWithGroups)]
-    public async Task What_an_old_member_sends_is_deleted_in_the_order_of_the_authors_times()
+    [Theory]
+    [WithRelease(Builds.FirstWithGroups)]
+    public async Task What_an_old_member_sends_is_deleted_in_the_order_of_the_authors_times(
+        string release)
     {
-        using var old = await RunningBuild.StartAsync(Builds.FirstWithGroups, DataOf("old"));
+        using var old = await RunningBuild.StartAsync(release, DataOf("old"));
         foreach (var message in "123456")
         {
             await PublishAsync(old, News, $"{message}");

@@ -26,9 +26,9 @@ public sealed class RollingUpgradeTests : IDisposable
 
     public void Dispose() => _directory.Delete(recursive: true);
 
-    [ReleaseTheory(Builds.OldestCompatible)]
-    [InlineData(Builds.OldestCompatible, Builds.Current)]
-    [InlineData(Builds.Current, Builds.OldestCompatible)]
+    [Theory]
+    [WithRelease(Builds.OldestCompatible, Builds.Current)]
+    [WithRelease(Builds.Current, Builds.OldestCompatible)]
     public async Task Nodes_replicate_before_and_after_the_older_one_is_upgraded(
         string listening, string dialing)
     {
@@ -52,9 +52,9 @@ public sealed class RollingUpgradeTests : IDisposable
         Assert.Empty((await current.GetAsync("/status"))["accessWarnings"]!.AsArray());
     }
 
-    [ReleaseTheory(Builds.FirstWithGroups)]
-    [InlineData(Builds.FirstWithGroups, Builds.Current)]
-    [InlineData(Builds.Current, Builds.FirstWithGroups)]
+    [Theory]
+    [WithRelease(Builds.FirstWithGroups, Builds.Current)]
+    [WithRelease(Builds.Current, Builds.FirstWithGroups)]
     public async Task Nodes_replicate_before_and_after_one_of_0_2_0_is_upgraded(
         string listening, string dialing)
     {
@@ -73,13 +73,16 @@ public sealed class RollingUpgradeTests : IDisposable
         await ExchangeAsync(upgraded, current);
     }
 
-    [ReleaseTheory(Builds.FirstWithMqtt)]
-    [InlineData(Builds.FirstWithMqtt, Builds.Current)]
-    [InlineData(Builds.Current, Builds.FirstWithMqtt)]
-    public async Task Nodes_share_topics_and_an_MQTT_session_while_one_of_0_3_0_is_upgraded(
+    [Theory]
+    [WithRelease(Builds.FirstWithMqtt, Builds.Current)]
+    [WithRelease(Builds.Current, Builds.FirstWithMqtt)]
+    [WithRelease(Builds.FirstWithRequests, Builds.Current)]
+    [WithRelease(Builds.Current, Builds.FirstWithRequests)]
+    public async Task Nodes_share_topics_and_an_MQTT_session_while_the_older_one_is_upgraded(
         string listening, string dialing)
     {
         const string Mqtt = MovingMqttSession.Settings;
+        var release = dialing == Builds.Current ? listening : dialing;
         using var listener =
             await RunningBuild.StartAsync(listening, DataOf(listening), hocon: Mqtt);
         await PublishAsync(listener);
@@ -93,7 +96,7 @@ public sealed class RollingUpgradeTests : IDisposable
         await old.StopAsync();
         await PublishAsync(current);
         using var upgraded = await RunningBuild.StartAsync(
-            Builds.Current, DataOf(Builds.FirstWithMqtt), dialer == old ? current : null, Mqtt);
+            Builds.Current, DataOf(release), dialer == old ? current : null, Mqtt);
 
         Assert.Equal(old.Did, upgraded.Did);
         await ExchangeAsync(upgraded, current);
