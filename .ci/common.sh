@@ -11,7 +11,12 @@ unset Configuration Dependencies Lint Precompile
 mkdir -p "$HOME" artifacts
 
 # The releases whose programs must keep working, and whose nodes must replicate with this build.
-releases=(50a6274 b8309c05 e742d7bf)
+releases=(50a6274 b8309c05 e742d7bf 56e5b473)
+
+# .ci/run builds only the oldest and the newest, so that it does not grow with each release.
+# `.ci/extended middle-releases` builds and runs the others.
+outer_releases=("${releases[0]}" "${releases[-1]}")
+middle_releases=("${releases[@]:1:${#releases[@]}-2}")
 
 # Options of `dotnet test` that end a project in which no test has started or finished for this long,
 # and name the tests that were still running. The longest deadline that a test sets is ten minutes.
@@ -25,6 +30,10 @@ libraries_of() {
 # Prints parts of the names of the tests that may be skipped.
 allowed_skips() {
     sed -E '/^(#|$)/d' .ci/skips-allowed
+
+    # A test that runs a release has its commit as an argument. Result files escape the quotes.
+    printf '"%s"\n' "${middle_releases[@]}"
+    printf '&quot;%s&quot;\n' "${middle_releases[@]}"
 }
 
 # Prints the code block that follows <!-- ci: NAME --> in README.md. Fails if there is none.
