@@ -119,8 +119,8 @@ public sealed class SharedCacheRemovalTests : IAsyncLifetime
         await b.Cache.SetAsync("key", "old", failSafe);
         await _rig.CutAsync();
 
-        await a.Cache.ExpireAsync("key");
-        await a.Cache.ExpireAsync("key");
+        await ExpireAsync(a, "key");
+        await ExpireAsync(a, "key");
         await HealAsync(a, b);
 
         Assert.False(b.Has("key"));
@@ -154,7 +154,7 @@ public sealed class SharedCacheRemovalTests : IAsyncLifetime
         await b.Cache.SetAsync("key", "old", failSafe);
         await _rig.CutAsync();
 
-        await a.Cache.ExpireAsync("key");
+        await ExpireAsync(a, "key");
         await RemoveAsync(a, "clear");
         await HealAsync(a, b);
 
@@ -181,6 +181,10 @@ public sealed class SharedCacheRemovalTests : IAsyncLifetime
     private static ValueTask RemoveAsync(Instance instance, string removal) => removal == "tag"
         ? instance.Cache.RemoveByTagAsync(Tag)
         : instance.Cache.ClearAsync(allowFailSafe: removal != "clear");
+
+    /// <summary>Without fail-safe, FusionCache would announce a removal instead.</summary>
+    private static ValueTask ExpireAsync(Instance instance, string key) =>
+        instance.Cache.ExpireAsync(key, options => options.SetFailSafe(true));
 
     private static ValueTask WriteAsync(Instance instance, string key) =>
         instance.Cache.SetAsync(key, key, tags: [Tag]);

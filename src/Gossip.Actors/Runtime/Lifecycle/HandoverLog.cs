@@ -26,10 +26,4 @@ internal static partial class HandoverLog
         "No connected peer has confirmed some entries: {topics}. They remain in this node's store, "
         + "so keep its data.")]
     public static partial void SoleCopiesKept(this ILogger logger, string topics);
-
-    [LoggerMessage(784, LogLevel.Warning,
-        "Only peers without a disk have copies of {entries} entries of topic '{topic}'. After this "
-        + "node has left or purged the topic, the entries are lost when those peers stop. To keep "
-        + "them, let another node with a disk join the topic.")]
-    public static partial void CopiesOnlyInMemory(this ILogger logger, long entries, string topic);
 }

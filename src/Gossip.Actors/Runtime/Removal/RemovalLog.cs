@@ -19,4 +19,10 @@ internal static partial class RemovalLog
     [LoggerMessage(503, LogLevel.Warning,
         "Some data of a topic that was left could not be deleted. {reason}")]
     public static partial void LeftTopicRemains(this ILogger logger, string reason);
+
+    [LoggerMessage(784, LogLevel.Warning,
+        "Only peers without a disk have copies of {entries} entries of topic '{topic}'. After this "
+        + "node has left or purged the topic, the entries are lost when those peers stop. To keep "
+        + "them, let another node with a disk join the topic.")]
+    public static partial void CopiesOnlyInMemory(this ILogger logger, long entries, string topic);
 }
