@@ -5,6 +5,7 @@ using Gossip.Tests;
 namespace Gossip.Host.Tests.Api;
 
 /// <summary>An operator sees where a typed reader waits, and skips that one message.</summary>
+[Slow]
 public sealed class BlockedSubscriptionTests
 {
     [Fact]

@@ -6,6 +6,7 @@ namespace Gossip.Host.Tests.Api;
 
 /// <summary>A client of the API is no cluster member, whatever its token allows.</summary>
 [Row("G40")]
+[Slow]
 public sealed class ClusterOnlyTopicTests
 {
     private const string Topic = TopicName.ClusterPrefix + "signalr/shop";

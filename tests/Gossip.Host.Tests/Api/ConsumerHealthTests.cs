@@ -8,6 +8,7 @@ namespace Gossip.Host.Tests.Api;
 
 /// <summary>A parked actor and the lag of consumers show where operators look.</summary>
 [Row("G1")]
+[Slow]
 public sealed class ConsumerHealthTests
 {
     [Fact]

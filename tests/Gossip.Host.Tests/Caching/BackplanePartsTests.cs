@@ -9,6 +9,7 @@ namespace Gossip.Host.Tests.Caching;
 
 /// <summary>The parts of the backplane that need no running node.</summary>
 [Row("G40")]
+[Slow]
 public sealed class BackplanePartsTests
 {
     [Theory]

@@ -3,12 +3,14 @@ using Gossip.Host.Contracts;
 using Gossip.Host.Node;
 using Gossip.Host.Output;
 using Gossip.Host.Tests.Api;
+using Gossip.Tests;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Gossip.Host.Tests.Commands;
 
 /// <summary>Text that others wrote cannot control a terminal.</summary>
+[Slow]
 public sealed class ControlCharacterTests
 {
     private const string Raw = "a\u001b]0;title\u0007\u009bb\u202e\u2066\u200f";

@@ -10,6 +10,7 @@ namespace Gossip.Host.Tests.Commands;
 
 /// <summary><c>gossip topics skip</c> continues delivery after a destroyed entry.</summary>
 [Row("G7")]
+[Slow]
 public sealed class SkipCommandTests
 {
     [Fact]

@@ -7,6 +7,7 @@ namespace Gossip.Host.Tests.Cursors;
 
 /// <summary>Cursors and starts in the stream of a topic and in its pages.</summary>
 [Row("G22")]
+[Slow]
 public sealed class CursorRouteTests(TwoNodes nodes) : IClassFixture<TwoNodes>, IDisposable
 {
     private readonly HttpClient _http = new() { Timeout = GossipProcess.Deadline };

@@ -11,6 +11,7 @@ namespace Gossip.Host.Tests.Dashboard;
 
 /// <summary>The pages and the single messages that the dashboard reads.</summary>
 [Row("G8")]
+[Slow]
 public sealed class MessageRoutesTests
 {
     private const string Path = "/dashboard/topics/news/messages";

@@ -6,6 +6,7 @@ namespace Gossip.Host.Tests.Fleets;
 
 /// <summary>An MQTT listener at a site.</summary>
 [Row("G29")]
+[Slow]
 public sealed class SiteListenerTests
 {
     [Fact]

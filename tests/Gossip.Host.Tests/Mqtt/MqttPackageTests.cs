@@ -5,6 +5,7 @@ using Gossip.Tests;
 namespace Gossip.Host.Tests.Mqtt;
 
 /// <summary>Checks what the MQTT package uses of the library, whose internals it can see.</summary>
+[Slow]
 public sealed class MqttPackageTests
 {
     [Fact]

@@ -3,10 +3,12 @@ using Gossip.Actors;
 using Gossip.Host.Configuration;
 using Gossip.Host.Server;
 using Gossip.Mqtt;
+using Gossip.Tests;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Gossip.Host.Tests.Mqtt;
 
+[Slow]
 public sealed class MqttReadinessTests
 {
     [Theory]

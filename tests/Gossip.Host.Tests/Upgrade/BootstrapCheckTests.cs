@@ -2,11 +2,13 @@ using Gossip.Actors;
 using Gossip.AspNetCore.Api;
 using Gossip.AspNetCore.Contracts;
 using Gossip.Host.Doctor;
+using Gossip.Tests;
 using Gossip.Tests.Nodes;
 
 namespace Gossip.Host.Tests.Upgrade;
 
 /// <summary>Checks what <c>gossip doctor</c> says about the node at a bootstrap address.</summary>
+[Slow]
 public sealed class BootstrapCheckTests
 {
     [Theory]

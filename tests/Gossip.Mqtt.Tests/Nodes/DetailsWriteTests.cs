@@ -1,5 +1,6 @@
 using Gossip.Mqtt.Sessions;
 using Gossip.Mqtt.Upkeep;
+using Gossip.Tests;
 
 namespace Gossip.Mqtt.Tests;
 
@@ -7,6 +8,7 @@ namespace Gossip.Mqtt.Tests;
 /// When records are written for operators. A listener that is alone writes none by itself, so the
 /// tests run each round.
 /// </summary>
+[Slow]
 public sealed class DetailsWriteTests : IAsyncLifetime
 {
     private const int PayloadLimit = 64 * 1024;

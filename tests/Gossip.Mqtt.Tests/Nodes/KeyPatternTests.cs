@@ -1,8 +1,10 @@
 using Gossip.Actors;
 using Gossip.Mqtt.Topics;
+using Gossip.Tests;
 
 namespace Gossip.Mqtt.Tests;
 
+[Slow]
 public sealed class KeyPatternTests
 {
     [Fact]

@@ -1,5 +1,8 @@
+using Gossip.Tests;
+
 namespace Gossip.Mqtt.Tests;
 
+[Slow]
 public sealed class UpkeepTests
 {
     [Fact]

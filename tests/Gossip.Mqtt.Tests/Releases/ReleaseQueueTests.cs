@@ -1,6 +1,7 @@
 using Gossip.Mqtt.Sessions;
 using Gossip.Mqtt.Storage;
 using Gossip.Mqtt.Topics;
+using Gossip.Tests;
 using Gossip.Tests.Releases;
 
 namespace Gossip.Mqtt.Tests;
@@ -9,6 +10,7 @@ namespace Gossip.Mqtt.Tests;
 /// Opens an offline queue that a running listener of a release stored. A client would not show that
 /// it is unusable, because the listener then reads the messages from the topic.
 /// </summary>
+[Slow]
 public sealed class ReleaseQueueTests
 {
     [Theory]

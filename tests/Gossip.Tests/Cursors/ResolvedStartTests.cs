@@ -3,6 +3,7 @@ using Gossip.TestKit;
 
 namespace Gossip.Tests.Cursors;
 
+[Slow]
 public sealed class ResolvedStartTests
 {
     private static readonly SubscribeOptions Stored = new() { StopAtEnd = true };

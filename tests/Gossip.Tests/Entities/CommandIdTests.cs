@@ -10,6 +10,7 @@ namespace Gossip.Tests.Entities;
 
 /// <summary>When two commands with one id are the same command.</summary>
 [Row("G16")]
+[Slow]
 public sealed class CommandIdTests
 {
     [Theory]

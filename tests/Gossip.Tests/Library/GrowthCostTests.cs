@@ -9,6 +9,7 @@ namespace Gossip.Tests.Library;
 
 /// <summary>An operation on one thing allocates no more among many things than among a few.
 /// </summary>
+[Slow]
 public sealed class GrowthCostTests
 {
     private const int Few = 10;

@@ -10,6 +10,7 @@ using Microsoft.Extensions.Hosting;
 namespace Gossip.Tests.Library;
 
 /// <summary>Checks that <c>AddGossip</c> and <c>AddAkka</c> can register the same things.</summary>
+[Slow]
 public sealed class HostingParityTests
 {
     private static readonly GossipOptions Options = new() { Listen = null };

@@ -9,6 +9,7 @@ namespace Gossip.Tests.Nodes;
 
 /// <summary>What a topic actor's state may be made of: what it declares, no more.</summary>
 [Trait("Row", "G1")]
+[Slow]
 public sealed class ActorStateTests : IDisposable
 {
     private readonly ActorSystem _system = ActorSystem.Create("state");

@@ -7,6 +7,7 @@ namespace Gossip.Tests.Nodes;
 
 /// <summary>What a skip leaves out of an entry that has several messages.</summary>
 [Trait("Row", "G1")]
+[Slow]
 public sealed class SkippedMessageTests
 {
     private static readonly CancellationToken Go = CancellationToken.None;

@@ -47,6 +47,7 @@ public sealed class DidTests
     }
 
     [Fact]
+    [Slow]
     public void A_mutated_spelling_is_refused_or_another_key()
     {
         var random = new Random(11);

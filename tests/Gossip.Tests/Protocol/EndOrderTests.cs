@@ -37,6 +37,7 @@ public sealed class EndOrderTests
     }
 
     [Fact]
+    [Slow]
     public void An_end_that_names_another_entry_before_it_is_a_fork_there()
     {
         var (log, _) = Ended(3);

@@ -22,6 +22,7 @@ public sealed class ErasureRepairTests
     [Theory]
     [InlineData(1)]
     [InlineData(300)]
+    [Slow]
     public void A_node_that_was_away_gets_erasures_whose_carriers_are_deleted(int count)
     {
         var secrets = EraseWhileAway(count);

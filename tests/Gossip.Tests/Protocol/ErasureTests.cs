@@ -73,6 +73,7 @@ public sealed class ErasureTests
     }
 
     [Fact]
+    [Slow]
     public void The_owner_erases_what_another_wrote_and_of_two_the_lower_stands()
     {
         var owners = new InvitationId(1, _founding.Id);
@@ -84,6 +85,7 @@ public sealed class ErasureTests
 
     [Fact]
     [Row("D14")]
+    [Slow]
     public void A_successor_erases_what_the_old_key_wrote()
     {
         var end = _ann.Rotate(Cat, Target, At(_inviteAnn));

@@ -11,6 +11,7 @@ public sealed class IntervalSetTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
+    [Slow]
     public void Every_operation_agrees_with_a_plain_set(int seed)
     {
         var random = new Random(seed);

@@ -97,6 +97,7 @@ public sealed class KeyRotationStatementTests
     }
 
     [Fact]
+    [Slow]
     public void A_key_that_names_two_successors_has_both_until_the_owner_revokes_it()
     {
         var thief = new SimulatedKeys(7);

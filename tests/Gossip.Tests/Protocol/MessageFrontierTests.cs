@@ -21,6 +21,7 @@ public sealed class MessageFrontierTests
     ];
 
     [Fact]
+    [Slow]
     public void Operations_agree_with_those_of_plain_sets()
     {
         var random = new Random(1);

@@ -108,6 +108,7 @@ public sealed class PolicyTests
 
     [Fact]
     [Row("G5")]
+    [Slow]
     public void After_a_fork_only_undisputed_invitations_count_and_every_revocation_does()
     {
         var invite = Invite(_ann.Did, _founding);
@@ -127,6 +128,7 @@ public sealed class PolicyTests
     }
 
     [Fact]
+    [Slow]
     public void A_delegate_invites_until_it_is_revoked()
     {
         var appoint = _owner.Say(
@@ -174,6 +176,7 @@ public sealed class PolicyTests
     [InlineData(PolicyRole.Successor)]
     [InlineData(PolicyRole.Successor, PolicyRole.Delegate)]
     [InlineData(PolicyRole.Delegate, PolicyRole.Successor)]
+    [Slow]
     public void A_successors_node_takes_over_and_owns_and_writes(params PolicyRole[] roles)
     {
         List<Entry> owners = [_founding];

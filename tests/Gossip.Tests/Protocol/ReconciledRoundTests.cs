@@ -111,6 +111,7 @@ public sealed class ReconciledRoundTests
     [InlineData("rateless", 30, 500, false)]
     [InlineData("merkle", 2, 300, true)]
     [InlineData("merkle", 30, 500, false)]
+    [Slow]
     public void The_full_sync_percentage_is_a_setting(
         string method, int percent, int differing, bool isWhole)
     {
@@ -126,6 +127,7 @@ public sealed class ReconciledRoundTests
 
     [Fact]
     [Row("B5")]
+    [Slow]
     public void A_shallower_tree_takes_fewer_messages_and_more_bytes_with_any_peer()
     {
         var (shallow, deep) = (Walk(8), Walk(16));

@@ -35,6 +35,7 @@ public sealed class TopicVersionsTests
 
     /// <summary>A scan would make a hash of each log, or at least look at it.</summary>
     [Fact]
+    [Slow]
     public void After_one_change_in_many_logs_the_root_is_made_of_a_few_hashes()
     {
         var versions = Versions(Enumerable.Range(0, 100_000).Select(log => DigestOf(log, 1)));

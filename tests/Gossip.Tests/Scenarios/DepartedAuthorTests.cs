@@ -5,6 +5,7 @@ namespace Gossip.Tests.Scenarios;
 
 /// <summary>Of an author that has gone, a node keeps the last segment and sends nothing.</summary>
 [Row("E4")]
+[Slow]
 public sealed class DepartedAuthorTests
 {
     [Fact]

@@ -5,6 +5,7 @@ using Gossip.Simulation;
 namespace Gossip.Tests.Scenarios;
 
 /// <summary>Entries count once, in causal order, with what they carry.</summary>
+[Slow]
 public sealed class OrderTests
 {
     private static readonly TopicId Topic = TopicId.OfPublic(new("t"));

@@ -45,6 +45,7 @@ public sealed class MerkleTests
     [Row("B7")]
     [InlineData(9_000, false)]
     [InlineData(11_000, true)]
+    [Slow]
     public void The_threshold_is_a_part_of_the_elements(int differences, bool isTooDifferent)
     {
         var sets = SetPair.Draw(

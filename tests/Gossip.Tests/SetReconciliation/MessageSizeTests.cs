@@ -14,6 +14,7 @@ public sealed class MessageSizeTests
     [InlineData("rateless", 10_000, 10, 0, 3_029)]
     [InlineData("rateless", 10_000, 100, 0, 5_109)]
     [InlineData("rateless", 100_000, 1000, 1000, 77_132)]
+    [Slow]
     public void An_exchange_takes_so_many_bytes(
         string name, int elements, int onlyA, int onlyB, int bytes)
     {

@@ -86,6 +86,7 @@ public sealed class RatelessTests
     [InlineData(100, 100, 0.97, 1.03)]
     [InlineData(1000, 1000, 0.97, 1.03)]
     [InlineData(0, 1000, 1, 1.08)] // Never less than the surplus, which is exact.
+    [Slow]
     public void The_first_cells_tell_how_much_differs(int onlyA, int onlyB, double min, double max)
     {
         const int Trials = 300;

@@ -36,6 +36,7 @@ public sealed class SqliteCrashTests : SqliteTestBase
     }
 
     [Fact]
+    [Slow]
     public async Task A_torn_tail_is_cut_off_and_no_head_is_ahead_of_its_entries()
     {
         await using var store = await OpenAsync();

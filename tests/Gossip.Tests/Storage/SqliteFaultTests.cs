@@ -7,6 +7,7 @@ namespace Gossip.Tests.Storage;
 public sealed class SqliteFaultTests : SqliteTestBase
 {
     [Fact]
+    [Slow]
     public async Task A_store_locked_by_another_program_says_so_and_goes_on_when_it_is_free()
     {
         await using var store = await OpenAsync();
@@ -51,6 +52,7 @@ public sealed class SqliteFaultTests : SqliteTestBase
         await OpeningFailsAsync(StoreFault.ReadOnly, "/proc/self");
 
     [Fact]
+    [Slow]
     public async Task After_a_commit_of_unknown_outcome_writing_waits_for_a_new_write_ahead_log()
     {
         await using var store = await OpenAsync();

@@ -13,6 +13,7 @@ public sealed class WriteAheadLogTests : SqliteTestBase
     [InlineData(10, true)] // Its page size.
     [InlineData(16, true)] // Its salt.
     [InlineData(31, true)] // Its checksum.
+    [Slow]
     public async Task Damage_before_the_last_commit_is_reported_and_ends_the_incarnation(
         int offset, bool isLoss)
     {

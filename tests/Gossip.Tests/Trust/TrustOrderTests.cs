@@ -8,6 +8,7 @@ namespace Gossip.Tests.Trust;
 
 /// <summary>Which word of an author is its last, whatever the order in which they arrive?</summary>
 [Row("D10")]
+[Slow]
 public sealed class TrustOrderTests
 {
     private const int Logs = 3;
