@@ -34,6 +34,20 @@ public sealed class ReleasedSurfaceTests
     }
 
     [Fact]
+    public async Task A_delay_key_is_stored_in_the_released_columns()
+    {
+        await using var shop = await Shop.CreateAsync(null);
+        await using var db = shop.Add().Open();
+        db.Publish("orders", "text", new() { Delay = TimeSpan.FromDays(1), DelayKey = "set" });
+        db.CancelDelayed("orders", "canceled");
+
+        var rows = db.ChangeTracker.Entries<OutboxMessage>().Select(entry => entry.Entity).Select(
+            row => $"MessageId={row.MessageId} KeyHash={row.KeyHash} NotBefore={row.NotBefore}");
+
+        ReleasedItems.AssertNoneIsMissing("outbox-keys", rows, ReleaseLists.FirstWithFormats);
+    }
+
+    [Fact]
     public void Released_log_events_and_problem_codes_of_the_outbox_still_exist()
     {
         var package = typeof(OutboxMessage).Assembly;

@@ -17,6 +17,8 @@ internal sealed class ReleaseLists(string folder)
     public static ReleaseLists OfRepository { get; } =
         new(Path.Combine(SourceTree.Root, "tests/Gossip.Host.Tests/Compatibility/Releases"));
 
+    public bool Has(string release, string kind) => File.Exists(PathOf(release, kind));
+
     public string[] Read(string release, string kind) => File.ReadAllLines(PathOf(release, kind));
 
     /// <summary>Returns the distinct items of all releases.</summary>
@@ -44,7 +46,7 @@ internal sealed class ReleaseLists(string folder)
 
     private IEnumerable<string> ReleasesWith(string kind) =>
         from release in new DirectoryInfo(folder).EnumerateDirectories()
-        where File.Exists(PathOf(release.Name, kind))
+        where Has(release.Name, kind)
         select release.Name;
 
     private string PathOf(string release, string kind) =>

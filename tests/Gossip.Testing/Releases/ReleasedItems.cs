@@ -3,7 +3,7 @@ namespace Gossip.Tests.Releases;
 /// <summary>Compares what the current build offers with the lists of the releases.</summary>
 internal static class ReleasedItems
 {
-    /// <summary>Records the items first if <see cref="ReleaseLists.RecordVariable"/> is set.
+    /// <summary>Records a missing list first if <see cref="ReleaseLists.RecordVariable"/> is set.
     /// </summary>
     /// <param name="kind">The name of the lists.</param>
     /// <param name="surface">The current items.</param>
@@ -13,7 +13,8 @@ internal static class ReleasedItems
     {
         string[] current = [.. surface];
         var lists = ReleaseLists.OfRepository;
-        if (Environment.GetEnvironmentVariable(ReleaseLists.RecordVariable) is { Length: > 0 } name)
+        if (Environment.GetEnvironmentVariable(ReleaseLists.RecordVariable) is { Length: > 0 } name
+            && !lists.Has(name, kind))
         {
             lists.Record(name, kind, current);
         }

@@ -1,0 +1,82 @@
+using System.Reflection;
+using System.Text;
+using System.Text.RegularExpressions;
+using Gossip.Actors;
+using Gossip.Actors.Protocol;
+using Gossip.Actors.Runtime;
+using Gossip.Actors.Storage;
+using Gossip.Mqtt.Upkeep;
+using Gossip.Tests.Releases;
+using Proto = Gossip.Actors.Wire.Proto;
+
+namespace Gossip.Host.Tests.Compatibility.Formats;
+
+/// <summary>
+/// Pins the field numbers, names and small records that only an accident or a rare setting puts
+/// into a store or on the wire, so that the stores of the releases do not contain them.
+/// </summary>
+public sealed partial class ReleasedNameTests
+{
+    private static readonly Did Owner =
+        Did.Parse("did:key:zDnaerDaTF5BXEavCrfRZEk316dpbLsfPDZ3WJ5hRTPFU2169");
+
+    [Fact]
+    public void Protobuf_fields_keep_their_numbers_and_types()
+    {
+        var fields =
+            from outer in Proto.GossipReflection.Descriptor.MessageTypes
+            from message in outer.NestedTypes.Prepend(outer)
+            from each in message.Fields.InFieldNumberOrder()
+            let count = each.IsRepeated ? "repeated" : "single"
+            select $"{each.FullName} = {each.FieldNumber}, {count} {each.FieldType}";
+
+        ReleasedItems.AssertNoneIsMissing("protobuf", fields, ReleaseLists.FirstWithFormats);
+    }
+
+    [Fact]
+    public void Headers_keys_and_hidden_subscriptions_keep_their_names()
+    {
+        const BindingFlags Constants =
+            BindingFlags.Static | BindingFlags.Public | BindingFlags.NonPublic;
+        var names =
+            from assembly in new[] { typeof(GossipNode).Assembly, typeof(SharedGap).Assembly }
+            from type in assembly.GetTypes()
+            from constant in type.GetFields(Constants)
+            where constant.IsLiteral
+            let name = constant.GetRawConstantValue() as string
+            where name is not null && StoredName().IsMatch(name)
+            select name.Replace("\t", @"\t", StringComparison.Ordinal);
+
+        ReleasedItems.AssertNoneIsMissing("stored-names", names, ReleaseLists.FirstWithFormats);
+    }
+
+    [Fact]
+    public async Task The_records_of_a_recovery_are_written_as_before()
+    {
+        var (first, second) = (CreateTopic("first"), CreateTopic("second"));
+        var gap = new SharedGap("from", "to", "a b/#") { Reset = "reset", BackTo = "back" };
+        var original = new MessageReference(new(Hash.Of("entry")), 3);
+        var copy = WithdrawnCopy.Of(new Payload("data"u8.ToArray()), original, first.Id);
+        await using var store = new MemoryStore();
+        await store.JoinAsync(first, null, default);
+        await new WithdrawalMarks(store, first.Id)
+            .AddAsync(new(Owner, 7, InvitationId.None), IntervalSet.UpTo(5), default);
+        var mark = Assert.Single(await store.ReadersAsync(first.Id, default));
+        string[] records =
+        [
+            $"shared gap: {Encoding.UTF8.GetString(gap.Encode().Span)}",
+            $"returned topic: {TopicAliases.ForReturned(first, second).Name.Value}",
+            $"replaced topic: {TopicAliases.ForReplaced(second, first).Name.Value}",
+            $"withdrawal mark: {mark.Name.TrimStart()} at {mark.Position}",
+            .. copy.Headers.Select(header => $"withdrawn copy: {header.Key} = {header.Value}"),
+        ];
+
+        ReleasedItems.AssertNoneIsMissing("recovery", records, ReleaseLists.FirstWithFormats);
+    }
+
+    private static TopicRef CreateTopic(string label) =>
+        new(new(Hash.Of(label)), TopicName.Of(label, Owner));
+
+    [GeneratedRegex(@"^(\t|gossip[-/]|mqtt-)\S+$|^[a-z]+/$")]
+    private static partial Regex StoredName();
+}
