@@ -189,8 +189,8 @@ public sealed class AcknowledgementException : GossipException
             + $"it{(holders.IsEmpty ? "" : ": ")}{string.Join(", ", holders.Select(h => h.Tail))}. "
             + DescribeShorter([.. uncounted.Shorter.Except(holders)])
             + DescribeWithoutDisk([.. uncounted.WithoutDisk.Except(holders)])
-            + "Nodes that join the topic later still receive it. To retry without duplicates, "
-            + "publish with a message id or an idempotency key.";
+            + "Nodes that join the topic later still receive the message. To retry without "
+            + "duplicates, publish with a message id or an idempotency key.";
     }
 
     private static string DescribeShorter(Did[] peers) => peers.Length == 0

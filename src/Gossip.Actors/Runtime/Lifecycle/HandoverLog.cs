@@ -24,6 +24,6 @@ internal static partial class HandoverLog
 
     [LoggerMessage(783, LogLevel.Information,
         "No connected peer has confirmed some entries: {topics}. They remain in this node's store, "
-        + "so keep its data.")]
+        + "so keep its data. Peers without a disk or with shorter limits do not count.")]
     public static partial void SoleCopiesKept(this ILogger logger, string topics);
 }

@@ -45,8 +45,9 @@ internal sealed class PathGuard(Func<IEnumerable<Endpoint>> listRoutes)
         {
             throw ApiException.Invalid(Code,
                 $"{request.Method} {request.Path} is refused, because clients also send it for a "
-                + "longer path that ends in the key '..'. If you mean this route, remove the final "
-                + "slash.");
+                + "longer path that ends in the key '..'. Without the final slash, it deletes the "
+                + "whole topic on this node. To cancel a delayed message with that key, use "
+                + "POST /topics/{name}/cancel-delayed?id=..");
         }
 
         return next(context);
