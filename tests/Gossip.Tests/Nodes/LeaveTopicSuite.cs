@@ -223,7 +223,10 @@ public abstract class LeaveTopicSuite : IAsyncLifetime
 
     private async Task<(GossipNode Node, GossipNode Peer)> StartBothAsync()
     {
-        var peer = await Nodes.StartAsync("peer", Member(Nodes));
+        // Relying on a copy in memory would cause a warning.
+        var peer = await Nodes.StartAsync(
+            "peer",
+            options => Member(Nodes)(options) with { DataDirectory = Nodes.DirectoryOf("peer") });
         var node = await StartAsync(peer);
         await Task.WhenAll(node.JoinAsync(News), peer.JoinAsync(News));
         return (node, peer);
