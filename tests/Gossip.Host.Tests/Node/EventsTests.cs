@@ -8,6 +8,9 @@ namespace Gossip.Host.Tests.Node;
 [Slow]
 public sealed class EventsTests : IDisposable
 {
+    /// <summary>Keeps out the node of another test that gets the port of a killed one.</summary>
+    private const string Network = "events";
+
     private readonly string _data =
         Directory.CreateTempSubdirectory("gossip-events-tests-").FullName;
 
@@ -26,7 +29,7 @@ public sealed class EventsTests : IDisposable
         var config = Path.Combine(_data, "node.conf");
         await File.WriteAllTextAsync(config, "gossip.times.partition-threshold = 1s");
         using var first = await GossipProcess.StartNodeAsync(
-            First, "--topic", "news", "--config", config);
+            First, "--topic", "news", "--config", config, "--network", Network);
         using var events = GossipProcess.Start("events", "--json", "--data", First);
         await UntilWatchedAsync(events);
 
@@ -87,7 +90,8 @@ public sealed class EventsTests : IDisposable
     }
 
     private Task<GossipProcess> StartSecondAsync(GossipProcess first) =>
-        GossipProcess.StartNodeAsync(Second, "--topic", "news", "--bootstrap", first.Listen);
+        GossipProcess.StartNodeAsync(
+            Second, "--topic", "news", "--bootstrap", first.Listen, "--network", Network);
 
     /// <summary>Told from now on: once an event is seen, none is missed.</summary>
     private async Task UntilWatchedAsync(GossipProcess events)
@@ -121,7 +125,8 @@ public sealed class EventsTests : IDisposable
 
     private static async Task<JsonElement> JsonAsync(params string[] arguments)
     {
-        var (_, output, _) = await GossipProcess.RunAsync(arguments);
+        var (_, output, error) = await GossipProcess.RunAsync(arguments);
+        Assert.True(output.Length > 0, error);
         using var document = JsonDocument.Parse(output);
         return document.RootElement.Clone();
     }

@@ -6,6 +6,7 @@ namespace Gossip.Tests.Groups;
 
 /// <summary>Resetting a consumer group on a node that has not caught up with its peers.</summary>
 [Row("G23")]
+[Slow]
 public sealed class GroupResetTests
 {
     private readonly GroupRig _rig = new();
