@@ -49,6 +49,14 @@ public sealed record GossipDependencies
     /// <inheritdoc cref="Runtime.NodeJobs.Decorate"/>
     internal Func<Runtime.Job, Runtime.Job> DecorateJob { get; init; } = job => job;
 
+    /// <summary>
+    /// Creates the transport if <see cref="Transport"/> is null. Unlike that property, it lets a
+    /// simulated node keep its key in its data directory.
+    /// </summary>
+    internal Func<GossipOptions, P256Signer, GossipTimeoutOptions, TimeProvider, ITransport>
+        CreateTransport
+    { get; init; } = BuiltInTransport.Create;
+
     /// <summary>The topics to which actors will be attached once the node has started.</summary>
     internal IReadOnlyList<string> ActorTopics { get; init; } = [];
 }

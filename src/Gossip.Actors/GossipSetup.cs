@@ -1,4 +1,3 @@
-using System.Security.Cryptography;
 using Akka.Actor;
 using Akka.Actor.Setup;
 using Akka.Configuration;
@@ -40,7 +39,7 @@ public sealed class GossipSetup : Setup, IAsyncDisposable
         _end = new(() => ground.DisposeAsync().AsTask());
         Self = new(
             ground.Signer.Self,
-            BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong))),
+            RandomSource.NextNumber(),
             options.Network,
             ground.Listener is { } listener
                 ? options.Advertise ?? LanSegment.Dialable(listener.Address)
@@ -52,7 +51,7 @@ public sealed class GossipSetup : Setup, IAsyncDisposable
         Connections = new(
             ground.Transport,
             ground.Listener,
-            new(Self.Did, Self.ListenAddress, RandomNumberGenerator.GetInt32(1, ushort.MaxValue))
+            new(Self.Did, Self.ListenAddress, RandomSource.NextInRange(1, ushort.MaxValue))
             {
                 Network = options.Network,
                 Time = clock.Time,

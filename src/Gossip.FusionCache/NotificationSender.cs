@@ -1,6 +1,6 @@
-using System.Security.Cryptography;
 using System.Threading.Channels;
 using Gossip.Actors;
+using Gossip.Actors.Packages;
 
 namespace Gossip.FusionCache;
 
@@ -28,7 +28,7 @@ internal sealed class NotificationSender(BackplaneHost host, string cacheName)
     private volatile bool _isClosed;
     private volatile Exception? _error;
 
-    public string Id { get; } = RandomNumberGenerator.GetHexString(16, lowercase: true);
+    public string Id { get; } = NodeRandom.NextHex(16);
 
     /// <summary>Why the last batch was not published, or null.</summary>
     public Exception? Error => _error;

@@ -1,5 +1,5 @@
-using System.Security.Cryptography;
 using Google.Protobuf;
+using Gossip.Actors.Platform;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Transport;
 using AkkaAddress = Akka.Actor.Address;
@@ -47,7 +47,7 @@ internal sealed record Greeting(AkkaAddress Address, bool IsMember)
         IConnection connection, LocalGreeting self, Membership members, bool readsFirst,
         bool isAccepted, CancellationToken stop)
     {
-        var own = new Membership.Party(self.Did, RandomNumberGenerator.GetBytes(NonceBytes));
+        var own = new Membership.Party(self.Did, RandomSource.NextBytes(NonceBytes));
         if (!readsFirst)
         {
             await connection.SendAsync([self.Encode(own.Nonce)], stop).ConfigureAwait(false);

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Gossip.Actors.Platform;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Runtime;
 using Gossip.Actors.Threading;

@@ -1,4 +1,4 @@
-using System.Security.Cryptography;
+using Gossip.Actors.Platform;
 
 namespace Gossip.Actors.Storage;
 
@@ -20,7 +20,7 @@ internal sealed class EpochFile(string dataDirectory, string name = "gossip.epoc
     /// <summary>Returns what a restore of a closed file would change; empty if unknown.</summary>
     public static string SealOf(string file) => FileStamp.Of(file) ?? FileIdentity.ChangeOf(file);
 
-    public static string Draw() => RandomNumberGenerator.GetHexString(32, lowercase: true);
+    public static string Draw() => RandomSource.NextHex(32);
 
     public string? Read() => Lines().FirstOrDefault();
 

@@ -1,4 +1,4 @@
-using System.Security.Cryptography;
+using Gossip.Actors.Platform;
 
 namespace Gossip.Actors.Storage;
 
@@ -10,7 +10,7 @@ internal static class ExclusiveFile
     /// <exception cref="UnauthorizedAccessException">This user may not write there.</exception>
     public static bool TryCreate(string path, string text)
     {
-        var draft = $"{path}.{RandomNumberGenerator.GetHexString(16, lowercase: true)}";
+        var draft = $"{path}.{RandomSource.NextHex(16)}";
         PrivateFile.Write(draft, text, replaces: false);
         try
         {

@@ -1,6 +1,6 @@
 using System.Data.Common;
-using System.Security.Cryptography;
 using System.Text.Json;
+using Gossip.Actors.Packages;
 using Microsoft.EntityFrameworkCore;
 
 namespace Gossip.EntityFrameworkCore;
@@ -18,7 +18,7 @@ internal sealed class DatabaseCheck(Outbox outbox)
     private static readonly byte[] Body = [.. Enumerable.Range(0, 256).Select(i => (byte)i)];
 
     /// <summary>No topic has such a name, and each check has its own.</summary>
-    private readonly string _topic = $"*check {RandomNumberGenerator.GetHexString(16)}";
+    private readonly string _topic = $"*check {NodeRandom.NextHex(16)}";
 
     /// <summary>Runs no statement, because it could be part of another's transaction.</summary>
     public Task<DatabaseRefusal?> CheckConnectionAsync() =>

@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Security.Cryptography;
 using System.Text;
 using Gossip.Actors;
+using Gossip.Actors.Packages;
 using Microsoft.EntityFrameworkCore;
 
 namespace Gossip.EntityFrameworkCore;
@@ -48,7 +49,7 @@ internal static class OutboxWriter
         Outbox outbox, string topic, OutgoingMessage message, PublishOptions options,
         RowInstructions instructions)
     {
-        var id = options.MessageId ?? Guid.CreateVersion7(outbox.Time.GetUtcNow()).ToString("N");
+        var id = options.MessageId ?? NodeRandom.NextTimeOrderedId(outbox.Time.GetUtcNow());
         var isDelayed = options.Delay > TimeSpan.Zero;
         var delay = isDelayed ? options.Delay!.Value : TimeSpan.Zero;
         var dueAt = outbox.Clock.Now + (long)Math.Ceiling(delay.TotalMilliseconds);

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Gossip.Actors.Packages;
 using Gossip.Mqtt.Wire;
 
 namespace Gossip.Mqtt.Access;
@@ -32,9 +33,7 @@ internal sealed class HashQueue(int threadsMax, int waitingMax)
         var check = new Check(verify, stop);
         if (Add(check, [SourceOf(client.RemoteEndPoint), client.UserName ?? ""]))
         {
-            _ = Task.Factory.StartNew(
-                RunAll, CancellationToken.None, TaskCreationOptions.LongRunning,
-                TaskScheduler.Default);
+            BlockingWork.Start(RunNext);
         }
 
         return check.Result.Task.WaitAsync(stop);
@@ -70,12 +69,11 @@ internal sealed class HashQueue(int threadsMax, int waitingMax)
         return needsThread;
     }
 
-    private void RunAll()
+    private bool RunNext()
     {
-        while (DequeueOrRetireThread() is { } check)
-        {
-            check.Run();
-        }
+        var check = DequeueOrRetireThread();
+        check?.Run();
+        return check is not null;
     }
 
     /// <summary>If it returns null, the calling thread must end.</summary>

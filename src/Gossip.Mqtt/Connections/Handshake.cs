@@ -1,5 +1,5 @@
 using System.IO.Pipelines;
-using System.Security.Cryptography;
+using Gossip.Actors.Packages;
 using Gossip.Mqtt.Access;
 using Gossip.Mqtt.Sessions;
 using Gossip.Mqtt.Transport;
@@ -22,7 +22,7 @@ internal static class Handshake
         ConnectionTerms.Check(connect);
         var id = connect.ClientId.Length > 0
             ? connect.ClientId
-            : RandomNumberGenerator.GetHexString(23, lowercase: true);
+            : NodeRandom.NextHex(23);
         noteId(id);
         var credentials = new MqttCredentials(id, connect.Username, connect.Password)
         {

@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Collections.Concurrent;
-using System.Security.Cryptography;
 using Gossip.Actors;
+using Gossip.Actors.Packages;
 using Gossip.Actors.Protocol;
 using Gossip.Mqtt.Delivery;
 using Gossip.Mqtt.Messages;
@@ -155,7 +155,7 @@ internal sealed class RequestsToClients(ListenerContext context, string topic, L
         Message<ReadOnlyMemory<byte>> request, CancellationToken deadline)
     {
         var (session, subscription, name) = Assign(request.Subject);
-        var secret = RandomNumberGenerator.GetBytes(SecretBytes);
+        var secret = NodeRandom.NextBytes(SecretBytes);
         var replyName = ReplyNames.Of(secret);
         var call = _calls[replyName] = new(session);
         try

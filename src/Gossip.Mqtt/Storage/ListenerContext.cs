@@ -1,5 +1,5 @@
-using System.Security.Cryptography;
 using Gossip.Actors;
+using Gossip.Actors.Packages;
 using Gossip.Mqtt.Telemetry;
 
 namespace Gossip.Mqtt.Storage;
@@ -13,7 +13,7 @@ internal sealed record ListenerContext(
 
     /// <summary>Identifies this run, so that a restarted node knows its old connections as dead.
     /// </summary>
-    public long Id { get; } = BitConverter.ToInt64(RandomNumberGenerator.GetBytes(sizeof(long)));
+    public long Id { get; } = NodeRandom.NextInt64();
 
     /// <summary>The time, corrected as the node corrects its own deadlines.</summary>
     public DateTimeOffset Now => Time.GetUtcNow() + Node.Clock.Correction;

@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
 using System.Runtime.InteropServices;
-using System.Security.Cryptography;
 using Gossip.Actors.Entities.Checkpoints;
 using Gossip.Actors.Entities.History;
+using Gossip.Actors.Platform;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Storage;
 using Microsoft.Data.Sqlite;
@@ -107,7 +107,7 @@ internal sealed class EntityIndex : IDisposable
     public void Clear()
     {
         _session.Rollback();
-        (Id, Position) = (Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(8)), 0);
+        (Id, Position) = (RandomSource.NextHex(16), 0);
         _logs.Clear();
         _numbers.Clear();
         _session.Transact(() =>

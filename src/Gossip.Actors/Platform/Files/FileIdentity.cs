@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using System.Text;
+using Gossip.Actors.Platform;
 
 namespace Gossip.Actors.Storage;
 
@@ -19,14 +20,16 @@ internal sealed record FileIdentity(string Device, string Inode, string Machine)
     public static FileIdentity Of(string path)
     {
         var (device, inode, _, _, _) = Stat(path);
-        return new(device, inode, ReadId(MachineFile));
+        return new(
+            device, SystemServices.Current.MapFileAttribute(path, inode), ReadId(MachineFile));
     }
 
     /// <summary>
     /// Reads when the file's content or metadata changed last; empty when unknown. Only the system
     /// sets this time, so restoring an old content does not restore it.
     /// </summary>
-    public static string ChangeOf(string path) => Stat(path, wantsChange: true).Change;
+    public static string ChangeOf(string path) =>
+        SystemServices.Current.MapFileAttribute(path, Stat(path, wantsChange: true).Change);
 
     /// <summary>Whether a path leads to a pipe; false when unknown.</summary>
     public static bool IsPipe(string path) => Stat(path).IsPipe;

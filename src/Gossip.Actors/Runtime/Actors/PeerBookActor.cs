@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Akka.Actor;
+using Gossip.Actors.Platform;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Remoting;
 using Gossip.Actors.Transport;

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Gossip.Actors.Diagnostics;
+using Gossip.Actors.Platform;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Storage;
 

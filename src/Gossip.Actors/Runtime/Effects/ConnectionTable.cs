@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
-using System.Security.Cryptography;
 using Akka.Actor;
+using Gossip.Actors.Platform;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Remoting;
 
@@ -116,7 +116,7 @@ internal sealed class ConnectionTable(NodeContext node, NodeFacts facts)
         }
 
         var nonce = new Nonce(
-            BitConverter.ToUInt128(RandomNumberGenerator.GetBytes(16)));
+            BitConverter.ToUInt128(RandomSource.NextBytes(16)));
         return new(link, new PeerSession(
             id, peer, dialedAddress, nonce, node.Self, node.Options, connection.Allowance,
             connection.IsMember)

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Gossip.Actors.Platform;
 using Gossip.Actors.Protocol;
 
 namespace Gossip.Actors.Runtime;

@@ -107,7 +107,7 @@ internal sealed class NodeResources : IAsyncDisposable
             }
 
             var transport = parts.Transport
-                ?? BuiltInTransport.Create(options, own, TimesOf(options), time);
+                ?? parts.CreateTransport(options, own, TimesOf(options), time);
             return new(
                 directory,
                 parts.Signer ?? own,

@@ -1,4 +1,4 @@
-using System.Security.Cryptography;
+using Gossip.Actors.Platform;
 using Gossip.Actors.Protocol;
 
 namespace Gossip.Actors.Storage;
@@ -41,7 +41,7 @@ internal sealed class MemoryLeftTopics(SegmentLength segmentLength)
         var remains = new MemoryTopic(topic.Id, topic.Name, segmentLength)
         {
             PositionGaps = GapOf(topic.Name).Union(held.PositionGaps),
-            History = RandomNumberGenerator.GetHexString(16),
+            History = RandomSource.NextHex(16),
         };
         remains.Advance(held.Generation);
         remains.Commit(new()

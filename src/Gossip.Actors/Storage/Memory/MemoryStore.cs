@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using System.Security.Cryptography;
+using Gossip.Actors.Platform;
 using Gossip.Actors.Protocol;
 
 namespace Gossip.Actors.Storage;
@@ -13,7 +13,7 @@ public sealed class MemoryStore
         IEntryAgeStore, StoreFeatures.ISource
 {
     private readonly Lock _gate = new();
-    private readonly string _id = RandomNumberGenerator.GetHexString(16);
+    private readonly string _id = RandomSource.NextHex(16);
     private readonly SortedDictionary<string, TopicId> _names = new(StringComparer.Ordinal);
     private readonly SortedDictionary<TopicId, MemoryTopic> _topics = [];
     private readonly SortedDictionary<(Did Did, DenylistKind Kind), DenylistEntry> _exclusions = [];

@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using System.Security.Cryptography;
+using Gossip.Actors.Platform;
 using Gossip.Actors.Protocol;
 
 namespace Gossip.Actors.Storage;
@@ -229,7 +229,7 @@ internal static class SqlLeftTopics
         session.Run(
             "UPDATE topics SET position = 0, taken_back = 0, forgotten = 0, forgotten_to = 0, "
             + "history = ?2 WHERE number = ?1",
-            topic.Number, RandomNumberGenerator.GetBytes(8));
+            topic.Number, RandomSource.NextBytes(8));
     }
 
     private static long HighestPosition(SqlSession session, TopicId topic) => (long)session.Scalar(

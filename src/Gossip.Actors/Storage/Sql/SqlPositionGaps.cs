@@ -1,5 +1,5 @@
 using System.Globalization;
-using System.Security.Cryptography;
+using Gossip.Actors.Platform;
 using Gossip.Actors.Protocol;
 
 namespace Gossip.Actors.Storage;
@@ -91,7 +91,7 @@ internal static class SqlPositionGaps
             and var clock && clock > used
             ? clock
             : Math.Max(used, ClockMin)
-                + RandomNumberGenerator.GetInt32(RandomLengthMin, int.MaxValue);
+                + RandomSource.NextInRange(RandomLengthMin, int.MaxValue);
 
     private static long? LastHigh(SqlSession session) =>
         long.TryParse(session.GetMeta(HighKey), CultureInfo.InvariantCulture, out var high)

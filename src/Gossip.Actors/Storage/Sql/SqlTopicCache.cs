@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using System.Data.Common;
-using System.Security.Cryptography;
+using Gossip.Actors.Platform;
 using Gossip.Actors.Protocol;
 
 namespace Gossip.Actors.Storage;
@@ -38,7 +38,7 @@ internal sealed class SqlTopicCache(SqlSession session)
         var used = SqlLeftTopics.PrepareJoin(session, this, topic);
         var added = session.Change(
             "INSERT INTO topics(id, name, history) VALUES(?1, ?2, ?3) ON CONFLICT DO NOTHING",
-            id, topic.Name.Value, RandomNumberGenerator.GetBytes(8));
+            id, topic.Name.Value, RandomSource.NextBytes(8));
         if (session.Scalar("SELECT name FROM topics WHERE id = ?1", id) is null)
         {
             throw CommitValidator.Named(topic);

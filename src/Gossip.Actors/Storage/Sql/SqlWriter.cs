@@ -1,6 +1,7 @@
 using System.Data.Common;
 using System.Threading.Channels;
 using Gossip.Actors.Diagnostics;
+using Gossip.Actors.Platform;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Threading;
 
@@ -28,9 +29,7 @@ internal sealed class SqlWriter
     private readonly Channel<Job> _jobs = Channel.CreateBounded<Job>(
         new BoundedChannelOptions(WaitingMax) { SingleReader = true });
 
-    /// <summary>Wakes the thread; a wait for the channel would spin, and pass the pool.</summary>
-    private readonly AutoResetEvent _queued = new(initialState: false);
-
+    private readonly List<Job> _group = [];
     private readonly ISqlDatabase _database;
     private readonly SqlSession _session;
     private readonly FileWatch _watch;
@@ -40,7 +39,7 @@ internal sealed class SqlWriter
     /// <summary>Null for PostgreSQL, whose log records changes and not whole pages.</summary>
     private readonly SqliteTail? _tail;
 
-    private readonly Task _loop;
+    private readonly IWorkLoop _loop;
     private StoreException? _lost;
     private volatile string? _fault;
 
@@ -50,8 +49,7 @@ internal sealed class SqlWriter
         _topics = new(session);
         _commit = new(session, _topics);
         _tail = session is SqliteSession sqlite ? new(sqlite, _topics, Tail) : null;
-        _loop = Task.Factory.StartNew(
-            Run, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        _loop = SystemServices.Current.StartLoop(RunNext);
     }
 
     /// <summary>The problem; null while writes can succeed.</summary>
@@ -185,8 +183,8 @@ internal sealed class SqlWriter
     public async Task CloseAsync(Action<SqlSession> last)
     {
         _jobs.Writer.Complete();
-        _queued.Set();
-        await _loop.ConfigureAwait(false);
+        _loop.Wake();
+        await _loop.Ended.ConfigureAwait(false);
         try
         {
             if (_lost is null)
@@ -228,7 +226,7 @@ internal sealed class SqlWriter
             throw StoreException.Closed(_database.Name);
         }
 
-        _queued.Set();
+        _loop.Wake();
         await job.Done.ConfigureAwait(false);
     }
 
@@ -271,39 +269,43 @@ internal sealed class SqlWriter
         }
     }
 
-    private void Run()
+    /// <summary>One step of the loop; see <see cref="SystemServices.StartLoop"/>.</summary>
+    private TimeSpan? RunNext()
     {
-        var group = new List<Job>();
-        while (!_jobs.Reader.Completion.IsCompleted)
+        if (_jobs.Reader.Completion.IsCompleted)
         {
-            // After a commit of unknown outcome, nobody knows which payloads count. After a file
-            // was replaced, the payload files may belong to another store.
-            var isReclaimed = _lost is not null
-                || (_watch.Fault is null && _session.Files?.Reclaim() != false);
-            long bytes = 0;
-            while (group.Count < WaitingMax && bytes < GroupBytesMax
-                && _jobs.Reader.TryPeek(out var next) && next.Commit is { } commit)
-            {
-                _jobs.Reader.TryRead(out _);
-                bytes += TailAdmission.SizeOf(commit);
-                group.Add(next);
-            }
-
-            if (group.Count > 0)
-            {
-                Commit(group, bytes);
-                group.Clear();
-            }
-            else if (!_jobs.Reader.TryPeek(out var job))
-            {
-                _queued.WaitOne(isReclaimed ? Timeout.InfiniteTimeSpan : ReclaimInterval);
-            }
-            else if (job.Commit is null)
-            {
-                _jobs.Reader.TryRead(out _);
-                Work(job);
-            }
+            return null;
         }
+
+        // After a commit of unknown outcome, nobody knows which payloads count. After a file
+        // was replaced, the payload files may belong to another store.
+        var isReclaimed = _lost is not null
+            || (_watch.Fault is null && _session.Files?.Reclaim() != false);
+        long bytes = 0;
+        while (_group.Count < WaitingMax && bytes < GroupBytesMax
+            && _jobs.Reader.TryPeek(out var next) && next.Commit is { } commit)
+        {
+            _jobs.Reader.TryRead(out _);
+            bytes += TailAdmission.SizeOf(commit);
+            _group.Add(next);
+        }
+
+        if (_group.Count > 0)
+        {
+            Commit(_group, bytes);
+            _group.Clear();
+        }
+        else if (!_jobs.Reader.TryPeek(out var job))
+        {
+            return isReclaimed ? Timeout.InfiniteTimeSpan : ReclaimInterval;
+        }
+        else if (job.Commit is null)
+        {
+            _jobs.Reader.TryRead(out _);
+            Work(job);
+        }
+
+        return TimeSpan.Zero;
     }
 
     private void Work(Job job)

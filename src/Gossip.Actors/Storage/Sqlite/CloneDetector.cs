@@ -1,3 +1,5 @@
+using Gossip.Actors.Platform;
+
 namespace Gossip.Actors.Storage;
 
 /// <summary>
@@ -78,7 +80,7 @@ internal sealed class CloneDetector(SqliteSession session, string file)
             session.SetMeta("device", identity.Device);
             session.SetMeta("inode", identity.Inode);
             session.SetMeta("machine", identity.Machine);
-            session.SetMeta("boot", FileIdentity.Boot);
+            session.SetMeta("boot", SystemServices.Current.BootId);
         });
         _epochs.Write(epoch);
         session.SetMeta("epoch_file", _epochs.Fingerprint);
@@ -174,7 +176,7 @@ internal sealed class CloneDetector(SqliteSession session, string file)
     private string? WhyChangedSinceCrash(bool isEpochWritten) =>
         isEpochWritten && Get("epoch_file") is { } written && written != _epochs.Fingerprint
             ? "it was restored from a copy that was made while the node was running"
-        : Get("boot") is { } boot && boot != FileIdentity.Boot
+        : Get("boot") is { } boot && boot != SystemServices.Current.BootId
             ? "the machine stopped while the node was running, and a power failure cannot be "
                 + "distinguished from a restored disk snapshot"
         : null;

@@ -1,5 +1,5 @@
-using System.Security.Cryptography;
 using Gossip.Actors;
+using Gossip.Actors.Packages;
 
 namespace Gossip.AspNetCore.SignalR.Instances;
 
@@ -21,7 +21,7 @@ internal sealed class InstanceContext(
     public ILogger Logger => logger;
 
     /// <summary>Tells this run from other instances, and from earlier runs of this one.</summary>
-    public long Run { get; } = BitConverter.ToInt64(RandomNumberGenerator.GetBytes(sizeof(long)));
+    public long Run { get; } = NodeRandom.NextInt64();
 
     /// <summary>The monotonic time since the start. The backplane never reads the date.</summary>
     public TimeSpan Now => time.GetElapsedTime(_started);

@@ -1,4 +1,5 @@
 using Gossip.Actors.Keys;
+using Gossip.Actors.Platform;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Runtime;
 using Gossip.Actors.Storage;

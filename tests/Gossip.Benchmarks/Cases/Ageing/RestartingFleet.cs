@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Gossip.Actors.Keys;
+using Gossip.Actors.Platform;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Runtime;
 using Gossip.Actors.Storage;

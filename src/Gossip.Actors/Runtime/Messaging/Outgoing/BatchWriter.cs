@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using System.Security.Cryptography;
+using Gossip.Actors.Platform;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Threading;
 
@@ -156,7 +156,7 @@ internal sealed class BatchWriter(MessageTypes types, GossipLimitOptions sizes, 
                 && MessageExpiry.Parse(due) is not null;
             if (message is { IsDelayed: true, IdSource: IdSource.None })
             {
-                var id = RandomNumberGenerator.GetHexString(32, lowercase: true);
+                var id = RandomSource.NextHex(32);
                 message.SetId(id, IdSource.Caller);
             }
         }
