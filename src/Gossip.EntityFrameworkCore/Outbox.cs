@@ -1,4 +1,5 @@
 using Gossip.Actors;
+using Gossip.Actors.Packages;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.Extensions.DependencyInjection;
@@ -11,6 +12,7 @@ internal sealed class Outbox
 {
     private readonly Type _context;
     private readonly IServiceProvider _services;
+    private readonly TimeProvider? _time;
 
     public Outbox(string name, Type context, DbOutboxOptions options, IServiceProvider services)
     {
@@ -18,7 +20,7 @@ internal sealed class Outbox
         _services = services;
         Name = name;
         Options = options;
-        Time = services.GetService<TimeProvider>() ?? TimeProvider.System;
+        _time = services.GetService<TimeProvider>();
         Logger = services.GetRequiredService<ILoggerFactory>().CreateLogger(OutboxLog.Category);
         Commits = new(this);
         Monitor = new(this);
@@ -29,7 +31,8 @@ internal sealed class Outbox
 
     public DbOutboxOptions Options { get; }
 
-    public TimeProvider Time { get; }
+    /// <summary>The registered clock, or else that of <see cref="Node"/>.</summary>
+    public TimeProvider Time => _time ?? Clocks.Of(Node);
 
     public ILogger Logger { get; }
 

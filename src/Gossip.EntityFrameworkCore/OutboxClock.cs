@@ -1,3 +1,4 @@
+using Gossip.Actors.Packages;
 using Microsoft.EntityFrameworkCore;
 
 namespace Gossip.EntityFrameworkCore;
@@ -15,7 +16,6 @@ internal sealed class OutboxClock(Outbox outbox)
 
     private const long SampleLifetimeMilliseconds = 60_000;
 
-    private readonly long _start = outbox.Time.GetTimestamp();
     private volatile Sample? _sample;
 
     /// <summary>The time for new rows.</summary>
@@ -38,14 +38,14 @@ internal sealed class OutboxClock(Outbox outbox)
 
     private long LocalNow => outbox.Time.GetUtcNow().ToUnixTimeMilliseconds();
 
-    private long Elapsed => (long)outbox.Time.GetElapsedTime(_start).TotalMilliseconds;
+    private long Elapsed => (long)outbox.Time.GetElapsedTime(0).TotalMilliseconds;
 
     /// <summary>Reads the database's clock, unless the last reading still agrees.</summary>
     /// <remarks>An application that supplies its own time, as in a test, decides alone.</remarks>
     public async Task CompareAsync(DbContext db, CancellationToken stop)
     {
         var isRecent = Elapsed - _sample?.At < SampleLifetimeMilliseconds;
-        var isReal = outbox.Time == TimeProvider.System || outbox.Options.ComparesAnyClock;
+        var isReal = outbox.Time == Clocks.Default || outbox.Options.ComparesAnyClock;
         if (!isReal || (isRecent && DatabaseOffset is null)
             || Providers.ClockQueryOf(db) is not { } query)
         {
@@ -58,7 +58,7 @@ internal sealed class OutboxClock(Outbox outbox)
         _sample = new(times[0] - elapsed, elapsed);
     }
 
-    /// <summary>What the database's clock showed when this one was created, as read at a time.
+    /// <summary>What the database's clock showed at this one's timestamp 0, as read at a time.
     /// </summary>
     private sealed record Sample(long Origin, long At);
 }

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Gossip.Actors;
 using Gossip.Actors.Hosting;
+using Gossip.Actors.Packages;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -11,6 +12,7 @@ namespace Gossip.FusionCache;
 /// <summary>Connects the backplanes of an application to its node and to its shutdown.</summary>
 internal sealed class BackplaneHost(IServiceProvider services) : IHostedLifecycleService
 {
+    private readonly TimeProvider? _time = services.GetService<TimeProvider>();
     private readonly ConcurrentDictionary<GossipBackplane, bool> _backplanes = [];
     private volatile bool _isStopping;
     private volatile bool _hasStarted;
@@ -23,7 +25,8 @@ internal sealed class BackplaneHost(IServiceProvider services) : IHostedLifecycl
     /// <summary>Because it is injected, the node stops after all hosted services.</summary>
     public IGossipPublisher Publisher { get; } = services.GetRequiredService<IGossipPublisher>();
 
-    public TimeProvider Time { get; } = services.GetService<TimeProvider>() ?? TimeProvider.System;
+    /// <summary>The registered clock, or else the node's. Use it only once the node runs.</summary>
+    public TimeProvider Time => _time ?? Clocks.Of(Gossip.Node);
 
     public ILogger Logger { get; } =
         services.GetService<ILoggerFactory>()?.CreateLogger(BackplaneLog.Category)

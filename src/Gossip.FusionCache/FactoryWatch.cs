@@ -22,9 +22,7 @@ internal sealed class FactoryWatch(IFusionCacheMemoryLocker locker) : IFusionCac
         && LastRelease.Value is { } release
         && release.Key == notification.Key
         && notification.Timestamp < release.Timestamp
-        && release.Timestamp <= Now;
-
-    private static long Now => TimeProvider.System.GetUtcNow().UtcTicks;
+        && release.Timestamp <= LocalCache.Now;
 
     public ValueTask<object?> AcquireLockAsync(
         string cacheName, string cacheInstanceId, string operationId, string key, TimeSpan timeout,
@@ -41,7 +39,7 @@ internal sealed class FactoryWatch(IFusionCacheMemoryLocker locker) : IFusionCac
         ILogger? logger)
     {
         locker.ReleaseLock(cacheName, cacheInstanceId, operationId, key, lockObj, logger);
-        LastRelease.Value = new(key, Now);
+        LastRelease.Value = new(key, LocalCache.Now);
     }
 
     public void Dispose() => locker.Dispose();

@@ -32,7 +32,7 @@ internal sealed class GossipBackplane : IFusionCacheBackplane
     {
         (_host, _cache) = (host, cache);
         _markers = new(cache, options, Notify);
-        _local = new(cache, options, memory, _markers, NotifyAsync, host.Logger);
+        _local = new(cache, options, memory, _markers, NotifyAsync, host);
         _sender = new(host, cache.CacheName);
         host.Add(this);
     }

@@ -21,7 +21,9 @@ internal sealed class KeyLocks : IFusionCacheMemoryLocker
         var (semaphore, isHeld) = (AddUser(key), false);
         try
         {
+#pragma warning disable RS0030 // The timeout is FusionCache's, which always uses real time.
             isHeld = await semaphore.WaitAsync(timeout, token).ConfigureAwait(false);
+#pragma warning restore RS0030
             return isHeld ? semaphore : null;
         }
         finally

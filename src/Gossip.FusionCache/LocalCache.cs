@@ -17,7 +17,7 @@ namespace Gossip.FusionCache;
 /// </remarks>
 internal sealed class LocalCache(
     IFusionCache cache, FusionCacheOptions options, MemoryCache memory, TagMarkers markers,
-    Func<BackplaneMessage, ValueTask> notify, ILogger logger)
+    Func<BackplaneMessage, ValueTask> notify, BackplaneHost host)
 {
     /// <summary>Clocks that differ by less cost too few cache hits for a warning.</summary>
     private static readonly TimeSpan ClockToleranceMax = TimeSpan.FromSeconds(5);
@@ -51,8 +51,10 @@ internal sealed class LocalCache(
 
     public string Name => cache.CacheName;
 
-    /// <summary>FusionCache always uses the system's clock.</summary>
-    private static long Now => TimeProvider.System.GetUtcNow().UtcTicks;
+#pragma warning disable RS0030 // FusionCache always uses the system's clock.
+    /// <summary>The time as FusionCache writes it into its timestamps.</summary>
+    public static long Now => TimeProvider.System.GetUtcNow().UtcTicks;
+#pragma warning restore RS0030
 
     /// <summary>Records a change that this cache has made, and returns it as it must be sent.
     /// </summary>
@@ -157,7 +159,7 @@ internal sealed class LocalCache(
         foreach (var tag in markers.ClearTags)
         {
             var time = await cache.GetOrDefaultAsync(markers.KeyOf(tag), 0L, read, stop).AsTask()
-                .WaitAsync(ReadTimeMax, TimeProvider.System, stop).ConfigureAwait(false);
+                .WaitAsync(ReadTimeMax, host.Time, stop).ConfigureAwait(false);
             if (time > 0)
             {
                 markers.Raise(tag, time);
@@ -181,7 +183,7 @@ internal sealed class LocalCache(
         _notifying = notify(notification.ToMessage()).AsTask();
         try
         {
-            await _notifying.WaitAsync(ReadTimeMax, TimeProvider.System, stop)
+            await _notifying.WaitAsync(ReadTimeMax, host.Time, stop)
                 .ConfigureAwait(false);
             return true;
         }
@@ -284,7 +286,8 @@ internal sealed class LocalCache(
         if (Interlocked.Read(ref _highest) > Now)
         {
             Interlocked.Exchange(ref _highest, 0);
-            logger.EntriesDropped(LogLevel.Warning, Name, DropEntries(), "the clock has gone back");
+            host.Logger.EntriesDropped(
+                LogLevel.Warning, Name, DropEntries(), "the clock has gone back");
         }
     }
 
@@ -294,7 +297,7 @@ internal sealed class LocalCache(
         var lead = TimeSpan.FromTicks(timestamp - Now);
         if (lead > ClockToleranceMax && !Interlocked.Exchange(ref _hasWarnedOfClock, true))
         {
-            logger.ClockAhead(Name, lead);
+            host.Logger.ClockAhead(Name, lead);
         }
     }
 

@@ -1,5 +1,6 @@
 using System.IO.Pipelines;
 using Gossip.Actors;
+using Gossip.Actors.Packages;
 using Gossip.Mqtt.Administration;
 using Gossip.Mqtt.Connections;
 using Gossip.Mqtt.Hosting;
@@ -61,7 +62,7 @@ public sealed class MqttListener : IMqttClientAdministration, IAsyncDisposable
     /// <param name="node">The node that stores the messages and sessions.</param>
     /// <param name="options">By default, anybody on this machine can use port 1883.</param>
     /// <param name="logs">Receives the log, in the category <c>Gossip.Mqtt</c>.</param>
-    /// <param name="time">The node's clock. The default is that of the system.</param>
+    /// <param name="time">The listener's clock. The default is the node's.</param>
     /// <param name="cancellationToken">Cancels the start, not the listener.</param>
     /// <exception cref="ArgumentException">The name of a topic is invalid.</exception>
     /// <exception cref="GossipException">
@@ -79,7 +80,7 @@ public sealed class MqttListener : IMqttClientAdministration, IAsyncDisposable
     {
         ArgumentNullException.ThrowIfNull(node);
         options ??= new();
-        time ??= TimeProvider.System;
+        time ??= Clocks.Of(node);
         ThrowIfUnsafe(node, options);
         var logger = (logs ?? NullLoggerFactory.Instance).CreateLogger(MqttLog.Category);
         NodeLimits.WarnOfDefeated(options, node.PayloadLimit, logger);

@@ -3,7 +3,7 @@ using System.Globalization;
 namespace Gossip.TestKit;
 
 /// <summary>Limits a wait, and says what was missing when the time is over.</summary>
-internal sealed class Deadline
+internal sealed class Deadline(TimeProvider time)
 {
     public static readonly TimeSpan Default = TimeSpan.FromSeconds(30);
 
@@ -30,8 +30,8 @@ internal sealed class Deadline
         Func<CancellationToken, Task<T>> wait, Func<Task<string>> describe, CancellationToken stop)
     {
         var timeout = Timeout;
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        limit.CancelAfter(timeout);
+        using var late = new CancellationTokenSource(timeout, time);
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(stop, late.Token);
         try
         {
             return await wait(limit.Token).ConfigureAwait(false);
@@ -66,7 +66,7 @@ internal sealed class Deadline
         {
             while ((missing = await findMissing().ConfigureAwait(false)).Count > 0)
             {
-                await Task.Delay(PollInterval, TimeProvider.System, limit).ConfigureAwait(false);
+                await Task.Delay(PollInterval, time, limit).ConfigureAwait(false);
             }
         }
     }

@@ -12,12 +12,13 @@ public sealed class TestCluster : IAsyncDisposable
     /// <summary>Each node has an actor system and a connection to every other node.</summary>
     internal const int NodesMax = 32;
 
-    private readonly Deadline _deadline = new();
+    private readonly Deadline _deadline;
 
     internal TestCluster(TestNetwork network, MessageTypes? messages, TestClusterOptions? options)
     {
         Network = network;
         var (types, chosen) = (messages ?? new(), options ?? new());
+        _deadline = new(chosen.Time);
         Nodes = [.. Enumerable.Range(0, network.NodeCount).Select(NodeAt)];
 
         TestNode NodeAt(int index) => new(index, this, network, _deadline, types, chosen);

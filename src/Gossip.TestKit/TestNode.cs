@@ -279,12 +279,12 @@ public sealed class TestNode : IGossipPublisher, IGossipSubscriber, IGossipReque
         {
             Store = Store,
             Signer = _signer,
-            Transport = _network.TransportOf(Index, _signer.Self, options),
+            Transport = _network.TransportOf(Index, _signer.Self, options, _options.Time),
             Messages = _messages = messages ?? _messages,
             Akka = RetainedPersistence.Config,
         };
         var node = _node = await GossipNode.StartAsync(
-            options, dependencies, _options.LoggerFactory, TimeProvider.System, cancellationToken)
+            options, dependencies, _options.LoggerFactory, _options.Time, cancellationToken)
             .ConfigureAwait(false);
         foreach (var actor in _actors.Values)
         {

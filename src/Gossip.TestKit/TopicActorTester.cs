@@ -1,6 +1,7 @@
 using System.Runtime.ExceptionServices;
 using Akka.Actor;
 using Gossip.Actors;
+using Gossip.Actors.Packages;
 using Gossip.Actors.Runtime;
 using Gossip.TestKit.Tester;
 
@@ -13,7 +14,7 @@ namespace Gossip.TestKit;
 public sealed class TopicActorTester : IAsyncDisposable
 {
     private readonly StandaloneActor _actor;
-    private readonly Deadline _deadline = new();
+    private readonly Deadline _deadline = new(Clocks.Default);
     private Func<TopicActor> _create;
     private MessageTypes _messages;
 

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Gossip.Actors;
+using Gossip.Actors.Packages;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -31,7 +32,7 @@ public sealed record TopicActorTesterOptions
     public ActorSystem? System { get; init; }
 
     /// <summary>The clock that gives messages their time.</summary>
-    public TimeProvider TimeProvider { get; init; } = TimeProvider.System;
+    public TimeProvider TimeProvider { get; init; } = Clocks.Default;
 
     /// <summary>Receives what a node would log. By default it is discarded.</summary>
     public ILoggerFactory LoggerFactory { get; init; } = NullLoggerFactory.Instance;

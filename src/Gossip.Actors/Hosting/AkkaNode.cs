@@ -2,6 +2,7 @@ using Akka.Actor;
 using Akka.Actor.Setup;
 using Akka.DependencyInjection;
 using Akka.Hosting;
+using Gossip.Actors.Packages;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 
@@ -30,8 +31,9 @@ internal sealed class AkkaNode(OptionsSource source, bool expectsServices) : Set
         var parts = builder.PartsOf(new NoServices());
 
         // Akka.Hosting creates the actor system synchronously, and needs the setup for it.
+        // It passes no services, so a registered clock is out of reach.
         var setup = GossipSetup
-            .PrepareAsync(source.Options, parts, TimeProvider.System, CancellationToken.None)
+            .PrepareAsync(source.Options, parts, Clocks.Default, CancellationToken.None)
             .GetAwaiter().GetResult();
         var starter = new AkkaNode(source, expectsServices);
         akka.AddSetup(setup)

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Hosting;
+using Gossip.Actors.Packages;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -115,7 +116,7 @@ internal sealed class GossipService : IHostedLifecycleService, IAsyncDisposable
         var source = sourceOf(_services);
         var parts = _builder.PartsOf(_services);
         var logs = _services.GetService<ILoggerFactory>() ?? NullLoggerFactory.Instance;
-        var time = _services.GetService<TimeProvider>() ?? TimeProvider.System;
+        var time = Clocks.Of(_services);
         var logger = logs.CreateLogger(HostingLog.Category);
         source.Review(_services, hocon: null).ForEach(logger.SettingIgnored);
 

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using Akka;
 using Akka.Actor;
+using Gossip.Actors.Packages;
 using Microsoft.Extensions.Hosting;
 
 namespace Gossip.Actors.Hosting;
@@ -29,9 +30,14 @@ internal sealed class SubscriberDrain
     private readonly HashSet<Task> _readers = [];
     private bool _isRegistered;
 
-    public SubscriberDrain(HostedGossip hosted, IHostApplicationLifetime? host = null)
+    /// <summary>The node's clock, once a reader has reached the node.</summary>
+    private volatile TimeProvider _time;
+
+    public SubscriberDrain(
+        HostedGossip hosted, IServiceProvider services, IHostApplicationLifetime? host = null)
     {
         _hosted = hosted;
+        _time = Clocks.Of(services);
 
         // The code that follows a reader's loop must not run on the thread that stops the host.
         host?.ApplicationStopping.Register(() => _ = _begun.CancelAsync());
@@ -51,10 +57,10 @@ internal sealed class SubscriberDrain
     {
         if (HasBegun)
         {
-            // The host's shutdown follows the real clock, also if the node has another one.
             stop.ThrowIfCancellationRequested();
-            await Task.Delay(LateReaderPause, TimeProvider.System, stop)
-                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            var time = _time;
+            var pause = Task.Delay(LateReaderPause, time, stop);
+            await Clocks.WaitInShutdownAsync(pause, LateReaderPause, time).ConfigureAwait(false);
             yield break;
         }
 
@@ -80,6 +86,7 @@ internal sealed class SubscriberDrain
         try
         {
             var node = await _hosted.StartAsync(stop).ConfigureAwait(false);
+            _time = node.Time;
             JoinShutdownOf(node);
             return node;
         }

@@ -1,6 +1,5 @@
 using System.Buffers.Binary;
 using System.Collections.Immutable;
-using System.Diagnostics;
 using System.Runtime.InteropServices;
 using Akka.Remote.Transport;
 using Google.Protobuf;
@@ -39,7 +38,7 @@ internal sealed class Association : AssociationHandle
     private Task _reading = Task.CompletedTask;
     private bool _hasReportedParts;
 
-    /// <summary>The <see cref="Stopwatch"/> time when the reader last waited for a frame.</summary>
+    /// <summary>The <see cref="HandOff.Now"/> when the reader last waited for a frame.</summary>
     private long _caughtUpAt;
 
     private readonly Lock _gate = new();
@@ -280,7 +279,7 @@ internal sealed class Association : AssociationHandle
             return null;
         }
 
-        _caughtUpAt = waits ? Stopwatch.GetTimestamp() : _caughtUpAt;
+        _caughtUpAt = waits ? HandOff.Now : _caughtUpAt;
         var frame = _envelopes.Expand(read);
         var pdu = RemotePdu.Read(frame);
 

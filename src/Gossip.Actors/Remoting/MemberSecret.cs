@@ -24,7 +24,9 @@ internal static class MemberSecret
             return false;
         }
 
+#pragma warning disable RS0030 // A secret that is kept in a file must never come from a seed.
         var secret = Convert.ToBase64String(RandomNumberGenerator.GetBytes(GeneratedBytes));
+#pragma warning restore RS0030
         try
         {
             return ExclusiveFile.TryCreate(path, secret + "\n");

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using Gossip.Actors.Platform;
-using Gossip.Actors.Runtime;
 using Microsoft.Extensions.Logging;
 
 namespace Gossip.Actors.Requests;

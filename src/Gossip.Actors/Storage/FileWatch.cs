@@ -137,6 +137,7 @@ internal sealed class FileWatch
             var changed = FileIdentity.ChangeOf(path) is { Length: > 0 } known ? known
                 : new DirectoryInfo(path) is { Exists: true } info ? $"{info.LastWriteTimeUtc:O}"
                 : "";
+#pragma warning disable RS0030 // The timestamps of files follow the system's clock.
             if (changed != _changed)
             {
                 (_changed, _changeSeenAt, _isVerified) = (changed, Stopwatch.GetTimestamp(), false);
@@ -148,6 +149,7 @@ internal sealed class FileWatch
             }
 
             var isSettled = Stopwatch.GetElapsedTime(_changeSeenAt) > ClockTick;
+#pragma warning restore RS0030
             var problem = Files.Values.Select(file => file.FindProblem())
                 .FirstOrDefault(found => found is not null);
             _isVerified = isSettled && problem is null;

@@ -26,8 +26,12 @@ internal static class HandOff
     [ThreadStatic]
     private static IThreadPoolWorkItem? _next;
 
-    /// <summary>Whether work that began at a <see cref="Stopwatch"/> time may go on.</summary>
+#pragma warning disable RS0030 // A turn shares out real processor time, among all nodes.
+    public static long Now => Stopwatch.GetTimestamp();
+
+    /// <summary>Whether work that began at an earlier <see cref="Now"/> may go on.</summary>
     public static bool HasTimeLeft(long start) => Stopwatch.GetElapsedTime(start) < TurnMax;
+#pragma warning restore RS0030
 
     /// <summary>Runs an item after the current one on this thread, or else in the pool.</summary>
     public static void Schedule(IThreadPoolWorkItem work)
@@ -74,7 +78,7 @@ internal static class HandOff
     /// </summary>
     public static void RunWhileFree<T>(Action<T> action, T state, Func<bool> isFree)
     {
-        var start = Stopwatch.GetTimestamp();
+        var start = Now;
         _isInTurn = true;
         try
         {

@@ -1,4 +1,5 @@
 using Gossip.Actors;
+using Gossip.Actors.Packages;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
 
@@ -65,7 +66,7 @@ internal sealed class BackplaneService : IHostedLifecycleService, IDisposable
 
         var node = services.GetRequiredService<GossipNode>();
         await node.ResolveStartAsync(topic, StartAt.Now, stop).ConfigureAwait(false);
-        var time = services.GetService<TimeProvider>() ?? TimeProvider.System;
+        var time = services.GetService<TimeProvider>() ?? Clocks.Of(node);
         var logger = services.GetRequiredService<ILoggerFactory>()
             .CreateLogger(typeof(Backplane).Namespace!);
         var backplane = new Backplane(new(node, topic, options.InstanceTimeout, time, logger));

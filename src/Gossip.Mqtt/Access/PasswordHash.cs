@@ -19,7 +19,9 @@ internal sealed class PasswordHash
     private const int Argon2PassesMax = 32;
     private const int Argon2LanesMax = 64;
 
+#pragma warning disable RS0030 // This secret belongs to the process, not to a node.
     private static readonly byte[] ProcessKey = RandomNumberGenerator.GetBytes(Sha512Bytes);
+#pragma warning restore RS0030
 
     private readonly byte[] _expected;
     private readonly Func<byte[], byte[]> _compute;

@@ -156,7 +156,9 @@ internal sealed class ClientConnection(ListenerParts parts, ClientLink link) : I
 
         parts.Context.Reports.ReportDisconnect(
             _control.Client, _control.CloseReason!.Value, receiver.HasDisconnected);
+#pragma warning disable RS0030 // The source was created with the node's clock.
         _abort.CancelAfter(CloseTimeout);
+#pragma warning restore RS0030
         await publishes.CloseAsync().ConfigureAwait(false);
         sender.Bridge?.AdvanceCursor();
         sender.Finish();
@@ -165,7 +167,9 @@ internal sealed class ClientConnection(ListenerParts parts, ClientLink link) : I
 
     private async Task SendLastPacketAsync()
     {
+#pragma warning disable RS0030 // The source was created with the node's clock.
         _abort.CancelAfter(Linger);
+#pragma warning restore RS0030
         await (_sending ?? Task.CompletedTask).ConfigureAwait(false);
         var last = _control.CloseReason is not ({ } reason and not Reason.Success) ? null
             : _sending is null ? Replies.RefuseConnect(reason, _reader.IsVersion5)

@@ -1,5 +1,6 @@
 using Gossip.Actors;
 using Gossip.Actors.Hosting;
+using Gossip.Actors.Packages;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
@@ -42,6 +43,11 @@ internal sealed class MqttService(IServiceProvider services, Func<MqttOptions> o
     /// </summary>
     public async Task StoppingAsync(CancellationToken cancellationToken)
     {
+        if (_listener?.Parts.Context.Time is not { } time)
+        {
+            return;
+        }
+
         var stopping = DisposeAsync().AsTask();
         try
         {
@@ -49,8 +55,7 @@ internal sealed class MqttService(IServiceProvider services, Func<MqttOptions> o
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {
-            await stopping.WaitAsync(LateStopMax, TimeProvider.System, CancellationToken.None)
-                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Clocks.WaitInShutdownAsync(stopping, LateStopMax, time).ConfigureAwait(false);
         }
     }
 

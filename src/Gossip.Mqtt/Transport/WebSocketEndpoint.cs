@@ -46,7 +46,9 @@ internal sealed class WebSocketEndpoint(Func<ClientLink, Task> serve, TimeProvid
             Ticket = http.Features.Get<PendingConnections.Ticket>(),
         }).ConfigureAwait(false);
 
+#pragma warning disable RS0030 // The source was created with the node's clock.
         closing.CancelAfter(CloseTimeout);
+#pragma warning restore RS0030
         await input.Reader.CompleteAsync().ConfigureAwait(false);
         await Task.WhenAll(receiving, CloseAsync(socket, closing.Token))
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

@@ -36,8 +36,8 @@ internal sealed class TestNetwork(int nodes, string[]? sites = null)
         },
     };
 
-    public ITransport TransportOf(int node, Did self, GossipOptions options) => new MemoryTransport(
-        _memory, NameOf(node), self, options.Times, options.Sizes, TimeProvider.System);
+    public ITransport TransportOf(int node, Did self, GossipOptions options, TimeProvider time) =>
+        new MemoryTransport(_memory, NameOf(node), self, options.Times, options.Sizes, time);
 
     public void Partition(int[] side)
     {

@@ -17,7 +17,9 @@ internal class TransportRig(string address, TransportFactory create) : IDisposab
     /// <summary>Only a check that fails takes this long.</summary>
     public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(20);
 
+#pragma warning disable RS0030 // The transport under test may use a real network.
     private readonly CancellationTokenSource _deadline = new(Timeout);
+#pragma warning restore RS0030
 
     public P256Signer One { get; } = P256Signer.Generate();
 

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Gossip.Actors;
+using Gossip.Actors.Packages;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Runtime;
 
@@ -42,7 +43,8 @@ internal sealed class StandaloneActor : IAsyncDisposable
             _system.ActorOf(AkkaLog.Of(Log));
         }
 
-        var (self, time) = (LocalTopics.Author, TimeProvider.System);
+        // The clock in the options only dates messages, and may stand still.
+        var (self, time) = (LocalTopics.Author, Clocks.Default);
         _node = new(new(self, 1, "test", ""), NodeOptions, new(time), Log, default);
         _outputs = new(NodeOptions, new(self, _node.Now.UnixMilliseconds), time);
         Topics = new(_system, _outputs.Watermarks, options.TimeProvider);

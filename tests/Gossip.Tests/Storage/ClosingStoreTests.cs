@@ -13,7 +13,8 @@ public sealed class ClosingStoreTests : IDisposable
     public async Task A_late_check_does_not_report_the_files_that_closing_has_changed()
     {
         var store = SqliteStore.Open(
-            Path.Combine(_directory.FullName, SqliteStore.FileName), SqliteSchema.Migrations);
+            Path.Combine(_directory.FullName, SqliteStore.FileName), SqliteSchema.Migrations,
+            TimeProvider.System);
         await store.DisposeAsync();
 
         Assert.Null(store.Watch.CheckAll());

@@ -130,7 +130,7 @@ public sealed class SqliteMovedTests : SqliteTestBase
         using var session = SqliteSession.OpenWriter(DbFile);
 
         Assert.Contains(
-            "does not show", new CloneDetector(session, DbFile).Enter(found),
+            "does not show", new CloneDetector(session, DbFile).Enter(found, TimeProvider.System),
             StringComparison.Ordinal);
         Assert.Null(session.Scalar("SELECT own_incarnation FROM topics"));
     }
@@ -151,8 +151,9 @@ public sealed class SqliteMovedTests : SqliteTestBase
         await File.WriteAllLinesAsync(EpochFile, [epoch, "sealed"]);
         using var session = SqliteSession.OpenWriter(DbFile);
 
-        var reason = new CloneDetector(session, DbFile)
-            .Enter(new(HasWriteAheadLog: closed == "no", false, Change: "") { Stamp = stamp });
+        var reason = new CloneDetector(session, DbFile).Enter(
+            new(HasWriteAheadLog: closed == "no", false, Change: "") { Stamp = stamp },
+            TimeProvider.System);
 
         Assert.Equal(isKept, reason is null);
         Assert.Equal(isKept, session.Scalar("SELECT own_incarnation FROM topics") is not null);

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Akka.Actor;
 using Akka.Persistence.Query;
+using Gossip.Actors.Packages;
 
 namespace Gossip.Actors;
 
@@ -74,8 +75,11 @@ public sealed record OutboxOptions
     /// </summary>
     public Acks Acks { get; init; } = Acks.Local;
 
-    /// <summary>The clock that measures <see cref="LateCommitWindow"/>.</summary>
-    internal TimeProvider Time { get; init; } = TimeProvider.System;
+    /// <summary>
+    /// The clock that measures <see cref="LateCommitWindow"/>. It is not the node's, because the
+    /// journal's commits take real time.
+    /// </summary>
+    internal TimeProvider Time { get; init; } = Clocks.Default;
 
     /// <summary>The id under which the outbox stores its progress.</summary>
     internal string PersistenceId => $"gossip-outbox-{Name}";

@@ -148,7 +148,9 @@ internal sealed class LocalWorker(
         if (Interlocked.Exchange(ref _isLeaving, 1) == 0)
         {
             var grace = options.LeaveTimeout < graceMax ? options.LeaveTimeout : graceMax;
+#pragma warning disable RS0030 // The source was created with the node's clock.
             _abort.CancelAfter(grace);
+#pragma warning restore RS0030
 
             // A canceled handler gets a moment to return. If the call fails, the worker has ended
             // with its state machine.

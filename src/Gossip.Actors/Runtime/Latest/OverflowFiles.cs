@@ -45,9 +45,11 @@ internal sealed class OverflowFiles(string? directory)
 
     private SafeFileHandle CreateFile()
     {
+#pragma warning disable RS0030 // The name is deleted at once, so nothing depends on it.
         var path = directory is null
             ? Path.GetTempFileName()
             : Path.Combine(directory, $"latest-{Path.GetRandomFileName()}");
+#pragma warning restore RS0030
         var file =
             File.OpenHandle(path, FileMode.Create, FileAccess.ReadWrite, FileShare.Delete);
         File.Delete(path);

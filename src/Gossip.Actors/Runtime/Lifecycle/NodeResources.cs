@@ -99,7 +99,7 @@ internal sealed class NodeResources : IAsyncDisposable
             var hasRunBefore = directory is not null && parts.Signer is null && !hasNewKey
                 && !UnusedKeyMark.Applies(directory.Path, own.Self);
             store = parts.Store
-                ?? await OpenStoreAsync(directory?.Path, options.Database, hasRunBefore, stop)
+                ?? await OpenStoreAsync(directory?.Path, options.Database, hasRunBefore, time, stop)
                     .ConfigureAwait(false);
             if (directory is not null)
             {
@@ -209,12 +209,13 @@ internal sealed class NodeResources : IAsyncDisposable
     }
 
     private static async Task<IEntryStore> OpenStoreAsync(
-        string? directory, string? database, bool hasRunBefore, CancellationToken stop)
+        string? directory, string? database, bool hasRunBefore, TimeProvider time,
+        CancellationToken stop)
     {
         if (database is not null)
         {
             return directory is null || !File.Exists(Path.Combine(directory, SqliteStore.FileName))
-                ? await PostgresStore.OpenAsync(database, directory, hasRunBefore, stop)
+                ? await PostgresStore.OpenAsync(database, directory, hasRunBefore, time, stop)
                     .ConfigureAwait(false)
                 : throw new GossipException(
                     "directory-unusable",
@@ -247,7 +248,8 @@ internal sealed class NodeResources : IAsyncDisposable
                 + "directory.");
         }
 
-        return await SqliteStore.OpenAsync(directory, hasRunBefore, stop).ConfigureAwait(false);
+        return await SqliteStore.OpenAsync(directory, hasRunBefore, time, stop)
+            .ConfigureAwait(false);
     }
 
     /// <summary>

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Cluster;
 using Akka.Configuration;
+using Gossip.Actors.Packages;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Remoting;
 using Microsoft.Extensions.Logging;
@@ -99,7 +100,7 @@ internal sealed class NodeSystem : IAsyncDisposable
         if (_membership is not null)
         {
             System.Stop(_membership);
-            await LeaveAsync(Cluster.Get(System)).ConfigureAwait(false);
+            await LeaveAsync(Cluster.Get(System), _connections.Time).ConfigureAwait(false);
         }
 
         await System.Terminate().ConfigureAwait(false);
@@ -109,7 +110,7 @@ internal sealed class NodeSystem : IAsyncDisposable
     /// Leaves the cluster. That needs the agreement of all members, which a dead one cannot give;
     /// then this node marks itself as down, which needs none.
     /// </summary>
-    private static async Task LeaveAsync(Cluster cluster)
+    private static async Task LeaveAsync(Cluster cluster, TimeProvider time)
     {
         // A node that has not joined cannot leave, and would wait for ever.
         if (cluster.IsTerminated || cluster.State.Members.IsEmpty)
@@ -118,13 +119,11 @@ internal sealed class NodeSystem : IAsyncDisposable
         }
 
         var left = cluster.LeaveAsync();
-        await left.WaitAsync(LeaveTimeout)
-            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Clocks.WaitInShutdownAsync(left, LeaveTimeout, time).ConfigureAwait(false);
         if (!left.IsCompleted)
         {
             cluster.Down(cluster.SelfAddress);
-            await left.WaitAsync(DownTimeout)
-                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Clocks.WaitInShutdownAsync(left, DownTimeout, time).ConfigureAwait(false);
         }
     }
 

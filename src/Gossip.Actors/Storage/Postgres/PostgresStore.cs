@@ -1,3 +1,5 @@
+using Gossip.Actors.Packages;
+
 namespace Gossip.Actors.Storage;
 
 /// <summary>
@@ -40,13 +42,13 @@ public sealed class PostgresStore : SqlStore
     /// <exception cref="StoreException">Says what is wrong and what to do.</exception>
     public static Task<PostgresStore> OpenAsync(
         string connectionString, string? dataDirectory, CancellationToken stop) =>
-        OpenAsync(connectionString, dataDirectory, hasRunBefore: false, stop);
+        OpenAsync(connectionString, dataDirectory, hasRunBefore: false, Clocks.Default, stop);
 
     /// <summary>As above. For a node that has run before, a new store is a lost one.</summary>
     internal static Task<PostgresStore> OpenAsync(
-        string connectionString, string? dataDirectory, bool hasRunBefore,
+        string connectionString, string? dataDirectory, bool hasRunBefore, TimeProvider time,
         CancellationToken stop) =>
-        Task.Run(() => Open(new(connectionString), dataDirectory, hasRunBefore), stop);
+        Task.Run(() => Open(new(connectionString), dataDirectory, hasRunBefore, time), stop);
 
     private protected override Task ConfirmCommitsAsync(CancellationToken stop) =>
         _writing.IsUnconfirmed
@@ -61,7 +63,7 @@ public sealed class PostgresStore : SqlStore
     });
 
     private static PostgresStore Open(
-        PostgresDatabase database, string? dataDirectory, bool hasRunBefore)
+        PostgresDatabase database, string? dataDirectory, bool hasRunBefore, TimeProvider time)
     {
         var epochs = dataDirectory is null ? null : new EpochFile(dataDirectory, EpochFileName);
         var session = new PostgresWriterSession(database)
@@ -78,7 +80,8 @@ public sealed class PostgresStore : SqlStore
 
             var (upgrade, notice) = PostgresSchema.Migrate(session, database, epochs?.Fingerprint);
             var loss = FindLoss(session, epochs, hasRunBefore);
-            var moved = Enter(session, epochs, database.Name, loss ?? FindDoubt(session, epochs));
+            var reason = loss ?? FindDoubt(session, epochs);
+            var moved = Enter(session, epochs, database.Name, reason, time);
             session.RunMark?.Write(session);
             return new(database, session, epochs, session.Scalar("SHOW server_version"), moved)
             {
@@ -95,7 +98,8 @@ public sealed class PostgresStore : SqlStore
     }
 
     /// <summary>Records this opening. Returns why the database may lack commits, or null.</summary>
-    private static string? Enter(SqlSession session, EpochFile? epochs, string name, string? reason)
+    private static string? Enter(
+        SqlSession session, EpochFile? epochs, string name, string? reason, TimeProvider time)
     {
         var owner = Claim(session, epochs, name);
         session.Transact(() =>
@@ -104,7 +108,7 @@ public sealed class PostgresStore : SqlStore
             session.SetMeta("owner", owner);
             if (reason is not null)
             {
-                StoreLoss.Assume(session);
+                StoreLoss.Assume(session, time);
             }
         });
         return reason is null ? null : StoreLoss.Describe(name, reason);

@@ -86,6 +86,7 @@ internal sealed class PostgresWriterSession(PostgresDatabase database) : Postgre
             return;
         }
 
+#pragma warning disable RS0030 // The server recovers in real time, even if a clock stands.
         if (_failedTest is var (time, reason) && Stopwatch.GetElapsedTime(time) < TestPause)
         {
             throw new StoreException(StoreFault.Io, reason);
@@ -103,6 +104,7 @@ internal sealed class PostgresWriterSession(PostgresDatabase database) : Postgre
             // Nothing of the caller's was written, so its outcome is known.
             _failedTest = (Stopwatch.GetTimestamp(), e.Message);
             throw new StoreException(StoreFault.Io, e.Message, inner: e);
+#pragma warning restore RS0030
         }
     }
 

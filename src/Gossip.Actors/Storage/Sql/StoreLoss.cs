@@ -11,10 +11,10 @@ internal static class StoreLoss
         + "expected at the first start with a key that was created elsewhere";
 
     /// <summary>Ends the own logs and skips positions. Call it in a transaction.</summary>
-    public static void Assume(SqlSession session)
+    public static void Assume(SqlSession session, TimeProvider time)
     {
         session.Run("UPDATE topics SET own_incarnation = NULL");
-        SqlPositionGaps.Add(session, TimeProvider.System);
+        SqlPositionGaps.Add(session, time);
     }
 
     public static string Describe(string store, string why) =>

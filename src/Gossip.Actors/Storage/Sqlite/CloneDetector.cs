@@ -53,7 +53,7 @@ internal sealed class CloneDetector(SqliteSession session, string file)
     /// Records this opening, and merges the tail in the same transaction. Returns why the store
     /// moved; null when it did not.
     /// </summary>
-    public string? Enter(Traces found)
+    public string? Enter(Traces found, TimeProvider time)
     {
         var identity = FileIdentity.Of(file);
         var loss = FindLoss(identity, found);
@@ -70,7 +70,7 @@ internal sealed class CloneDetector(SqliteSession session, string file)
 
             if (reason is not null)
             {
-                StoreLoss.Assume(session);
+                StoreLoss.Assume(session, time);
             }
 
             session.SetMeta("epoch_before", Get("epoch"));

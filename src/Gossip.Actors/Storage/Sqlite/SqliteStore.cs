@@ -1,3 +1,4 @@
+using Gossip.Actors.Packages;
 using Gossip.Actors.Protocol;
 
 namespace Gossip.Actors.Storage;
@@ -22,14 +23,14 @@ public sealed class SqliteStore : SqlStore
     /// <exception cref="StoreException">Says what is wrong and what to do.</exception>
     public static Task<SqliteStore> OpenAsync(
         string dataDirectory, CancellationToken stop) =>
-        OpenAsync(dataDirectory, hasRunBefore: false, stop);
+        OpenAsync(dataDirectory, hasRunBefore: false, Clocks.Default, stop);
 
     /// <summary>As above. For a node that has run before, a new store is a lost one.</summary>
     internal static Task<SqliteStore> OpenAsync(
-        string dataDirectory, bool hasRunBefore, CancellationToken stop)
+        string dataDirectory, bool hasRunBefore, TimeProvider time, CancellationToken stop)
     {
         var file = Path.Combine(Path.GetFullPath(dataDirectory), FileName);
-        return Task.Run(() => Open(file, SqliteSchema.Migrations, hasRunBefore), stop);
+        return Task.Run(() => Open(file, SqliteSchema.Migrations, time, hasRunBefore), stop);
     }
 
     /// <inheritdoc cref="SqliteFormerActors.Find"/>
@@ -43,7 +44,7 @@ public sealed class SqliteStore : SqlStore
         CancellationToken.None);
 
     internal static SqliteStore Open(
-        string file, IReadOnlyList<string> migrations, bool hasRunBefore = false)
+        string file, IReadOnlyList<string> migrations, TimeProvider time, bool hasRunBefore = false)
     {
         SqliteSession? session = null;
         try
@@ -54,7 +55,7 @@ public sealed class SqliteStore : SqlStore
             var watch = new FileWatch();
             session.Files.Recover(watch);
             var detector = new CloneDetector(session, file);
-            var moved = detector.Enter(found);
+            var moved = detector.Enter(found, time);
 
             // After a crash that followed a compaction, the next checkpoint shrinks the file.
             var bytes = session.Scalar(

@@ -64,8 +64,8 @@ internal sealed class BootstrapCheck(
         {
             IsInvited = IsGuest ? options.IsHubOfSite : null,
         };
-        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        deadline.CancelAfter(options.Times.HandshakeTimeout);
+        using var late = new CancellationTokenSource(options.Times.HandshakeTimeout, time);
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(stop, late.Token);
         return await Greeting.ExchangeAsync(
             connection, own, members, readsFirst: true, isAccepted: false, deadline.Token);
     }

@@ -73,6 +73,7 @@ internal static class StorageCheck
     /// <summary>The median of some writes of 4 KiB, each on the disk before it returns.</summary>
     private static TimeSpan TimeOfWrite(string directory)
     {
+#pragma warning disable RS0030 // It measures the real disk, with a file that nothing else sees.
         var file = Path.Combine(directory, $".gossip-doctor-{Path.GetRandomFileName()}");
         using var stream = new FileStream(
             file, FileMode.CreateNew, FileAccess.Write, FileShare.None, bufferSize: 0,
@@ -88,5 +89,6 @@ internal static class StorageCheck
 
         Array.Sort(times);
         return times[Writes / 2];
+#pragma warning restore RS0030
     }
 }

@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using Gossip.Actors;
+using Gossip.Actors.Packages;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Runtime;
 using Gossip.AspNetCore.Contracts;
@@ -73,12 +74,12 @@ internal sealed class NodeRoutes(
     }
 
     /// <summary>Returns null if the store fails or is slow.</summary>
-    private static async Task<T?> UnlessSlowAsync<T>(Task<T> read, CancellationToken stop)
+    private async Task<T?> UnlessSlowAsync<T>(Task<T> read, CancellationToken stop)
         where T : struct
     {
         try
         {
-            return await read.WaitAsync(StoreWaitMax, TimeProvider.System, stop);
+            return await read.WaitAsync(StoreWaitMax, Clocks.Of(node), stop);
         }
         catch (Exception e) when (e is GossipException or TimeoutException)
         {
@@ -90,7 +91,7 @@ internal sealed class NodeRoutes(
     {
         // These reads update the gauges. If the store is slow, the last values are served.
         await Task.WhenAny(Task.WhenAll(node.MeasureConsumersAsync(), node.MeasureTopicsAsync())
-            .WaitAsync(StoreWaitMax, TimeProvider.System, context.RequestAborted));
+            .WaitAsync(StoreWaitMax, Clocks.Of(node), context.RequestAborted));
         var text = new MetricsText().Observe(node);
         histograms.All.ToList().ForEach(histogram => text.Add(histogram));
         foreach (var (limit, count) in refusals.All)
