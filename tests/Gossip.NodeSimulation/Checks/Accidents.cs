@@ -1,0 +1,48 @@
+namespace Gossip.NodeSimulation;
+
+/// <summary>The faults that were injected, for checks whose promise has exceptions.</summary>
+internal sealed class Accidents(EventLoop loop)
+{
+    private readonly List<Accident> _all = [];
+
+    public IReadOnlyList<Accident> All => _all;
+
+    /// <summary>The kinds that have begun so far, on any machine.</summary>
+    public FaultKinds Kinds { get; private set; }
+
+    public bool IsAnyActive => _all.Exists(accident => accident.Until is null);
+
+    public Accident Begin(FaultKinds kind, IReadOnlyList<Machine> machines)
+    {
+        Kinds |= kind;
+        _all.Add(new(loop, kind, machines));
+        return _all[^1];
+    }
+
+    /// <summary>The shutdown after a story excuses what a stop does, but is not its fault.
+    /// </summary>
+    public void BeginFinalStop(IReadOnlyList<Machine> machines) =>
+        _all.Add(new(loop, FaultKinds.Stop, machines));
+
+    /// <summary>Whether such a fault was active at or after a time; by default ever, anywhere.
+    /// </summary>
+    public bool Include(FaultKinds kinds, Machine? at = null, TimeSpan since = default) =>
+        _all.Exists(accident => (accident.Kind & kinds) != 0
+            && (at is null || accident.Machines.Contains(at))
+            && (accident.Until ?? loop.Now) >= since);
+}
+
+/// <summary>One injected fault. A partition involves the machines on both of its sides.</summary>
+internal sealed class Accident(EventLoop loop, FaultKinds kind, IReadOnlyList<Machine> machines)
+{
+    public FaultKinds Kind => kind;
+
+    public IReadOnlyList<Machine> Machines => machines;
+
+    public TimeSpan From { get; } = loop.Now;
+
+    /// <summary>Null while the fault lasts.</summary>
+    public TimeSpan? Until { get; private set; }
+
+    public void End() => Until = loop.Now;
+}

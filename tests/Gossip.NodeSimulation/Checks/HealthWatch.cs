@@ -1,0 +1,75 @@
+using Gossip.Actors;
+
+namespace Gossip.NodeSimulation;
+
+/// <summary>Polls the readiness and the problems of each node, as monitoring would.</summary>
+internal sealed class HealthWatch(World world)
+{
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(5);
+
+    private readonly Dictionary<Instance, Reading> _readings = [];
+
+    public bool IsReady(Instance instance) =>
+        _readings.GetValueOrDefault(instance) is { NotReadyBecause: [] };
+
+    public IReadOnlyList<NodeProblem> ProblemsOf(Instance instance) =>
+        _readings.GetValueOrDefault(instance)?.Problems ?? [];
+
+    public void Watch(Instance instance) => instance.Start(async () =>
+    {
+        while (instance.IsServing)
+        {
+            var reasons = await instance.Node.CheckAsync(instance.Stopping);
+            _readings[instance] = new(reasons, instance.Node.Status().Problems);
+            foreach (var problem in ProblemsOf(instance))
+            {
+                CheckCause(instance, problem);
+            }
+
+            await instance.DelayAsync(IsReady(instance) ? Interval : 1.Seconds());
+        }
+    });
+
+    /// <summary>After the faults, every node must become ready and have no problem.</summary>
+    public IEnumerable<Finding> FindUnmet()
+    {
+        foreach (var machine in world.Machines)
+        {
+            if (machine.Serving is not { } instance
+                || !_readings.TryGetValue(instance, out var reading))
+            {
+                yield return new("node.not-ready", $"{machine} does not answer.");
+                continue;
+            }
+
+            foreach (var reason in reading.NotReadyBecause)
+            {
+                yield return new("node.not-ready", $"{machine}: {reason}");
+            }
+
+            foreach (var problem in reading.Problems)
+            {
+                yield return new(
+                    $"node.problem-stays.{problem.Code}",
+                    $"{machine}: {problem.Message} {problem.Remedy}");
+            }
+        }
+    }
+
+    private void CheckCause(Instance instance, NodeProblem problem)
+    {
+        var hasCause = problem.Code is NodeProblemCodes.JobFailed
+            or NodeProblemCodes.SourceFailed
+            ? world.Accidents.Include(FaultKinds.Hindrance, instance.Machine, instance.CreatedAt)
+            : world.Accidents.Include(FaultKinds.Any);
+        if (!hasCause && !world.Features.Any(feature => feature.ExpectsProblem(instance, problem)))
+        {
+            world.Ledger.Add(new(
+                $"node.problem-without-cause.{problem.Code}",
+                $"{instance}: {problem.Message} {problem.Error}"));
+        }
+    }
+
+    private sealed record Reading(
+        IReadOnlyList<string> NotReadyBecause, IReadOnlyList<NodeProblem> Problems);
+}

@@ -1,0 +1,49 @@
+namespace Gossip.NodeSimulation;
+
+/// <summary>One fault on one machine, while it lasts.</summary>
+internal sealed class Injection
+{
+    private readonly List<Machine> _involved;
+    private readonly Accident _accident;
+
+    public Injection(World world, Machine machine, Command step, FaultKinds kind)
+    {
+        (World, Machine, Step) = (world, machine, step);
+        _involved = [machine];
+        _accident = world.Accidents.Begin(kind, _involved);
+    }
+
+    public World World { get; }
+
+    public Machine Machine { get; }
+
+    public Command Step { get; }
+
+    public TimeSpan Duration => Step.Duration("for");
+
+    public void Involve(IEnumerable<Machine> others) => _involved.AddRange(others);
+
+    public void AfterDuration(Action action) => World.Loop.Schedule(Duration, action);
+
+    /// <summary>Undoes and ends the fault after its duration.</summary>
+    public void UndoLater(Action undo) => AfterDuration(() =>
+    {
+        undo();
+        End();
+    });
+
+    /// <summary>Restarts a machine with other content on its disk, and ends the fault.</summary>
+    public void EndWithOtherDisk(Machine machine, Ending ending, Action replace) =>
+        machine.HoldDown(ending, () =>
+        {
+            World.Copies.ReplaceDisk(machine, replace);
+            machine.Release();
+            End();
+        });
+
+    public void End()
+    {
+        _accident.End();
+        World.Trace.Add("story", $"{Step.Name} at {Machine} has ended");
+    }
+}

@@ -1,0 +1,35 @@
+using Gossip.Actors;
+
+namespace Gossip.NodeSimulation;
+
+/// <summary>Makes calls that an accident may fail.</summary>
+internal static class Calls
+{
+    /// <summary>Returns the node's error, or null. Any other exception fails the run.</summary>
+    public static async Task<GossipException?> TryAsync(Func<Task> call)
+    {
+        try
+        {
+            await call();
+            return null;
+        }
+        catch (GossipException e)
+        {
+            return e;
+        }
+    }
+
+    /// <summary>Describes the result of a call for the trace.</summary>
+    public static string Result(this GossipException? error) => error?.Code ?? "ok";
+
+    /// <summary>Keeps a reader or a worker running until the instance stops.</summary>
+    public static void KeepRunning(this Instance instance, string name, Func<Task> work) =>
+        instance.Start(async () =>
+        {
+            while (await TryAsync(work) is { } error && instance.IsServing)
+            {
+                instance.Note($"{name} failed: {error.Code}");
+                await instance.DelayAsync(3.Seconds());
+            }
+        });
+}

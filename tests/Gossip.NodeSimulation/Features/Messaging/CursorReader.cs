@@ -1,0 +1,57 @@
+using Gossip.Actors;
+
+namespace Gossip.NodeSimulation;
+
+/// <summary>
+/// A reader that moves between nodes. It saves its cursor together with its results, in a database
+/// that no fault affects, so each message must take effect exactly once.
+/// </summary>
+internal sealed class CursorReader(TopicFeature topic)
+{
+    private static readonly Situation AfterDiskLoss =
+        new("messages: a cursor was resumed on a node that had lost data");
+
+    private readonly Inbox _inbox = new(topic, "The reader with a cursor");
+    private string? _cursor;
+    private Instance? _instance;
+    private int _moves;
+
+    public void MoveHereIfStopped(Instance instance)
+    {
+        if (_instance is not { IsServing: true })
+        {
+            MoveTo(instance);
+        }
+    }
+
+    public void MoveTo(Instance instance)
+    {
+        _instance = instance;
+        var move = ++_moves;
+        topic.World.Ledger.Count(AfterDiskLoss, instance.DiskGeneration > 0 && _cursor is not null);
+        instance.KeepRunning("cursor", () => ReadAsync(instance, move));
+    }
+
+    public IEnumerable<Finding> FindUnmet() => _inbox.FindMissing("cursor-skipped");
+
+    private async Task ReadAsync(Instance instance, int move)
+    {
+        await foreach (var delivery in instance.Node.SubscribeAsync<string>(
+            topic.Topic, new() { Start = StartAt.After(_cursor) }, instance.Stopping))
+        {
+            if (move != _moves)
+            {
+                return;
+            }
+
+            instance.Note($"cursor passed {delivery.Value}");
+            _cursor = delivery.Cursor;
+
+            // A reader that moves before two copies have met gets both.
+            if (!_inbox.Add(delivery) && topic.Identify(delivery) is { WasRetried: false } message)
+            {
+                topic.CheckRepeat(message, "The reader with a cursor");
+            }
+        }
+    }
+}

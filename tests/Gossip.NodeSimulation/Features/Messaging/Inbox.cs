@@ -1,0 +1,66 @@
+using Gossip.Actors;
+
+namespace Gossip.NodeSimulation;
+
+/// <summary>What one reader has received, with the checks that apply to every reader.</summary>
+internal sealed class Inbox(TopicFeature topic, string reader)
+{
+    private static readonly Situation Gap = new("messages: a reader was told that it missed some");
+    private static readonly Situation Copy = new("messages: a withdrawn message was republished");
+
+    private readonly HashSet<SentMessage> _received = [];
+
+    /// <summary>The first message that arrived, for each of the messages that it follows.</summary>
+    private readonly Dictionary<SentMessage, SentMessage> _effects = [];
+
+    /// <summary>Each message once, in the order of arrival.</summary>
+    public List<SentMessage> Messages { get; } = [];
+
+    public bool WasToldOfGap { get; private set; }
+
+    private World World => topic.World;
+
+    public bool Contains(SentMessage message) => _received.Contains(message);
+
+    /// <summary>Returns false if the reader had the message already.</summary>
+    public bool Add(Message<string> delivery)
+    {
+        var message = topic.Identify(delivery);
+        WasToldOfGap |= delivery.MissedEntries > 0;
+        World.Ledger.Count(Gap, delivery.MissedEntries > 0);
+        World.Ledger.Count(Copy, delivery.Headers.ContainsKey("gossip-original"));
+        if (!_received.Add(message))
+        {
+            return false;
+        }
+
+        Messages.Add(message);
+        if (!message.WasRetried)
+        {
+            CheckOrder(message, delivery.IsLate);
+        }
+
+        return true;
+    }
+
+    /// <summary>Lists what the reader must get, unless it was told that retention deleted it.
+    /// </summary>
+    public IEnumerable<Finding> FindMissing(string check) => topic.Owed
+        .Where(message => !Contains(message) && (topic.KeepsAll || !WasToldOfGap))
+        .Select(message => topic.Describe(check, $"{reader} never got {message}."));
+
+    private void CheckOrder(SentMessage message, bool isLate)
+    {
+        // The manual exempts entries that were deleted, skipped or withdrawn, and what they imply.
+        if (_effects.TryGetValue(message, out var effect) && !isLate && topic.KeepsAll
+            && !World.Accidents.Include(FaultKinds.DiskLoss))
+        {
+            topic.Fail("order", $"{reader} got {effect} before its cause {message}.");
+        }
+
+        foreach (var cause in message.Causes)
+        {
+            _effects.TryAdd(cause, message);
+        }
+    }
+}

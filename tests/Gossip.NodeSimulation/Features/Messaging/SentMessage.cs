@@ -1,0 +1,40 @@
+using Gossip.Actors;
+
+namespace Gossip.NodeSimulation;
+
+/// <summary>What the publishers of a message know about it.</summary>
+/// <param name="marker">The whole content of the message.</param>
+/// <param name="step">The step of its first attempt.</param>
+/// <param name="causes">What its author had published or received before.</param>
+internal sealed class SentMessage(string marker, Command step, IReadOnlyList<SentMessage> causes)
+{
+    public string Marker => marker;
+
+    public Command Step => step;
+
+    public IReadOnlyList<SentMessage> Causes => causes;
+
+    public List<Attempt> Attempts { get; } = [];
+
+    /// <summary>The first attempt that returned a receipt; null if none did.</summary>
+    public Attempt? Acknowledged => Attempts.Find(attempt => attempt.Receipt is not null);
+
+    /// <summary>The key that the first reader saw.</summary>
+    public string? IdempotencyKey { get; set; }
+
+    public bool WasRetried => Attempts.Count > 1;
+
+    public override string ToString() => marker;
+
+    /// <summary>One call. It may have stored the message even if it has no receipt.</summary>
+    public sealed class Attempt(Instance instance, TimeSpan at, int peers)
+    {
+        public Instance Instance => instance;
+
+        public TimeSpan At => at;
+
+        public int Peers => peers;
+
+        public PublishReceipt? Receipt { get; set; }
+    }
+}

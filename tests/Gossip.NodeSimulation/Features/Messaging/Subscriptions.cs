@@ -1,0 +1,75 @@
+namespace Gossip.NodeSimulation;
+
+/// <summary>On every node, a subscription with a name and one without.</summary>
+internal sealed class Subscriptions(TopicFeature topic)
+{
+    private static readonly Situation Redelivered =
+        new("messages: a named subscription got an unacknowledged message again");
+
+    private readonly Dictionary<Machine, Inbox> _named = [];
+    private readonly Dictionary<Machine, Inbox> _unnamed = [];
+    private readonly HashSet<(Machine, int Disk, string Id)> _acknowledged = [];
+
+    public void Start(Instance instance)
+    {
+        _named.TryAdd(instance.Machine, new(topic, $"The named subscription at {instance}"));
+        instance.KeepRunning("named subscription", () => ReadWithNameAsync(instance));
+        instance.KeepRunning("subscription", () => ReadWithoutNameAsync(instance));
+    }
+
+    public IEnumerable<Finding> FindUnmet() =>
+        _named.Values.Concat(_unnamed.Values.Where(_ => topic.KeepsAll))
+            .SelectMany(inbox => inbox.FindMissing("subscription-skipped"));
+
+    /// <summary>Lists the machines whose running reader lacks a message.</summary>
+    public IEnumerable<Machine> FindLacking(SentMessage message) =>
+        _named.Keys.Where(machine => !_named[machine].Contains(message));
+
+    private async Task ReadWithNameAsync(Instance instance)
+    {
+        await foreach (var delivery in instance.Node.SubscribeAsync<string>(
+            topic.Topic, new() { Name = "reader" }, instance.Stopping))
+        {
+            var missed = delivery.MissedEntries > 0 ? $", missed {delivery.MissedEntries}" : "";
+            instance.Note($"read {delivery.Value}{missed}");
+            var isNew = _named[instance.Machine].Add(delivery);
+            topic.World.Ledger.Count(Redelivered, !isNew);
+            var progress = (instance.Machine, instance.DiskGeneration, delivery.Id);
+            if (_acknowledged.Contains(progress) && topic.IsDurable && !delivery.IsLate)
+            {
+                topic.Fail("acknowledged-again", $"{instance} read {delivery.Value} again.");
+            }
+
+            await delivery.AcknowledgeAsync(instance.Stopping);
+            _acknowledged.Add(progress);
+        }
+    }
+
+    private async Task ReadWithoutNameAsync(Instance instance)
+    {
+        var earlier = _unnamed.GetValueOrDefault(instance.Machine)?.Messages ?? [];
+        var inbox = new Inbox(topic, $"The subscription at {instance}");
+        _unnamed[instance.Machine] = inbox;
+        var reached = -1;
+        await foreach (var delivery in instance.Node.SubscribeAsync<string>(
+            topic.Topic, new(), instance.Stopping))
+        {
+            var message = topic.Identify(delivery);
+            topic.Publisher.AddCause(instance, message);
+            if (!inbox.Add(delivery))
+            {
+                topic.CheckRepeat(message, $"The subscription at {instance}");
+                continue;
+            }
+
+            var place = earlier.IndexOf(message);
+            if (place >= 0 && place < reached && topic.KeepsAll
+                && !topic.World.Accidents.Include(FaultKinds.DiskLoss))
+            {
+                topic.Fail("order-changed", $"{instance} delivered {message} earlier before.");
+            }
+
+            reached = Math.Max(reached, place);
+        }
+    }
+}

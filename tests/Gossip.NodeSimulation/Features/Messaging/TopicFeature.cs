@@ -1,0 +1,181 @@
+using Gossip.Actors;
+using Gossip.Actors.Protocol;
+
+namespace Gossip.NodeSimulation;
+
+/// <summary>Publishes, subscriptions and a cursor in one topic of all members.</summary>
+internal abstract class TopicFeature : Feature
+{
+    /// <summary>The numbers of the messages that each node publishes after the faults.</summary>
+    private const int FirstProbe = 1000;
+
+    private readonly Subscriptions _subscriptions;
+    private readonly CursorReader _cursor;
+    private readonly Dictionary<Machine, SentMessage?> _probes = [];
+
+    protected TopicFeature()
+    {
+        Publisher = new(this);
+        _subscriptions = new(this);
+        _cursor = new(this);
+    }
+
+    public virtual string Topic => Name;
+
+    public virtual bool IsDurable => true;
+
+    public bool KeepsAll => Keep is null;
+
+    public TopicPublisher Publisher { get; }
+
+    /// <summary>The messages that every reader must get, or be told that it has missed.</summary>
+    public virtual IEnumerable<SentMessage> Owed => Publisher.Messages.Values.Where(
+        message => message.Acknowledged is not null && !message.Step.Has("ttl")
+            && !World.Copies.WasDestroyed(message.Marker));
+
+    /// <summary>The age at which messages may be deleted; null if they stay.</summary>
+    protected virtual TimeSpan? Keep => null;
+
+    public override void Plan(Planner plan)
+    {
+        foreach (var at in plan.PickMoments(15, 40))
+        {
+            PlanPublish(plan, at);
+        }
+
+        foreach (var at in plan.PickMoments(2, 10))
+        {
+            plan.Add(at, $"{plan.Dice.Pick("move-cursor", "read")} at={plan.PickMember()}");
+        }
+    }
+
+    public override GossipOptions Configure(Machine machine, GossipOptions options) =>
+        options with { Topics = [.. options.Topics, TopicRef.Parse(Topic)] };
+
+    public override void OnStarted(Instance instance)
+    {
+        _subscriptions.Start(instance);
+        _cursor.MoveHereIfStopped(instance);
+    }
+
+    public override void Execute(Command step) => StartAt(step, step.Verb switch
+    {
+        "publish" => instance => Publisher.PublishAsync(instance, step),
+        "read" => instance => Calls.TryAsync(() => CheckOwnMessagesAsync(instance)),
+        "move-cursor" => async instance => _cursor.MoveTo(instance),
+        _ => throw step.Unknown(),
+    });
+
+    /// <summary>A new message shows that a node works, and tells readers of earlier gaps.</summary>
+    public override async Task AuditAsync(Instance instance)
+    {
+        if (!World.Health.FindUnmet().Any() && _probes.TryAdd(instance.Machine, null))
+        {
+            var step = Command.Parse($"publish n={FirstProbe + _probes.Count}");
+            _probes[instance.Machine] = await Publisher.PublishAsync(instance, step);
+        }
+    }
+
+    public override IEnumerable<Finding> FindUnmet()
+    {
+        var undelivered =
+            from probe in _probes.Values
+            where probe?.Acknowledged is not null
+            from machine in _subscriptions.FindLacking(probe)
+            select Describe("stalled", $"{machine} lacks {probe}, which followed all faults.");
+        return undelivered.Concat(_subscriptions.FindUnmet()).Concat(_cursor.FindUnmet());
+    }
+
+    /// <summary>Finds the message of a delivery, and checks that nothing has changed it.</summary>
+    public SentMessage Identify(Message<string> delivery)
+    {
+        var message = Publisher.Messages.GetValueOrDefault(delivery.Value)
+            ?? throw new InvalidOperationException($"Nobody has published '{delivery.Value}'.");
+        message.IdempotencyKey ??= delivery.IdempotencyKey;
+        if (message.IdempotencyKey != delivery.IdempotencyKey && !IsKeyForgettable(message))
+        {
+            Fail("idempotency-key-changed", $"{message} has two idempotency keys.");
+        }
+
+        // A paused reader gets what the node had selected before the pause.
+        if (delivery.ExpiresAt + 1.Seconds() < World.Loop.TrueTime
+            && !World.Accidents.Include(FaultKinds.Clock | FaultKinds.Hindrance))
+        {
+            Fail("expired-delivered", $"{message} was delivered after its deadline.");
+        }
+
+        return message;
+    }
+
+    /// <summary>Judges a message that one reader got twice without having been restarted.</summary>
+    public void CheckRepeat(SentMessage message, string reader)
+    {
+        var hasLostFirstCopy = message.WasRetried
+            && (!KeepsAll || World.Accidents.Include(FaultKinds.DiskLoss));
+        if (!hasLostFirstCopy && !World.Accidents.Include(FaultKinds.Fork))
+        {
+            Fail("duplicate", $"{reader} got {message} twice.");
+        }
+    }
+
+    /// <summary>Returns further arguments for a publish.</summary>
+    protected virtual string PlanHandling(Planner plan) => "";
+
+    protected async Task<Inbox> ReadAllAsync(Instance instance)
+    {
+        var inbox = new Inbox(this, $"A new reader at {instance}");
+        await foreach (var delivery in instance.Node.SubscribeAsync<string>(
+            Topic, new() { StopAtEnd = true }, instance.Stopping))
+        {
+            if (!inbox.Add(delivery))
+            {
+                CheckRepeat(Identify(delivery), $"A new reader at {instance}");
+            }
+        }
+
+        return inbox;
+    }
+
+    private bool IsKeyForgettable(SentMessage message) => message.WasRetried
+        && message.Step.Has("key") && (!IsDurable || World.Accidents.Include(FaultKinds.DiskLoss));
+
+    private void PlanPublish(Planner plan, double at)
+    {
+        var (dice, node) = (plan.Dice, plan.PickMember());
+        var kind = dice.Pick("", "", "", "id", "id", "key", $"ttl={dice.Pick(5, 30)}");
+        var acks = plan.Maybe(0.3, $"acks={dice.Pick(1, 1, 2)}");
+        var message = $"n={plan.NextNumber()} {kind} {acks} {PlanHandling(plan)}";
+        plan.Add(at, $"publish at={node} {message}");
+        if (kind is "id" or "key" && dice.Chance(0.6))
+        {
+            var retryAt = at + dice.Seconds(0, dice.Pick(0.005, 2, 20));
+            plan.Add(retryAt, $"publish at={(kind == "id" ? plan.PickMember() : node)} {message}");
+        }
+    }
+
+    /// <summary>A node delivers what it has acknowledged, until that is old enough to go.</summary>
+    private async Task CheckOwnMessagesAsync(Instance instance)
+    {
+        var own = Publisher.Messages.Values
+            .Where(message => message is { WasRetried: false, Acknowledged: { } call }
+                && (IsDurable ? call.Instance.Machine == instance.Machine : call.Instance == instance))
+            .ToList();
+        var inbox = await ReadAllAsync(instance);
+        if (!instance.IsServing || World.Accidents.Include(FaultKinds.DiskLoss))
+        {
+            return;
+        }
+
+        foreach (var message in own.Where(message => !inbox.Contains(message)))
+        {
+            var age = World.Now - message.Attempts[0].At;
+            var hasDeadline = message.Step.Has("ttl");
+            var isOld = age >= Keep || (hasDeadline && age >= message.Step.Duration("ttl"));
+            var dependsOnClock = hasDeadline || !KeepsAll;
+            if (!isOld && !(dependsOnClock && World.Accidents.Include(FaultKinds.Clock)))
+            {
+                Fail("gone-early", $"{instance} does not deliver its {message} of age {age}.");
+            }
+        }
+    }
+}

@@ -1,0 +1,115 @@
+using Gossip.Actors;
+using Gossip.Actors.Protocol;
+
+namespace Gossip.NodeSimulation;
+
+/// <summary>Publishes to one topic, remembers every call, and checks the receipts.</summary>
+internal sealed class TopicPublisher(TopicFeature topic)
+{
+    /// <summary>The time that nodes get to reconnect and to recover after a fault.</summary>
+    private static readonly TimeSpan Aftermath = TimeSpan.FromSeconds(45);
+
+    private static readonly Situation Refused = new("messages: a full disk refused a publish");
+    private static readonly Situation Alone = new("messages: a node without peers published");
+    private static readonly Situation RetriedElsewhere =
+        new("messages: a publish was retried on another node");
+
+    private readonly Dictionary<string, SentMessage> _messages = [];
+    private readonly Dictionary<Instance, List<SentMessage>> _known = [];
+
+    public IReadOnlyDictionary<string, SentMessage> Messages => _messages;
+
+    private World World => topic.World;
+
+    /// <summary>Records that whatever this instance publishes now follows the message.</summary>
+    public void AddCause(Instance instance, SentMessage message)
+    {
+        _known.TryAdd(instance, []);
+        _known[instance].Add(message);
+    }
+
+    public async Task<SentMessage> PublishAsync(Instance instance, Command step)
+    {
+        var marker = StoredCopies.Marker(topic.Name, step.Number("n"));
+        _messages.TryAdd(marker, new(marker, step, [.. _known.GetValueOrDefault(instance, [])]));
+        var message = _messages[marker];
+        var peers = Math.Min(step.Number("acks"), World.Story.Members.Count - 1);
+        var attempt = new SentMessage.Attempt(instance, World.Now, peers);
+        message.Attempts.Add(attempt);
+        World.Ledger.Count(
+            RetriedElsewhere, message.Attempts[0].Instance.Machine != instance.Machine);
+
+        var error = await Calls.TryAsync(async () => attempt.Receipt =
+            await instance.Node.PublishAsync(topic.Topic, marker, OptionsOf(step, peers)));
+        instance.Note($"published {message}: {error.Result()}");
+        if (error is null)
+        {
+            AddCause(instance, message);
+            CheckReceipt(message, attempt);
+        }
+        else
+        {
+            CheckError(message, attempt, error);
+        }
+
+        return message;
+    }
+
+    /// <summary>A receipt from n peers must outlast the loss of n disks.</summary>
+    public void CheckDestroyed()
+    {
+        foreach (var message in _messages.Values.Where(m => World.Copies.WasDestroyed(m.Marker)))
+        {
+            if (message is { WasRetried: false, Acknowledged: { } call }
+                && call.Peers >= World.Machines.Count(
+                    machine => World.Accidents.Include(FaultKinds.DiskLoss, machine, call.At)))
+            {
+                topic.Fail("too-few-copies", $"{message} was not on {call.Peers} peers.");
+            }
+        }
+    }
+
+    private static PublishOptions OptionsOf(Command step, int peers) => new()
+    {
+        Acks = peers == 0 ? Acks.Local : Acks.Peers(peers),
+        MessageId = step.Has("id") ? $"id-{step.Text("n")}" : null,
+        Key = step.Has("key") ? new PublishKey($"key-{step.Text("n")}") : null,
+        PartitionKey = step.Find("partition"),
+        TimeToLive = step.Has("ttl") ? step.Duration("ttl") : null,
+    };
+
+    private void CheckReceipt(SentMessage message, SentMessage.Attempt attempt)
+    {
+        var (instance, receipt) = (attempt.Instance, attempt.Receipt!);
+        World.Ledger.Count(
+            Alone, instance.IsServing && instance.Node.ConnectedPeersOf(topic.Topic).Count == 0);
+        if (receipt.Holders.Distinct().Count() < attempt.Peers)
+        {
+            topic.Fail("too-few-holders", $"{message} has {receipt.Holders.Count} holders.");
+        }
+
+        if (topic.IsDurable && receipt.Id != message.Acknowledged!.Receipt!.Id
+            && message.Attempts.TrueForAll(other => other.Instance.Machine == instance.Machine)
+            && !World.Accidents.Include(FaultKinds.DiskLoss))
+        {
+            topic.Fail("stored-twice", $"A retry of {message} at {instance} got a new receipt.");
+        }
+    }
+
+    /// <summary>A node accepts publishes also when it is alone.</summary>
+    private void CheckError(SentMessage message, SentMessage.Attempt attempt, GossipException error)
+    {
+        var (instance, since) = (attempt.Instance, attempt.At - Aftermath);
+        World.Ledger.Count(Refused, instance.Machine.Disk.IsFull);
+
+        // After a lost disk, peers may be unable to deliver until an operator acts.
+        var hasCause = error is AcknowledgementException
+            ? World.Accidents.Include(~FaultKinds.Clock, since: since)
+                || World.Accidents.Include(FaultKinds.DiskLoss)
+            : World.Accidents.Include(FaultKinds.Hindrance, instance.Machine, since);
+        if (!hasCause && instance.IsServing)
+        {
+            topic.Fail($"refused.{error.Code}", $"{instance} refused {message}: {error.Message}");
+        }
+    }
+}

@@ -1,0 +1,146 @@
+using Gossip.Actors;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+
+namespace Gossip.NodeSimulation;
+
+/// <summary>One run of the application on a machine, from its start to its exit.</summary>
+internal sealed class Instance
+{
+    /// <summary>After this time, the supervisor kills a process that it has told to stop.</summary>
+    private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(60);
+
+    /// <summary>An idle node may never write, so it is killed after this time anyway.</summary>
+    private static readonly TimeSpan WriteTimeout = TimeSpan.FromSeconds(3);
+
+    private readonly World _world;
+    private readonly CancellationTokenSource _stopping = new();
+    private readonly CancellationTokenSource _stopped = new();
+    private readonly TaskCompletionSource _stopRequest = new();
+    private bool _hasStarted;
+
+    public Instance(World world, Machine machine, int number)
+    {
+        (_world, Machine, CreatedAt) = (world, machine, world.Now);
+        DiskGeneration = machine.Disk.Generation;
+        Process = world.CreateProcess(machine.Hardware, $"{machine} {number}");
+        Process.Start(RunAsync);
+    }
+
+    public Machine Machine { get; }
+
+    public int DiskGeneration { get; }
+
+    public TimeSpan CreatedAt { get; }
+
+    public SimulatedProcess Process { get; }
+
+    /// <summary>The running node. Use it only in code that runs in <see cref="Process"/>.</summary>
+    public GossipNode Node { get; private set; } = null!;
+
+    /// <inheritdoc cref="Node"/>
+    public IServiceProvider Services { get; private set; } = null!;
+
+    /// <summary>Is canceled when a clean shutdown begins.</summary>
+    public CancellationToken Stopping => _stopping.Token;
+
+    public bool IsServing => _hasStarted && !Stopping.IsCancellationRequested && !Process.HasExited;
+
+    public override string ToString() => Machine.Name;
+
+    /// <summary>
+    /// Starts application code in this process. An exception fails the run, unless it is a
+    /// cancellation or an error of the node during a shutdown.
+    /// </summary>
+    public void Start(Func<Task> work) => Process.Start(async () =>
+    {
+        try
+        {
+            await work();
+        }
+        catch (Exception e) when (Stopping.IsCancellationRequested
+            && e is OperationCanceledException or GossipException or ObjectDisposedException)
+        {
+            // Calls may still be running when the application stops.
+        }
+    });
+
+    /// <summary>Waits by this process's clock. It is canceled when the node has stopped.</summary>
+    public Task DelayAsync(TimeSpan delay) => Task.Delay(delay, Process.Clock, _stopped.Token);
+
+    /// <summary>Adds a line to the trace. The text must be the same in every run.</summary>
+    public void Note(string text) => _world.Trace.Add(Machine.Name, text);
+
+    public void End(Ending ending)
+    {
+        switch (ending)
+        {
+            case Ending.Stop:
+                Process.Post(() => _stopRequest.TrySetResult());
+                _world.Loop.Schedule(StopTimeout, KillIfStillStopping);
+                break;
+            case Ending.KillAfterWrite:
+                Process.Wrote += Process.Kill;
+                _world.Loop.Schedule(WriteTimeout, Process.Kill);
+                break;
+            default:
+                Process.Kill();
+                break;
+        }
+    }
+
+    private void KillIfStillStopping()
+    {
+        if (!Process.HasExited)
+        {
+            _world.Hygiene.CheckSlowStop(this, _world.Now - StopTimeout);
+            _world.Accidents.Begin(FaultKinds.Kill, [Machine]).End();
+            Process.Kill();
+        }
+    }
+
+    private async Task RunAsync()
+    {
+        var host = Application.Build(_world, this);
+        Services = host.Services;
+        if (await TryStartAsync(host))
+        {
+            await _stopRequest.Task;
+            Note("is shutting down");
+            await _stopping.CancelAsync();
+            await host.StopAsync();
+            await ((IAsyncDisposable)host).DisposeAsync();
+            await _stopped.CancelAsync();
+
+            // Work that is already queued gets its turn before the process is examined.
+            await Task.Delay(TimeSpan.FromMilliseconds(1), Process.Clock);
+            _world.Hygiene.CheckLeftovers(this);
+        }
+
+        Process.Kill();
+    }
+
+    private async Task<bool> TryStartAsync(IHost host)
+    {
+        try
+        {
+            await host.StartAsync();
+        }
+        catch (Exception e)
+        {
+            _world.Hygiene.CheckFailedStart(this, e);
+            return false;
+        }
+
+        Node = Services.GetRequiredService<GossipNode>();
+        _hasStarted = true;
+        Note($"has started as {Node.Did}");
+        _world.Health.Watch(this);
+        foreach (var feature in _world.FeaturesOf(Machine))
+        {
+            feature.OnStarted(this);
+        }
+
+        return true;
+    }
+}

@@ -1,0 +1,36 @@
+using Microsoft.Extensions.Logging;
+
+namespace Gossip.NodeSimulation;
+
+/// <summary>Writes an application's log to the trace, and has its warnings checked.</summary>
+internal sealed class InstanceLogger(World world, Instance instance) : ILoggerProvider, ILogger
+{
+    public ILogger CreateLogger(string categoryName) => this;
+
+    public IDisposable? BeginScope<TState>(TState state)
+        where TState : notnull => null;
+
+    public bool IsEnabled(LogLevel logLevel) => logLevel >= LogLevel.Information;
+
+    public void Log<TState>(
+        LogLevel logLevel, EventId eventId, TState state, Exception? exception,
+        Func<TState, Exception?, string> formatter)
+    {
+        var text = formatter(state, exception);
+        if (exception is not null)
+        {
+            text += $" [{exception.GetType().Name}: {exception.Message}]";
+        }
+
+        text = text.Replace(world.PathOf(""), "", StringComparison.Ordinal);
+        world.Trace.Add(instance.Machine.Name, $"{logLevel} {eventId}", text);
+        if (logLevel >= LogLevel.Warning)
+        {
+            world.Hygiene.CheckWarning(instance, $"{eventId}", text);
+        }
+    }
+
+    public void Dispose()
+    {
+    }
+}

@@ -1,0 +1,78 @@
+namespace Gossip.NodeSimulation;
+
+/// <summary>Connects processes by byte streams that behave like TCP connections.</summary>
+internal sealed class Network(EventLoop loop, Trace trace, long seed)
+{
+    private readonly Dictionary<string, Hardware> _hosts = [];
+    private readonly Dictionary<(Hardware From, Hardware To), Route> _routes = [];
+    private readonly Dictionary<string, Listener> _listeners = [];
+    private readonly List<SimulatedSocket> _sockets = [];
+
+    /// <summary>Returns the machine's IP address, from the range for documentation.</summary>
+    public string Attach(Hardware machine)
+    {
+        var host = $"192.0.2.{_hosts.Count + 1}";
+        _hosts.Add(host, machine);
+        return host;
+    }
+
+    public Route GetRoute(Hardware from, Hardware to)
+    {
+        if (!_routes.TryGetValue((from, to), out var route))
+        {
+            route = new(loop, trace, seed, $"{from.Name} to {to.Name}");
+            _routes.Add((from, to), route);
+        }
+
+        return route;
+    }
+
+    /// <summary>Makes the running process listen at an address such as 192.0.2.1:7700.</summary>
+    public void Listen(string address, Action<SimulatedSocket> accept) =>
+        _listeners[address] = new(SimulatedProcess.Running!, accept);
+
+    public void StopListening(string address) => _listeners.Remove(address);
+
+    /// <summary>
+    /// Connects the running process without waiting. If the connection is refused, reading fails.
+    /// </summary>
+    public SimulatedSocket Connect(string address)
+    {
+        var process = SimulatedProcess.Running!;
+        var (from, to) = (process.Hardware, _hosts[address.Split(':')[0]]);
+        var host = _hosts.First(pair => pair.Value == from).Key;
+        var client = new SimulatedSocket(from, GetRoute(from, to), address);
+        var port = 32_768 + (_sockets.Count % 28_000);
+        var server = new SimulatedSocket(to, GetRoute(to, from), $"{host}:{port}");
+        (client.Peer, server.Peer) = (server, client);
+        _sockets.AddRange(client, server);
+        client.AssignTo(process);
+        GetRoute(from, to).Send(() => Accept(address, server));
+        return client;
+    }
+
+    /// <summary>Makes both ends of the connections between two machines fail at once.</summary>
+    public void ResetConnections(Hardware one, Hardware other)
+    {
+        foreach (var socket in _sockets.Where(s => s.Machine == one && s.Peer.Machine == other))
+        {
+            socket.ReceiveReset();
+            socket.Peer.ReceiveReset();
+        }
+    }
+
+    private void Accept(string address, SimulatedSocket socket)
+    {
+        if (_listeners.GetValueOrDefault(address) is { Process.HasExited: false } listener)
+        {
+            socket.AssignTo(listener.Process);
+            listener.Process.Post(() => listener.Accept(socket));
+        }
+        else
+        {
+            socket.SendReset();
+        }
+    }
+
+    private sealed record Listener(SimulatedProcess Process, Action<SimulatedSocket> Accept);
+}

@@ -1,0 +1,16 @@
+using Gossip.NodeSimulation;
+
+if (!OperatingSystem.IsLinux() || !Environment.Is64BitProcess)
+{
+    Console.Error.WriteLine("The simulation needs 64-bit Linux, whose disks it imitates.");
+    return 2;
+}
+
+if (args is not [Worker.Argument, var directory])
+{
+    return CommandLine.Invoke(args);
+}
+
+RandomHooks.FixHashSeeds();
+await Worker.RunAsync(directory);
+return 0;

@@ -1,0 +1,32 @@
+namespace Gossip.NodeSimulation;
+
+/// <summary>A fault, or one piece of load, and when it begins.</summary>
+internal sealed record Step(TimeSpan At, Command Command)
+{
+    /// <summary>Null for a fault.</summary>
+    public string? Feature => Command.Name.Split('.') is [var feature, _] ? feature : null;
+}
+
+/// <summary>
+/// All that a run depends on. The seed decides only what the steps leave open: keys, latencies
+/// and the order of work items.
+/// </summary>
+internal sealed record Story
+{
+    public long Seed { get; init; }
+
+    /// <summary>The cluster members. If there are sites, they are the nodes of the hub.</summary>
+    public IReadOnlyList<string> Members { get; init; } = [];
+
+    public IReadOnlyList<string> Sites { get; init; } = [];
+
+    public IReadOnlyList<Command> Features { get; init; } = [];
+
+    /// <summary>In the order of their times.</summary>
+    public IReadOnlyList<Step> Steps { get; init; } = [];
+
+    /// <summary>The checks that the story fails, because of a fault that is not fixed.</summary>
+    public IReadOnlyList<KnownFault> Expected { get; init; } = [];
+
+    public IReadOnlyList<string> Nodes => [.. Members, .. Sites];
+}

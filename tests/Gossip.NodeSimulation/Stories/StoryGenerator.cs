@@ -1,0 +1,77 @@
+namespace Gossip.NodeSimulation;
+
+/// <summary>
+/// Lets a seed choose the nodes, the faults and the features. Most stories use only a few kinds of
+/// each, so that these meet often, and few exceptions of the manual apply at once.
+/// </summary>
+/// <param name="Features">The features that all stories use; empty if the seed chooses.</param>
+/// <param name="Faults">The kinds from which the seed chooses; empty for all.</param>
+internal sealed record StoryGenerator(IReadOnlyList<string> Features, IReadOnlyList<string> Faults)
+{
+    public const string NoFaults = "none";
+
+    private static readonly string[] MemberNames = ["A", "B", "C", "D", "E"];
+    private static readonly string[] SiteNames = ["S", "T", "U"];
+
+    public static StoryGenerator Unrestricted { get; } = new([], []);
+
+    public Story Generate(long seed)
+    {
+        var dice = new Dice(seed, "story");
+        var features = ChooseFeatures(new(seed, "features"));
+        var hasSites = features.Exists(feature => feature.IsForSites);
+        var duration = dice.Pick(60, 90, 120);
+        var story = new Story
+        {
+            Seed = seed,
+            Members = MemberNames[..(hasSites ? dice.Pick(1, 2) : dice.Pick(2, 2, 3, 3, 3, 4, 5))],
+            Sites = hasSites ? SiteNames[..dice.Next(1, 4)] : [],
+        };
+        story = AddFaults(new(story, duration, new(seed, "faults"), ""));
+        foreach (var feature in features)
+        {
+            var own = new Dice(seed, feature.Name);
+            var settings = Command.Parse($"{feature.Name} {feature.PlanSettings(own)}");
+            story = story with { Features = [.. story.Features, settings] };
+            var plan = new Planner(story, duration, own, $"{feature.Name}.");
+            feature.Plan(plan);
+            story = plan.Result;
+        }
+
+        return story;
+    }
+
+    private List<Feature> ChooseFeatures(Dice dice)
+    {
+        var all = Feature.CreateAll().ToList();
+        if (Features.Count > 0)
+        {
+            return all.FindAll(feature => Features.Contains(feature.Name));
+        }
+
+        var hasSites = dice.Chance(0.15);
+        var count = dice.Pick(2, 3, 4, 5, 6, all.Count);
+        var chosen = dice.PickSeveral(all.Where(feature => !feature.IsForSites), count);
+        return all.FindAll(feature => feature.IsForSites ? hasSites : chosen.Contains(feature));
+    }
+
+    private Story AddFaults(Planner plan)
+    {
+        var dice = plan.Dice;
+        var allowed = Fault.All
+            .Where(fault => Faults.Count == 0 || Faults.Contains(fault.Name))
+            .SelectMany(fault => Enumerable.Repeat(fault, fault.WeightIn(plan)));
+        var kinds = dice.PickSeveral(allowed, dice.Pick(1, 2, 2, 3, 3, 4, 6));
+        var isCalm = kinds.Length == 0 || (Faults.Count == 0 && dice.Chance(0.08));
+        var count = isCalm ? 0 : kinds.Length + dice.Next(5);
+        for (var i = 0; i < count; i++)
+        {
+            var fault = kinds[i % kinds.Length];
+            var (one, other) = (plan.PickMoment(), plan.PickMoment());
+            var length = dice.Chance(0.3) ? dice.Seconds(0, 5) : Math.Abs(one - other);
+            plan.Add(Math.Min(one, other), $"{fault.Name} {fault.Plan(plan)} for={length:0.###}");
+        }
+
+        return plan.Result;
+    }
+}
