@@ -81,6 +81,9 @@ internal sealed class World : IDisposable
         var process = new SimulatedProcess(Loop, hardware, Story.Seed, name)
         {
             OnCrash = e => Ledger.Add(new("node.crashed", $"{hardware.Name} crashed: {e}")),
+            OnEnqueued = Trace.HasDetails
+                ? work => Trace.Add(hardware.Name, $"queues {ThreadHooks.Describe(work)}")
+                : null,
         };
         _processes.Add(process);
         return process;

@@ -4,9 +4,15 @@ namespace Gossip.NodeSimulation;
 /// </summary>
 internal sealed class Trace(EventLoop loop)
 {
+    public const string DetailsVariable = "GOSSIP_SIMULATION_DETAILS";
+
     // The offset and the prime of the 64-bit FNV-1a hash.
     private const ulong Prime = 0x100000001b3;
     private ulong _digest = 0xcbf29ce484222325;
+
+    /// <summary>Whether runs also record each work item, and who starts each timer.</summary>
+    public static bool HasDetails { get; } =
+        Environment.GetEnvironmentVariable(DetailsVariable) == "1";
 
     public List<string> Lines { get; } = [];
 

@@ -4,7 +4,7 @@ namespace Gossip.NodeSimulation;
 internal sealed class Campaign(StoryGenerator generator, TextWriter output) : IDisposable
 {
     private readonly Simulator _simulator = new();
-    private readonly List<(long Seed, string Digest)> _runs = [];
+    private readonly List<(long Seed, Outcome Outcome)> _runs = [];
     private readonly SortedDictionary<string, List<long>> _seedsByCheck =
         new(StringComparer.Ordinal);
 
@@ -13,6 +13,12 @@ internal sealed class Campaign(StoryGenerator generator, TextWriter output) : ID
 
     private TimeSpan _virtualTime;
     private TimeSpan _cpuTime;
+
+    /// <summary>Whether <see cref="FindUnrepeatable"/> can show where two traces differ.</summary>
+    public bool KeepsTraces { get; init; }
+
+    /// <summary>The folder that gets the story and the trace of each failing seed.</summary>
+    public string? FailureFolder { get; init; }
 
     /// <summary>The findings that no known fault explains.</summary>
     public List<(long Seed, Finding Finding)> Failures { get; } = [];
@@ -23,7 +29,7 @@ internal sealed class Campaign(StoryGenerator generator, TextWriter output) : ID
     public void Run(long seed)
     {
         var outcome = _simulator.Run(generator.Generate(seed));
-        _runs.Add((seed, outcome.Digest));
+        _runs.Add((seed, KeepsTraces ? outcome : outcome with { Trace = [] }));
         _virtualTime += outcome.VirtualTime;
         _cpuTime += outcome.CpuTime;
         foreach (var (situation, count) in outcome.Situations)
@@ -49,6 +55,13 @@ internal sealed class Campaign(StoryGenerator generator, TextWriter output) : ID
         {
             output.WriteLine($"  Repeat it with: {CommandLine.ToRepeat(seed, generator)}");
         }
+
+        if (FailureFolder is not null && outcome.Findings.Count > 0)
+        {
+            var path = Path.Combine(Directory.CreateDirectory(FailureFolder).FullName, $"{seed}");
+            File.WriteAllText($"{path}.story", StoryFormat.Write(generator.Generate(seed)));
+            File.WriteAllLines($"{path}.log", outcome.Trace);
+        }
     }
 
     /// <summary>
@@ -58,12 +71,25 @@ internal sealed class Campaign(StoryGenerator generator, TextWriter output) : ID
     public List<long> FindUnrepeatable()
     {
         using var other = new Simulator();
-        return
-        [
-            .. from run in Enumerable.Reverse(_runs)
-               where other.Run(generator.Generate(run.Seed)).Digest != run.Digest
-               select run.Seed,
-        ];
+        List<long> seeds = [];
+        foreach (var (seed, first) in Enumerable.Reverse(_runs))
+        {
+            var second = other.Run(generator.Generate(seed));
+            if (second.Digest != first.Digest)
+            {
+                seeds.Add(seed);
+                var common = first.Trace.Zip(second.Trace, string.Equals).TakeWhile(e => e).Count();
+                output.WriteLine($"The traces of seed {seed} differ after:");
+                WriteLines(" ", first.Trace.Take(common).TakeLast(5));
+                WriteLines("<", first.Trace.Skip(common).Take(3));
+                WriteLines(">", second.Trace.Skip(common).Take(3));
+            }
+        }
+
+        return seeds;
+
+        void WriteLines(string mark, IEnumerable<string> lines) =>
+            output.Write(string.Concat(lines.Select(line => $"{mark} {line}\n")));
     }
 
     public void WriteSituations()

@@ -40,6 +40,9 @@ internal static class CommandLine
         DefaultValueFactory = _ => 150,
     };
 
+    private static readonly Option<string?> Keep =
+        new("--keep") { Description = "The folder for the stories and traces of failing seeds." };
+
     private static readonly Option<string?> Check =
         new("--check") { Description = "The check that must keep failing." };
 
@@ -52,7 +55,7 @@ internal static class CommandLine
         {
             WithAction(RunSeeds, new("run", "Run seeds, and shrink the first new failure.")
             {
-                From, Seeds, Minutes, Twice, Situations, Runs,
+                From, Seeds, Minutes, Twice, Situations, Runs, Keep,
             }),
             WithAction(Replay, new("replay", "Run one story, and print its trace.") { Source }),
             WithAction(Shrink, new("shrink", "Shorten a story for as long as it fails.")
@@ -83,7 +86,11 @@ internal static class CommandLine
 
     private static bool RunSeeds(ParseResult input)
     {
-        using var campaign = new Campaign(GeneratorOf(input), Console.Out);
+        using var campaign = new Campaign(GeneratorOf(input), Console.Out)
+        {
+            KeepsTraces = input.GetValue(Twice),
+            FailureFolder = input.GetValue(Keep),
+        };
         var minutes = input.GetValue(Minutes);
         var watch = Stopwatch.StartNew();
         for (var count = 0; HasMore(count); count++)

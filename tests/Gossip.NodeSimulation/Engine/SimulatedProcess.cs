@@ -43,6 +43,8 @@ internal sealed class SimulatedProcess : SystemServices
     /// <summary>Gets the unhandled exception that ends the process.</summary>
     public required Action<Exception> OnCrash { get; init; }
 
+    public Action<object>? OnEnqueued { get; init; }
+
     public EventLoop Loop { get; }
 
     public Hardware Hardware { get; }
@@ -82,7 +84,11 @@ internal sealed class SimulatedProcess : SystemServices
     public void Start(Func<Task> work) => Post(async void () => await work());
 
     /// <summary>Adds a work item of the thread pool.</summary>
-    public void Enqueue(object workItem) => _work.Add(workItem);
+    public void Enqueue(object workItem)
+    {
+        OnEnqueued?.Invoke(workItem);
+        _work.Add(workItem);
+    }
 
     public void Pause() => _pauses++;
 

@@ -40,6 +40,14 @@ internal static class ThreadHooks
         },
         work);
 
+    /// <summary>Names a work item, if possible by the actor whose mailbox it is.</summary>
+    public static string Describe(object work)
+    {
+        var handedOff = Traverse.Create(work).Field("<first>P").GetValue();
+        var actor = Traverse.Create(handedOff ?? work).Field("_actor").Property("Self").GetValue();
+        return $"{actor ?? work.GetType()}";
+    }
+
     /// <summary>Unlike the runtime's event, this does not depend on garbage collection.</summary>
     public static IEnumerable<Exception> FindUnobserved(SimulatedProcess process) =>
         from failure in process.TaskFailures.Distinct().Select(Traverse.Create)

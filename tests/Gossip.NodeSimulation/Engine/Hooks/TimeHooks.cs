@@ -9,10 +9,6 @@ namespace Gossip.NodeSimulation;
 internal static class TimeHooks
 {
     private const uint Never = uint.MaxValue;
-    private const string StacksVariable = "GOSSIP_TIMER_STACKS";
-
-    private static readonly bool RecordsOrigins =
-        Environment.GetEnvironmentVariable(StacksVariable) == "1";
 
     private static readonly ConditionalWeakTable<ITimer, StackTrace> Origins = [];
 
@@ -60,7 +56,7 @@ internal static class TimeHooks
         var callback = (Delegate)(waiter ?? fields.Field("_timerCallback").GetValue());
         var origin = Origins.TryGetValue(timer, out var stack)
             ? $"\n{stack}"
-            : $" (set {StacksVariable}=1 to see who has started it)";
+            : $" (set {Trace.DetailsVariable}=1 to see who has started it)";
         return $"{callback.Method.DeclaringType}.{callback.Method.Name}{origin}";
     }
 
@@ -71,7 +67,7 @@ internal static class TimeHooks
             return true;
         }
 
-        if (RecordsOrigins)
+        if (Trace.HasDetails)
         {
             Origins.GetOrAdd(__instance, _ => new());
         }

@@ -51,7 +51,7 @@ internal sealed class MessagesFeature : TopicFeature
     }
 
     public override bool ExpectsWarning(string name, string text) =>
-        text.Contains(WorkerGroup.Failure, StringComparison.Ordinal);
+        name == "DeadLetterWritten" || text.Contains(WorkerGroup.Failure, StringComparison.Ordinal);
 
     protected override string PlanHandling(Planner plan) => string.Join(
         ' ',
