@@ -11,6 +11,6 @@ if (args is not [Worker.Argument, var directory])
     return CommandLine.Invoke(args);
 }
 
-RandomHooks.FixHashSeeds();
+HashHooks.FixSeeds();
 await Worker.RunAsync(directory);
 return 0;

@@ -7,7 +7,6 @@ internal sealed class StoryRun(World world)
 
     public Outcome Run()
     {
-        RandomHooks.SeedAkka(new Dice(world.Story.Seed, "akka"));
         foreach (var feature in world.Features)
         {
             feature.Prepare();

@@ -21,16 +21,19 @@ internal static class Worker
         Hook.InstallAll();
         while (Console.ReadLine() is { } line)
         {
+            var story = StoryFormat.Parse(JsonSerializer.Deserialize<string>(line)!);
             var began = Environment.CpuUsage.TotalTime;
-            var outcome = Run(JsonSerializer.Deserialize<string>(line)!, directory);
+            var outcome = Run(story, directory);
             outcome = outcome with { CpuTime = Environment.CpuUsage.TotalTime - began };
             answers.WriteLine(JsonSerializer.Serialize(outcome));
         }
     });
 
-    private static Outcome Run(string story, string directory)
+    private static Outcome Run(Story story, string directory)
     {
-        using var world = new World(StoryFormat.Parse(story), directory);
+        HashHooks.BeginRun();
+        RandomHooks.BeginRun(story.Seed);
+        using var world = new World(story, directory);
         try
         {
             return new StoryRun(world).Run();

@@ -18,6 +18,7 @@ internal static class Hook
         FileHooks.Install();
         ThreadHooks.Install();
         TimeHooks.Install();
+        HashHooks.Install();
     }
 
     /// <summary>The original method runs afterwards, unless the hook returns false.</summary>

@@ -1,6 +1,6 @@
-using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
 using Akka.Util;
+using Akka.Util.Internal;
 using Gossip.Actors.Platform;
 using HarmonyLib;
 
@@ -12,23 +12,17 @@ internal static class RandomHooks
     public static void Install() => Hook.Before(
         Hook.Find(typeof(ECDsa), nameof(ECDsa.Create), [typeof(ECCurve)]), CreateKey);
 
-    /// <summary>
-    /// Gives strings and <see cref="HashCode"/> the same hashes in every process. Akka.NET stops
-    /// the children of an actor in the order of such hashes. Call it before anything is hashed.
-    /// </summary>
-    public static void FixHashSeeds()
-    {
-        _ = HashCode.Combine("Runs the static constructors.");
-        StringSeed(null) = 1;
-        HashCodeSeed(default) = 1;
-    }
-
-    /// <summary>Sets the generator from which Akka.NET takes the ids of actors.</summary>
-    public static void SeedAkka(Random random)
+    /// <summary>Resets the static state from which Akka.NET takes the ids of actors.</summary>
+    public static void BeginRun(long seed)
     {
         var generators = AccessTools.Field(typeof(ThreadLocalRandom), "_rng").GetValue(null);
-        ((ThreadLocal<Random>)generators!).Value = random;
+        ((ThreadLocal<Random>)generators!).Value = new Dice(seed, "akka");
+        ResetCounter("Akka.Remote.Transport.AkkaProtocolTransport, Akka.Remote", "UniqueId");
+        ResetCounter("Akka.Event.EventStream, Akka", "UnsubscribersCounter");
     }
+
+    private static void ResetCounter(string type, string field) =>
+        ((AtomicCounter)AccessTools.Field(Hook.FindType(type), field).GetValue(null)!).GetAndSet(0);
 
     private static bool CreateKey(ECCurve curve, ref ECDsa __result)
     {
@@ -40,10 +34,4 @@ internal static class RandomHooks
         __result = ECDsa.Create(new ECParameters { Curve = curve, D = RandomSource.NextBytes(32) });
         return false;
     }
-
-    [UnsafeAccessor(UnsafeAccessorKind.StaticField, Name = "<DefaultSeed>k__BackingField")]
-    private static extern ref ulong StringSeed([UnsafeAccessorType("System.Marvin")] object? type);
-
-    [UnsafeAccessor(UnsafeAccessorKind.StaticField, Name = "s_seed")]
-    private static extern ref uint HashCodeSeed(HashCode type);
 }
