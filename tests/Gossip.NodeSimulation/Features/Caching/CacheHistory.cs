@@ -1,0 +1,92 @@
+namespace Gossip.NodeSimulation.Caching;
+
+/// <summary>All changes of the cache, by which each hit and each miss is judged.</summary>
+internal sealed class CacheHistory(CacheFeature feature)
+{
+    private static readonly TimeSpan DeliveryTime = TimeSpan.FromSeconds(3);
+
+    private static readonly Situation OldValue =
+        new("cache: an instance returned an old value during a fault");
+
+    private static readonly Situation SharedValue =
+        new("cache: an instance returned the value of another");
+
+    private readonly List<CacheChange> _changes = [];
+
+    private World World => feature.World;
+
+    public CacheChange Begin(Instance author, Command step)
+    {
+        _changes.Add(new(_changes.Count, step, author, World.Now));
+        return _changes[^1];
+    }
+
+    /// <summary>Returns a finding if the value is outdated, which it may be for a while.</summary>
+    public Finding? CheckHit(Instance reader, string key, int value)
+    {
+        var write = _changes[value];
+        var newer = _changes.FindAll(change => change.Covers(key) && Outdates(change, write));
+        var text = $"{reader} returns the value of {write} after";
+        World.Ledger.Count(SharedValue, write.Author != reader);
+        World.Ledger.Count(OldValue, newer.Count > 0 && World.Accidents.IsAnyActive);
+        if (newer.Find(change => MustHaveArrived(change, reader)) is { } ignored)
+        {
+            feature.Fail("change-ignored", $"{text} {ignored}.");
+        }
+
+        return newer is [.., var last] ? feature.Describe("stays-stale", $"{text} {last}.") : null;
+    }
+
+    public void CheckMiss(Instance reader, string key)
+    {
+        var changes = _changes.FindAll(change => change.Covers(key));
+        if (feature.IsShared)
+        {
+            CheckSharedMiss(reader, changes);
+        }
+        else
+        {
+            CheckLocalMiss(reader, changes);
+        }
+    }
+
+    /// <summary>A removal covers only earlier writes, however late it arrives.</summary>
+    private void CheckSharedMiss(Instance reader, List<CacheChange> changes)
+    {
+        if (changes.FindLast(change => change.IsWrite && change.Ended < World.Now) is { } write
+            && changes.TrueForAll(change => change.IsWrite || change.Precedes(write))
+            && !World.Accidents.Include(FaultKinds.Clock))
+        {
+            feature.Fail("newer-value-deleted", $"{reader} lacks the value of {write}.");
+        }
+    }
+
+    /// <summary>An instance keeps its entries while the others compute theirs, or shut down.
+    /// </summary>
+    private void CheckLocalMiss(Instance reader, List<CacheChange> changes)
+    {
+        if (changes.FindLast(change => change.IsWrite && change.Author == reader) is { } write
+            && write.Ended < World.Now
+            && changes.TrueForAll(change => change == write || change.IsComputed
+                || change.Ended + DeliveryTime < write.Began)
+            && !World.Accidents.Include(~FaultKinds.Stop)
+            && !World.Accidents.Include(FaultKinds.Stop, reader.Machine))
+        {
+            feature.Fail("evicted-without-cause", $"{reader} lacks the value of {write}.");
+        }
+    }
+
+    /// <summary>With a distributed cache, only the removal of a key works with wrong clocks.
+    /// </summary>
+    private bool Outdates(CacheChange change, CacheChange write) =>
+        !change.IsComputed && write.Precedes(change) && change.Ended < World.Now
+        && (!feature.IsShared || change.IsRemovalOfKey
+            || !World.Accidents.Include(FaultKinds.Clock, since: write.Began));
+
+    private bool MustHaveArrived(CacheChange change, Instance reader)
+    {
+        var dueAt = change.Began + DeliveryTime;
+        return change.Author == reader || (dueAt < World.Now
+            && !World.Accidents.Disturb(~FaultKinds.Clock, change.Began, dueAt));
+    }
+}

@@ -1,0 +1,114 @@
+using Gossip.Actors;
+
+namespace Gossip.NodeSimulation.Requests;
+
+/// <summary>Judges each start of a handler and each result by the manual.</summary>
+internal sealed class RequestChecks(RequestsFeature feature)
+{
+    private const FaultKinds Freeze = FaultKinds.Pause | FaultKinds.Suspend;
+
+    private static readonly TimeSpan TimerTolerance = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan TravelTime = TimeSpan.FromSeconds(0.7);
+    private static readonly TimeSpan ShutdownGrace = TimeSpan.FromSeconds(2.5);
+
+    /// <summary>A deadline is stated on a reading of the responder's clock that can be this old.
+    /// </summary>
+    private static readonly TimeSpan ReadingAgeMax = TimeSpan.FromSeconds(3);
+
+    private TimeSpan Now => feature.World.Now;
+
+    private Accidents Accidents => feature.World.Accidents;
+
+    public void CheckStart(SentRequest request, Instance responder)
+    {
+        if (request.Responder is { } first)
+        {
+            feature.Fail("started-twice", $"{first} and {responder} have started {request}.");
+        }
+
+        // The timeout of a caller does not count the time for which its machine sleeps.
+        var isLate = request.Result is not (null or GossipErrorCodes.Stopped)
+            || (Now > request.Deadline && !Affects(FaultKinds.Suspend, request.Caller, request));
+        var haveBothClocksFailed = Affects(FaultKinds.Suspend, responder, request)
+            && Affects(FaultKinds.Clock, responder, request);
+        if (isLate && !haveBothClocksFailed)
+        {
+            feature.Fail("started-late", $"{responder} has started {request} after its end.");
+        }
+    }
+
+    public void CheckFinish(SentRequest request, Instance responder)
+    {
+        if (IsOverdue(request) && !Affects(Freeze, responder, request))
+        {
+            feature.Fail("not-canceled", $"{responder} has run {request} beyond its deadline.");
+        }
+    }
+
+    /// <summary>The answer is the reply, or the message of the error.</summary>
+    public void CheckResult(SentRequest request, string answer)
+    {
+        var text = $"The {request} has ended with {request.Result}: {answer}";
+        if (!IsTruthful(request, answer))
+        {
+            feature.Fail("wrong-result", text);
+        }
+
+        if (IsOverdue(request))
+        {
+            feature.Fail("ended-late", text);
+        }
+
+        if (request.Result != request.PlannedResult && HasEnoughTime(request)
+            && !IsDisturbed(request))
+        {
+            feature.Fail("failed-without-cause", text);
+        }
+    }
+
+    private bool IsTruthful(SentRequest request, string answer) => request.Result switch
+    {
+        GossipErrorCodes.RequestTimeout => true,
+        GossipErrorCodes.NoResponder => request.Responder is null,
+        GossipErrorCodes.ResponderStopped => request.Responder is not { IsServing: true },
+        GossipErrorCodes.Stopped => !request.Caller.IsServing,
+        GossipErrorCodes.ResponderFailed => request.Result == request.PlannedResult
+            && answer.Contains(PlannedResponder.FailureText, StringComparison.Ordinal),
+        var code when code == request.PlannedResult => answer == request.Reply,
+
+        // The first call joins the topic, which needs the disk.
+        _ => request.Responder is null
+            && Accidents.Disturb(FaultKinds.Hindrance, request.SentAt, Now, request.Caller.Machine),
+    };
+
+    private bool IsOverdue(SentRequest request) =>
+        Now > request.Deadline + TimerTolerance && !Affects(Freeze, request.Caller, request);
+
+    /// <summary>At worst, a request waits for all others that are open at the same time.</summary>
+    private bool HasEnoughTime(SentRequest request)
+    {
+        var open = feature.Requests.FindAll(other => other.Deadline >= request.SentAt);
+        var work = open.Count > feature.Concurrency
+            ? open.Sum(other => other.HandlingTime.TotalSeconds).Seconds()
+            : request.HandlingTime;
+        return work + TravelTime < request.Timeout;
+    }
+
+    /// <summary>A wrong clock does no harm, and a deployment spares short requests.</summary>
+    private bool IsDisturbed(SentRequest request)
+    {
+        var hasClockJumped = Accidents.All.Any(accident => accident.Kind == FaultKinds.Clock
+            && (accident.Until ?? accident.From) >= request.SentAt - ReadingAgeMax);
+        return hasClockJumped
+            || Accidents.Disturb(~(FaultKinds.Clock | FaultKinds.Stop), request.SentAt, Now)
+            || WasStopped(request.Caller.Machine)
+            || feature.Machines.Where(feature.HasResponder).All(WasStopped)
+            || (request.HandlingTime >= ShutdownGrace && request.Responder is { IsServing: false });
+
+        bool WasStopped(Machine machine) =>
+            Accidents.Disturb(FaultKinds.Stop, request.SentAt, Now, machine);
+    }
+
+    private bool Affects(FaultKinds kinds, Instance instance, SentRequest request) =>
+        Accidents.Include(kinds, instance.Machine, request.SentAt);
+}

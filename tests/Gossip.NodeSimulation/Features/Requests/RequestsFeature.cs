@@ -1,0 +1,119 @@
+using Gossip.Actors;
+using Gossip.Actors.Hosting;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Gossip.NodeSimulation.Requests;
+
+/// <summary>
+/// Requests from all members to slow and failing responders. The setting "responders" limits these
+/// to the first members, and "concurrency" makes requests wait for each other.
+/// </summary>
+internal sealed class RequestsFeature : Feature
+{
+    private const string Topic = "questions";
+
+    private static readonly Situation AnsweredElsewhere =
+        new("requests: another node answered during a fault");
+
+    private static readonly Situation ExpiredUnstarted =
+        new("requests: a request timed out before it was started");
+
+    private static readonly Situation ResponderLeft =
+        new("requests: a responder's node went down during a request");
+
+    private readonly Dictionary<Instance, SentRequest> _probes = [];
+
+    public RequestsFeature() => Checks = new(this);
+
+    public override string Name => "requests";
+
+    public RequestChecks Checks { get; }
+
+    public List<SentRequest> Requests { get; } = [];
+
+    public int Concurrency => Settings.Has("concurrency")
+        ? Settings.Number("concurrency")
+        : new ResponderOptions().MaxConcurrency;
+
+    public bool HasResponder(Machine machine) => !Settings.Has("responders")
+        || World.Machines.IndexOf(machine.Original) < Settings.Number("responders");
+
+    public override string PlanSettings(Dice dice) =>
+        $"{dice.Pick("", "responders=1", "responders=2")} {dice.Pick("", "concurrency=1")}";
+
+    public override void Plan(Planner plan)
+    {
+        var dice = plan.Dice;
+        foreach (var at in plan.PickMoments(20, 50))
+        {
+            var takes = plan.Maybe(0.4, $"takes={dice.Pick(0.1, 1, 2, 4, 12)}");
+            var timeout = plan.Maybe(0.4, $"timeout={dice.Pick(1, 3, 30)}");
+            var error = plan.Maybe(
+                0.2, $"error={dice.Pick("refused", GossipErrorCodes.ResponderFailed)}");
+            plan.Add(at, $"ask at={plan.PickMember()} {takes} {timeout} {error}");
+        }
+    }
+
+    public override void AddServices(
+        Instance instance, GossipBuilder gossip, IServiceCollection services)
+    {
+        if (HasResponder(instance.Machine))
+        {
+            services.AddSingleton(new PlannedResponder(this, instance));
+            gossip.WithResponder<PlannedResponder, string, string>(
+                Topic, new() { MaxConcurrency = Concurrency });
+        }
+    }
+
+    public override void Execute(Command step) => StartAt(step, step.Verb switch
+    {
+        "ask" => instance => AskAsync(instance, step),
+        _ => throw step.Unknown(),
+    });
+
+    public override async Task AuditAsync(Instance instance) =>
+        _probes[instance] = await AskAsync(instance, Command.Parse("ask"));
+
+    public override IEnumerable<Finding> FindUnmet()
+    {
+        var open =
+            from request in Requests
+            where request is { Result: null, Caller.IsServing: true }
+            select Describe("never-ended", $"The {request} has no result.");
+        var failed =
+            from probe in _probes.Values
+            where probe is { Result: not SentRequest.Replied, Caller.IsServing: true }
+            select Describe("stalled", $"After all faults, {probe} ends with {probe.Result}.");
+        return open.Concat(failed);
+    }
+
+    public override bool ExpectsWarning(string name, string text) =>
+        text.Contains(PlannedResponder.FailureText, StringComparison.Ordinal);
+
+    private async Task<SentRequest> AskAsync(Instance instance, Command step)
+    {
+        var request = new SentRequest(Requests.Count + 1, step, instance, World.Now);
+        Requests.Add(request);
+        instance.Note($"sends {request.Text}");
+        var requester = instance.Services.GetRequiredService<IGossipRequester>();
+        var options = new GossipRequestOptions { Timeout = request.Timeout };
+        var reply = "";
+        var error = await Calls.TryAsync(async () =>
+            reply = await requester.RequestAsync<string, string>(Topic, request.Text, options));
+        request.Result = error?.Code ?? SentRequest.Replied;
+        instance.Note($"{request.Text}: {request.Result}");
+        Checks.CheckResult(request, error?.Message ?? reply);
+        CountSituations(request);
+        return request;
+    }
+
+    private void CountSituations(SentRequest request)
+    {
+        var isRemote = request.Result == SentRequest.Replied && request.Responder != request.Caller;
+        World.Ledger.Count(AnsweredElsewhere, isRemote && World.Accidents.IsAnyActive);
+        World.Ledger.Count(ResponderLeft, request.Responder is { IsServing: false });
+        World.Ledger.Count(
+            ExpiredUnstarted,
+            request is { Result: GossipErrorCodes.RequestTimeout, Responder: null });
+    }
+}

@@ -1,0 +1,87 @@
+namespace Gossip.NodeSimulation.SignalR;
+
+/// <summary>Checks that a client gets its messages in order and once, or is disconnected.</summary>
+internal sealed class DeliveryChecks(Feature feature)
+{
+    /// <summary>The manual's half second, and the usual latency of the network.</summary>
+    private static readonly TimeSpan AgeMax = TimeSpan.FromMilliseconds(550);
+
+    private static readonly TimeSpan DeliveryTime = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan Keep = TimeSpan.FromMinutes(1);
+
+    private static readonly Situation CaughtUp = new("signalr: a client got a message late");
+    private static readonly Situation Closed = new("signalr: the backplane closed a connection");
+
+    private World World => feature.World;
+
+    public void CheckArrival(Connection connection, Broadcast message)
+    {
+        var text = $"{connection} got {message}";
+        World.Ledger.Count(CaughtUp, World.Now - message.SentAt > DeliveryTime);
+        if (connection.Received.Exists(earlier => earlier.Message == message))
+        {
+            feature.Fail("duplicate", $"{text} twice.");
+        }
+        else if (connection.Received.Exists(earlier => earlier.Message.Follows(message)))
+        {
+            feature.Fail("out-of-order", $"{text} after a later one.");
+        }
+
+        var joinedAt = message.Group is { } group
+            ? connection.FindJoins(group, message.SentAt).FirstOrDefault()?.At
+            : connection.OpenedAt;
+        if (message.Excludes(connection))
+        {
+            feature.Fail("wrong-recipient", $"{text}, which is for others.");
+        }
+        else if (joinedAt is null)
+        {
+            feature.Fail("not-in-group", $"{text}, but is not in its group.");
+        }
+        else if (joinedAt - message.SentAt > AgeMax)
+        {
+            feature.Fail("too-old", $"{text}, sent {joinedAt - message.SentAt} before it joined.");
+        }
+    }
+
+    /// <summary>Only a fault that began a minute ago can have made a message expire.</summary>
+    public void CheckClosingByHub(Connection connection)
+    {
+        World.Ledger.Count(Closed);
+        if (!World.Accidents.Disturb(~FaultKinds.Clock, connection.OpenedAt, World.Now - Keep))
+        {
+            feature.Fail("closed-early", $"{connection} was closed before anything could expire.");
+        }
+    }
+
+    /// <summary>Returns null if the connection has got the message, or has no claim to it.
+    /// </summary>
+    public Finding? FindLoss(Connection connection, Broadcast message)
+    {
+        var isAddressed = connection.WelcomedAt < message.SentAt && !message.Excludes(connection);
+        if (!message.IsAcknowledged || !isAddressed
+            || connection.Received.Exists(arrival => arrival.Message == message))
+        {
+            return null;
+        }
+
+        var text = $"{connection} stayed connected, but lacks {message}.";
+        var (later, overtakenAt) = connection.Received.Find(each => each.Message.Follows(message));
+        if (later is not null && ListenedUntil(overtakenAt))
+        {
+            return feature.Describe("gap.lost", $"{text} It has got {later}.");
+        }
+
+        // An instance that ends during a fault may not have passed its last messages on.
+        var dueAt = message.SentAt + DeliveryTime;
+        var isOwed = World.Accidents.Disturb(
+            ~(FaultKinds.Clock | FaultKinds.Stop), message.SentAt, dueAt)
+            ? message.Sender.IsServing && ListenedUntil(World.Now)
+            : ListenedUntil(dueAt);
+        return isOwed ? feature.Describe("lost", text) : null;
+
+        bool ListenedUntil(TimeSpan time) =>
+            (connection.ClosedAt is null || connection.ClosedAt > time)
+            && (message.Group is null || connection.StayedIn(message.Group, message.SentAt, time));
+    }
+}
