@@ -142,6 +142,8 @@ internal sealed class Association : AssociationHandle
 
     public bool IsOpen => Volatile.Read(ref _end) is null;
 
+    public CancellationToken Closed => _stop.Token;
+
     /// <summary>
     /// The actor system at the other end, by the number that it drew; 0 until it associates.
     /// </summary>

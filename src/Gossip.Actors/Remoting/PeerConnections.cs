@@ -311,7 +311,8 @@ internal sealed class PeerConnections(
     /// <summary>Closes a dialled connection that Akka.Remote has not taken over in time.</summary>
     private async Task ExpireAsync(Association dialed)
     {
-        await Task.Delay(options.Times.HandshakeTimeout, clock.Time).ConfigureAwait(false);
+        await Task.Delay(options.Times.HandshakeTimeout, clock.Time, dialed.Closed)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (_unclaimed.TryRemove(KeyValuePair.Create(dialed.RemoteAddress, dialed)))
         {
             await dialed.CloseAsync("no session was started").ConfigureAwait(false);

@@ -14,7 +14,7 @@ internal sealed class LocalWorker(
     TypeSelection types, HandlerPool? sharedPool) : IFetchingWorker
 #pragma warning restore CA1001
 {
-    private readonly CancellationTokenSource _abort = new(Timeout.InfiniteTimeSpan, node.Time);
+    private readonly CancellationTokenSource _abort = new();
     private readonly TaskCompletionSource _left =
         new(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -148,9 +148,8 @@ internal sealed class LocalWorker(
         if (Interlocked.Exchange(ref _isLeaving, 1) == 0)
         {
             var grace = options.LeaveTimeout < graceMax ? options.LeaveTimeout : graceMax;
-#pragma warning disable RS0030 // The source was created with the node's clock.
-            _abort.CancelAfter(grace);
-#pragma warning restore RS0030
+            using var late = new CancellationTokenSource(grace, node.Time);
+            using var aborting = late.Token.Register(_abort.Cancel);
 
             // A canceled handler gets a moment to return. If the call fails, the worker has ended
             // with its state machine.
@@ -159,6 +158,7 @@ internal sealed class LocalWorker(
             foreach (var message in groups.Directory.Handlers.Of(this).Select(IdOf))
             {
                 node.Logger.HandlerAbandoned(id.Name, topic, message);
+                _ = _abort.CancelAsync();
             }
 
             await groups.Directory.FlushAsync().ConfigureAwait(false);

@@ -93,12 +93,12 @@ internal sealed class ShutdownHandover(
                 Fetchable.SelectMany(sole => sole.Peers).Distinct().Select(CompareAsync).ToArray());
             while (Fetchable.Any())
             {
-                var first = await Task
-                    .WhenAny(rounds, Task.Delay(CheckInterval, node.Time, deadline))
-                    .ConfigureAwait(false);
+                await rounds.WaitAsync(CheckInterval, node.Time, deadline)
+                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                var hasCompared = rounds.IsCompleted;
                 deadline.ThrowIfCancellationRequested();
                 await CountAsync().ConfigureAwait(false);
-                if (first == rounds)
+                if (hasCompared)
                 {
                     break;
                 }
