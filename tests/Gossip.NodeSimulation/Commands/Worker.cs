@@ -32,7 +32,7 @@ internal static class Worker
     private static Outcome Run(Story story, string directory)
     {
         HashHooks.BeginRun();
-        RandomHooks.BeginRun(story.Seed);
+        AkkaState.BeginRun(story.Seed);
         using var world = new World(story, directory);
         try
         {

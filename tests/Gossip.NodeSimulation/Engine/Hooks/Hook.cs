@@ -14,7 +14,7 @@ internal static class Hook
 
     public static void InstallAll()
     {
-        RandomHooks.Install();
+        KeyHooks.Install();
         FileHooks.Install();
         ThreadHooks.Install();
         TimeHooks.Install();

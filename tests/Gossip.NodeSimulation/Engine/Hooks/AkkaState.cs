@@ -1,0 +1,20 @@
+using Akka.Util;
+using Akka.Util.Internal;
+using HarmonyLib;
+
+namespace Gossip.NodeSimulation;
+
+/// <summary>Resets the static state from which Akka.NET takes the ids of actors.</summary>
+internal static class AkkaState
+{
+    public static void BeginRun(long seed)
+    {
+        var generators = AccessTools.Field(typeof(ThreadLocalRandom), "_rng").GetValue(null);
+        ((ThreadLocal<Random>)generators!).Value = new Dice(seed, "akka");
+        ResetCounter("Akka.Remote.Transport.AkkaProtocolTransport, Akka.Remote", "UniqueId");
+        ResetCounter("Akka.Event.EventStream, Akka", "UnsubscribersCounter");
+    }
+
+    private static void ResetCounter(string type, string field) =>
+        ((AtomicCounter)AccessTools.Field(Hook.FindType(type), field).GetValue(null)!).GetAndSet(0);
+}
