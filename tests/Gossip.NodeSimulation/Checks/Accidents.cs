@@ -30,6 +30,12 @@ internal sealed class Accidents(EventLoop loop)
         _all.Exists(accident => (accident.Kind & kinds) != 0
             && (at is null || accident.Machines.Contains(at))
             && (accident.Until ?? loop.Now) >= since);
+
+    /// <summary>Whether all faults at or after a time were of these kinds, on one machine.
+    /// </summary>
+    public bool AreOnly(FaultKinds kinds, Machine at, TimeSpan since) => _all
+        .Where(accident => (accident.Until ?? loop.Now) >= since)
+        .All(accident => (accident.Kind & kinds) != 0 && accident.Machines.SequenceEqual([at]));
 }
 
 /// <summary>One injected fault. A partition involves the machines on both of its sides.</summary>

@@ -2,7 +2,7 @@ namespace Gossip.NodeSimulation;
 
 /// <summary>
 /// A check that fails because of a fault that is not fixed yet. The line
-/// "expect messages.duplicate after=clock" of a saved story declares one. Random runs tolerate that
+/// "expect messages.repeated after=clock" of a saved story declares one. Random runs tolerate that
 /// check only if they have injected one of the named faults, or always if the line names none.
 /// </summary>
 internal sealed record KnownFault(string Check, FaultKinds After)

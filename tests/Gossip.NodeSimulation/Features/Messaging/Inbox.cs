@@ -45,9 +45,25 @@ internal sealed class Inbox(TopicFeature topic, string reader)
 
     /// <summary>Lists what the reader must get, unless it was told that retention deleted it.
     /// </summary>
-    public IEnumerable<Finding> FindMissing(string check) => topic.Owed
-        .Where(message => !Contains(message) && (topic.KeepsAll || !WasToldOfGap))
-        .Select(message => topic.Describe(check, $"{reader} never got {message}."));
+    public IEnumerable<Finding> FindMissing(string check)
+    {
+        var owed = WasToldOfGap && !topic.KeepsAll ? [] : topic.Owed;
+        foreach (var message in owed.Where(message => !Contains(message)))
+        {
+            var hasReachedAll = topic.Machines.All(
+                machine => message.ReadFrom.Contains((machine, machine.Disk.Generation)));
+            if (topic.KeepsAll || hasReachedAll)
+            {
+                yield return topic.Describe(check, $"{reader} never got {message}.");
+            }
+            else if (!World.Accidents.Include(FaultKinds.DiskLoss))
+            {
+                // Only a node that joins later may get no more than what is left.
+                yield return topic.Describe(
+                    "gap-unreported", $"{reader} was not told that it missed {message}.");
+            }
+        }
+    }
 
     private void CheckOrder(SentMessage message, bool isLate)
     {

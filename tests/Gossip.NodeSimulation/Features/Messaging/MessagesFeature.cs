@@ -26,6 +26,10 @@ internal sealed class MessagesFeature : TopicFeature
     {
         base.OnStarted(instance);
         _group.Start(instance);
+        if (World.Accidents.Include(FaultKinds.Replacement, instance.Machine, instance.CreatedAt))
+        {
+            instance.Start(() => Calls.TryAsync(() => CheckReadinessAsync(instance)));
+        }
     }
 
     public override void OnHealed() => Publisher.CheckDestroyed();
@@ -58,4 +62,25 @@ internal sealed class MessagesFeature : TopicFeature
         plan.Maybe(0.5, $"partition={plan.Dice.Pick("x", "y")}"),
         plan.Maybe(0.3, $"work={plan.Dice.Pick(0.05, 2)}"),
         plan.Maybe(0.15, $"fails={plan.Dice.Pick(1, 1, 99)}"));
+
+    /// <summary>A deployment replaces the next node as soon as this one reports good health.
+    /// </summary>
+    private async Task CheckReadinessAsync(Instance instance)
+    {
+        var earlier = base.Owed.Where(m => m.Attempts[^1].At < World.Now - 1.Seconds()).ToList();
+        while (!(await instance.Node.CheckAsync(instance.Stopping)).IsEmpty)
+        {
+            await instance.DelayAsync(0.1.Seconds());
+        }
+
+        var isHealthy = !instance.Node.Status().Problems.Any();
+        var stored = await ReadAllAsync(instance);
+        if (isHealthy && instance.IsServing && !World.Accidents.Include(FaultKinds.Fork)
+            && World.Accidents.AreOnly(
+                FaultKinds.Replacement, instance.Machine, instance.CreatedAt - 15.Seconds())
+            && earlier.Find(message => !stored.Contains(message)) is { } lacking)
+        {
+            Fail("ready-too-early", $"The new {instance} is healthy without {lacking}.");
+        }
+    }
 }

@@ -22,6 +22,9 @@ internal sealed class SentMessage(string marker, Command step, IReadOnlyList<Sen
     /// <summary>The key that the first reader saw.</summary>
     public string? IdempotencyKey { get; set; }
 
+    /// <summary>The disks from which a subscription has read it.</summary>
+    public HashSet<(Machine Machine, int Generation)> ReadFrom { get; } = [];
+
     public bool WasRetried => Attempts.Count > 1;
 
     public override string ToString() => marker;

@@ -55,6 +55,7 @@ internal sealed class Subscriptions(TopicFeature topic)
             topic.Topic, new(), instance.Stopping))
         {
             var message = topic.Identify(delivery);
+            message.ReadFrom.Add((instance.Machine, instance.DiskGeneration));
             topic.Publisher.AddCause(instance, message);
             if (!inbox.Add(delivery))
             {

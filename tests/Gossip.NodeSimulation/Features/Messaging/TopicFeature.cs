@@ -114,7 +114,9 @@ internal abstract class TopicFeature : Feature
             && (!KeepsAll || World.Accidents.Include(FaultKinds.DiskLoss));
         if (!hasLostFirstCopy && !World.Accidents.Include(FaultKinds.Fork))
         {
-            Fail("duplicate", $"{reader} got {message} twice.");
+            Fail(
+                message.WasRetried ? "retry-repeated" : "repeated",
+                $"{reader} got {message} twice.");
         }
     }
 
@@ -148,7 +150,7 @@ internal abstract class TopicFeature : Feature
         plan.Add(at, $"publish at={node} {message}");
         if (kind is "id" or "key" && dice.Chance(0.6))
         {
-            var retryAt = at + dice.Seconds(0, dice.Pick(0.005, 2, 20));
+            var retryAt = at + dice.Seconds(0, dice.Pick(0.005, 2, 20, 40));
             plan.Add(retryAt, $"publish at={(kind == "id" ? plan.PickMember() : node)} {message}");
         }
     }
@@ -158,7 +160,8 @@ internal abstract class TopicFeature : Feature
     {
         var own = Publisher.Messages.Values
             .Where(message => message is { WasRetried: false, Acknowledged: { } call }
-                && (IsDurable ? call.Instance.Machine == instance.Machine : call.Instance == instance))
+                && call.Instance.Machine == instance.Machine
+                && (IsDurable || call.Instance == instance))
             .ToList();
         var inbox = await ReadAllAsync(instance);
         if (!instance.IsServing || World.Accidents.Include(FaultKinds.DiskLoss))

@@ -90,11 +90,20 @@ internal sealed class TopicPublisher(TopicFeature topic)
 
         if (topic.IsDurable && receipt.Id != message.Acknowledged!.Receipt!.Id
             && message.Attempts.TrueForAll(other => other.Instance.Machine == instance.Machine)
-            && !World.Accidents.Include(FaultKinds.DiskLoss))
+            && MustRemember(instance.Machine, message))
         {
-            topic.Fail("stored-twice", $"A retry of {message} at {instance} got a new receipt.");
+            topic.Fail(
+                message.Step.Has("id") ? "id-stored-twice" : "key-stored-twice",
+                $"A retry of {message} at {instance} got a new receipt.");
         }
     }
+
+    /// <summary>A restored node recovers its ids and keys, if its peers can return them.</summary>
+    private bool MustRemember(Machine machine, SentMessage message) =>
+        !World.Accidents.Include(FaultKinds.DiskLoss)
+        || (topic.KeepsAll && !World.Copies.WasDestroyed(message.Marker)
+            && World.Accidents.AreOnly(
+                FaultKinds.Backup, machine, message.Attempts[0].At - Aftermath));
 
     /// <summary>A node accepts publishes also when it is alone.</summary>
     private void CheckError(SentMessage message, SentMessage.Attempt attempt, GossipException error)
