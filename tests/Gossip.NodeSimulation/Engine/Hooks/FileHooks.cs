@@ -27,8 +27,12 @@ internal static unsafe class FileHooks
         Hook.Before(Hook.Find(typeof(RandomAccess), "WriteGatherAtOffset"), ThrowIfFull);
         Hook.After(Hook.Find(typeof(sqlite3), "New"), RecordDatabase);
         Hook.After(Hook.Find(typeof(sqlite3_stmt), "From"), RecordStatement);
+        Hook.After(Hook.Find(typeof(SqliteConnectionStringBuilder), "get_Pooling"), DisablePool);
         InterceptSqliteWrites();
     }
+
+    /// <summary>Pools are static, and would hand out the connections of a dead process.</summary>
+    private static void DisablePool(ref bool __result) => __result = false;
 
     private static void InterceptSqliteWrites()
     {
