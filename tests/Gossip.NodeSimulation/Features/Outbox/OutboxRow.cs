@@ -1,0 +1,27 @@
+namespace Gossip.NodeSimulation;
+
+/// <summary>A message whose transaction has committed.</summary>
+/// <param name="Marker">The whole content of the message.</param>
+/// <param name="Step">The step that has saved it.</param>
+/// <param name="Place">Its place in the order of commits and calls.</param>
+/// <param name="SavedAt">The true time of the commit.</param>
+/// <param name="ClockError">What remained of its node's error after the node's correction.</param>
+internal sealed record OutboxRow(
+    string Marker, Command Step, int Place, TimeSpan SavedAt, TimeSpan ClockError)
+{
+    public bool IsDelayed => Step.Has("delay");
+
+    /// <summary>A deadline can be no better than the time that the saving node knew.</summary>
+    public TimeSpan DueAt => IsDelayed ? SavedAt + Step.Duration("delay") + ClockError : SavedAt;
+
+    /// <summary>When a later transaction canceled or replaced it.</summary>
+    public TimeSpan? CanceledAt { get; set; }
+
+    public bool WasHandled { get; set; }
+
+    public bool MustPrecede(OutboxRow other) => Place < other.Place
+        && !IsDelayed && !other.IsDelayed
+        && Step.Find("partition") is { } key && key == other.Step.Find("partition");
+
+    public override string ToString() => Marker;
+}

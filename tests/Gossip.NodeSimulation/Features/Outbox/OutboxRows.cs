@@ -1,0 +1,138 @@
+namespace Gossip.NodeSimulation;
+
+/// <summary>Remembers what was committed, and checks what readers get against it.</summary>
+internal sealed class OutboxRows(OutboxFeature feature)
+{
+    /// <summary>Nodes do not notice a smaller error of a clock.</summary>
+    private static readonly TimeSpan ClockTolerance = TimeSpan.FromSeconds(30);
+
+    /// <summary>A run does not wait for rows with a longer delay.</summary>
+    private static readonly TimeSpan AwaitedDelayMax = TimeSpan.FromSeconds(90);
+
+    private static readonly Situation Canceled = new("outbox: a waiting row was canceled");
+    private static readonly Situation GaveUp = new("outbox: a relay gave up a handover");
+    private static readonly Situation WrongClock =
+        new("outbox: a clock was wrong while a delayed row waited");
+
+    private readonly Dictionary<string, OutboxRow> _rows = [];
+    private bool _hasGivenUpOrder;
+    private bool _hasStartedWithWrongClock;
+
+    private World World => feature.World;
+
+    public void RecordStart(Machine machine) =>
+        _hasStartedWithWrongClock |= machine.Hardware.ClockError > ClockTolerance;
+
+    public void RecordHandoverTimeout()
+    {
+        _hasGivenUpOrder = true;
+        World.Ledger.Count(GaveUp);
+    }
+
+    public void RecordCommit(Instance instance, Command step, IEnumerable<string> markers)
+    {
+        if (step.Find("timer") is { } timer
+            && _rows.Values.LastOrDefault(row => row.Step.Find("timer") == timer) is { } replaced)
+        {
+            replaced.CanceledAt ??= World.Now;
+            World.Ledger.Count(Canceled, World.Now < replaced.DueAt);
+        }
+
+        var error = instance.Machine.Hardware.ClockError + instance.Node.Clock.Correction;
+        foreach (var marker in markers)
+        {
+            _rows.Add(marker, new(marker, step, _rows.Count, World.Now, error));
+        }
+    }
+
+    /// <summary>Checks a message, and adds it to those that one reader has received.</summary>
+    public void RecordDelivery(Instance instance, string marker, List<OutboxRow> received)
+    {
+        if (!_rows.TryGetValue(marker, out var row))
+        {
+            feature.Fail("rolled-back-published", $"{instance} delivers {marker}.");
+        }
+        else if (!received.Contains(row))
+        {
+            CheckTime(row);
+            CheckOrder(instance, row, received);
+            received.Add(row);
+        }
+        else if (!World.Accidents.Include(FaultKinds.Fork))
+        {
+            feature.Fail("duplicate", $"A reader at {instance} got {row} twice.");
+        }
+    }
+
+    public void RecordHandled(string marker)
+    {
+        if (_rows.GetValueOrDefault(marker) is not { } row)
+        {
+            return;
+        }
+
+        if (row.WasHandled)
+        {
+            feature.Fail("handled-twice", $"The inbox did not recognize {row}.");
+        }
+
+        row.WasHandled = true;
+    }
+
+    public IEnumerable<Finding> FindMissing(Machine machine, List<OutboxRow> received) =>
+        from row in _rows.Values
+        where !received.Contains(row) && row.CanceledAt is null
+        where row.DueAt - row.SavedAt <= AwaitedDelayMax && !World.Copies.WasDestroyed(row.Marker)
+        select feature.Describe(
+            row.WasHandled ? "lost" : "unpublished", $"{machine} does not deliver {row}.");
+
+    private void CheckOrder(Instance instance, OutboxRow row, List<OutboxRow> received)
+    {
+        // The copy of a withdrawn message comes after later messages.
+        if (received.Find(row.MustPrecede) is { } later && !_hasGivenUpOrder
+            && !World.Accidents.Include(FaultKinds.Fork))
+        {
+            feature.Fail("order", $"A reader at {instance} got {later} before {row}.");
+        }
+    }
+
+    private void CheckTime(OutboxRow row)
+    {
+        var wrongClocks = World.Machines.Count(
+            machine => World.Accidents.Include(FaultKinds.Clock, machine, row.SavedAt));
+        World.Ledger.Count(WrongClock, row.IsDelayed && wrongClocks > 0);
+
+        // Several wrong clocks can confirm each other. A row is judged when it first appears.
+        if (!row.IsDelayed || wrongClocks > 1 || row.WasHandled)
+        {
+            return;
+        }
+
+        var earliest = row.DueAt - EstimateUnnoticedError();
+        if (World.Now < earliest)
+        {
+            // A node that starts with a wrong clock sees no jump, so it needs another defense.
+            feature.Fail(
+                _hasStartedWithWrongClock ? "early-after-start" : "early",
+                $"{row} was published {row.DueAt - World.Now} early.");
+        }
+        else if (row.CanceledAt < earliest)
+        {
+            feature.Fail("canceled-published", $"{row} was canceled before it was due.");
+        }
+    }
+
+    private TimeSpan EstimateUnnoticedError()
+    {
+        var errors = World.Story.Steps
+            .Where(step => step.Command.Name == "clock")
+            .Select(step => step.Command.Duration("by").Duration());
+
+        // A node measures a large error over the network, and so corrects it only roughly.
+        var inaccuracy = World.Accidents.Include(FaultKinds.Delay | FaultKinds.Slowdown)
+            ? ClockTolerance
+            : 1.Seconds();
+        return errors.Aggregate(
+            0.001.Seconds(), (sum, error) => sum + (error > ClockTolerance ? inaccuracy : error));
+    }
+}

@@ -1,0 +1,81 @@
+using Gossip.Actors;
+using Change = Gossip.NodeSimulation.ListActor.Change;
+
+namespace Gossip.NodeSimulation;
+
+/// <summary>Compares the last answer of an actor with the receipts and with its node's topics.
+/// </summary>
+internal sealed class ActorAudit(ActorsFeature feature, Instance instance, ActorHistory history)
+{
+    private static readonly Situation Outlived =
+        new("actors: a restarted actor knew messages that retention had deleted");
+
+    private readonly List<Change> _state = [.. history.Answer.Where(c => c.Id is not null)];
+
+    private World World => feature.World;
+
+    private IEnumerable<string> Counted => _state.Select(change => change.Marker);
+
+    public async Task<List<Finding>> FindUnmetAsync()
+    {
+        var stored = await ReadAllAsync(ActorsFeature.Topic);
+        var output = await ReadAllAsync(ActorsFeature.OutputTopic);
+        World.Ledger.Count(
+            Outlived, instance.CreatedAt > feature.Keep && Counted.Except(stored).Any());
+        return [.. CompareWithReceipts(), .. CompareWithTopic(stored), .. CompareOutput(output)];
+    }
+
+    private ValueTask<List<string>> ReadAllAsync(string topic) => instance.Node
+        .SubscribeAsync<string>(topic, new() { StopAtEnd = true }, instance.Stopping)
+        .Select(delivery => delivery.Value)
+        .ToListAsync();
+
+    private IEnumerable<Finding> CompareWithReceipts() =>
+        from input in feature.Inputs.Values
+        where input.AcknowledgedAt is not null && !World.Copies.WasDestroyed(input.Marker)
+        where !Counted.Contains(input.Marker) && !MayBeDeletedUnseen(input)
+        select feature.Describe("lost", $"The state at {instance} lacks {input.Marker}.");
+
+    /// <summary>Retention does not wait for a node that is away.</summary>
+    private bool MayBeDeletedUnseen(ActorInput input)
+    {
+        var obstacles = input.AcknowledgedAt == history ? FaultKinds.Fork : FaultKinds.Any;
+        return feature.Keep is not null
+            && (history.WasDiscarded || World.Accidents.Include(obstacles));
+    }
+
+    private IEnumerable<Finding> CompareWithTopic(List<string> stored)
+    {
+        foreach (var marker in stored.Except(Counted))
+        {
+            yield return feature.Describe("skipped", $"The actor at {instance} omits {marker}.");
+        }
+
+        if (feature.Keep is not null)
+        {
+            yield break;
+        }
+
+        foreach (var marker in Counted.Except(stored))
+        {
+            yield return feature.Describe(
+                "withdrawn-counted", $"{instance} counts {marker}, but does not deliver it.");
+        }
+
+        if (!Counted.Intersect(stored).SequenceEqual(stored.Intersect(Counted)))
+        {
+            yield return feature.Describe("order", $"The actor at {instance} has another order.");
+        }
+    }
+
+    /// <summary>Output can be destroyed with a disk, or be published again after a restore.
+    /// </summary>
+    private IEnumerable<Finding> CompareOutput(List<string> output) =>
+        from change in _state
+        where !World.Accidents.Include(FaultKinds.DiskLoss, instance.Machine)
+        let count = output.Count(history.OutputFor(change).Equals)
+        where count != 1
+        select feature.Describe(
+            count == 0 ? "output-missing" : "output-repeated",
+            $"{instance} has published its output for {change.Marker} {count} times.");
+}

@@ -1,0 +1,109 @@
+using Gossip.Actors;
+using Change = Gossip.NodeSimulation.ListActor.Change;
+
+namespace Gossip.NodeSimulation;
+
+/// <summary>What the actor on one disk has done across restarts, and the checks of that.</summary>
+internal sealed class ActorHistory(ActorsFeature feature, Machine machine, int disk)
+{
+    private static readonly Situation Replayed = new("actors: a message was replayed");
+    private static readonly Situation Retrying = new("actors: a failing actor was parked");
+
+    private readonly Dictionary<string, int> _attempts = [];
+    private readonly HashSet<Change> _handled = [];
+
+    /// <summary>The state with which the actor has last answered.</summary>
+    public IReadOnlyList<Change> Answer { get; private set; } = [];
+
+    /// <summary>Whether an operator has given up the state, as the manual says.</summary>
+    public bool WasDiscarded { get; private set; }
+
+    private World World => feature.World;
+
+    /// <summary>The output has no marker, because it is not a copy of the message.</summary>
+    public string OutputFor(Change change) => $"{machine} {disk} {change.Id}";
+
+    public (TimeSpan Work, bool Fails) BeginAttempt(string marker)
+    {
+        var step = feature.Inputs[marker].Step;
+        var earlier = _attempts.GetValueOrDefault(marker);
+        _attempts[marker] = earlier + 1;
+        var work = earlier == 0 ? step.Duration("work") : TimeSpan.Zero;
+        return (work, earlier < step.Number("fails"));
+    }
+
+    public void RecordHandled(IReadOnlyList<Change> state, bool isReplaying)
+    {
+        World.Ledger.Count(Replayed, isReplaying);
+        CheckReplayFlag(state[^1], isReplaying);
+        CheckRepeats(state);
+        _handled.UnionWith(state);
+    }
+
+    /// <summary>Queries wait for a replay, so each answer continues the previous one.</summary>
+    public void RecordAnswer(IReadOnlyList<Change> state)
+    {
+        if (!state.Take(Answer.Count).SequenceEqual(Answer)
+            && !World.Accidents.Include(FaultKinds.Fork))
+        {
+            feature.Fail("state-regressed", $"{machine} had {List(Answer)}, then {List(state)}.");
+        }
+
+        CheckRepeats(state);
+        Answer = state;
+    }
+
+    public void RecordDiscard() => (WasDiscarded, Answer) = (true, []);
+
+    /// <summary>An actor needs an operator only if retention has deleted what it needs.</summary>
+    public void CheckParked(TopicActorStatus status)
+    {
+        World.Ledger.Count(Retrying, status.NextRetry is not null);
+        if (status.NextRetry is null && !MayNeedDeletedMessages())
+        {
+            feature.Fail("parked", $"The actor at {machine} is parked: {status.LastError}");
+        }
+    }
+
+    private static string List(IEnumerable<Change> state) =>
+        $"[{string.Join(' ', state.Select(change => change.Marker))}]";
+
+    /// <summary>After a withdrawal, the actor needs even the messages that it has handled.
+    /// </summary>
+    private bool MayNeedDeletedMessages()
+    {
+        var unhandled = feature.Inputs.Values.ExceptBy(
+            _handled.Select(change => change.Marker), input => input.Marker);
+        return feature.Keep is { } keep && (World.Accidents.Include(FaultKinds.Fork)
+            || unhandled.Any(input => World.Now - input.At >= keep));
+    }
+
+    private void CheckReplayFlag(Change change, bool isReplaying)
+    {
+        // A restored disk remembers what an earlier history has handled.
+        if (isReplaying && !_handled.Contains(change) && disk == 0)
+        {
+            feature.Fail("false-replay", $"{machine} replays the new {change.Marker}.");
+        }
+
+        // An entry counts as handled only once its output is stored.
+        if (!isReplaying && _handled.Contains(change)
+            && !World.Accidents.Include(FaultKinds.Kill | FaultKinds.Hindrance, machine)
+            && !World.Accidents.Include(FaultKinds.Fork))
+        {
+            feature.Fail("replay-not-marked", $"{machine} handles {change.Marker} as new again.");
+        }
+    }
+
+    /// <summary>Several nodes can publish a withdrawn message again, each with a new id.</summary>
+    private void CheckRepeats(IReadOnlyList<Change> state)
+    {
+        var distinct = World.Accidents.Include(FaultKinds.Fork)
+            ? state.Distinct()
+            : state.DistinctBy(change => change.Marker);
+        if (distinct.Count() < state.Count)
+        {
+            feature.Fail("counted-twice", $"The state at {machine} is {List(state)}.");
+        }
+    }
+}
