@@ -8,11 +8,6 @@ namespace Gossip.AspNetCore.SignalR.Clients;
 /// </summary>
 internal sealed class ClientSets
 {
-    /// <summary>With identity hashes, a simulation could not repeat the order of a set.</summary>
-    private static readonly EqualityComparer<LocalClient> HashedById =
-        EqualityComparer<LocalClient>.Create(
-            ReferenceEquals, client => client.Id.GetHashCode(StringComparison.Ordinal));
-
     private readonly ConcurrentDictionary<string, ConcurrentDictionary<LocalClient, TimeSpan>>
         _sets = new();
 
@@ -22,8 +17,7 @@ internal sealed class ClientSets
         _sets.TryGetValue(name, out var set) ? set : [];
 
     public void Add(string name, LocalClient client, TimeSpan since) =>
-        _sets.GetOrAdd(name, _ => new(concurrencyLevel: 1, capacity: 1, HashedById))
-            .TryAdd(client, since);
+        _sets.GetOrAdd(name, _ => new(concurrencyLevel: 1, capacity: 1)).TryAdd(client, since);
 
     public void Remove(string name, LocalClient client)
     {
