@@ -19,6 +19,8 @@ internal sealed class CacheChange(int number, Command step, Instance author, Tim
 
     public bool IsRemovalOfKey => step.Verb is "remove" or "expire";
 
+    public bool IsRemovalOfTag => step.Verb is "remove-tag" or "clear";
+
     /// <summary>The key "a1" has the tag "a".</summary>
     public static string TagOf(string key) => key[..1];
 

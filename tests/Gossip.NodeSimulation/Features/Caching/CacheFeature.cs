@@ -33,14 +33,16 @@ internal sealed class CacheFeature : Feature
     public override void Plan(Planner plan)
     {
         var dice = plan.Dice;
-        foreach (var moment in plan.PickMoments(8, 20))
+        foreach (var moment in plan.PickMoments(10, 24))
         {
             var (key, spread) = (dice.Pick(Keys), dice.Pick(0.005, 1, 5));
-            for (var i = 0; i < 3; i++)
+            string[] steps =
+            [
+                PlanRemoval(plan, key), $"{dice.Pick("set", "load")} key={key}",
+                $"load key={key}", "read",
+            ];
+            foreach (var step in dice.PickSeveral(steps, dice.Next(1, 5)))
             {
-                var step = dice.Chance(0.7)
-                    ? dice.Pick($"set key={key}", $"load key={key}", "read")
-                    : PlanRemoval(plan, key);
                 plan.Add(moment + dice.Seconds(0, spread), $"{step} at={plan.PickMember()}");
             }
         }
@@ -81,7 +83,8 @@ internal sealed class CacheFeature : Feature
     private static string PlanRemoval(Planner plan, string key) => plan.Dice.Chance(0.15)
         ? $"clear {plan.Maybe(0.5, "fail-safe")}"
         : plan.Dice.Pick(
-            $"remove key={key}", $"expire key={key}", $"remove-tag tag={CacheChange.TagOf(key)}");
+            $"{plan.Dice.Pick("remove", "expire")} key={key}",
+            $"remove-tag tag={CacheChange.TagOf(key)}");
 
     private static IFusionCache CacheOf(Instance instance) =>
         instance.Services.GetRequiredService<IFusionCache>();

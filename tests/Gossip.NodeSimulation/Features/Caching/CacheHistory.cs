@@ -13,18 +13,31 @@ internal sealed class CacheHistory(CacheFeature feature)
 
     private readonly List<CacheChange> _changes = [];
 
+    /// <summary>What each instance has last written or returned.</summary>
+    private readonly Dictionary<(Instance, string Key), CacheChange> _copies = [];
+
+    /// <summary>The writes that were on their way when an instance read a removed copy.</summary>
+    private readonly HashSet<CacheChange> _overtaken = [];
+
     private World World => feature.World;
 
     public CacheChange Begin(Instance author, Command step)
     {
-        _changes.Add(new(_changes.Count, step, author, World.Now));
-        return _changes[^1];
+        var change = new CacheChange(_changes.Count, step, author, World.Now);
+        _changes.Add(change);
+        if (change.IsWrite)
+        {
+            _copies[(author, step.Text("key"))] = change;
+        }
+
+        return change;
     }
 
     /// <summary>Returns a finding if the value is outdated, which it may be for a while.</summary>
     public Finding? CheckHit(Instance reader, string key, int value)
     {
         var write = _changes[value];
+        _copies[(reader, key)] = write;
         var newer = _changes.FindAll(change => change.Covers(key) && Outdates(change, write));
         var text = $"{reader} returns the value of {write} after";
         World.Ledger.Count(SharedValue, write.Author != reader);
@@ -40,6 +53,12 @@ internal sealed class CacheHistory(CacheFeature feature)
     public void CheckMiss(Instance reader, string key)
     {
         var changes = _changes.FindAll(change => change.Covers(key));
+        if (_copies.Remove((reader, key), out var copy)
+            && changes.Exists(change => change.IsRemovalOfTag && !change.Precedes(copy)))
+        {
+            _overtaken.UnionWith(changes.Where(change => change.IsWrite && MayBeInTransit(change)));
+        }
+
         if (feature.IsShared)
         {
             CheckSharedMiss(reader, changes);
@@ -57,7 +76,9 @@ internal sealed class CacheHistory(CacheFeature feature)
             && changes.TrueForAll(change => change.IsWrite || change.Precedes(write))
             && !World.Accidents.Include(FaultKinds.Clock))
         {
-            feature.Fail("newer-value-deleted", $"{reader} lacks the value of {write}.");
+            // FusionCache itself deletes the shared entry when it reads a removed local copy.
+            var check = _overtaken.Contains(write) ? "deleted-by-old-copy" : "newer-value-deleted";
+            feature.Fail(check, $"{reader} lacks the value of {write}.");
         }
     }
 
@@ -82,6 +103,9 @@ internal sealed class CacheHistory(CacheFeature feature)
         !change.IsComputed && write.Precedes(change) && change.Ended < World.Now
         && (!feature.IsShared || change.IsRemovalOfKey
             || !World.Accidents.Include(FaultKinds.Clock, since: write.Began));
+
+    private bool MayBeInTransit(CacheChange change) => World.Now - change.Began < DeliveryTime
+        || World.Accidents.Disturb(FaultKinds.Any, change.Began, change.Began + DeliveryTime);
 
     private bool MustHaveArrived(CacheChange change, Instance reader)
     {
