@@ -82,14 +82,16 @@ internal sealed class CacheHistory(CacheFeature feature)
         }
     }
 
-    /// <summary>An instance keeps its entries while the others compute theirs, or shut down.
+    /// <summary>
+    /// An instance keeps its entries while the others compute theirs, or shut down. After the
+    /// removal of a tag, FusionCache expires a key everywhere whenever it reads an old copy.
     /// </summary>
     private void CheckLocalMiss(Instance reader, List<CacheChange> changes)
     {
         if (changes.FindLast(change => change.IsWrite && change.Author == reader) is { } write
             && write.Ended < World.Now
             && changes.TrueForAll(change => change == write || change.IsComputed
-                || change.Ended + DeliveryTime < write.Began)
+                || (!change.IsRemovalOfTag && change.Ended + DeliveryTime < write.Began))
             && !World.Accidents.Include(~FaultKinds.Stop)
             && !World.Accidents.Include(FaultKinds.Stop, reader.Machine))
         {
