@@ -11,6 +11,7 @@ internal abstract class Fault(string name, FaultKinds kind)
         new PartitionFault(), new DelayFault(), new StopFault(), new KillFault(), new PauseFault(),
         new SuspendFault(), new ClockFault(), new FullDiskFault(), new SlowDiskFault(),
         new ReplacementFault(), new BackupFault(), new ImageFault(), new CloneFault(),
+        new SiteRemovalFault(),
     ];
 
     public string Name => name;

@@ -1,0 +1,144 @@
+using Gossip.Actors;
+
+namespace Gossip.NodeSimulation;
+
+/// <summary>
+/// The hub's group for all sites, the subscriptions of each site, and new readers on all nodes.
+/// </summary>
+internal sealed class FleetReaders(FleetFeature fleet)
+{
+    private static readonly Situation Recovered =
+        new("fleet: the hub handled a republished message of a removed site");
+
+    private readonly HashSet<string> _handled = [];
+    private readonly HashSet<(Machine Site, string Marker)> _received = [];
+    private readonly Dictionary<Machine, HashSet<string>> _stored = [];
+
+    private World World => fleet.World;
+
+    public void Start(Instance instance)
+    {
+        if (instance.Machine.IsSite)
+        {
+            instance.KeepRunning("site reader", () => FollowAsync(instance, FleetTopics.OwnSite));
+            instance.KeepRunning("common reader", () => FollowAsync(instance, FleetTopics.Common));
+            return;
+        }
+
+        instance.KeepRunning("hub worker", () => instance.Node.Groups.JoinAsync<string>(
+            FleetTopics.AllSites, "ledger", async (delivery, _) => Handle(instance, delivery),
+            new(), instance.Stopping));
+    }
+
+    /// <summary>Reads every topic of the fleet that a node has, also one that it must not have.
+    /// </summary>
+    public async Task AuditAsync(Instance instance)
+    {
+        HashSet<string> stored = [];
+        foreach (var topic in await instance.Node.TopicsAsync())
+        {
+            stored.UnionWith(await ReadAsync(instance, topic.Name.Value));
+        }
+
+        foreach (var marker in stored)
+        {
+            CheckReader(instance, marker);
+        }
+
+        _stored[instance.Machine] = stored;
+    }
+
+    public IEnumerable<Finding> FindUnmet() =>
+        fleet.Publisher.Messages.Values.SelectMany(FindUnmet);
+
+    private static async Task<IEnumerable<string>> ReadAsync(Instance instance, string topic)
+    {
+        switch (FleetFeature.ChannelOf(topic))
+        {
+            case null:
+                return [];
+            case FleetChannel.Values:
+                var values = await instance.Node.OpenLatestAsync<string>(topic);
+                return (await values.ListAsync()).Select(current => current.Value);
+            default:
+                return await instance.Node
+                    .SubscribeAsync<string>(topic, new() { StopAtEnd = true }, instance.Stopping)
+                    .Select(delivery => delivery.Value)
+                    .ToListAsync();
+        }
+    }
+
+    private IEnumerable<Finding> FindUnmet(FleetMessage message)
+    {
+        var readers = _stored.Keys.Where(message.IsFor).ToList();
+        var lacking = readers.FindAll(machine => !_stored[machine].Contains(message.Marker));
+        if (lacking.Count == 0)
+        {
+            return FindSkipped(message, readers);
+        }
+
+        var text = $"{message} of {message.Sender} is missing at {string.Join(", ", lacking)}.";
+        if (message.IsAcknowledged && !World.Copies.WasDestroyed(message.Marker))
+        {
+            return [fleet.Describe(IsFromRemovedSite(message) ? "removed-site.lost" : "lost", text)];
+        }
+
+        return lacking.Count < readers.Count ? [fleet.Describe("diverged", text)] : [];
+    }
+
+    /// <summary>Consumers are owed what all nodes store, so that a loss is reported once.</summary>
+    private IEnumerable<Finding> FindSkipped(FleetMessage message, List<Machine> readers)
+    {
+        if (message.Channel == FleetChannel.Site && !_handled.Contains(message.Marker))
+        {
+            yield return fleet.Describe("group-skipped", $"The hub never handled {message}.");
+        }
+
+        if (message.Channel != FleetChannel.Values
+            && readers.Find(m => m.IsSite && !_received.Contains((m, message.Marker))) is { } site)
+        {
+            yield return fleet.Describe("subscription-skipped", $"{site} never got {message}.");
+        }
+    }
+
+    private bool IsFromRemovedSite(FleetMessage message) =>
+        World.Accidents.Include(FaultKinds.SiteRemoval, message.Sender.Original);
+
+    private async Task FollowAsync(Instance instance, string topic)
+    {
+        await foreach (var delivery in instance.Node.SubscribeAsync<string>(
+            topic, new() { Name = "reader" }, instance.Stopping))
+        {
+            instance.Note($"read {delivery.Value}");
+            CheckReader(instance, delivery.Value);
+            _received.Add((instance.Machine, delivery.Value));
+            await delivery.AcknowledgeAsync(instance.Stopping);
+        }
+    }
+
+    private void Handle(Instance instance, Message<string> delivery)
+    {
+        var message = fleet.Publisher.Messages[delivery.Value];
+        instance.Note($"handled {message}");
+        World.Ledger.Count(
+            Recovered, delivery.Headers.ContainsKey("gossip-original") && IsFromRemovedSite(message));
+        if (FleetTopics.SiteOf(delivery.Topic) != message.Site)
+        {
+            fleet.Fail("wrong-site", $"{instance} got {message} in {delivery.Topic}.");
+        }
+
+        var isRepeated = !_handled.Add(message.Marker);
+        if (isRepeated && !World.Accidents.Include(~(FaultKinds.Clock | FaultKinds.SiteRemoval)))
+        {
+            fleet.Fail("group-repeated", $"{instance} handles {message} a second time.");
+        }
+    }
+
+    private void CheckReader(Instance instance, string marker)
+    {
+        if (!fleet.Publisher.Messages[marker].IsFor(instance.Machine))
+        {
+            fleet.Fail("leaked", $"The site {instance} can read {marker}.");
+        }
+    }
+}
