@@ -1,0 +1,79 @@
+namespace Gossip.NodeSimulation;
+
+/// <summary>
+/// A message that was canceled or replaced is published only if that reaches the node too late.
+/// The name of a finding says how the node could have known.
+/// </summary>
+internal sealed class CancellationCheck(DelaysFeature delays)
+{
+    /// <summary>A node need not notice a pause of three seconds, and a publish can wait for two.
+    /// </summary>
+    private static readonly TimeSpan Notice = TimeSpan.FromSeconds(5);
+
+    /// <summary>A member that could not answer may need this long to share its topics again.
+    /// </summary>
+    private static readonly TimeSpan Aftermath = TimeSpan.FromSeconds(20);
+
+    private static readonly Situation TooLate =
+        new("delays: a cancellation could not reach the publishing node");
+
+    private World World => delays.World;
+
+    public void Check(DelayedPublication publication)
+    {
+        var (message, node) = (publication.Message, publication.By);
+        var cancellations = delays.Caller.FindCancellations(message);
+        if (cancellations.Find(call => call.AcknowledgedAt < publication.At) is not { } first)
+        {
+            return;
+        }
+
+        var informed = FindInformed(publication, cancellations);
+        var source = informed.Find(node.SharesDiskWith)
+            ?? informed.Find(other => CouldAsk(publication, other));
+        if (source is null)
+        {
+            World.Ledger.Count(TooLate);
+            return;
+        }
+
+        var hadFullDisk = World.Accidents.Include(FaultKinds.FullDisk, node.Machine, first.At);
+        var circumstance = message.HasReturned ? "undone"
+            : source.SharesDiskWith(node) ? "stored"
+            : hadFullDisk ? "after-full-disk"
+            : "connected";
+        delays.Fail(
+            $"canceled-published.{circumstance}",
+            $"{publication}, although {first} had ended it, and {source} had stored that.");
+    }
+
+    /// <summary>Lists the instances that had stored the end of the schedule in good time.</summary>
+    private static List<ScheduleHolder> FindInformed(
+        DelayedPublication publication, List<DelayCall> cancellations)
+    {
+        var (message, deadline) = (publication.Message, publication.At - Notice);
+        var callers =
+            from call in cancellations
+            where call.AcknowledgedAt < deadline
+            select call.Holder;
+        var receivers =
+            from removal in message.Removals
+            where removal.At < deadline && message.Attempts is [_]
+            select removal.Holder;
+        return [.. callers, .. receivers];
+    }
+
+    private bool CouldAsk(DelayedPublication publication, ScheduleHolder other)
+    {
+        var (own, since) = (publication.By.Machine, publication.At - Aftermath);
+        var isConnected = publication.States[^1].Members.Contains(other.Did)
+            && other.Machine.Serving?.DiskGeneration == other.Instance.DiskGeneration;
+        var wasCut = World.Accidents.All.Any(accident => accident.Kind == FaultKinds.Partition
+            && accident.Machines.Contains(own) && accident.Machines.Contains(other.Machine)
+            && (accident.Until ?? World.Now) >= publication.At - Notice);
+        var wasSlow = World.Accidents.Include(FaultKinds.Delay | FaultKinds.SlowDisk, own, since);
+        var wasUnable = World.Accidents.Include(
+            ~(FaultKinds.Partition | FaultKinds.Clock), other.Machine, since);
+        return isConnected && !wasCut && !wasSlow && !wasUnable;
+    }
+}

@@ -1,0 +1,61 @@
+namespace Gossip.NodeSimulation;
+
+/// <summary>
+/// Plans delayed messages. A step names its schedule with "key" or "id", and otherwise the node
+/// generates an id. Like the calls, the due times favor the edges of faults.
+/// </summary>
+internal sealed class DelayPlan(Planner plan)
+{
+    private const int Hour = 3_600;
+    private const int TenDays = 864_000;
+
+    private Dice Dice => plan.Dice;
+
+    public void AddSteps()
+    {
+        for (var count = Dice.Next(18, 28); count > 0; count--)
+        {
+            AddMessage();
+        }
+    }
+
+    private void AddMessage()
+    {
+        var moments = plan.PickMoments(3, 3);
+        var (changeAt, dueAt) = (moments[1], moments[2]);
+
+        // A real system already has schedules when its first fault begins.
+        var at = Dice.Chance(0.5) ? Dice.Seconds(1, Math.Min(5, changeAt)) : moments[0];
+        var number = plan.NextNumber();
+        var name = Dice.Pick($"id=i{number}", $"key=k{number}", $"key=k{Dice.Next(number)}");
+        var message = $"n={number} {PickOptions(dueAt - at)}";
+        if (Dice.Chance(0.1))
+        {
+            AddAtAnyMember(at, "schedule", message);
+            return;
+        }
+
+        AddAtAnyMember(at, "schedule", $"{name} {message}");
+        if (Dice.Chance(0.65))
+        {
+            AddAtAnyMember(changeAt, "cancel", name);
+        }
+
+        if (name.StartsWith("id", StringComparison.Ordinal) && Dice.Chance(0.3))
+        {
+            var retryAt = at + Dice.Seconds(0, Dice.Pick(0.005, 2, 20));
+            AddAtAnyMember(retryAt, "schedule", $"{name} {message}");
+        }
+    }
+
+    private string PickOptions(double untilMoment)
+    {
+        var delay = Dice.Chance(0.65)
+            ? Math.Max(0.001, untilMoment)
+            : Dice.Pick(Dice.Seconds(0.001, 10), Hour, Hour, TenDays);
+        return $"delay={delay:0.###} {plan.Maybe(0.3, $"acks={Dice.Pick(1, 1, 2)}")}";
+    }
+
+    private void AddAtAnyMember(double at, string verb, string arguments) =>
+        plan.Add(at, $"{verb} at={plan.PickMember()} {arguments}");
+}

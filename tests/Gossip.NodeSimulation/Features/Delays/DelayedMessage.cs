@@ -1,0 +1,54 @@
+namespace Gossip.NodeSimulation;
+
+/// <summary>What its callers and readers know about a delayed message.</summary>
+internal sealed class DelayedMessage(string marker, TimeSpan delay)
+{
+    public string Marker => marker;
+
+    public TimeSpan Delay => delay;
+
+    public List<DelayCall> Attempts { get; } = [];
+
+    public string Name => Attempts[0].Name;
+
+    /// <summary>The earliest due time by a correct clock.</summary>
+    public TimeSpan DueAt => Attempts[0].At + delay;
+
+    public bool IsAcknowledged => Attempts.Exists(call => call.AcknowledgedAt is not null);
+
+    /// <summary>When the first reader got it.</summary>
+    public TimeSpan? ReadAt { get; set; }
+
+    /// <summary>The first publication that a reader on the publishing node has seen.</summary>
+    public DelayedPublication? Publication { get; set; }
+
+    /// <summary>The instances that have stored something that ends its schedule, and when.
+    /// </summary>
+    public List<(ScheduleHolder Holder, TimeSpan At)> Removals { get; } = [];
+
+    /// <summary>Whether a node has listed it again although its disk had such a removal.</summary>
+    public bool HasReturned { get; set; }
+
+    /// <summary>The errors of the times from which its due time was computed or corrected.
+    /// </summary>
+    public IEnumerable<TimeSpan> SchedulingErrors =>
+        from call in Attempts
+        from sample in call.Holder.History.Since(call.At)
+        select sample.Clock.Error;
+
+    public override string ToString() => marker;
+}
+
+/// <summary>The moment at which a node has published a delayed message, and its state.</summary>
+internal sealed record DelayedPublication(DelayedMessage Message, ScheduleHolder By, TimeSpan At)
+{
+    /// <summary>After the decision, the first publish of a run can wait for two seconds.</summary>
+    private static readonly TimeSpan DecisionTime = TimeSpan.FromSeconds(2);
+
+    /// <summary>The states in which the node may have decided to publish.</summary>
+    public List<NodeHistory.Sample> States { get; } = By.History.Since(At - DecisionTime);
+
+    public bool IsOwn => By.IsAuthorOf(Message);
+
+    public override string ToString() => $"{By} published {Message} at {At.TotalSeconds:F3}";
+}

@@ -1,0 +1,72 @@
+namespace Gossip.NodeSimulation;
+
+/// <summary>
+/// A message is never published early by a trusted clock. The name of a finding says which node
+/// knew that its clock was wrong.
+/// </summary>
+internal sealed class DueTimeCheck(DelaysFeature delays)
+{
+    /// <summary>Due times and readings of the clock are rounded to milliseconds.</summary>
+    private static readonly TimeSpan Rounding = TimeSpan.FromMilliseconds(2);
+
+    private Accidents Accidents => delays.World.Accidents;
+
+    public void Check(DelayedPublication publication)
+    {
+        var message = publication.Message;
+        var early = message.DueAt - message.ReadAt!.Value;
+        var tolerance = Accidents.Include(FaultKinds.Clock) ? ClockBelief.Tolerance : Rounding;
+        if (early <= tolerance)
+        {
+            return;
+        }
+
+        var text = $"{publication}, {early.TotalSeconds:F3} s early.";
+        var lag = -message.SchedulingErrors.Append(TimeSpan.Zero).Min();
+        if (early <= tolerance + lag)
+        {
+            CheckScheduler(message, text);
+        }
+        else if (HasForgottenDoubt(publication))
+        {
+            var state = publication.States[^1].Clock.Status.IsInDoubt ? "doubts" : "trusts";
+            delays.Fail(
+                "early.doubt-forgotten",
+                $"{text} It {state} a clock that it knew to be wrong before its restart.");
+        }
+        else if (early > tolerance + lag + FindExcusableLead(publication))
+        {
+            delays.Fail("early", text);
+        }
+    }
+
+    private void CheckScheduler(DelayedMessage message, string text)
+    {
+        if (message.Attempts is [{ Clock.IsCorrected: false } call]
+            && call.Holder.History.KnewOfError(call.Clock))
+        {
+            delays.Fail(
+                "early.scheduled-in-doubt", $"{text} The clock had jumped back before {call}.");
+        }
+    }
+
+    private bool HasForgottenDoubt(DelayedPublication publication)
+    {
+        var error = publication.By.History.InitialError;
+        return error > ClockBelief.Tolerance && delays.Holders
+            .TakeWhile(holder => holder != publication.By)
+            .Where(publication.By.SharesDiskWith)
+            .Any(earlier => earlier.History.Samples is [.., var previous, var last]
+                && last.Clock.RawError == error && earlier.History.KnewOfError(previous.Clock));
+    }
+
+    /// <summary>A node is misled if it has seen no jump, or if other clocks are wrong too.
+    /// </summary>
+    private TimeSpan FindExcusableLead(DelayedPublication publication)
+    {
+        var node = publication.By;
+        var canBeMisled = node.History.InitialError > TimeSpan.Zero || delays.Machines.Any(
+            other => other != node.Machine && Accidents.Include(FaultKinds.Clock, other));
+        return canBeMisled ? publication.States.Max(state => state.Clock.Error) : TimeSpan.Zero;
+    }
+}

@@ -1,0 +1,46 @@
+namespace Gossip.NodeSimulation;
+
+/// <summary>Polls what one instance says about its clock and its connections.</summary>
+internal sealed class NodeHistory(World world, Instance instance)
+{
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
+
+    public List<Sample> Samples { get; } = [];
+
+    /// <summary>The error of the clock at the start, which the node cannot see as a jump.</summary>
+    public TimeSpan InitialError { get; } = instance.Machine.Hardware.ClockError;
+
+    public async Task RecordAsync()
+    {
+        while (instance.IsServing)
+        {
+            AddSample();
+            await instance.DelayAsync(Interval);
+        }
+    }
+
+    public Sample AddSample()
+    {
+        var members =
+            from peer in instance.Node.Peers()
+            where peer.State == "connected" && !world.Story.Sites.Contains(peer.Name)
+            select peer.Did;
+        Samples.Add(new(world.Now, ClockBelief.Read(instance), [.. members]));
+        return Samples[^1];
+    }
+
+    /// <summary>Returns the sample that was current at a time, and all later ones.</summary>
+    public List<Sample> Since(TimeSpan time) =>
+        Samples[Math.Max(0, Samples.FindLastIndex(sample => sample.At <= time))..];
+
+    /// <summary>Whether the node was outvoted, or had seen its right clock jump.</summary>
+    public bool KnewOfError(ClockBelief clock) =>
+        clock.Status.IsInDoubt && clock.RawError.Duration() > ClockBelief.Tolerance
+        && (clock.IsCorrected || InitialError.Duration() <= ClockBelief.Tolerance);
+
+    /// <summary>The clock, and the DIDs of the connected members.</summary>
+    public sealed record Sample(TimeSpan At, ClockBelief Clock, IReadOnlyList<string> Members)
+    {
+        public bool IsAlone => Members.Count == 0;
+    }
+}

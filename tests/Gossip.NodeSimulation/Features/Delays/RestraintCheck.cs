@@ -1,0 +1,66 @@
+namespace Gossip.NodeSimulation;
+
+/// <summary>A node holds due messages back while it doubts its clock or has lost its members.
+/// </summary>
+internal sealed class RestraintCheck(DelaysFeature delays)
+{
+    private static readonly TimeSpan OwnWait = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan TakeOverWait = TimeSpan.FromMinutes(1);
+
+    private static readonly Situation Waited =
+        new("delays: a node published after it had waited for its members");
+
+    private World World => delays.World;
+
+    public void Check(DelayedPublication publication)
+    {
+        // With such a disk, the node may have decided long before it published.
+        if (World.Accidents.Include(
+            FaultKinds.SlowDisk | FaultKinds.FullDisk,
+            publication.By.Machine,
+            publication.At - OwnWait))
+        {
+            return;
+        }
+
+        if (!publication.IsOwn && publication.States.All(state => state.Clock.Status.IsInDoubt))
+        {
+            delays.Fail("taken-over-in-doubt", $"{publication}, while it doubted its clock.");
+        }
+
+        if (publication.States.All(state => state.IsAlone) && KnowsMembers(publication.By))
+        {
+            CheckWait(publication);
+        }
+    }
+
+    private bool KnowsMembers(ScheduleHolder node) => delays.Holders
+        .Where(node.SharesDiskWith)
+        .Any(holder => holder.History.Samples.Exists(sample => !sample.IsAlone));
+
+    private void CheckWait(DelayedPublication publication)
+    {
+        var node = publication.By;
+        var contactAt = node.History.Samples.FindLast(sample => !sample.IsAlone)?.At
+            ?? node.Instance.CreatedAt;
+        var isNew = publication.Message.Attempts.Exists(
+            call => call.Holder == node && (call.AcknowledgedAt ?? World.Now) >= contactAt);
+        if (isNew || delays.Holders.Exists(other => HasShutDownSince(other, contactAt)))
+        {
+            return;
+        }
+
+        World.Ledger.Count(Waited);
+        var waited = World.Now - contactAt;
+        if (waited < (publication.IsOwn ? OwnWait : TakeOverWait))
+        {
+            delays.Fail(
+                "no-wait-alone", $"{publication}, after at most {waited.TotalSeconds:F3} s alone.");
+        }
+    }
+
+    /// <summary>A shutdown takes some time, during which the node is not polled.</summary>
+    private static bool HasShutDownSince(ScheduleHolder holder, TimeSpan time) =>
+        holder.Instance.Stopping.IsCancellationRequested
+        && holder.History.Samples.Exists(sample => sample.At >= time - OwnWait);
+}

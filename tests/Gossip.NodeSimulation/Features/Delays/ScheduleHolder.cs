@@ -1,0 +1,80 @@
+using System.Text;
+using Gossip.Actors;
+using Gossip.Actors.Protocol;
+
+namespace Gossip.NodeSimulation;
+
+/// <summary>Follows the messages that wait at one instance, as "gossip delayed list" shows them.
+/// </summary>
+internal sealed class ScheduleHolder(DelaysFeature delays, Instance instance)
+{
+    private readonly Dictionary<DelayedMessage, (long Version, string Author)> _listed = [];
+
+    public Instance Instance => instance;
+
+    public Machine Machine => instance.Machine;
+
+    public string Did { get; } = $"{instance.Node.Did}";
+
+    public NodeHistory History { get; } = new(delays.World, instance);
+
+    /// <summary>The messages by their delay keys or ids.</summary>
+    public Dictionary<string, DelayedMessage> Waiting { get; } = [];
+
+    public override string ToString() => $"{instance}";
+
+    public bool SharesDiskWith(ScheduleHolder other) =>
+        other.Machine == Machine && other.Instance.DiskGeneration == instance.DiskGeneration;
+
+    /// <summary>A node also becomes the author if it republishes a withdrawn schedule.</summary>
+    public bool IsAuthorOf(DelayedMessage message) =>
+        message.Attempts.Exists(call => call.Holder.Did == Did)
+        || _listed.GetValueOrDefault(message).Author == Did;
+
+    public async Task WatchAsync()
+    {
+        var schedules = await OpenSchedulesAsync();
+        Waiting.Clear();
+        await foreach (var (name, current) in schedules.WatchAsync("", instance.Stopping))
+        {
+            Waiting.Remove(name, out var former);
+            if (current is not null)
+            {
+                Add(current);
+            }
+
+            // A schedule that is only withdrawn leaves no higher version behind.
+            if (former is not null
+                && await schedules.GetVersionAsync(name) > _listed[former].Version)
+            {
+                former.Removals.Add((this, delays.World.Now));
+                instance.Note($"no longer lists {former}");
+            }
+        }
+    }
+
+    /// <summary>Opening the topic first would hide a node that fails to join it.</summary>
+    private async Task<ILatestValues<ReadOnlyMemory<byte>>> OpenSchedulesAsync()
+    {
+        var topic = $"delayed/{TopicRef.Parse(DelaysFeature.Topic).Id}";
+        while (!instance.Node.LatestTopics.Any(status => status.Topic == topic))
+        {
+            await instance.DelayAsync(0.5.Seconds());
+        }
+
+        return await instance.Node.OpenLatestAsync(topic, null, instance.Stopping);
+    }
+
+    private void Add(LatestValue<ReadOnlyMemory<byte>> schedule)
+    {
+        var message = delays.Caller.Messages[Encoding.UTF8.GetString(schedule.Value.Span)];
+        Waiting[schedule.Key] = message;
+        _listed[message] = (schedule.Version, schedule.Author);
+        if (message.Removals.Exists(
+            removal => SharesDiskWith(removal.Holder) && message.Attempts is [_]))
+        {
+            message.HasReturned = true;
+            instance.Note($"lists {message} again");
+        }
+    }
+}

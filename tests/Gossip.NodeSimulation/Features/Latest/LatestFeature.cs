@@ -1,0 +1,110 @@
+using Gossip.Actors;
+using Gossip.Actors.Hosting;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Gossip.NodeSimulation;
+
+/// <summary>A few keys that all members put, delete, read and watch, and their snapshots.</summary>
+internal sealed class LatestFeature : Feature
+{
+    private const string Topic = "latest";
+
+    private readonly Dictionary<Machine, ValueWatcher> _watchers = [];
+    private readonly ValueAudit _audit;
+
+    public LatestFeature()
+    {
+        Writer = new(this);
+        Reader = new(this);
+        Snapshots = new(this);
+        _audit = new(this);
+    }
+
+    public override string Name => "latest";
+
+    public ValueWriter Writer { get; }
+
+    public ValueReader Reader { get; }
+
+    public ValueSnapshots Snapshots { get; }
+
+    public static ILatestValues<string> GetValues(Instance instance) =>
+        instance.Services.GetRequiredKeyedService<ILatestValues<string>>(Topic);
+
+    public override void Plan(Planner plan)
+    {
+        var dice = plan.Dice;
+        var keys = dice.Pick(2, 4, 8);
+        foreach (var at in plan.PickMoments(15, 35))
+        {
+            var write = $"at={plan.PickMember()} key=k{dice.Next(keys)} n={plan.NextNumber()}";
+            var expiry = plan.Maybe(0.4, $"ttl={dice.Pick(3, 20, 3_600)}");
+            plan.Add(at, dice.Chance(0.25) ? $"delete {write}" : $"put {write} {expiry}");
+        }
+
+        foreach (var at in plan.PickMoments(5, 15))
+        {
+            plan.Add(at, $"get at={plan.PickMember()}");
+        }
+
+        foreach (var at in plan.PickMoments(0, dice.Pick(0, 3, 6)))
+        {
+            plan.Add(at, $"snapshot at={plan.PickMember()}");
+        }
+    }
+
+    public override void AddServices(
+        Instance instance, GossipBuilder gossip, IServiceCollection services) =>
+        gossip.AddLatest<string>(Topic);
+
+    public override void OnStarted(Instance instance)
+    {
+        var watcher = new ValueWatcher(this, instance);
+        _watchers[instance.Machine] = watcher;
+        instance.KeepRunning("watcher of latest values", watcher.WatchAsync);
+    }
+
+    public override void Execute(Command step) => StartAt(step, step.Verb switch
+    {
+        "put" or "delete" => instance => CallAsync(instance, step, Writer.WriteAsync),
+        "get" => instance => CallAsync(instance, step, GetAllAsync),
+        "snapshot" => instance => CallAsync(instance, step, (at, _) => Snapshots.WriteAsync(at)),
+        _ => throw step.Unknown(),
+    });
+
+    public override Task AuditAsync(Instance instance) =>
+        _audit.RecordAsync(instance, _watchers[instance.Machine]);
+
+    public override IEnumerable<Finding> FindUnmet() => _audit.FindUnmet();
+
+    public override Task? StartRemedy(Instance instance, NodeProblem problem) =>
+        (problem.Topic, problem.Code) switch
+        {
+            (Topic, NodeProblemCodes.LatestIncomplete) => Snapshots.CloseGapAsync(instance),
+            (Topic, NodeProblemCodes.LatestWithdrawn) => Snapshots.WriteAsync(instance),
+            _ => null,
+        };
+
+    private Task GetAllAsync(Instance instance, Command step) =>
+        Task.WhenAll(Writer.Keys.Select(_watchers[instance.Machine].CompareAsync));
+
+    /// <summary>Every node answers reads and accepts writes, even during a partition.</summary>
+    private async Task CallAsync(
+        Instance instance, Command step, Func<Instance, Command, Task> call)
+    {
+        var error = await Calls.TryAsync(() => call(instance, step));
+        if (error is null || !instance.IsServing)
+        {
+            return;
+        }
+
+        instance.Note($"{step} failed: {error.Code}");
+        var hasCause = error.Code == NodeProblemCodes.LatestIncomplete
+            ? World.Accidents.Include(FaultKinds.Any)
+            : World.Accidents.Include(FaultKinds.Hindrance, instance.Machine, instance.CreatedAt);
+        if (!hasCause)
+        {
+            Fail($"refused.{error.Code}", $"{instance} refused '{step}': {error.Message}");
+        }
+    }
+}

@@ -1,0 +1,103 @@
+using Gossip.Actors;
+
+namespace Gossip.NodeSimulation;
+
+/// <summary>The winning write of a key, and its value unless it is deleted or expired.</summary>
+internal sealed record ValueState(ValueWrite? Winner, string? Value)
+{
+    public override string ToString() =>
+        Value ?? (Winner is null ? "nothing" : $"no value after {Winner}");
+}
+
+/// <summary>Reads keys, and checks that none goes back or expires at the wrong time.</summary>
+internal sealed class ValueReader(LatestFeature latest)
+{
+    private static readonly Situation Expired = new("latest: a read found an expired value");
+
+    private readonly Dictionary<(Machine, int Disk, string Key), ValueWrite?> _shown = [];
+
+    public async Task<ValueState> ReadAsync(Instance instance, string key)
+    {
+        var place = (instance.Machine, instance.DiskGeneration, key);
+        var earlier = _shown.GetValueOrDefault(place);
+        var state = await ReadConsistentlyAsync(instance, key);
+        _shown[place] = state.Winner;
+        if (earlier is not null && Contradicts(state, earlier))
+        {
+            latest.Fail("went-back", $"{instance} has {state} for {key}, and had {earlier}.");
+        }
+
+        CheckValue(instance, state);
+        return state;
+    }
+
+    public async Task ReadBackAsync(ValueWrite write)
+    {
+        var state = await ReadAsync(write.Instance, write.Key);
+        if (Contradicts(state, write))
+        {
+            latest.Fail("own-write-missing", $"{write.Instance} has {state} after its {write}.");
+        }
+    }
+
+    /// <summary>A fork withdraws writes until they are published again.</summary>
+    private bool Contradicts(ValueState state, ValueWrite known) => known.WinsOver(state.Winner)
+        && !latest.World.Accidents.Include(FaultKinds.Fork, known.Instance.Machine)
+        && !latest.Snapshots.MayHaveDropped(known, state);
+
+    /// <summary>The state takes two calls, between which a write can arrive.</summary>
+    private async Task<ValueState> ReadConsistentlyAsync(Instance instance, string key)
+    {
+        var values = LatestFeature.GetValues(instance);
+        while (true)
+        {
+            var before = Identify(await values.GetWinningWriteAsync(key, instance.Stopping));
+            var clock = ClockBelief.Read(instance);
+            var value = await values.GetAsync(key, instance.Stopping);
+            var after = Identify(await values.GetWinningWriteAsync(key, instance.Stopping));
+            if (before == after && clock == ClockBelief.Read(instance))
+            {
+                return new(after, value?.Value);
+            }
+        }
+    }
+
+    private ValueWrite? Identify(WinningWrite? winner)
+    {
+        if (winner is null)
+        {
+            return null;
+        }
+
+        var marker = winner.Headers[ValueWrite.Header];
+        var write = latest.Writer.Writes.Single(write => write.Marker == marker);
+        write.Version ??= DateTimeOffset.UnixEpoch + TimeSpan.FromMicroseconds(winner.Version);
+        return write;
+    }
+
+    private void CheckValue(Instance instance, ValueState state)
+    {
+        var written = state.Winner is { IsDeletion: false } put ? put.Marker : null;
+        var hasExpired = state is { Value: null, Winner.TimeToLive: not null };
+        latest.World.Ledger.Count(Expired, hasExpired);
+        if (state.Value != written && !hasExpired)
+        {
+            latest.Fail("wrong-value", $"{instance} has {state}, although {state.Winner} wins.");
+        }
+
+        if (state.Winner is not { TimeToLive: { } life, IsAcknowledged: true } write)
+        {
+            return;
+        }
+
+        var now = ClockBelief.Read(instance).EarliestTime;
+        if (hasExpired && now < write.EarliestTime + life)
+        {
+            latest.Fail("expired-early", $"{instance} hides {write} at its time {now:O}.");
+        }
+        else if (!hasExpired && now > write.LatestTime + life)
+        {
+            latest.Fail("expired-shown", $"{instance} shows {write} at its time {now:O}.");
+        }
+    }
+}

@@ -1,0 +1,42 @@
+namespace Gossip.NodeSimulation;
+
+/// <summary>A put or a deletion. It may take effect even if the call fails.</summary>
+internal sealed class ValueWrite(string marker, Command step, Instance instance, ValueWrite? seen)
+{
+    /// <summary>Has the marker, so that readers can also identify a deletion.</summary>
+    public const string Header = "write";
+
+    /// <summary>Corrections are estimates, which can change a little during a call.</summary>
+    private static readonly TimeSpan Imprecision = TimeSpan.FromMilliseconds(100);
+
+    public string Marker => marker;
+
+    public string Key { get; } = step.Text("key");
+
+    public bool IsDeletion { get; } = step.Verb == "delete";
+
+    public TimeSpan? TimeToLive { get; } = step.Has("ttl") ? step.Duration("ttl") : null;
+
+    public Instance Instance => instance;
+
+    /// <summary>The write that was winning at the node when the call began.</summary>
+    public ValueWrite? Seen => seen;
+
+    /// <summary>The node's clock when the call began and, if it did, when it ended.</summary>
+    public List<ClockBelief> Clocks { get; } = [ClockBelief.Read(instance)];
+
+    public DateTimeOffset EarliestTime => Clocks.Min(clock => clock.Time) - Imprecision;
+
+    public DateTimeOffset LatestTime => Clocks.Max(clock => clock.Time) + Imprecision;
+
+    public bool IsAcknowledged { get; set; }
+
+    /// <summary>Null until a reader has seen the write.</summary>
+    public DateTimeOffset? Version { get; set; }
+
+    /// <summary>Whether a node that has this write must not show the other one, or none.</summary>
+    public bool WinsOver(ValueWrite? other) =>
+        other is null || other == seen || (Version ?? EarliestTime) > other.Version;
+
+    public override string ToString() => marker;
+}
