@@ -19,7 +19,7 @@ namespace Gossip.Mqtt;
 public sealed class MqttListener : IMqttClientAdministration, IAsyncDisposable
 {
     private readonly ListenerParts _parts;
-    private readonly KestrelEndpoints _endpoints;
+    private readonly IEndpoints _endpoints;
     private readonly MqttMeter _meter;
     private readonly ListenerProblems _problems;
     private readonly IProblemRegistration _problemSource;
@@ -31,7 +31,8 @@ public sealed class MqttListener : IMqttClientAdministration, IAsyncDisposable
     {
         var (node, options, time, reports) = parts.Context;
         _parts = parts;
-        _endpoints = new(options, time, new(options, time, reports), ServeAsync);
+        _endpoints = options.CreateEndpoints?.Invoke(ServeAsync)
+            ?? new KestrelEndpoints(options, time, new(options, time, reports), ServeAsync);
         _meter = new(node, parts.Topic.Values.Topic, Status);
         _problems = new(parts);
         _problemSource = node.AddProblemSource(_problems.FindAll, hasOwnHealthCheck);

@@ -1,5 +1,6 @@
 using System.Net.Security;
 using Gossip.Mqtt.Hosting;
+using Gossip.Mqtt.Transport;
 
 namespace Gossip.Mqtt;
 
@@ -212,6 +213,9 @@ public sealed record MqttOptions
     /// the user, because a token of the command works with any user name.
     /// </summary>
     internal Func<ReadOnlyMemory<byte>, bool>? IsToken { get; init; }
+
+    /// <summary>Replaces Kestrel. It is given the function that serves a connection.</summary>
+    internal Func<Func<ClientLink, Task>, IEndpoints>? CreateEndpoints { get; init; }
 
     /// <summary>Null unless <see cref="MaxPayloadBytes"/> was set.</summary>
     internal int? OwnPayloadLimit { get; init; }

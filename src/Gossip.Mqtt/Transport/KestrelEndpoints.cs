@@ -18,7 +18,7 @@ namespace Gossip.Mqtt.Transport;
 /// <summary>A Kestrel of the listener's own, which provides TCP, TLS and WebSocket.</summary>
 internal sealed class KestrelEndpoints(
     MqttOptions options, TimeProvider time, PendingConnections pending,
-    Func<ClientLink, Task> serve) : IAsyncDisposable
+    Func<ClientLink, Task> serve) : IEndpoints
 {
     /// <summary>Connections that are left after this time are aborted.</summary>
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(1);
@@ -26,8 +26,6 @@ internal sealed class KestrelEndpoints(
     private readonly List<(string Scheme, ListenOptions Socket)> _bound = [];
     private WebApplication? _server;
 
-    /// <summary>Returns the addresses with the ports that were bound.</summary>
-    /// <exception cref="GossipException">address-unusable.</exception>
     public async Task<string[]> StartAsync(CancellationToken stop)
     {
         var builder =
