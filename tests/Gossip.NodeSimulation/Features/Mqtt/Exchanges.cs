@@ -1,0 +1,107 @@
+using System.Text;
+using MQTTnet.Packets;
+using MQTTnet.Protocol;
+
+namespace Gossip.NodeSimulation.Mqtt;
+
+/// <summary>A device's half of its session: the unfinished exchanges of QoS 1 and 2.</summary>
+internal sealed class Exchanges(World world, Action<Visit, MqttPublishPacket> deliver)
+{
+    private static readonly Situation Repeated =
+        new("mqtt: a device repeated a publish in its next connection");
+
+    private readonly List<DeviceMessage> _outbound = [];
+    private readonly HashSet<ushort> _unreleased = [];
+
+    /// <summary>Sends a message now if the device is connected, or else after its CONNACK.
+    /// </summary>
+    public void Publish(Visit visit, DeviceMessage message)
+    {
+        _outbound.Add(message);
+        if (visit.WasAccepted)
+        {
+            SendNextPacket(visit, message);
+        }
+    }
+
+    public void Handle(Visit visit, MqttPacket packet)
+    {
+        switch (packet)
+        {
+            case MqttConnAckPacket answer:
+                Resume(visit, answer.IsSessionPresent);
+                break;
+            case MqttPublishPacket publish:
+                Receive(visit, publish);
+                break;
+            case MqttPubRelPacket { PacketIdentifier: var id }:
+                _unreleased.Remove(id);
+                visit.Send(new MqttPubCompPacket { PacketIdentifier = id });
+                break;
+            case MqttPubAckPacket { PacketIdentifier: var id }:
+                _outbound.Remove(MarkStored(visit, id));
+                break;
+            case MqttPubRecPacket { PacketIdentifier: var id }:
+                SendNextPacket(visit, MarkStored(visit, id));
+                break;
+            case MqttPubCompPacket { PacketIdentifier: var id }:
+                _outbound.RemoveAll(message => message.PacketId == id);
+                break;
+        }
+    }
+
+    private void Resume(Visit visit, bool isSessionPresent)
+    {
+        if (!isSessionPresent)
+        {
+            _unreleased.Clear();
+            _outbound.RemoveAll(message => message.SentAt is not null);
+        }
+
+        _outbound.ForEach(message => SendNextPacket(visit, message));
+    }
+
+    private DeviceMessage MarkStored(Visit visit, ushort id)
+    {
+        var message = _outbound.Single(message => message.PacketId == id);
+        message.StoredAt = world.Now;
+        visit.Note($"published {message}");
+        return message;
+    }
+
+    private void SendNextPacket(Visit visit, DeviceMessage message)
+    {
+        if (message.StoredAt is not null)
+        {
+            visit.Send(new MqttPubRelPacket { PacketIdentifier = message.PacketId });
+            return;
+        }
+
+        var isRepeat = message.SentAt is not null;
+        world.Ledger.Count(Repeated, isRepeat);
+        message.SentAt ??= world.Now;
+        visit.Send(new MqttPublishPacket
+        {
+            PacketIdentifier = message.PacketId,
+            Topic = message.Name,
+            PayloadSegment = Encoding.UTF8.GetBytes(message.Marker),
+            QualityOfServiceLevel = message.Qos,
+            Retain = message.IsRetained,
+            Dup = isRepeat,
+        });
+    }
+
+    private void Receive(Visit visit, MqttPublishPacket packet)
+    {
+        var id = packet.PacketIdentifier;
+        var isExactlyOnce = packet.QualityOfServiceLevel == MqttQualityOfServiceLevel.ExactlyOnce;
+        if (!isExactlyOnce || _unreleased.Add(id))
+        {
+            deliver(visit, packet);
+        }
+
+        visit.Send(isExactlyOnce
+            ? new MqttPubRecPacket { PacketIdentifier = id }
+            : new MqttPubAckPacket { PacketIdentifier = id });
+    }
+}

@@ -1,0 +1,79 @@
+using Gossip.Actors;
+
+namespace Gossip.NodeSimulation.Mqtt;
+
+/// <summary>Checks that exactly the connections that have broken get their wills published.
+/// </summary>
+internal sealed class WillCheck(MqttFeature mqtt)
+{
+    private static readonly Situation Orphaned =
+        new("mqtt: a will was published after the node of its client had crashed");
+
+    private World World => mqtt.World;
+
+    /// <summary>The application reads the topic, because all devices may be away.</summary>
+    public void Watch(Instance instance) => instance.KeepRunning("the reader of wills", async () =>
+    {
+        await foreach (var delivery in
+            instance.Node.SubscribeAsync<string>("mqtt", new(), instance.Stopping))
+        {
+            var visit = mqtt.Devices.SelectMany(device => device.Visits)
+                .FirstOrDefault(visit => visit.Will?.Marker == delivery.Value);
+            if (visit?.Will is { StoredAt: null } will)
+            {
+                instance.Note($"saw the will {will} of {visit}");
+                will.StoredAt = World.Now;
+                CheckPublished(visit);
+            }
+        }
+    });
+
+    public IEnumerable<Finding> FindUnmet(Device device) =>
+        from visit in device.Visits
+        where visit.Will is { SentAt: not null, StoredAt: null } will
+            && !World.Copies.WasDestroyed(will.Marker) && !MayBeSuperseded(device, visit)
+        select mqtt.Describe("will-missing", $"Nobody published the will {visit.Will} of {visit}.");
+
+    private void CheckPublished(Visit visit)
+    {
+        World.Ledger.Count(Orphaned, visit.Instance is { Process.HasExited: true } instance
+            && !instance.Stopping.IsCancellationRequested);
+
+        // Nodes that miss the heartbeats or the end of a connection take it for broken.
+        if (World.WasDisturbed(visit.BeganAt, visit.EndedAt ?? World.Now))
+        {
+            return;
+        }
+
+        if (visit.EndedBy == Departure.Clean)
+        {
+            mqtt.Fail("will-after-disconnect", $"{visit} had discarded its will {visit.Will}.");
+        }
+
+        // The notice that the node has closed the connection may still be under way.
+        World.Loop.Schedule(Disturbances.Replication, () =>
+        {
+            if (visit.IsOpen && !World.WasDisturbed(World.Now))
+            {
+                mqtt.Fail("will-while-connected", $"The will {visit.Will} of {visit} is false.");
+            }
+        });
+    }
+
+    /// <summary>
+    /// After an incomplete handover, the connection that is earlier by the nodes' clocks ends
+    /// without its will.
+    /// </summary>
+    private bool MayBeSuperseded(Device device, Visit visit)
+    {
+        if (World.Accidents.Include(FaultKinds.Clock) && visit != device.Visits[0]
+            && World.WasDisturbed(visit.BeganAt, visit.AcceptedAt))
+        {
+            return true;
+        }
+
+        var later = device.Visits[(device.Visits.IndexOf(visit) + 1)..];
+        var resumedAt = later.Find(other => other.WasAccepted)?.AcceptedAt ?? World.Now;
+        return later is [var next, ..] && World.WasDisturbed(next.BeganAt, resumedAt);
+    }
+}
