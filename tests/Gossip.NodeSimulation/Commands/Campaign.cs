@@ -1,9 +1,8 @@
 namespace Gossip.NodeSimulation;
 
 /// <summary>Runs many seeds, and sums up their findings, situations and speed.</summary>
-internal sealed class Campaign(StoryGenerator generator, TextWriter output) : IDisposable
+internal sealed class Campaign(Simulator simulator, StoryGenerator generator, TextWriter output)
 {
-    private readonly Simulator _simulator = new();
     private readonly List<(long Seed, Outcome Outcome)> _runs = [];
     private readonly SortedDictionary<string, List<long>> _seedsByCheck =
         new(StringComparer.Ordinal);
@@ -28,7 +27,7 @@ internal sealed class Campaign(StoryGenerator generator, TextWriter output) : ID
 
     public void Run(long seed)
     {
-        var outcome = _simulator.Run(generator.Generate(seed));
+        var outcome = simulator.Run(generator.Generate(seed));
         _runs.Add((seed, KeepsTraces ? outcome : outcome with { Trace = [] }));
         _virtualTime += outcome.VirtualTime;
         _cpuTime += outcome.CpuTime;
@@ -104,7 +103,8 @@ internal sealed class Campaign(StoryGenerator generator, TextWriter output) : ID
     {
         foreach (var (check, seeds) in _seedsByCheck)
         {
-            output.WriteLine($"{seeds.Count,8} {check}, first in {string.Join(' ', seeds.Take(8))}");
+            var first = string.Join(' ', seeds.Take(8));
+            output.WriteLine($"{seeds.Count,8} {check}, first in {first}");
         }
 
         output.WriteLine(
@@ -112,6 +112,4 @@ internal sealed class Campaign(StoryGenerator generator, TextWriter output) : ID
             + $"They simulated {_virtualTime.TotalSeconds:F0} s in {_cpuTime.TotalSeconds:F0} s "
             + $"of CPU time, which is {_virtualTime / _cpuTime:F0} times real time.");
     }
-
-    public void Dispose() => _simulator.Dispose();
 }

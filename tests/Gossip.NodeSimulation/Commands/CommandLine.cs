@@ -68,7 +68,8 @@ internal static class CommandLine
         {
             return root.Parse(arguments).Invoke(new() { EnableDefaultExceptionHandler = false });
         }
-        catch (Exception e) when (e is FormatException or IOException or UnauthorizedAccessException)
+        catch (Exception e)
+            when (e is FormatException or IOException or UnauthorizedAccessException)
         {
             Console.Error.WriteLine(e.Message);
             return 2;
@@ -86,7 +87,8 @@ internal static class CommandLine
 
     private static bool RunSeeds(ParseResult input)
     {
-        using var campaign = new Campaign(GeneratorOf(input), Console.Out)
+        using var simulator = new Simulator();
+        var campaign = new Campaign(simulator, GeneratorOf(input), Console.Out)
         {
             KeepsTraces = input.GetValue(Twice),
             FailureFolder = input.GetValue(Keep),
@@ -100,7 +102,7 @@ internal static class CommandLine
 
         if (campaign.Failures is [var (seed, finding), ..] && input.GetValue(Runs) > 0)
         {
-            using var report = new StoryReport(Console.Out);
+            var report = new StoryReport(simulator, Console.Out);
             report.Shrink(GeneratorOf(input).Generate(seed), finding.Check, input.GetValue(Runs));
         }
 
@@ -131,13 +133,15 @@ internal static class CommandLine
 
     private static bool Replay(ParseResult input)
     {
-        using var report = new StoryReport(Console.Out);
+        using var simulator = new Simulator();
+        var report = new StoryReport(simulator, Console.Out);
         return report.Replay(StoryOf(input)).Findings.Count == 0;
     }
 
     private static bool Shrink(ParseResult input)
     {
-        using var report = new StoryReport(Console.Out);
+        using var simulator = new Simulator();
+        var report = new StoryReport(simulator, Console.Out);
         var shorter = report.Shrink(StoryOf(input), input.GetValue(Check), input.GetValue(Runs));
         if (shorter is not null && input.GetValue(Save) is { } file)
         {

@@ -65,9 +65,14 @@ internal sealed class Simulator : IDisposable
         {
             RedirectStandardInput = true,
             RedirectStandardOutput = true,
+            Environment =
+            {
+                // Collections and parallel loops must not depend on the real machine's size.
+                ["DOTNET_PROCESSOR_COUNT"] = "1",
 
-            // Collections and parallel loops must not depend on the real machine's size.
-            Environment = { ["DOTNET_PROCESSOR_COUNT"] = "1" },
+                // This protection makes compiling slower, which is most of a short run.
+                ["DOTNET_EnableWriteXorExecute"] = "0",
+            },
         })!;
     }
 }

@@ -1,13 +1,11 @@
 namespace Gossip.NodeSimulation;
 
 /// <summary>Runs or shrinks one story, and prints it with the logs of its nodes.</summary>
-internal sealed class StoryReport(TextWriter output) : IDisposable
+internal sealed class StoryReport(Simulator simulator, TextWriter output)
 {
-    private readonly Simulator _simulator = new();
-
     public Outcome Replay(Story story)
     {
-        var outcome = _simulator.Run(story);
+        var outcome = simulator.Run(story);
         foreach (var line in outcome.Trace)
         {
             output.WriteLine(line);
@@ -28,7 +26,7 @@ internal sealed class StoryReport(TextWriter output) : IDisposable
     /// <param name="runsMax">The number of attempts after which the result is good enough.</param>
     public Story? Shrink(Story story, string? check, int runsMax)
     {
-        var first = _simulator.Run(story);
+        var first = simulator.Run(story);
         check ??= SavedStories.FindUnexpected(first).Concat(first.Findings).FirstOrDefault()?.Check;
         if (check is null || !first.Fails(check))
         {
@@ -37,7 +35,7 @@ internal sealed class StoryReport(TextWriter output) : IDisposable
         }
 
         output.WriteLine($"Shrinking {story.Steps.Count} steps that fail {check}.");
-        var shrinker = new Shrinker(story, other => _simulator.Run(other).Fails(check), runsMax);
+        var shrinker = new Shrinker(story, other => simulator.Run(other).Fails(check), runsMax);
         var shorter = shrinker.Shrink();
         Replay(shorter);
         var limit = shrinker.HasRunOut ? ", which is the limit of --runs" : "";
@@ -45,6 +43,4 @@ internal sealed class StoryReport(TextWriter output) : IDisposable
         output.Write(StoryFormat.Write(shorter));
         return shorter;
     }
-
-    public void Dispose() => _simulator.Dispose();
 }

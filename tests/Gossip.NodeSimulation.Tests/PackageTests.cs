@@ -1,19 +1,21 @@
+using System.Reflection;
 using Gossip.Actors;
-using Gossip.Mqtt;
-using Gossip.Tests;
 
-namespace Gossip.Host.Tests.Mqtt;
+namespace Gossip.NodeSimulation.Tests;
 
-/// <summary>Checks what the MQTT package uses of the library, whose internals it can see.</summary>
+/// <summary>Checks what the packages use of the library, whose internals they can see.</summary>
 [Slow]
-public sealed class MqttPackageTests
+public sealed class PackageTests
 {
-    [Fact]
-    public void It_uses_only_the_internal_types_in_the_folder_for_packages()
+    [Theory]
+    [InlineData("Gossip.Mqtt")]
+    [InlineData("Gossip.EntityFrameworkCore")]
+    [InlineData("Gossip.FusionCache")]
+    public void A_package_uses_only_the_internal_types_in_the_folder_for_packages(string package)
     {
         var library = typeof(GossipNode).Assembly;
 
-        var namespaces = References.Of(typeof(MqttListener).Assembly, "Gossip.Mqtt")
+        var namespaces = References.Of(Assembly.Load(package), "Gossip")
             .Select(reference => reference.Split(" -> ")[1])
             .Intersect(library.GetTypes().Where(type => type.IsNotPublic).Select(NameOf))
             .Where(name => name.StartsWith("Gossip.", StringComparison.Ordinal))

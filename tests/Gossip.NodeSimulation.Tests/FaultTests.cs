@@ -1,0 +1,48 @@
+namespace Gossip.NodeSimulation.Tests;
+
+/// <summary>Checks that the node notices of each fault what it would of the real one.</summary>
+[Slow]
+[Row("G41")]
+[Collection(nameof(SharedWorker))]
+public sealed class FaultTests(SharedWorker worker)
+{
+    [Theory]
+    [InlineData("stop at=A for=1", "NodeStopped", "StoreMoved")]
+    [InlineData("kill at=A for=1", "is down", "NodeStopped|StoreMoved")]
+    [InlineData("kill at=A power for=1", "the machine stopped while", "NodeStopped")]
+    [InlineData("pause at=A for=40", "B .*no response", "clock")]
+    [InlineData("suspend at=A for=40", "B .*no response", "is down")]
+    [InlineData("partition at=A from=B only=out for=12", "acks-missing", "is down")]
+    [InlineData("delay at=A by=1 for=8", @"6\.\d+ B +read", @"5\.\d+ B +read")]
+    [InlineData("clock at=A by=7200 for=12", "clock differs", "is down")]
+    [InlineData("full-disk at=A for=5", "SQLite Error 13", "~: ok")]
+    [InlineData("slow-disk at=A by=3 for=5", "~: ok", @" 5\.0\d+ A +published")]
+    [InlineData("replace at=A keep-key for=1", "it is empty although", "NodeStopped")]
+    [InlineData("backup at=A for=5", "StoreMoved", "NodeStopped")]
+    [InlineData("image at=A,B cold for=5", @"destroyed: \[~messages-1~\]", "StoreMoved")]
+    [InlineData("clone at=A for=8", @"A +has started as (\S+)[\s\S]*A2 +has started as \1", "A +is down")]
+    public void A_fault_has_its_effect(string fault, string expected, string unexpected)
+    {
+        var outcome = Run($"3 {fault}");
+
+        var trace = string.Join('\n', outcome.Trace.TakeWhile(line => !line.Contains("all faults")));
+        Assert.Matches(expected, trace);
+        Assert.DoesNotMatch(unexpected, trace);
+    }
+
+    [Fact]
+    public void Another_seed_gives_the_same_steps_another_trace() =>
+        Assert.NotEqual(Run("seed 1").Digest, Run("seed 2").Digest);
+
+    [Fact]
+    public void A_step_for_an_unknown_node_is_reported() => Assert.Equal(
+        [new Finding("story.invalid", "The story has no node 'Z'.")], Run("1 kill at=Z").Findings);
+
+    private Outcome Run(string line) => worker.Simulator.Run(StoryFormat.Parse($"""
+        members A B
+        feature messages
+        {line}
+        5 messages.publish at=A n=1 acks=1
+        16 messages.read at=B
+        """));
+}

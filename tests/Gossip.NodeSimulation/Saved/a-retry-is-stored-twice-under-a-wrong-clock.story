@@ -1,0 +1,14 @@
+# The window of message ids follows the raw clock, even while the node knows the right time. It
+# takes the first attempt for 30 days old, and stores the retry again.
+expect messages.retry-repeated after=clock
+expect messages.id-stored-twice after=clock
+expect retention.id-stored-twice after=clock
+seed 1
+members A B C
+feature messages
+feature retention
+2.000 messages.publish at=A n=1 id
+2.000 retention.publish at=A n=1 id
+3.000 clock at=A by=2592000 for=12
+12.000 messages.publish at=A n=1 id
+12.000 retention.publish at=A n=1 id
