@@ -46,7 +46,7 @@ public sealed class SeedTests(SharedWorker worker)
         var outcome = worker.Simulator.Run(story);
 
         Assert.All(outcome.Findings, finding => Assert.True(
-            story.Expected.Any(known => known.Explains(finding, outcome)), $"{finding}"));
+            story.Expected.Any(known => known.Explains(finding)), $"{finding}"));
         Assert.All(story.Expected, known => Assert.True(
             outcome.Fails(known.Check), $"{known.Check} no longer fails."));
     }

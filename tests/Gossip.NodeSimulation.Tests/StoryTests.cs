@@ -68,12 +68,11 @@ public sealed class StoryTests
     public void A_known_fault_explains_only_its_check_and_only_after_its_faults()
     {
         var known = KnownFault.Parse(Command.Parse("messages.lost after=clock,image"));
-        var afterImage = new Outcome([], "") { Faults = FaultKinds.Image | FaultKinds.Kill };
-        var lost = new Finding("messages.lost", "");
+        var lost = new Finding("messages.lost", "") { After = FaultKinds.Image | FaultKinds.Kill };
 
-        Assert.True(known.Explains(lost, afterImage));
-        Assert.False(known.Explains(lost, afterImage with { Faults = FaultKinds.Kill }));
-        Assert.False(known.Explains(new("messages.order", ""), afterImage));
+        Assert.True(known.Explains(lost));
+        Assert.False(known.Explains(lost with { After = FaultKinds.Kill }));
+        Assert.False(known.Explains(lost with { Check = "messages.order" }));
     }
 
     private static Story CreateLongStory()

@@ -3,8 +3,6 @@ namespace Gossip.NodeSimulation;
 /// <summary>The result of a run. Equal digests mean that two runs went the same way.</summary>
 internal sealed record Outcome(IReadOnlyList<Finding> Findings, string Digest)
 {
-    public FaultKinds Faults { get; init; }
-
     public IReadOnlyDictionary<string, int> Situations { get; init; } =
         new Dictionary<string, int>();
 

@@ -32,7 +32,6 @@ internal sealed class StoryRun(World world)
         StopAll();
         return new(world.Ledger.Findings, world.Trace.Digest)
         {
-            Faults = world.Accidents.Kinds,
             Situations = world.Ledger.Situations,
             Trace = world.Trace.Lines,
             VirtualTime = world.Now,

@@ -16,8 +16,8 @@ internal sealed class World : IDisposable
         Directory.CreateDirectory(directory);
         PrivateFile.Write(MemberSecretFile, Convert.ToBase64String(new byte[32]), replaces: true);
         Trace = new(Loop);
-        Ledger = new(Trace);
         Accidents = new(Loop);
+        Ledger = new(Trace, Accidents);
         Network = new(Loop, Trace, story.Seed);
         Copies = new(this);
         Health = new(this);

@@ -6,8 +6,12 @@ namespace Gossip.NodeSimulation;
 internal sealed class HealthWatch(World world)
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan NoticeTime = TimeSpan.FromSeconds(30);
 
     private readonly Dictionary<Instance, Reading> _readings = [];
+
+    public bool IsAnyDegraded => world.Machines.Exists(
+        machine => machine.Serving is { } instance && ProblemsOf(instance).Count > 0);
 
     public bool IsReady(Instance instance) =>
         _readings.GetValueOrDefault(instance) is { NotReadyBecause: [] };
@@ -26,6 +30,7 @@ internal sealed class HealthWatch(World world)
                 CheckCause(instance, problem);
             }
 
+            CheckAlarm(instance);
             await instance.DelayAsync(IsReady(instance) ? Interval : 1.Seconds());
         }
     });
@@ -53,6 +58,29 @@ internal sealed class HealthWatch(World world)
                     $"node.problem-stays.{problem.Code}",
                     $"{machine}: {problem.Message} {problem.Remedy}");
             }
+        }
+    }
+
+    /// <summary>A wrong clock and a clone degrade their nodes, if nothing else interferes.
+    /// </summary>
+    private void CheckAlarm(Instance instance)
+    {
+        if (world.Accidents.All is not [{ Until: null } only] || world.Now - only.From < NoticeTime
+            || !only.Machines.Contains(instance.Machine) || !instance.IsServing)
+        {
+            return;
+        }
+
+        var code = only.Kind switch
+        {
+            FaultKinds.Clock when instance.Machine.Hardware.ClockError.Duration() > 30.Seconds() =>
+                NodeProblemCodes.ClockInDoubt,
+            FaultKinds.Clone when world.Story.Sites.Count == 0 => NodeProblemCodes.KeyShared,
+            _ => null,
+        };
+        if (code is not null && ProblemsOf(instance).All(problem => problem.Code != code))
+        {
+            world.Ledger.Add(new($"node.problem-missing.{code}", $"{instance} reports nothing."));
         }
     }
 

@@ -3,6 +3,9 @@ namespace Gossip.NodeSimulation;
 /// <summary>A broken promise. The name of the check stays the same while a story shrinks.</summary>
 internal sealed record Finding(string Check, string Text)
 {
+    /// <summary>The kinds of faults that had begun when the check failed.</summary>
+    public FaultKinds After { get; init; }
+
     /// <summary>Whether it means that a reader cannot get an acknowledged message.</summary>
     public bool IsLoss => Check.EndsWith(".lost", StringComparison.Ordinal);
 
@@ -10,7 +13,7 @@ internal sealed record Finding(string Check, string Text)
 }
 
 /// <summary>The checks that have failed in a run, and the situations that it has reached.</summary>
-internal sealed class Ledger(Trace trace)
+internal sealed class Ledger(Trace trace, Accidents accidents)
 {
     /// <summary>The first failure of each check.</summary>
     public List<Finding> Findings { get; } = [];
@@ -21,7 +24,7 @@ internal sealed class Ledger(Trace trace)
     {
         if (!Findings.Exists(earlier => earlier.Check == finding.Check))
         {
-            Findings.Add(finding);
+            Findings.Add(finding with { After = accidents.Kinds });
             trace.Add("ledger", $"FAILED {finding.Check}", finding.Text);
         }
     }

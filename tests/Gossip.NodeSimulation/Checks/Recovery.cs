@@ -35,7 +35,7 @@ internal sealed class Recovery(World world)
             unmet = Audit();
             var alarms = world.Health.FindUnmet().ToList();
             unmet.AddRange(alarms);
-            alarmAt = alarms.Count > 0 ? world.Now : alarmAt;
+            alarmAt = world.Health.IsAnyDegraded ? world.Now : alarmAt;
             progressAt = alarms.Count > 0 || unmet.Count != before ? world.Now : progressAt;
             if (world.Now - alarmAt >= SilenceMax)
             {
@@ -59,7 +59,7 @@ internal sealed class Recovery(World world)
         {
             foreach (var feature in world.FeaturesOf(instance.Machine))
             {
-                var hang = new Finding($"{feature.Name}.unreadable", $"{instance} does not answer.");
+                var hang = new Finding($"{feature.Name}.unreadable", $"{instance} hangs.");
                 unread.Add(hang);
                 running++;
                 instance.Start(async () =>

@@ -14,13 +14,14 @@ internal sealed partial class StoredCopies(World world)
     private static readonly Situation LastCopyDestroyed =
         new("disks: the last copy of a message was destroyed");
 
-    private readonly HashSet<string> _destroyed = [];
+    private readonly Dictionary<string, TimeSpan> _destroyedAt = [];
 
     /// <summary>Returns a text that this class finds in the data or headers of a message.</summary>
     public static string Marker(string feature, int number) => $"~{feature}-{number}~";
 
     /// <summary>Such a message may still return from the network or from another image.</summary>
-    public bool WasDestroyed(string marker) => _destroyed.Contains(marker);
+    public bool WasDestroyed(string marker, TimeSpan since = default) =>
+        _destroyedAt.TryGetValue(marker, out var at) && at >= since;
 
     /// <summary>Replaces the content of a disk, and records what was lost with it.</summary>
     public void ReplaceDisk(Machine machine, Action replace)
@@ -32,7 +33,11 @@ internal sealed partial class StoredCopies(World world)
             lost.ExceptWith(FindMarkers(other.Disk));
         }
 
-        _destroyed.UnionWith(lost);
+        foreach (var marker in lost)
+        {
+            _destroyedAt[marker] = world.Now;
+        }
+
         world.Ledger.Count(LastCopyDestroyed, lost.Count > 0);
         world.Trace.Add(machine.Name, $"has another disk; destroyed: [{string.Join(' ', lost)}]");
     }

@@ -46,7 +46,7 @@ internal sealed class Campaign(Simulator simulator, StoryGenerator generator, Te
 
         foreach (var finding in unexpected)
         {
-            output.WriteLine($"Seed {seed} ({outcome.Faults}) fails {finding}");
+            output.WriteLine($"Seed {seed} ({finding.After}) fails {finding}");
             Failures.Add((seed, finding));
         }
 

@@ -24,8 +24,9 @@ internal sealed class Disk(string directory)
     public bool Contains(string? path) =>
         path?.StartsWith(directory + '/', StringComparison.Ordinal) == true;
 
+    /// <summary>Some file systems would give a new disk the inodes of the old one.</summary>
     public string MapAttribute(string path, string actual) =>
-        _imageAttributes.GetValueOrDefault((path, actual), actual);
+        _imageAttributes.GetValueOrDefault((path, actual), $"{Generation}/{actual}");
 
     /// <summary>Copies all files at one instant, with what identifies them.</summary>
     public IReadOnlyList<ImageFile> CreateImage() =>

@@ -8,6 +8,9 @@ internal sealed class Hardware(string name, Disk disk)
 
     public Disk Disk => disk;
 
+    /// <summary>Machines in one location share their routes, and so their partitions.</summary>
+    public string Location { get; init; } = name;
+
     /// <summary>How far the wall clock is ahead of the true time.</summary>
     public TimeSpan ClockError { get; set; }
 

@@ -56,7 +56,8 @@ internal sealed class DelayFault() : Fault("delay", FaultKinds.Delay)
         var (network, own) = (fault.World.Network, fault.Machine.Hardware);
         var delay = fault.Step.Duration("by");
         var routes = fault.World.Machines.Select(other => other.Hardware)
-            .SelectMany(other => new[] { network.GetRoute(own, other), network.GetRoute(other, own) })
+            .SelectMany(peer => new[] { network.GetRoute(own, peer), network.GetRoute(peer, own) })
+            .Distinct()
             .ToList();
         routes.ForEach(route => route.Delay += delay);
         fault.UndoLater(() => routes.ForEach(route => route.Delay -= delay));

@@ -22,6 +22,22 @@ internal static class Calls
     /// <summary>Describes the result of a call for the trace.</summary>
     public static string Result(this GossipException? error) => error?.Code ?? "ok";
 
+    /// <summary>Like <see cref="KeepRunning"/>, for work that only a local fault may fail.
+    /// </summary>
+    public static void KeepRunningReliably(this Instance instance, string name, Func<Task> work) =>
+        instance.KeepRunning(name, async () =>
+        {
+            try
+            {
+                await work();
+            }
+            catch (GossipException e)
+            {
+                instance.CheckCause(name, e);
+                throw;
+            }
+        });
+
     /// <summary>Keeps a reader or a worker running until the instance stops.</summary>
     public static void KeepRunning(this Instance instance, string name, Func<Task> work) =>
         instance.Start(async () =>

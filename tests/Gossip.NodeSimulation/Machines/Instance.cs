@@ -71,6 +71,17 @@ internal sealed class Instance
     /// <summary>Adds a line to the trace. The text must be the same in every run.</summary>
     public void Note(string text) => _world.Trace.Add(Machine.Name, text);
 
+    /// <summary>Reports the error of a local call, unless a fault explains it.</summary>
+    public void CheckCause(string call, GossipException? error)
+    {
+        if (error is not null && IsServing
+            && !_world.Accidents.Include(FaultKinds.Hindrance, Machine, CreatedAt))
+        {
+            _world.Ledger.Add(new(
+                $"node.call-failed.{error.Code}", $"The {call} at {this} failed: {error.Message}"));
+        }
+    }
+
     public void End(Ending ending)
     {
         switch (ending)
@@ -111,13 +122,22 @@ internal sealed class Instance
             await host.StopAsync();
             await ((IAsyncDisposable)host).DisposeAsync();
             await _stopped.CancelAsync();
-
-            // Work that is already queued gets its turn before the process is examined.
-            await Task.Delay(TimeSpan.FromMilliseconds(1), Process.Clock);
+            await WaitForLastCallsAsync();
             _world.Hygiene.CheckLeftovers(this);
         }
 
         Process.Kill();
+    }
+
+    /// <summary>A call of the application that polls notices the shutdown at its next attempt.
+    /// </summary>
+    private async Task WaitForLastCallsAsync()
+    {
+        await Task.Delay(TimeSpan.FromMilliseconds(1), Process.Clock);
+        if (Process.Clock.PendingTimers.Any())
+        {
+            await Task.Delay(TimeSpan.FromMilliseconds(250), Process.Clock);
+        }
     }
 
     private async Task<bool> TryStartAsync(IHost host)

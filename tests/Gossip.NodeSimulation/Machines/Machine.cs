@@ -29,7 +29,7 @@ internal sealed class Machine
     {
         _world = world;
         Original = original ?? this;
-        Hardware = new(name, new(world.PathOf(name)));
+        Hardware = new(name, new(world.PathOf(name))) { Location = original?.Name ?? name };
         Host = world.Network.Attach(Hardware);
     }
 

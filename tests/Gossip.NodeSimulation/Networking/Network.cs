@@ -4,7 +4,7 @@ namespace Gossip.NodeSimulation;
 internal sealed class Network(EventLoop loop, Trace trace, long seed)
 {
     private readonly Dictionary<string, Hardware> _hosts = [];
-    private readonly Dictionary<(Hardware From, Hardware To), Route> _routes = [];
+    private readonly Dictionary<(string From, string To), Route> _routes = [];
     private readonly Dictionary<string, Listener> _listeners = [];
     private readonly List<SimulatedSocket> _sockets = [];
 
@@ -18,10 +18,10 @@ internal sealed class Network(EventLoop loop, Trace trace, long seed)
 
     public Route GetRoute(Hardware from, Hardware to)
     {
-        if (!_routes.TryGetValue((from, to), out var route))
+        if (!_routes.TryGetValue((from.Location, to.Location), out var route))
         {
-            route = new(loop, trace, seed, $"{from.Name} to {to.Name}");
-            _routes.Add((from, to), route);
+            route = new(loop, trace, seed, $"{from.Location} to {to.Location}");
+            _routes.Add((from.Location, to.Location), route);
         }
 
         return route;

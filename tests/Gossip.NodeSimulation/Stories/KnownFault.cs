@@ -3,7 +3,7 @@ namespace Gossip.NodeSimulation;
 /// <summary>
 /// A check that fails because of a fault that is not fixed yet. The line
 /// "expect messages.repeated after=clock" of a saved story declares one. Random runs tolerate that
-/// check only if they have injected one of the named faults, or always if the line names none.
+/// check only after one of the named faults has begun, or always if the line names none.
 /// </summary>
 internal sealed record KnownFault(string Check, FaultKinds After)
 {
@@ -13,6 +13,6 @@ internal sealed record KnownFault(string Check, FaultKinds After)
         return new(line.Name, faults.Aggregate(FaultKinds.None, (all, one) => all | one.Kind));
     }
 
-    public bool Explains(Finding finding, Outcome outcome) =>
-        finding.Check == Check && (After == FaultKinds.None || (outcome.Faults & After) != 0);
+    public bool Explains(Finding finding) =>
+        finding.Check == Check && (After == FaultKinds.None || (finding.After & After) != 0);
 }

@@ -20,6 +20,6 @@ internal static class SavedStories
     public static List<Finding> FindUnexpected(Outcome outcome) =>
     [
         .. outcome.Findings.Where(
-            finding => !KnownFaults.Value.Any(known => known.Explains(finding, outcome))),
+            finding => !KnownFaults.Value.Any(known => known.Explains(finding))),
     ];
 }

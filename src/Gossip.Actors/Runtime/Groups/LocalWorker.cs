@@ -14,7 +14,7 @@ internal sealed class LocalWorker(
     TypeSelection types, HandlerPool? sharedPool) : IFetchingWorker
 #pragma warning restore CA1001
 {
-    private readonly CancellationTokenSource _abort = new();
+    private readonly CancellationTokenSource _abort = new(Timeout.InfiniteTimeSpan, node.Time);
     private readonly TaskCompletionSource _left =
         new(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -148,8 +148,7 @@ internal sealed class LocalWorker(
         if (Interlocked.Exchange(ref _isLeaving, 1) == 0)
         {
             var grace = options.LeaveTimeout < graceMax ? options.LeaveTimeout : graceMax;
-            using var late = new CancellationTokenSource(grace, node.Time);
-            using var aborting = late.Token.Register(_abort.Cancel);
+            AbortAfter(grace);
 
             // A canceled handler gets a moment to return. If the call fails, the worker has ended
             // with its state machine.
@@ -158,7 +157,12 @@ internal sealed class LocalWorker(
             foreach (var message in groups.Directory.Handlers.Of(this).Select(IdOf))
             {
                 node.Logger.HandlerAbandoned(id.Name, topic, message);
-                _ = _abort.CancelAsync();
+            }
+
+            if (!groups.Directory.Handlers.Of(this).Any())
+            {
+                // The timer would otherwise outlive the node.
+                AbortAfter(Timeout.InfiniteTimeSpan);
             }
 
             await groups.Directory.FlushAsync().ConfigureAwait(false);
@@ -182,6 +186,10 @@ internal sealed class LocalWorker(
             node.Logger.GroupSkipsUnknownType(id.Name, topic, IdOf(delivery), reason.ReasonForLog);
         }
     }
+
+#pragma warning disable RS0030 // The source was created with the node's clock.
+    private void AbortAfter(TimeSpan delay) => _abort.CancelAfter(delay);
+#pragma warning restore RS0030
 
     /// <summary>Adds expired messages to the group's progress, and returns the others.</summary>
     private async ValueTask<ImmutableArray<GroupDelivery>> FinishExpiredAsync(

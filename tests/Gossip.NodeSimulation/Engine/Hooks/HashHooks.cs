@@ -45,7 +45,9 @@ internal static class HashHooks
         if (FindOwn(__instance.GetType()) is { } type)
         {
             __result = (int)Identities.GetOrAdd(
-                __instance, static (_, own) => HashCode.Combine(own.Hash, own.HashedObjects++), type);
+                __instance,
+                static (_, own) => HashCode.Combine(own.Hash, own.HashedObjects++),
+                type);
         }
     }
 

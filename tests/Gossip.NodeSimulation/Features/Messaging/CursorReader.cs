@@ -29,7 +29,7 @@ internal sealed class CursorReader(TopicFeature topic)
         _instance = instance;
         var move = ++_moves;
         topic.World.Ledger.Count(AfterDiskLoss, instance.DiskGeneration > 0 && _cursor is not null);
-        instance.KeepRunning("cursor", () => ReadAsync(instance, move));
+        instance.KeepRunningReliably("cursor", () => ReadAsync(instance, move));
     }
 
     public IEnumerable<Finding> FindUnmet() => _inbox.FindMissing("cursor-skipped");

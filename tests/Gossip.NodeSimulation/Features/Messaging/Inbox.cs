@@ -13,10 +13,10 @@ internal sealed class Inbox(TopicFeature topic, string reader)
     /// <summary>The first message that arrived, for each of the messages that it follows.</summary>
     private readonly Dictionary<SentMessage, SentMessage> _effects = [];
 
+    private TimeSpan? _lastGapAt;
+
     /// <summary>Each message once, in the order of arrival.</summary>
     public List<SentMessage> Messages { get; } = [];
-
-    public bool WasToldOfGap { get; private set; }
 
     private World World => topic.World;
 
@@ -26,7 +26,7 @@ internal sealed class Inbox(TopicFeature topic, string reader)
     public bool Add(Message<string> delivery)
     {
         var message = topic.Identify(delivery);
-        WasToldOfGap |= delivery.MissedEntries > 0;
+        _lastGapAt = delivery.MissedEntries > 0 ? World.Now : _lastGapAt;
         World.Ledger.Count(Gap, delivery.MissedEntries > 0);
         World.Ledger.Count(Copy, delivery.Headers.ContainsKey("gossip-original"));
         if (!_received.Add(message))
@@ -47,7 +47,7 @@ internal sealed class Inbox(TopicFeature topic, string reader)
     /// </summary>
     public IEnumerable<Finding> FindMissing(string check)
     {
-        var owed = WasToldOfGap && !topic.KeepsAll ? [] : topic.Owed;
+        var owed = topic.Owed.Where(sent => topic.KeepsAll || !(sent.Attempts[0].At <= _lastGapAt));
         foreach (var message in owed.Where(message => !Contains(message)))
         {
             var hasReachedAll = topic.Machines.All(

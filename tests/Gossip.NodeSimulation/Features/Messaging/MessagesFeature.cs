@@ -20,7 +20,7 @@ internal sealed class MessagesFeature : TopicFeature
     private IEnumerable<SentMessage> StoredAnywhere => _stored.Values
         .SelectMany(inbox => inbox.Messages)
         .Distinct()
-        .Where(message => !message.Step.Has("ttl"));
+        .Where(message => !MayExpire(message));
 
     public override void OnStarted(Instance instance)
     {

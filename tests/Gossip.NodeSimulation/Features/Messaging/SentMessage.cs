@@ -38,6 +38,8 @@ internal sealed class SentMessage(string marker, Command step, IReadOnlyList<Sen
 
         public int Peers => peers;
 
+        public bool HasReturned { get; set; }
+
         public PublishReceipt? Receipt { get; set; }
     }
 }

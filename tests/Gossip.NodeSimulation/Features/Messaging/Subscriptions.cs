@@ -13,8 +13,8 @@ internal sealed class Subscriptions(TopicFeature topic)
     public void Start(Instance instance)
     {
         _named.TryAdd(instance.Machine, new(topic, $"The named subscription at {instance}"));
-        instance.KeepRunning("named subscription", () => ReadWithNameAsync(instance));
-        instance.KeepRunning("subscription", () => ReadWithoutNameAsync(instance));
+        instance.KeepRunningReliably("named subscription", () => ReadWithNameAsync(instance));
+        instance.KeepRunningReliably("subscription", () => ReadWithoutNameAsync(instance));
     }
 
     public IEnumerable<Finding> FindUnmet() =>

@@ -9,9 +9,13 @@ internal abstract class TopicFeature : Feature
     /// <summary>The numbers of the messages that each node publishes after the faults.</summary>
     private const int FirstProbe = 1000;
 
+    /// <summary>A time to live, in seconds, that outlasts every story.</summary>
+    private const int LongLife = 3600;
+
     private readonly Subscriptions _subscriptions;
     private readonly CursorReader _cursor;
-    private readonly Dictionary<Machine, SentMessage?> _probes = [];
+    private readonly Dictionary<Machine, SentMessage> _probes = [];
+    private int _lastProbe = FirstProbe;
 
     protected TopicFeature()
     {
@@ -30,8 +34,8 @@ internal abstract class TopicFeature : Feature
 
     /// <summary>The messages that every reader must get, or be told that it has missed.</summary>
     public virtual IEnumerable<SentMessage> Owed => Publisher.Messages.Values.Where(
-        message => message.Acknowledged is not null && !message.Step.Has("ttl")
-            && !World.Copies.WasDestroyed(message.Marker));
+        message => !MayExpire(message) && message.Attempts.Exists(call =>
+            call.Receipt is not null && !World.Copies.WasDestroyed(message.Marker, call.At)));
 
     /// <summary>The age at which messages may be deleted; null if they stay.</summary>
     protected virtual TimeSpan? Keep => null;
@@ -61,7 +65,8 @@ internal abstract class TopicFeature : Feature
     public override void Execute(Command step) => StartAt(step, step.Verb switch
     {
         "publish" => instance => Publisher.PublishAsync(instance, step),
-        "read" => instance => Calls.TryAsync(() => CheckOwnMessagesAsync(instance)),
+        "read" => async instance => instance.CheckCause(
+            "read", await Calls.TryAsync(() => CheckOwnMessagesAsync(instance))),
         "move-cursor" => async instance => _cursor.MoveTo(instance),
         _ => throw step.Unknown(),
     });
@@ -69,9 +74,9 @@ internal abstract class TopicFeature : Feature
     /// <summary>A new message shows that a node works, and tells readers of earlier gaps.</summary>
     public override async Task AuditAsync(Instance instance)
     {
-        if (!World.Health.FindUnmet().Any() && _probes.TryAdd(instance.Machine, null))
+        if (!World.Health.FindUnmet().Any() && !HasProbe(instance.Machine))
         {
-            var step = Command.Parse($"publish n={FirstProbe + _probes.Count}");
+            var step = Command.Parse($"publish n={++_lastProbe}");
             _probes[instance.Machine] = await Publisher.PublishAsync(instance, step);
         }
     }
@@ -80,10 +85,18 @@ internal abstract class TopicFeature : Feature
     {
         var undelivered =
             from probe in _probes.Values
-            where probe?.Acknowledged is not null
+            where probe.Acknowledged is not null
             from machine in _subscriptions.FindLacking(probe)
             select Describe("stalled", $"{machine} lacks {probe}, which followed all faults.");
-        return undelivered.Concat(_subscriptions.FindUnmet()).Concat(_cursor.FindUnmet());
+        var refusing =
+            from machine in Machines
+            where !HasProbe(machine) && !World.Health.FindUnmet().Any()
+            select Describe("refuses", $"{machine} is healthy, but accepts no message.");
+        return
+        [
+            .. undelivered, .. refusing, .. Publisher.FindHanging(), .. _subscriptions.FindUnmet(),
+            .. _cursor.FindUnmet(),
+        ];
     }
 
     /// <summary>Finds the message of a delivery, and checks that nothing has changed it.</summary>
@@ -95,6 +108,11 @@ internal abstract class TopicFeature : Feature
         if (message.IdempotencyKey != delivery.IdempotencyKey && !IsKeyForgettable(message))
         {
             Fail("idempotency-key-changed", $"{message} has two idempotency keys.");
+        }
+
+        if (Publisher.Messages.Values.Count(m => m.IdempotencyKey == message.IdempotencyKey) > 1)
+        {
+            Fail("idempotency-key-shared", $"Another message has the key of {message}.");
         }
 
         // A paused reader gets what the node had selected before the pause.
@@ -138,13 +156,25 @@ internal abstract class TopicFeature : Feature
         return inbox;
     }
 
+    /// <summary>One node's wrong clock must not make the messages of others expire.</summary>
+    protected bool MayExpire(SentMessage message)
+    {
+        var others = Machines.Where(machine => machine != message.Attempts[0].Instance.Machine);
+        var isTimeKnown = !World.Accidents.Include(FaultKinds.Clock)
+            || others.Any(other => World.Accidents.AreOnly(FaultKinds.Clock, other, TimeSpan.Zero));
+        return message.Step.Has("ttl") && (message.Step.Number("ttl") < LongLife || !isTimeKnown);
+    }
+
+    private bool HasProbe(Machine machine) =>
+        _probes.GetValueOrDefault(machine)?.Acknowledged is not null;
+
     private bool IsKeyForgettable(SentMessage message) => message.WasRetried
         && message.Step.Has("key") && (!IsDurable || World.Accidents.Include(FaultKinds.DiskLoss));
 
     private void PlanPublish(Planner plan, double at)
     {
         var (dice, node) = (plan.Dice, plan.PickMember());
-        var kind = dice.Pick("", "", "", "id", "id", "key", $"ttl={dice.Pick(5, 30)}");
+        var kind = dice.Pick("", "", "", "id", "id", "key", $"ttl={dice.Pick(5, 30, LongLife)}");
         var acks = plan.Maybe(0.3, $"acks={dice.Pick(1, 1, 2)}");
         var message = $"n={plan.NextNumber()} {kind} {acks} {PlanHandling(plan)}";
         plan.Add(at, $"publish at={node} {message}");

@@ -41,6 +41,7 @@ internal sealed class TopicPublisher(TopicFeature topic)
 
         var error = await Calls.TryAsync(async () => attempt.Receipt =
             await instance.Node.PublishAsync(topic.Topic, marker, OptionsOf(step, peers)));
+        attempt.HasReturned = true;
         instance.Note($"published {message}: {error.Result()}");
         if (error is null)
         {
@@ -54,6 +55,12 @@ internal sealed class TopicPublisher(TopicFeature topic)
 
         return message;
     }
+
+    public IEnumerable<Finding> FindHanging() =>
+        from message in _messages.Values
+        from attempt in message.Attempts
+        where !attempt.HasReturned && attempt.Instance.IsServing
+        select topic.Describe("publish-hangs", $"{attempt.Instance} still publishes {message}.");
 
     /// <summary>A receipt from n peers must outlast the loss of n disks.</summary>
     public void CheckDestroyed()

@@ -37,7 +37,7 @@ internal sealed class WorkerGroup(TopicFeature topic)
         }
     }
 
-    public void Start(Instance instance) => instance.KeepRunning("worker", () =>
+    public void Start(Instance instance) => instance.KeepRunningReliably("worker", () =>
         instance.Node.Groups.JoinAsync<string>(
             topic.Topic, Group, (delivery, _) => HandleAsync(instance, topic.Identify(delivery)),
             new() { MaxAttempts = AttemptsMax, MaxConcurrency = 3 }, instance.Stopping));
