@@ -4,7 +4,7 @@ namespace Gossip.NodeSimulation;
 /// </summary>
 internal sealed class Hardware(string name, Disk disk)
 {
-    public string Name => name;
+    public string Name { get; } = name;
 
     public Disk Disk => disk;
 
