@@ -8,24 +8,24 @@ public sealed class FaultTests(SharedWorker worker)
 {
     [Theory]
     [InlineData("stop at=A for=1", "NodeStopped", "StoreMoved")]
-    [InlineData("kill at=A for=1", "is down", "NodeStopped|StoreMoved")]
+    [InlineData("kill at=A for=1", "A +is down", "NodeStopped|StoreMoved")]
     [InlineData("kill at=A power for=1", "the machine stopped while", "NodeStopped")]
     [InlineData("pause at=A for=40", "B .*no response", "clock")]
-    [InlineData("suspend at=A for=40", "B .*no response", "is down")]
-    [InlineData("partition at=A from=B only=out for=12", "acks-missing", "is down")]
+    [InlineData("suspend at=A for=40", "B .*no response", "A +is down")]
+    [InlineData("partition at=A from=B only=out for=12", "acks-missing", "A +is down")]
     [InlineData("delay at=A by=1 for=8", @"6\.\d+ B +read", @"5\.\d+ B +read")]
-    [InlineData("clock at=A by=7200 for=12", "clock differs", "is down")]
+    [InlineData("clock at=A by=7200 for=12", "clock differs", "A +is down")]
     [InlineData("full-disk at=A for=5", "SQLite Error 13", "~: ok")]
     [InlineData("slow-disk at=A by=3 for=5", "~: ok", @" 5\.0\d+ A +published")]
     [InlineData("replace at=A keep-key for=1", "it is empty although", "NodeStopped")]
     [InlineData("backup at=A for=5", "StoreMoved", "NodeStopped")]
     [InlineData("image at=A,B cold for=5", @"destroyed: \[~messages-1~\]", "StoreMoved")]
-    [InlineData("clone at=A for=8", @"A +has started as (\S+)[\s\S]*A2 +has started as \1", "A +is down")]
+    [InlineData("clone at=A for=8", @"A +(has started as \S+)[\s\S]*A2 +\1", "A +is down")]
     public void A_fault_has_its_effect(string fault, string expected, string unexpected)
     {
         var outcome = Run($"3 {fault}");
 
-        var trace = string.Join('\n', outcome.Trace.TakeWhile(line => !line.Contains("all faults")));
+        var trace = string.Join('\n', outcome.Trace.TakeWhile(l => !l.Contains("all faults")));
         Assert.Matches(expected, trace);
         Assert.DoesNotMatch(unexpected, trace);
     }

@@ -79,7 +79,8 @@ public sealed class StoryTests
     {
         var others = Enumerable.Range(10, 20).Select(n =>
             $"{n} messages.publish at=C n={n}\n{n} memory.read at=A\n{n} pause at=D for=1\n");
-        return StoryFormat.Parse($"{Short}members A B C D\nfeature memory\n{string.Concat(others)}");
+        return StoryFormat.Parse(
+            $"{Short}members A B C D\nfeature memory\n{string.Concat(others)}");
     }
 
     private static bool HasBothCauses(Story story) =>
