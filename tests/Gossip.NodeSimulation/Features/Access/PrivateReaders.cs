@@ -16,7 +16,8 @@ internal sealed class PrivateReaders(AccessFeature access)
     private readonly Dictionary<Machine, Reading> _readings = [];
 
     /// <summary>Whether the owner's key and its policy were in use at the last reading.</summary>
-    public bool HasOwner => _readings.GetValueOrDefault(Owner.Machine) is { Policy.MayGovern: true };
+    public bool HasOwner =>
+        _readings.GetValueOrDefault(Owner.Machine) is { Policy.MayGovern: true };
 
     private World World => access.World;
 

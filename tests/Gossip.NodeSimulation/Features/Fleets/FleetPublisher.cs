@@ -43,7 +43,7 @@ internal sealed class FleetPublisher(FleetFeature fleet)
     public IEnumerable<Finding> FindUnmet() =>
         from probe in _probes.Values
         where !probe.IsAcknowledged
-        select fleet.Describe("cannot-publish", $"{probe.Sender} refuses {probe} after all faults.");
+        select fleet.Describe("cannot-publish", $"{probe.Sender} still refuses {probe}.");
 
     private static async Task<PublishReceipt> SendAsync(Instance instance, FleetMessage message)
     {

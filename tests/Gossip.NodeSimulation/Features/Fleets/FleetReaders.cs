@@ -80,7 +80,8 @@ internal sealed class FleetReaders(FleetFeature fleet)
         var text = $"{message} of {message.Sender} is missing at {string.Join(", ", lacking)}.";
         if (message.IsAcknowledged && !World.Copies.WasDestroyed(message.Marker))
         {
-            return [fleet.Describe(IsFromRemovedSite(message) ? "removed-site.lost" : "lost", text)];
+            var check = IsFromRemovedSite(message) ? "removed-site.lost" : "lost";
+            return [fleet.Describe(check, text)];
         }
 
         return lacking.Count < readers.Count ? [fleet.Describe("diverged", text)] : [];
@@ -120,8 +121,8 @@ internal sealed class FleetReaders(FleetFeature fleet)
     {
         var message = fleet.Publisher.Messages[delivery.Value];
         instance.Note($"handled {message}");
-        World.Ledger.Count(
-            Recovered, delivery.Headers.ContainsKey("gossip-original") && IsFromRemovedSite(message));
+        var isCopy = delivery.Headers.ContainsKey("gossip-original");
+        World.Ledger.Count(Recovered, isCopy && IsFromRemovedSite(message));
         if (FleetTopics.SiteOf(delivery.Topic) != message.Site)
         {
             fleet.Fail("wrong-site", $"{instance} got {message} in {delivery.Topic}.");
