@@ -12,6 +12,9 @@ internal sealed class ActorHistory(ActorsFeature feature, Machine machine, int d
     private readonly Dictionary<string, int> _attempts = [];
     private readonly HashSet<Change> _handled = [];
 
+    /// <summary>The message that has failed and has not succeeded since.</summary>
+    private string? _failing;
+
     /// <summary>The state with which the actor has last answered.</summary>
     public IReadOnlyList<Change> Answer { get; private set; } = [];
 
@@ -29,7 +32,9 @@ internal sealed class ActorHistory(ActorsFeature feature, Machine machine, int d
         var earlier = _attempts.GetValueOrDefault(marker);
         _attempts[marker] = earlier + 1;
         var work = earlier == 0 ? step.Duration("work") : TimeSpan.Zero;
-        return (work, earlier < step.Number("fails"));
+        var fails = earlier < step.Number("fails");
+        _failing = fails ? marker : _failing;
+        return (work, fails);
     }
 
     public void RecordHandled(IReadOnlyList<Change> state, bool isReplaying)
@@ -38,6 +43,7 @@ internal sealed class ActorHistory(ActorsFeature feature, Machine machine, int d
         CheckReplayFlag(state[^1], isReplaying);
         CheckRepeats(state);
         _handled.UnionWith(state);
+        _failing = _failing == state[^1].Marker ? null : _failing;
     }
 
     /// <summary>Queries wait for a replay, so each answer continues the previous one.</summary>
@@ -61,7 +67,8 @@ internal sealed class ActorHistory(ActorsFeature feature, Machine machine, int d
         World.Ledger.Count(Retrying, status.NextRetry is not null);
         if (status.NextRetry is null && !MayNeedDeletedMessages())
         {
-            feature.Fail("parked", $"The actor at {machine} is parked: {status.LastError}");
+            var check = _failing is null ? "parked" : "parked-while-failing";
+            feature.Fail(check, $"The actor at {machine} is parked: {status.LastError}");
         }
     }
 
