@@ -84,7 +84,8 @@ internal sealed class OutboxRows(OutboxFeature feature)
         where !received.Contains(row) && row.CanceledAt is null
         where row.DueAt - row.SavedAt <= AwaitedDelayMax && !World.Copies.WasDestroyed(row.Marker)
         select feature.Describe(
-            row.WasHandled ? "lost" : "unpublished", $"{machine} does not deliver {row}.");
+            row.WasHandled ? "lost" : row.IsDelayed ? "overdue" : "unpublished",
+            $"{machine} does not deliver {row}.");
 
     private void CheckOrder(Instance instance, OutboxRow row, List<OutboxRow> received)
     {

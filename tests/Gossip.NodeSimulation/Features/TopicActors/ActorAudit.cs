@@ -1,4 +1,3 @@
-using Gossip.Actors;
 using Change = Gossip.NodeSimulation.ListActor.Change;
 
 namespace Gossip.NodeSimulation;
