@@ -3,7 +3,7 @@ namespace Gossip.NodeSimulation.Mqtt;
 /// <summary>Chooses the steps of the devices. Messages and wills share a few names.</summary>
 internal sealed class MqttPlan(Planner plan)
 {
-    private readonly int _devices = plan.Dice.Next(3, 8);
+    private readonly int _devices = plan.Dice.Next(2, 6);
     private readonly int _names = plan.Dice.Next(1, 4);
 
     private Dice Dice => plan.Dice;
@@ -16,14 +16,35 @@ internal sealed class MqttPlan(Planner plan)
             AddVisit(Dice.Seconds(1.5, 4), device);
         }
 
-        foreach (var at in plan.PickMoments(8, 18))
+        foreach (var at in plan.PickMoments(6, 14))
         {
             AddVisit(at, PickDevice());
         }
 
-        foreach (var at in plan.PickMoments(10, 24))
+        foreach (var at in plan.PickMoments(10, 20))
         {
             plan.Add(at, $"publish device={PickDevice()} {PickNode()} {PickMessage("name")}");
+        }
+
+        foreach (var (index, fault) in plan.Result.Steps.Where(s => s.Feature is null).Index())
+        {
+            AddSleeper(_devices + index + 1, fault);
+        }
+    }
+
+    /// <summary>
+    /// Adds a device that wakes only once, at the node of a fault. The next connection of a busy
+    /// device often repairs what a fault has done to its session, before any check can see it.
+    /// </summary>
+    private void AddSleeper(int device, Step fault)
+    {
+        var node = Dice.Pick(fault.Command.List("at"));
+        if (plan.Members.Contains(node))
+        {
+            var delay = Dice.Seconds(0, fault.Command.Duration("for").TotalSeconds);
+            var visit = $"visit device={device} for={Dice.Pick(0.5, 3, 3)}";
+            plan.Add(Dice.Seconds(1.5, 3), $"{visit} {PickNode()}");
+            plan.Add(fault.At.TotalSeconds + delay, $"{visit} at={node}");
         }
     }
 
