@@ -1,5 +1,3 @@
-using Gossip.Actors;
-
 namespace Gossip.NodeSimulation.Mqtt;
 
 /// <summary>Checks that exactly the connections that have broken get their wills published.
