@@ -7,7 +7,7 @@ feature delays
 expect delays.canceled-published.undone after=image,clone
 5.000 delays.schedule at=B key=k1 n=1 delay=90 acks=2
 7.000 delays.cancel at=A key=k2
-10.000 partition at=C from=A reset for=10
+10.000 partition at=C from=A reset for=13
 10.000 partition at=C from=B reset for=35
 11.000 image at=A for=10
 13.000 delays.cancel at=A key=k1
