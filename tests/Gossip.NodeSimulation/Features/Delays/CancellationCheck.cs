@@ -28,6 +28,15 @@ internal sealed class CancellationCheck(DelaysFeature delays)
             return;
         }
 
+        var text = $"{publication}, although {first} had ended it";
+        if (FindRelisting(publication) is { } relisting)
+        {
+            delays.Fail(
+                "canceled-published.undone",
+                $"{text}. {relisting} had stored that, and then listed the message again.");
+            return;
+        }
+
         var informed = FindInformed(publication, cancellations);
         var source = informed.Find(node.SharesDiskWith)
             ?? informed.Find(other => CouldAsk(publication, other));
@@ -38,14 +47,17 @@ internal sealed class CancellationCheck(DelaysFeature delays)
         }
 
         var hadFullDisk = World.Accidents.Include(FaultKinds.FullDisk, node.Machine, first.At);
-        var circumstance = message.HasReturned ? "undone"
-            : source.SharesDiskWith(node) ? "stored"
+        var circumstance = source.SharesDiskWith(node) ? "stored"
             : hadFullDisk ? "after-full-disk"
             : "connected";
-        delays.Fail(
-            $"canceled-published.{circumstance}",
-            $"{publication}, although {first} had ended it, and {source} had stored that.");
+        delays.Fail($"canceled-published.{circumstance}", $"{text}, and {source} had stored that.");
     }
+
+    /// <summary>Finds the node or a connected member, if it has taken a removal back.</summary>
+    private static ScheduleHolder? FindRelisting(DelayedPublication publication) =>
+        publication.Message.RelistedBy.Find(holder => holder.SharesDiskWith(publication.By)
+            || (holder.Machine.Disk.Generation == holder.Instance.DiskGeneration
+                && publication.States[^1].Members.Contains(holder.Did)));
 
     /// <summary>Lists the instances that had stored the end of the schedule in good time.</summary>
     private static List<ScheduleHolder> FindInformed(

@@ -9,9 +9,6 @@ internal sealed class DelayCaller(DelaysFeature delays)
     /// <summary>The time that a node gets to recover after a fault.</summary>
     private static readonly TimeSpan Aftermath = TimeSpan.FromSeconds(45);
 
-    private static readonly Situation Replaced =
-        new("delays: a node replaced the schedule of another");
-
     private readonly List<DelayCall> _calls = [];
 
     public Dictionary<string, DelayedMessage> Messages { get; } = [];
@@ -24,8 +21,6 @@ internal sealed class DelayCaller(DelaysFeature delays)
         var call = new DelayCall(holder, step.Find("key") ?? step.Find("id") ?? marker);
         Messages.TryAdd(marker, new(marker, step.Duration("delay")));
         Messages[marker].Attempts.Add(call);
-        World.Ledger.Count(
-            Replaced, step.Has("key") && call.Seen is { } seen && !holder.IsAuthorOf(seen));
 
         var peers = Math.Min(step.Number("acks"), World.Story.Members.Count - 1);
         var options = new PublishOptions

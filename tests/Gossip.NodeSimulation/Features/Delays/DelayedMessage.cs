@@ -26,8 +26,8 @@ internal sealed class DelayedMessage(string marker, TimeSpan delay)
     /// </summary>
     public List<(ScheduleHolder Holder, TimeSpan At)> Removals { get; } = [];
 
-    /// <summary>Whether a node has listed it again although its disk had such a removal.</summary>
-    public bool HasReturned { get; set; }
+    /// <summary>The instances that have listed it again after such a removal.</summary>
+    public List<ScheduleHolder> RelistedBy { get; } = [];
 
     /// <summary>The errors of the times from which its due time was computed or corrected.
     /// </summary>

@@ -8,6 +8,9 @@ namespace Gossip.NodeSimulation;
 /// </summary>
 internal sealed class ScheduleHolder(DelaysFeature delays, Instance instance)
 {
+    private static readonly Situation Relisted =
+        new("delays: a node listed a removed schedule again");
+
     private readonly Dictionary<DelayedMessage, (long Version, string Author)> _listed = [];
 
     public Instance Instance => instance;
@@ -73,7 +76,8 @@ internal sealed class ScheduleHolder(DelaysFeature delays, Instance instance)
         if (message.Removals.Exists(
             removal => SharesDiskWith(removal.Holder) && message.Attempts is [_]))
         {
-            message.HasReturned = true;
+            message.RelistedBy.Add(this);
+            delays.World.Ledger.Count(Relisted);
             instance.Note($"lists {message} again");
         }
     }

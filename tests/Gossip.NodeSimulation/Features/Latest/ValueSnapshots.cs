@@ -5,8 +5,7 @@ internal sealed class ValueSnapshots(LatestFeature latest)
 {
     private static readonly TimeSpan KeepDeletions = TimeSpan.FromDays(1);
 
-    private static readonly Situation Concurrent =
-        new("latest: a node used several snapshots at once");
+    private static readonly Situation Alone = new("latest: a node without peers wrote a snapshot");
 
     /// <summary>The clock of the node at each attempt.</summary>
     private readonly List<ClockBelief> _attempts = [];
@@ -17,12 +16,11 @@ internal sealed class ValueSnapshots(LatestFeature latest)
     public async Task WriteAsync(Instance instance, bool acceptGap = false)
     {
         var values = LatestFeature.GetValues(instance);
-        var status = await values.GetStatusAsync(instance.Stopping);
-        latest.World.Ledger.Count(Concurrent, status.Snapshots > 1);
         _attempts.Add(ClockBelief.Read(instance));
         _hasAcceptedGap |= acceptGap;
         await values.SnapshotAsync(acceptGap, instance.Stopping);
         instance.Note("wrote a snapshot");
+        latest.World.Ledger.Count(Alone, instance.Node.ConnectedPeersOf(values.Topic).Count == 0);
     }
 
     /// <summary>Accepts the loss only if no member can write a snapshot that has the entries.
