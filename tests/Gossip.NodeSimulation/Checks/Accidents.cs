@@ -3,6 +3,9 @@ namespace Gossip.NodeSimulation;
 /// <summary>The faults that were injected, for checks whose promise has exceptions.</summary>
 internal sealed class Accidents(EventLoop loop)
 {
+    /// <summary>The time that nodes get to reconnect and to recover after a fault.</summary>
+    public static readonly TimeSpan Aftermath = TimeSpan.FromSeconds(45);
+
     private readonly List<Accident> _all = [];
 
     public IReadOnlyList<Accident> All => _all;

@@ -1,5 +1,4 @@
 using Gossip.Actors;
-using Gossip.Actors.Protocol;
 
 namespace Gossip.NodeSimulation;
 

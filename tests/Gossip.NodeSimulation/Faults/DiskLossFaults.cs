@@ -1,6 +1,5 @@
 using Gossip.Actors;
 using Gossip.Actors.Keys;
-using Gossip.Actors.Storage;
 
 namespace Gossip.NodeSimulation;
 
@@ -58,7 +57,7 @@ internal sealed class BackupFault() : Fault("backup", FaultKinds.Backup)
 /// <summary>
 /// Takes an image of the disk, and later rolls the machine back to it. With "cold", the
 /// application is stopped for the image. Without "reboot", only the volume is rolled back.
-/// Machines that are restored together reach only each other for the seconds in "apart".
+/// Machines that are restored together reach only each other for the seconds in "isolated".
 /// </summary>
 internal sealed class ImageFault() : Fault("image", FaultKinds.Image)
 {
@@ -69,7 +68,7 @@ internal sealed class ImageFault() : Fault("image", FaultKinds.Image)
         // A log forks only if its author meets none but outdated peers, which is rare by chance.
         var dice = plan.Dice;
         var group = plan.Nodes.Count > 2 && dice.Chance(0.4)
-            ? $"{string.Join(',', dice.PickSeveral(plan.Nodes, 2))} apart={dice.Seconds(5, 40)}"
+            ? string.Join(',', dice.PickSeveral(plan.Nodes, 2)) + $" isolated={dice.Seconds(5, 40)}"
             : plan.PickGroup();
         return $"at={group} {plan.Maybe(0.4, "cold")} {plan.Maybe(0.4, "reboot")}";
     }
@@ -96,15 +95,15 @@ internal sealed class ImageFault() : Fault("image", FaultKinds.Image)
         var ending = fault.Step.Has("reboot") ? Ending.PowerLoss : Ending.Kill;
         fault.AfterDuration(() =>
         {
-            KeepApart(fault);
+            Isolate(fault);
             fault.EndWithOtherDisk(machine, ending, () => machine.Disk.Load(image));
         });
     }
 
-    private static void KeepApart(Injection fault)
+    private static void Isolate(Injection fault)
     {
         var others = string.Join(',', fault.World.Story.Nodes.Except(fault.Step.List("at")));
-        if (fault.Step.Find("apart") is { } seconds && others.Length > 0)
+        if (fault.Step.Find("isolated") is { } seconds && others.Length > 0)
         {
             var step = Command.Parse($"partition at={fault.Machine} from={others} for={seconds}");
             Get(step.Name).Inject(fault.World, step);

@@ -24,9 +24,12 @@ internal sealed class Planner(Story story, double duration, Dice dice, string pr
     /// <summary>The settings of the feature that is being planned.</summary>
     public Command Settings => story.Features[^1];
 
+    /// <summary>The node that is picked whenever it is among the choices.</summary>
+    public string? Focus { get; set; }
+
     public Story Result => story with { Steps = [.. _steps.OrderBy(step => step.At)] };
 
-    private List<Step> Faults => _steps.FindAll(step => step.Feature is null);
+    public List<Step> Faults => _steps.FindAll(step => step.Feature is null);
 
     /// <summary>Adds a step such as "publish at=A". The feature's name is put before it.</summary>
     public void Add(double at, string step) =>
@@ -60,6 +63,11 @@ internal sealed class Planner(Story story, double duration, Dice dice, string pr
 
     public string PickFrom(IReadOnlyList<string> nodes)
     {
+        if (Focus is not null && nodes.Contains(Focus))
+        {
+            return Focus;
+        }
+
         var affected = Faults.SelectMany(fault => fault.Command.List("at"))
             .Where(nodes.Contains)
             .ToList();

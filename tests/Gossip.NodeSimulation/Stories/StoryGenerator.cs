@@ -13,6 +13,9 @@ internal sealed record StoryGenerator(IReadOnlyList<string> Features, IReadOnlyL
     private static readonly string[] MemberNames = ["A", "B", "C", "D", "E"];
     private static readonly string[] SiteNames = ["S", "T", "U"];
 
+    /// <summary>These are so common that they also happen during any other fault.</summary>
+    private static readonly string[] Everyday = ["partition", "partition", "stop", "kill"];
+
     public static StoryGenerator Unrestricted { get; } = new([], []);
 
     public Story Generate(long seed)
@@ -66,12 +69,41 @@ internal sealed record StoryGenerator(IReadOnlyList<string> Features, IReadOnlyL
         var count = isCalm ? 0 : kinds.Length + dice.Next(5);
         for (var i = 0; i < count; i++)
         {
-            var fault = kinds[i % kinds.Length];
             var (one, other) = (plan.PickMoment(), plan.PickMoment());
             var length = dice.Chance(0.3) ? dice.Seconds(0, 5) : Math.Abs(one - other);
-            plan.Add(Math.Min(one, other), $"{fault.Name} {fault.Plan(plan)} for={length:0.###}");
+            AddFault(plan, kinds[i % kinds.Length], Math.Min(one, other), length);
+        }
+
+        var everyday = Everyday.Select(Fault.Get).Where(allowed.Contains).ToList();
+        if (everyday.Count > 0 && dice.Chance(0.5))
+        {
+            foreach (var other in dice.PickSeveral(plan.Faults, 3))
+            {
+                AddOverlapping(plan, dice.Pick<Fault>(everyday), other);
+            }
         }
 
         return plan.Result;
     }
+
+    /// <summary>Adds a fault on the node of another one, either within it or around it.</summary>
+    private static void AddOverlapping(Planner plan, Fault fault, Step other)
+    {
+        var dice = plan.Dice;
+        var (at, length) = (other.At.TotalSeconds, other.Command.Duration("for").TotalSeconds);
+        plan.Focus = other.Command.List("at")[0];
+        if (fault.Kind == FaultKinds.Partition && dice.Chance(0.7))
+        {
+            var lead = dice.Seconds(0, Math.Min(at, 15));
+            AddFault(plan, fault, at - lead, lead + length + dice.Seconds(0, 10));
+        }
+        else
+        {
+            var delay = dice.Seconds(0, length);
+            AddFault(plan, fault, at + delay, dice.Seconds(0, dice.Pick(2, length - delay)));
+        }
+    }
+
+    private static void AddFault(Planner plan, Fault fault, double at, double length) =>
+        plan.Add(at, $"{fault.Name} {fault.Plan(plan)} for={length:0.###}");
 }

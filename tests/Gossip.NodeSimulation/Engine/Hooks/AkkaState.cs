@@ -1,3 +1,4 @@
+using Akka.Streams.Implementation;
 using Akka.Util;
 using Akka.Util.Internal;
 using HarmonyLib;
@@ -13,6 +14,8 @@ internal static class AkkaState
         ((ThreadLocal<Random>)generators!).Value = new Dice(seed, "akka");
         ResetCounter("Akka.Remote.Transport.AkkaProtocolTransport, Akka.Remote", "UniqueId");
         ResetCounter("Akka.Event.EventStream, Akka", "UnsubscribersCounter");
+        var streamNames = Traverse.Create<StreamSupervisor>().Field("ActorName");
+        streamNames.Field<AtomicCounterLong>("_counter").Value.GetAndSet(0);
     }
 
     private static void ResetCounter(string type, string field) =>

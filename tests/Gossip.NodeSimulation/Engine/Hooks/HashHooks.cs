@@ -22,8 +22,8 @@ internal static class HashHooks
     }
 
     /// <summary>
-    /// Covers Gossip's objects, and its types, whose hash is a part of each record's. Other types
-    /// keep their hashes, because the runtime already has them in its tables.
+    /// Covers the objects of Gossip and Akka.NET, and their types, whose hash is a part of each
+    /// record's. Other types keep their hashes, because the runtime already has them in its tables.
     /// </summary>
     public static void Install()
     {
@@ -56,7 +56,7 @@ internal static class HashHooks
 
     private static OwnType? FindOwn(Type type) => Types.GetOrAdd(
         type.TypeHandle.Value,
-        static (_, type) => type.Namespace?.StartsWith("Gossip.", StringComparison.Ordinal) == true
+        static (_, type) => type.Namespace?.Split('.')[0] is "Gossip" or "Akka"
             ? new(type.Name.GetHashCode(StringComparison.Ordinal))
             : null,
         type);

@@ -14,11 +14,11 @@ internal static class Hook
 
     public static void InstallAll()
     {
+        HashHooks.Install();
         KeyHooks.Install();
         FileHooks.Install();
         ThreadHooks.Install();
         TimeHooks.Install();
-        HashHooks.Install();
     }
 
     /// <summary>The original method runs afterwards, unless the hook returns false.</summary>

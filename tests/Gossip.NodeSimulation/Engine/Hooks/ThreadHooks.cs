@@ -58,9 +58,20 @@ internal static class ThreadHooks
     private static bool Enqueue(object callback)
     {
         var process = SimulatedProcess.Running;
-        process?.Enqueue(callback);
+        if (!IsCacheCleanup(callback))
+        {
+            process?.Enqueue(callback);
+        }
+
         return process is null;
     }
+
+    /// <summary>
+    /// EF Core and Linq To DB have static caches, so the time of their next cleanup depends on
+    /// earlier runs. It only frees memory, and can be left out.
+    /// </summary>
+    private static bool IsCacheCleanup(object work) => work is Task { AsyncState: { } state }
+        && state.GetType().Name.StartsWith("MemoryCache", StringComparison.Ordinal);
 
     private static void RunOtherWork(Task __instance) =>
         SimulatedProcess.Running?.RunUntilCompleted(__instance);

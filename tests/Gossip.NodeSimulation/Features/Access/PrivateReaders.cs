@@ -10,9 +10,6 @@ internal sealed class PrivateReaders(AccessFeature access)
     /// <summary>Within this time, a revocation reaches all nodes that no fault affects.</summary>
     private static readonly TimeSpan SpreadTime = TimeSpan.FromSeconds(3);
 
-    /// <summary>The time that nodes get to reconnect and to recover after a fault.</summary>
-    private static readonly TimeSpan Aftermath = TimeSpan.FromSeconds(45);
-
     private readonly Dictionary<Machine, Reading> _readings = [];
 
     /// <summary>Whether the owner's key and its policy were in use at the last reading.</summary>
@@ -105,7 +102,7 @@ internal sealed class PrivateReaders(AccessFeature access)
 
         if (reader.RevokedAt is { } revokedAt && revokedAt + SpreadTime < message.SentAt
             && !Owner.HasLostDisk
-            && !World.Accidents.Include(~FaultKinds.Clock, since: revokedAt - Aftermath))
+            && !World.Accidents.Include(~FaultKinds.Clock, since: revokedAt - Accidents.Aftermath))
         {
             access.Fail("revoked-read", $"{instance} read {message} after its revocation.");
         }

@@ -6,9 +6,6 @@ namespace Gossip.NodeSimulation;
 /// </summary>
 internal sealed class DelayCaller(DelaysFeature delays)
 {
-    /// <summary>The time that a node gets to recover after a fault.</summary>
-    private static readonly TimeSpan Aftermath = TimeSpan.FromSeconds(45);
-
     private readonly List<DelayCall> _calls = [];
 
     public Dictionary<string, DelayedMessage> Messages { get; } = [];
@@ -96,7 +93,7 @@ internal sealed class DelayCaller(DelaysFeature delays)
 
     private bool HasCause(DelayCall call, GossipException error)
     {
-        var since = call.At - Aftermath;
+        var since = call.At - Accidents.Aftermath;
         return error is AcknowledgementException
             ? World.Accidents.Include(~FaultKinds.Clock, since: since)
                 || World.Accidents.Include(FaultKinds.DiskLoss)

@@ -8,9 +8,6 @@ internal sealed class FleetPublisher(FleetFeature fleet)
     /// <summary>The numbers of the messages that each node publishes after the faults.</summary>
     private const int FirstProbe = 1000;
 
-    /// <summary>The time that a node gets to recover after a fault.</summary>
-    private static readonly TimeSpan Aftermath = TimeSpan.FromSeconds(45);
-
     private static readonly Situation Offline = new("fleet: an offline site published");
     private static readonly Situation Refused = new("fleet: a removed site refused a publish");
 
@@ -110,7 +107,7 @@ internal sealed class FleetPublisher(FleetFeature fleet)
         World.Ledger.Count(Refused, isRemoved && machine.IsSite);
         if (!isRemoved && !fleet.HasOwnerLostDisk
             && !accidents.Include(FaultKinds.DiskLoss, machine)
-            && !accidents.Include(FaultKinds.Hindrance, machine, began - Aftermath))
+            && !accidents.Include(FaultKinds.Hindrance, machine, began - Accidents.Aftermath))
         {
             fleet.Fail($"refused.{error.Code}", $"{machine} refused {message}: {error.Message}");
         }

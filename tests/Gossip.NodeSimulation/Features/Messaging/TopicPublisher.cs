@@ -6,9 +6,6 @@ namespace Gossip.NodeSimulation;
 /// <summary>Publishes to one topic, remembers every call, and checks the receipts.</summary>
 internal sealed class TopicPublisher(TopicFeature topic)
 {
-    /// <summary>The time that nodes get to reconnect and to recover after a fault.</summary>
-    private static readonly TimeSpan Aftermath = TimeSpan.FromSeconds(45);
-
     private static readonly Situation Refused = new("messages: a full disk refused a publish");
     private static readonly Situation Alone = new("messages: a node without peers published");
     private static readonly Situation RetriedElsewhere =
@@ -110,12 +107,12 @@ internal sealed class TopicPublisher(TopicFeature topic)
         !World.Accidents.Include(FaultKinds.DiskLoss)
         || (topic.KeepsAll && !World.Copies.WasDestroyed(message.Marker)
             && World.Accidents.AreOnly(
-                FaultKinds.Backup, machine, message.Attempts[0].At - Aftermath));
+                FaultKinds.Backup, machine, message.Attempts[0].At - Accidents.Aftermath));
 
     /// <summary>A node accepts publishes also when it is alone.</summary>
     private void CheckError(SentMessage message, SentMessage.Attempt attempt, GossipException error)
     {
-        var (instance, since) = (attempt.Instance, attempt.At - Aftermath);
+        var (instance, since) = (attempt.Instance, attempt.At - Accidents.Aftermath);
         World.Ledger.Count(Refused, instance.Machine.Disk.IsFull);
 
         // After a lost disk, peers may be unable to deliver until an operator acts.

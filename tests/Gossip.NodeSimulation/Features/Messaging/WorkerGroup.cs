@@ -1,4 +1,4 @@
-using Gossip.Actors;
+using System.Text;
 
 namespace Gossip.NodeSimulation;
 
@@ -46,7 +46,7 @@ internal sealed class WorkerGroup(TopicFeature topic)
     {
         await foreach (var letter in instance.Node.Groups.ReadDeadLettersAsync(topic.Topic, Group))
         {
-            var marker = System.Text.Encoding.UTF8.GetString(letter.Copy.Value.Span);
+            var marker = Encoding.UTF8.GetString(letter.Copy.Value.Span);
             topic.World.Ledger.Count(DeadLetter, _deadLetters.Add(marker));
             if (IsUndisturbed && !IsGivenUp(topic.Publisher.Messages[marker]))
             {

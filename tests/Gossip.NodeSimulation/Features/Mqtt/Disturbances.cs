@@ -6,9 +6,6 @@ internal static class Disturbances
     /// <summary>The time in which a write reaches all nodes if nothing fails.</summary>
     public static readonly TimeSpan Replication = TimeSpan.FromMilliseconds(300);
 
-    /// <summary>The time that nodes get to reconnect, and to notice a silent listener.</summary>
-    private static readonly TimeSpan Aftermath = TimeSpan.FromSeconds(45);
-
     /// <summary>
     /// Whether a fault may have kept nodes apart at a time, or between two times. A wrong clock
     /// does not. After the loss of a disk, a topic can be blocked until an operator acts.
@@ -17,5 +14,5 @@ internal static class Disturbances
         world.Accidents.All.Any(accident => accident.Kind != FaultKinds.Clock
             && accident.From <= (until ?? from) + Replication
             && (FaultKinds.DiskLoss.HasFlag(accident.Kind)
-                || (accident.Until ?? world.Now) + Aftermath >= from));
+                || (accident.Until ?? world.Now) + Accidents.Aftermath >= from));
 }

@@ -48,7 +48,10 @@ internal sealed class DeliveryChecks(Feature feature)
     public void CheckClosingByHub(Connection connection)
     {
         World.Ledger.Count(Closed);
-        if (!World.Accidents.Disturb(~FaultKinds.Clock, connection.OpenedAt, World.Now - Keep))
+
+        // Two processes with one key cannot follow each other's logs in a memory topic.
+        if (!World.Accidents.Disturb(~FaultKinds.Clock, connection.OpenedAt, World.Now - Keep)
+            && !World.Accidents.Disturb(FaultKinds.Clone, connection.OpenedAt, World.Now))
         {
             feature.Fail("closed-early", $"{connection} was closed before anything could expire.");
         }
