@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Runtime.ExceptionServices;
 using HarmonyLib;
 
@@ -14,6 +15,12 @@ internal static class ThreadHooks
         Hook.Find(Pool, "DispatchWorkItem").CreateDelegate<Action<object, Thread>>();
 
     private static readonly ExecutionContext EmptyContext = ExecutionContext.Capture()!;
+
+    private static readonly string[] CacheTypes =
+    [
+        "LinqToDB.Internal.Cache.", "LinqToDB.Internal.Linq.QueryCache",
+        "Microsoft.Extensions.Caching.Memory.MemoryCache",
+    ];
 
     public static void Install()
     {
@@ -45,7 +52,8 @@ internal static class ThreadHooks
     {
         var handedOff = Traverse.Create(work).Field("<first>P").GetValue();
         var actor = Traverse.Create(handedOff ?? work).Field("_actor").Property("Self").GetValue();
-        return $"{actor ?? work.GetType()}";
+        var method = work.GetType() == typeof(Task) ? ActionOf((Task)work)?.Method : null;
+        return $"{actor ?? method?.DeclaringType ?? work.GetType()} {method?.Name}";
     }
 
     /// <summary>Unlike the runtime's event, this does not depend on garbage collection.</summary>
@@ -70,8 +78,12 @@ internal static class ThreadHooks
     /// EF Core and Linq To DB have static caches, so the time of their next cleanup depends on
     /// earlier runs. It only frees memory, and can be left out.
     /// </summary>
-    private static bool IsCacheCleanup(object work) => work is Task { AsyncState: { } state }
-        && state.GetType().Name.StartsWith("MemoryCache", StringComparison.Ordinal);
+    private static bool IsCacheCleanup(object work) => work.GetType() == typeof(Task)
+        && ActionOf((Task)work)?.Method.DeclaringType?.FullName is { } owner
+        && CacheTypes.Any(cache => owner.StartsWith(cache, StringComparison.Ordinal));
+
+    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "m_action")]
+    private static extern ref Delegate? ActionOf(Task task);
 
     private static void RunOtherWork(Task __instance) =>
         SimulatedProcess.Running?.RunUntilCompleted(__instance);
