@@ -31,7 +31,7 @@ internal sealed class Accidents(EventLoop loop)
     /// </summary>
     public bool Include(FaultKinds kinds, Machine? at = null, TimeSpan since = default) =>
         _all.Exists(accident => (accident.Kind & kinds) != 0
-            && (at is null || accident.Machines.Contains(at))
+            && (at is null || accident.Involves(at))
             && (accident.Until ?? loop.Now) >= since);
 
     /// <summary>Whether all faults at or after a time were of these kinds, on one machine.
@@ -52,6 +52,10 @@ internal sealed class Accident(EventLoop loop, FaultKinds kind, IReadOnlyList<Ma
 
     /// <summary>Null while the fault lasts.</summary>
     public TimeSpan? Until { get; private set; }
+
+    /// <summary>A clone shares the network of its original.</summary>
+    public bool Involves(Machine machine) => machines.Contains(
+        kind is FaultKinds.Partition or FaultKinds.Delay ? machine.Original : machine);
 
     public void End() => Until = loop.Now;
 }

@@ -66,7 +66,7 @@ internal sealed class HealthWatch(World world)
     private void CheckAlarm(Instance instance)
     {
         if (world.Accidents.All is not [{ Until: null } only] || world.Now - only.From < NoticeTime
-            || !only.Machines.Contains(instance.Machine) || !instance.IsServing)
+            || !only.Involves(instance.Machine) || !instance.IsServing)
         {
             return;
         }

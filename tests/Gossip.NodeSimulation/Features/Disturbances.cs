@@ -8,7 +8,7 @@ internal static class Disturbances
         this Accidents accidents, FaultKinds kinds, TimeSpan from, TimeSpan until,
         Machine? at = null) =>
         accidents.All.Any(accident => (accident.Kind & kinds) != 0
-            && (at is null || accident.Machines.Contains(at))
+            && (at is null || accident.Involves(at))
             && accident.From <= until
             && (accident.Until is not { } end || end + Accidents.Aftermath >= from));
 }

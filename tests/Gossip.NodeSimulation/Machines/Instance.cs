@@ -24,6 +24,7 @@ internal sealed class Instance
         (_world, Machine, CreatedAt) = (world, machine, world.Now);
         DiskGeneration = machine.Disk.Generation;
         Process = world.CreateProcess(machine.Hardware, $"{machine} {number}");
+        Process.Exited += () => ExitedAt = world.Now;
         Process.Start(RunAsync);
     }
 
@@ -32,6 +33,8 @@ internal sealed class Instance
     public int DiskGeneration { get; }
 
     public TimeSpan CreatedAt { get; }
+
+    public TimeSpan? ExitedAt { get; private set; }
 
     public SimulatedProcess Process { get; }
 

@@ -26,7 +26,11 @@ internal sealed class InstanceLogger(World world, Instance instance) : ILoggerPr
         world.Trace.Add(instance.Machine.Name, $"{logLevel} {eventId}", text);
         if (logLevel >= LogLevel.Warning)
         {
-            world.Hygiene.CheckWarning(instance, $"{eventId}", text);
+            // One event reports all problems, so its name alone would not tell them apart.
+            var values = state as IEnumerable<KeyValuePair<string, object?>> ?? [];
+            var code = values.FirstOrDefault(value => value.Key == "code").Value;
+            var name = eventId.Name == "ProblemStarted" ? $"{code}" : $"{eventId}";
+            world.Hygiene.CheckWarning(instance, name, text);
         }
     }
 

@@ -58,6 +58,9 @@ internal sealed class CacheFeature : Feature
             options.DefaultEntryOptions.Duration = Lifetime;
             options.TagsDefaultEntryOptions.Duration = Lifetime;
             options.TagsDefaultEntryOptions.DistributedCacheDuration = Lifetime;
+
+            // Its timer outlives a cache that is disposed of within a second.
+            options.EnableBestPracticesAdvisor = false;
         });
         cache.WithGossipBackplane();
         if (IsShared)

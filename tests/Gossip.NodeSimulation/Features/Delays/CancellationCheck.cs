@@ -81,7 +81,7 @@ internal sealed class CancellationCheck(DelaysFeature delays)
         var isConnected = publication.States[^1].Members.Contains(other.Did)
             && other.Machine.Serving?.DiskGeneration == other.Instance.DiskGeneration;
         var wasCut = World.Accidents.All.Any(accident => accident.Kind == FaultKinds.Partition
-            && accident.Machines.Contains(own) && accident.Machines.Contains(other.Machine)
+            && accident.Involves(own) && accident.Involves(other.Machine)
             && (accident.Until ?? World.Now) >= publication.At - Notice);
         var wasSlow = World.Accidents.Include(FaultKinds.Delay | FaultKinds.SlowDisk, own, since);
         var wasUnable = World.Accidents.Include(

@@ -36,7 +36,7 @@ internal sealed class DelayAudit(DelaysFeature delays)
             CheckCopies(message);
             World.Ledger.Count(DueOnFullDisk, World.Accidents.All.Any(
                 accident => accident.Kind == FaultKinds.FullDisk
-                    && accident.Machines.Contains(message.Attempts[0].Holder.Machine)
+                    && accident.Involves(message.Attempts[0].Holder.Machine)
                     && accident.From < message.DueAt && message.DueAt < accident.Until));
         }
     }

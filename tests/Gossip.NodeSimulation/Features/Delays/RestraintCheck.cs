@@ -59,8 +59,7 @@ internal sealed class RestraintCheck(DelaysFeature delays)
         }
     }
 
-    /// <summary>A shutdown takes some time, during which the node is not polled.</summary>
     private static bool HasShutDownSince(ScheduleHolder holder, TimeSpan time) =>
         holder.Instance.Stopping.IsCancellationRequested
-        && holder.History.Samples.Exists(sample => sample.At >= time - OwnWait);
+        && !(holder.Instance.ExitedAt < time - OwnWait);
 }

@@ -155,19 +155,11 @@ internal sealed class FleetFeature : Feature
         Operator.TryRemedy(instance, problem) ? Task.CompletedTask : null;
 
     public override bool ExpectsProblem(Instance instance, NodeProblem problem) =>
-        instance.Machine.IsSite && problem.Code switch
-        {
-            NodeProblemCodes.SiteNotAdded => Settings.Has("late"),
-
-            // A new hub is catching up itself, so its first answers do not count.
-            NodeProblemCodes.TopicNoAnswer => true,
-            _ => false,
-        };
+        problem.Code == NodeProblemCodes.SiteNotAdded && Settings.Has("late");
 
     /// <summary>Sites connect before they are added, and get the problems above.</summary>
     public override bool ExpectsWarning(string name, string text) =>
-        text.Contains("gossip fleet add", StringComparison.Ordinal)
-        || text.Contains(NodeProblemCodes.TopicNoAnswer, StringComparison.Ordinal);
+        text.Contains("gossip fleet add", StringComparison.Ordinal);
 
     /// <summary>A hub has at most two keys, so its emptied clone is only a cluster member.
     /// </summary>

@@ -48,10 +48,7 @@ internal sealed class DeliveryChecks(Feature feature)
     public void CheckClosingByHub(Connection connection)
     {
         World.Ledger.Count(Closed);
-
-        // Two processes with one key cannot follow each other's logs in a memory topic.
-        if (!World.Accidents.Disturb(~FaultKinds.Clock, connection.OpenedAt, World.Now - Keep)
-            && !World.Accidents.Disturb(FaultKinds.Clone, connection.OpenedAt, World.Now))
+        if (!World.Accidents.Disturb(~FaultKinds.Clock, connection.OpenedAt, World.Now - Keep))
         {
             feature.Fail("closed-early", $"{connection} was closed before anything could expire.");
         }
