@@ -30,7 +30,7 @@ internal sealed record StoryGenerator(IReadOnlyList<string> Features, IReadOnlyL
             Members = MemberNames[..(hasSites ? dice.Pick(1, 2) : dice.Pick(2, 2, 3, 3, 3, 4, 5))],
             Sites = hasSites ? SiteNames[..dice.Next(1, 4)] : [],
         };
-        story = AddFaults(new(story, duration, new(seed, "faults"), ""));
+        story = AddFaults(new(story, duration, new(seed, "faults"), ""), dice.Chance(0.4));
         foreach (var feature in features)
         {
             var own = new Dice(seed, feature.Name);
@@ -58,7 +58,8 @@ internal sealed record StoryGenerator(IReadOnlyList<string> Features, IReadOnlyL
         return all.FindAll(feature => feature.IsForSites ? hasSites : chosen.Contains(feature));
     }
 
-    private Story AddFaults(Planner plan)
+    /// <summary>In a harsh story, faults outlast the node's timeouts, and overlap more.</summary>
+    private Story AddFaults(Planner plan, bool isHarsh)
     {
         var dice = plan.Dice;
         var allowed = Fault.All
@@ -70,14 +71,17 @@ internal sealed record StoryGenerator(IReadOnlyList<string> Features, IReadOnlyL
         for (var i = 0; i < count; i++)
         {
             var (one, other) = (plan.PickMoment(), plan.PickMoment());
-            var length = dice.Chance(0.3) ? dice.Seconds(0, 5) : Math.Abs(one - other);
+            var length = isHarsh ? dice.Seconds(20, 70)
+                : dice.Chance(0.3) ? dice.Seconds(0, 5)
+                : Math.Abs(one - other);
             AddFault(plan, kinds[i % kinds.Length], Math.Min(one, other), length);
         }
 
         var everyday = Everyday.Select(Fault.Get).Where(allowed.Contains).ToList();
-        if (everyday.Count > 0 && dice.Chance(0.5))
+        if (everyday.Count > 0 && (isHarsh || dice.Chance(0.5)))
         {
-            foreach (var other in dice.PickSeveral(plan.Faults, 3))
+            var chosen = dice.PickSeveral(plan.Faults, isHarsh ? 4 : 3);
+            foreach (var other in isHarsh ? [.. chosen, .. chosen] : chosen)
             {
                 AddOverlapping(plan, dice.Pick<Fault>(everyday), other);
             }

@@ -48,7 +48,9 @@ internal sealed class DelayReader(DelaysFeature delays)
     {
         var message = delays.Caller.Messages[delivery.Value];
         message.ReadAt ??= World.Now;
-        if (!received.Add(message) && !World.Accidents.Include(FaultKinds.Fork))
+
+        // A node hides a second copy only if it knows both authors as members, which it can forget.
+        if (!received.Add(message) && !World.Accidents.Include(FaultKinds.DiskLoss))
         {
             delays.Fail("duplicate", $"A reader at {instance} got {message} twice.");
         }
