@@ -84,6 +84,9 @@ internal sealed class PendingCalls
         public override void Fail(Exception reason)
         {
             _answer.SetException(reason);
+
+            // Marks the exception as observed, because the caller may have stopped waiting.
+            _ = Ended.Exception;
             ended?.Invoke(Ended);
         }
     }
