@@ -41,7 +41,7 @@ public sealed class SeedTests(SharedWorker worker)
     [MemberData(nameof(Stories))]
     public void A_saved_story_fails_exactly_the_checks_that_it_expects(string name)
     {
-        var story = SavedStories.Read(name);
+        var story = Vocabulary.Check(SavedStories.Read(name));
 
         var outcome = worker.Simulator.Run(story);
 

@@ -46,6 +46,20 @@ public sealed class StoryTests
         Assert.Contains(reason, error.Message);
     }
 
+    [Theory]
+    [InlineData("1 messages.publsh at=A", "no step 'messages.publsh'")]
+    [InlineData("1 messages.publish at=A akcs=2", "cannot have 'akcs=2'")]
+    [InlineData("1 partition at=A from=B only=inn", "cannot have 'only=inn'")]
+    [InlineData("1 kill at=A for=5s", "cannot have 'for=5s'")]
+    public void A_typing_error_is_found_before_the_run(string line, string reason)
+    {
+        var story = StoryFormat.Parse(Short + line);
+
+        var error = Assert.Throws<FormatException>(() => Vocabulary.Check(story));
+
+        Assert.Contains(reason, error.Message);
+    }
+
     [Fact]
     public void Shrinking_leaves_only_what_the_failure_needs()
     {
@@ -79,8 +93,9 @@ public sealed class StoryTests
     {
         var others = Enumerable.Range(10, 20).Select(n =>
             $"{n} messages.publish at=C n={n}\n{n} memory.read at=A\n{n} pause at=D for=1\n");
+        var causes = Short.Replace("for=1", "power for=1");
         return StoryFormat.Parse(
-            $"{Short}members A B C D\nfeature memory\n{string.Concat(others)}");
+            $"{causes}members A B C D\nfeature memory\n{string.Concat(others)}");
     }
 
     private static bool HasBothCauses(Story story) =>

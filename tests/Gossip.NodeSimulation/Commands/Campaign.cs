@@ -46,7 +46,10 @@ internal sealed class Campaign(Simulator simulator, StoryGenerator generator, Te
 
         foreach (var finding in unexpected)
         {
-            output.WriteLine($"Seed {seed} ({finding.After}) fails {finding}");
+            var faults = Fault.All.Where(fault => finding.After.HasFlag(fault.Kind))
+                .Select(fault => fault.Name)
+                .DefaultIfEmpty("no fault");
+            output.WriteLine($"Seed {seed} (after {string.Join(',', faults)}) fails {finding}");
             Failures.Add((seed, finding));
         }
 
@@ -104,7 +107,7 @@ internal sealed class Campaign(Simulator simulator, StoryGenerator generator, Te
         foreach (var (check, seeds) in _seedsByCheck)
         {
             var first = string.Join(' ', seeds.Take(8));
-            output.WriteLine($"{seeds.Count,8} {check}, first in {first}");
+            output.WriteLine($"Seeds that fail {check}: {seeds.Count} (first: {first})");
         }
 
         output.WriteLine(

@@ -55,7 +55,7 @@ internal static class CommandLine
         {
             WithAction(RunSeeds, new("run", "Run seeds, and shrink the first new failure.")
             {
-                From, Seeds, Minutes, Twice, Situations, Runs, Keep,
+                From, Seeds, Minutes, Twice, Situations, Runs, Save, Keep,
             }),
             WithAction(Replay, new("replay", "Run one story, and print its trace.") { Source }),
             WithAction(Shrink, new("shrink", "Shorten a story for as long as it fails.")
@@ -102,8 +102,7 @@ internal static class CommandLine
 
         if (campaign.Failures is [var (seed, finding), ..] && input.GetValue(Runs) > 0)
         {
-            var report = new StoryReport(simulator, Console.Out);
-            report.Shrink(GeneratorOf(input).Generate(seed), finding.Check, input.GetValue(Runs));
+            ShrinkAndSave(input, simulator, GeneratorOf(input).Generate(seed), finding.Check);
         }
 
         if (minutes is not null || input.GetValue(Situations))
@@ -141,14 +140,20 @@ internal static class CommandLine
     private static bool Shrink(ParseResult input)
     {
         using var simulator = new Simulator();
+        return ShrinkAndSave(input, simulator, StoryOf(input), input.GetValue(Check)) is null;
+    }
+
+    private static Story? ShrinkAndSave(
+        ParseResult input, Simulator simulator, Story story, string? check)
+    {
         var report = new StoryReport(simulator, Console.Out);
-        var shorter = report.Shrink(StoryOf(input), input.GetValue(Check), input.GetValue(Runs));
+        var shorter = report.Shrink(story, check, input.GetValue(Runs));
         if (shorter is not null && input.GetValue(Save) is { } file)
         {
             File.WriteAllText(file, StoryFormat.Write(shorter));
         }
 
-        return shorter is null;
+        return shorter;
     }
 
     private static bool Show(ParseResult input)
@@ -160,7 +165,7 @@ internal static class CommandLine
     private static Story StoryOf(ParseResult input) =>
         long.TryParse(input.GetValue(Source), out var seed)
             ? GeneratorOf(input).Generate(seed)
-            : StoryFormat.Parse(File.ReadAllText(input.GetRequiredValue(Source)));
+            : Vocabulary.Check(StoryFormat.Parse(File.ReadAllText(input.GetRequiredValue(Source))));
 
     private static StoryGenerator GeneratorOf(ParseResult input) =>
         new(input.GetValue(Features) ?? [], input.GetValue(Faults) ?? []);
@@ -176,7 +181,8 @@ internal static class CommandLine
     private static Option<string[]> ListOption(
         string name, string description, IEnumerable<string> choices) => new Option<string[]>(name)
         {
-            Description = description,
+            Description = $"{description} Choose from: {string.Join(", ", choices)}.",
+            HelpName = "names",
             AllowMultipleArgumentsPerToken = true,
         }.AcceptOnlyFromAmong([.. choices]);
 }

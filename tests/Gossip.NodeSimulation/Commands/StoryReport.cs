@@ -11,7 +11,8 @@ internal sealed class StoryReport(Simulator simulator, TextWriter output)
             output.WriteLine(line);
         }
 
-        output.WriteLine($"\nThe digest of the trace is {outcome.Digest}.");
+        var verdict = outcome.Findings.Count == 0 ? "passed" : "failed";
+        output.WriteLine($"\nThe story {verdict}. The digest of its trace is {outcome.Digest}.");
         foreach (var finding in outcome.Findings)
         {
             output.WriteLine($"FAILED {finding}");
@@ -34,13 +35,13 @@ internal sealed class StoryReport(Simulator simulator, TextWriter output)
             return null;
         }
 
-        output.WriteLine($"Shrinking {story.Steps.Count} steps that fail {check}.");
+        output.WriteLine($"Shrinking the {story.Steps.Count} steps of seed {story.Seed}: {check}");
         var shrinker = new Shrinker(story, other => simulator.Run(other).Fails(check), runsMax);
         var shorter = shrinker.Shrink();
         Replay(shorter);
         var limit = shrinker.HasRunOut ? ", which is the limit of --runs" : "";
         output.WriteLine($"\nThis story is left after {shrinker.Runs} runs{limit}:\n");
-        output.Write(StoryFormat.Write(shorter));
+        output.WriteLine(StoryFormat.Write(shorter));
         return shorter;
     }
 }

@@ -23,7 +23,23 @@ internal sealed class Shrinker(Story story, Func<Story, bool> fails, int runsMax
         }
         while (!ReferenceEquals(before, _story));
 
+        RemoveFlagsOfFaults();
         return _story;
+    }
+
+    /// <summary>A flag that plays no part, such as "power", would look like the cause.</summary>
+    private void RemoveFlagsOfFaults()
+    {
+        foreach (var (i, fault) in _story.Steps.Index().Where(step => step.Item.Feature is null))
+        {
+            foreach (var flag in fault.Command.Arguments.Where(a => !a.Contains('=')))
+            {
+                var steps = _story.Steps.ToArray();
+                var (at, (name, arguments)) = steps[i];
+                steps[i] = new(at, new(name, [.. arguments.Except([flag])]));
+                TryKeep(_story with { Steps = steps });
+            }
+        }
     }
 
     /// <summary>Tries to remove halves, then quarters, and so on down to single items.</summary>
