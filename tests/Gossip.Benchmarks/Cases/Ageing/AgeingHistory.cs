@@ -1,7 +1,6 @@
 using Gossip.Actors.Keys;
 using Gossip.Actors.Platform;
 using Gossip.Actors.Protocol;
-using Gossip.Actors.Runtime;
 using Gossip.Actors.Storage;
 using Gossip.Actors.Threading;
 using Gossip.Benchmarks.Worker;

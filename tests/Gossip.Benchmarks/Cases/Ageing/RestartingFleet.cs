@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using Gossip.Actors.Keys;
 using Gossip.Actors.Platform;
 using Gossip.Actors.Protocol;
-using Gossip.Actors.Runtime;
 using Gossip.Actors.Storage;
 using Gossip.Benchmarks.Cluster;
 using Gossip.Benchmarks.Worker;
