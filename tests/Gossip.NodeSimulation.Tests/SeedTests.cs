@@ -9,8 +9,11 @@ public sealed class SeedTests(SharedWorker worker)
 
     public static TheoryData<string> Stories => [.. SavedStories.Names];
 
-    [Fact]
-    public void Fixed_seeds_find_only_known_faults_and_repeat_exactly_in_another_process()
+    public static TheoryData<long> FixedSeeds => [.. Seeds];
+
+    [Theory]
+    [MemberData(nameof(FixedSeeds))]
+    public void A_seed_finds_only_known_faults_and_repeats_exactly_in_another_process(long seed)
     {
         using var output = new StringWriter();
         var campaign = new Campaign(worker.Simulator, StoryGenerator.Unrestricted, output)
@@ -18,10 +21,10 @@ public sealed class SeedTests(SharedWorker worker)
             KeepsTraces = true,
         };
 
-        Array.ForEach(Seeds, campaign.Run);
+        campaign.Run(seed);
 
         Assert.True(campaign.Failures is [], output.ToString());
-        Assert.True(campaign.FindUnrepeatable() is [], output.ToString());
+        Assert.True(campaign.FindUnrepeatable(worker.Other) is [], output.ToString());
     }
 
     [Fact]

@@ -5,7 +5,14 @@ public sealed class SharedWorker : IDisposable
 {
     internal Simulator Simulator { get; } = new();
 
-    public void Dispose() => Simulator.Dispose();
+    /// <summary>A second process, for the comparison of traces.</summary>
+    internal Simulator Other { get; } = new();
+
+    public void Dispose()
+    {
+        Simulator.Dispose();
+        Other.Dispose();
+    }
 }
 
 [CollectionDefinition(nameof(SharedWorker))]

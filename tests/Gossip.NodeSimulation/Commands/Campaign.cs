@@ -70,9 +70,8 @@ internal sealed class Campaign(Simulator simulator, StoryGenerator generator, Te
     /// Runs the seeds again in another process, and returns those whose traces differ. The order
     /// is reversed, which shows whether a run depends on those before it.
     /// </summary>
-    public List<long> FindUnrepeatable()
+    public List<long> FindUnrepeatable(Simulator other)
     {
-        using var other = new Simulator();
         List<long> seeds = [];
         foreach (var (seed, first) in Enumerable.Reverse(_runs))
         {

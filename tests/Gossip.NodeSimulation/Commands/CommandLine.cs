@@ -123,7 +123,8 @@ internal static class CommandLine
 
     private static bool CompareWithSecondRun(Campaign campaign)
     {
-        var seeds = campaign.FindUnrepeatable();
+        using var other = new Simulator();
+        var seeds = campaign.FindUnrepeatable(other);
         Console.WriteLine(seeds.Count == 0
             ? "All seeds gave the same trace in a second process."
             : $"These seeds gave another trace in a second process: {string.Join(' ', seeds)}.");
