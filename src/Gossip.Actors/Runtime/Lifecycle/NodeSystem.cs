@@ -1,9 +1,9 @@
 using Akka.Actor;
 using Akka.Cluster;
 using Akka.Configuration;
-using Gossip.Actors.Packages;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Remoting;
+using Gossip.Actors.Threading;
 using Microsoft.Extensions.Logging;
 
 namespace Gossip.Actors.Runtime;
@@ -119,11 +119,11 @@ internal sealed class NodeSystem : IAsyncDisposable
         }
 
         var left = cluster.LeaveAsync();
-        await Clocks.WaitInShutdownAsync(left, LeaveTimeout, time).ConfigureAwait(false);
+        await RealTime.WaitInShutdownAsync(left, LeaveTimeout, time).ConfigureAwait(false);
         if (!left.IsCompleted)
         {
             cluster.Down(cluster.SelfAddress);
-            await Clocks.WaitInShutdownAsync(left, DownTimeout, time).ConfigureAwait(false);
+            await RealTime.WaitInShutdownAsync(left, DownTimeout, time).ConfigureAwait(false);
         }
     }
 

@@ -1,4 +1,4 @@
-using Gossip.Actors.Packages;
+using Gossip.Actors.Threading;
 
 namespace Gossip.Actors.Storage;
 
@@ -42,7 +42,7 @@ public sealed class PostgresStore : SqlStore
     /// <exception cref="StoreException">Says what is wrong and what to do.</exception>
     public static Task<PostgresStore> OpenAsync(
         string connectionString, string? dataDirectory, CancellationToken stop) =>
-        OpenAsync(connectionString, dataDirectory, hasRunBefore: false, Clocks.Default, stop);
+        OpenAsync(connectionString, dataDirectory, hasRunBefore: false, RealTime.Clock, stop);
 
     /// <summary>As above. For a node that has run before, a new store is a lost one.</summary>
     internal static Task<PostgresStore> OpenAsync(

@@ -1,5 +1,5 @@
-using Gossip.Actors.Packages;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Threading;
 
 namespace Gossip.Actors.Storage;
 
@@ -23,7 +23,7 @@ public sealed class SqliteStore : SqlStore
     /// <exception cref="StoreException">Says what is wrong and what to do.</exception>
     public static Task<SqliteStore> OpenAsync(
         string dataDirectory, CancellationToken stop) =>
-        OpenAsync(dataDirectory, hasRunBefore: false, Clocks.Default, stop);
+        OpenAsync(dataDirectory, hasRunBefore: false, RealTime.Clock, stop);
 
     /// <summary>As above. For a node that has run before, a new store is a lost one.</summary>
     internal static Task<SqliteStore> OpenAsync(
