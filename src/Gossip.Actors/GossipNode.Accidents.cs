@@ -1,3 +1,6 @@
+using Gossip.Actors.Runtime;
+using Gossip.Actors.Threading;
+
 namespace Gossip.Actors;
 
 /// <summary>What an operator does after a restore, a revocation or a wrong clock.</summary>
@@ -19,14 +22,18 @@ public sealed partial class GossipNode
         {
             var verdict = _node.Context.Clock.Judge();
             return new(
-                verdict.IsInDoubt, TimeSpan.FromMilliseconds(verdict.Correction ?? 0),
+                verdict.IsInDoubt, TimeSpan.FromMilliseconds(verdict.Correction),
                 TimeSpan.FromMilliseconds(verdict.Uncertainty));
         }
     }
 
+    internal NodeClock NodeClock => _node.Context.Clock;
+
+    internal ActionGates Gates => _node.Gates;
+
     /// <summary>
     /// Declares that this node's clock is right, although it has jumped or its peers disagree. The
-    /// node then trusts it until it jumps again, or until the node restarts.
+    /// node then trusts it until it jumps again, or until peers disagree after a restart.
     /// </summary>
     /// <returns>Whether the node had doubted its clock.</returns>
     public bool ConfirmClock() => _node.Context.Clock.Confirm();

@@ -38,7 +38,7 @@ public sealed partial class GossipNode : IAsyncDisposable
         Checkpoints = new(this);
         var facts = node.Outputs.Facts;
         DelayedMessages = new(
-            this, node.Context, facts, node.Rollbacks, node.Topics, node.TopicAdministration,
+            this, node.Context, facts, node.Gates, node.Topics, node.TopicAdministration,
             node.MessageIds, node.Outgoing);
         node.Outgoing.Schedules = DelayedMessages;
         Requests = new(this, node.Context, node.Topics, facts, node.SiteRoster,

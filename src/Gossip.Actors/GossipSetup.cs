@@ -54,7 +54,7 @@ public sealed class GossipSetup : Setup, IAsyncDisposable
             new(Self.Did, Self.ListenAddress, RandomSource.NextInRange(1, ushort.MaxValue))
             {
                 Network = options.Network,
-                Time = clock.Time,
+                Time = clock.Source,
             },
             Membership.Of(options),
             options,

@@ -19,9 +19,7 @@ internal sealed class OutboxClock(Outbox outbox)
     private volatile Sample? _sample;
 
     /// <summary>The time for new rows.</summary>
-    public long Now => LocalNow + (_sample is null
-        ? (long)outbox.Node.Clock.Correction.TotalMilliseconds
-        : DatabaseOffset ?? 0);
+    public long Now => LocalNow + (DatabaseOffset ?? 0);
 
     /// <summary>The time by which a row is certainly due.</summary>
     public long DueBy =>
@@ -36,16 +34,18 @@ internal sealed class OutboxClock(Outbox outbox)
             ? offset
             : null;
 
-    private long LocalNow => outbox.Time.GetUtcNow().ToUnixTimeMilliseconds();
+    private TimeProvider Time => field ??= Clocks.Of(outbox.Node, outbox.Time);
 
-    private long Elapsed => (long)outbox.Time.GetElapsedTime(0).TotalMilliseconds;
+    private long LocalNow => Time.GetUtcNow().ToUnixTimeMilliseconds();
+
+    private long Elapsed => (long)Time.GetElapsedTime(0).TotalMilliseconds;
 
     /// <summary>Reads the database's clock, unless the last reading still agrees.</summary>
     /// <remarks>An application that supplies its own time, as in a test, decides alone.</remarks>
     public async Task CompareAsync(DbContext db, CancellationToken stop)
     {
         var isRecent = Elapsed - _sample?.At < SampleLifetimeMilliseconds;
-        var isReal = outbox.Time == Clocks.Default || outbox.Options.ComparesAnyClock;
+        var isReal = Clocks.IsReal(Time) || outbox.Options.ComparesAnyClock;
         if (!isReal || (isRecent && DatabaseOffset is null)
             || Providers.ClockQueryOf(db) is not { } query)
         {

@@ -81,7 +81,7 @@ public sealed class MqttListener : IMqttClientAdministration, IAsyncDisposable
     {
         ArgumentNullException.ThrowIfNull(node);
         options ??= new();
-        time ??= Clocks.Of(node);
+        time = Clocks.Of(node, time);
         ThrowIfUnsafe(node, options);
         var logger = (logs ?? NullLoggerFactory.Instance).CreateLogger(MqttLog.Category);
         NodeLimits.WarnOfDefeated(options, node.PayloadLimit, logger);

@@ -8,7 +8,8 @@ namespace Gossip.Actors;
 /// Whether the clock has jumped, or no majority of the node's cluster members agrees with it.
 /// </param>
 /// <param name="Correction">
-/// What to add to the clock for new deadlines. It is zero unless the node has measured its error.
+/// What to add to the clock for new deadlines. It is zero unless the node has measured its error,
+/// or has seen it jump back.
 /// </param>
 /// <param name="Uncertainty">
 /// By how much the real time may be earlier than the corrected one. Subtract it before you decide

@@ -67,6 +67,12 @@ public static class NodeProblemCodes
     /// </summary>
     public const string ClockInDoubt = "clock-in-doubt";
 
+    /// <summary>
+    /// The node holds back steps that cannot be undone, such as publishing delayed messages,
+    /// because it may have missed writes.
+    /// </summary>
+    public const string ActionsHeld = "actions-held";
+
     /// <summary>A reader makes no progress although messages are waiting.</summary>
     public const string ReaderStuck = "reader-stuck";
 

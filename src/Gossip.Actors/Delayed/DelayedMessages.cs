@@ -20,12 +20,12 @@ internal sealed class DelayedMessages : IScheduleStore
     private readonly ScheduleTopics _topics;
 
     public DelayedMessages(
-        GossipNode node, NodeContext context, NodeFacts facts, RollbackWatch rollbacks,
+        GossipNode node, NodeContext context, NodeFacts facts, ActionGates gates,
         CarriedTopics topics, TopicAdministration administration, MessageIdIndex published,
         OutgoingPipeline outgoing)
     {
         _node = node;
-        _parts = new(node, context, facts, rollbacks, new(topics, facts));
+        _parts = new(node, context, facts, gates, new(topics, facts));
         _published = published;
         _outgoing = outgoing;
         _topics = new(_node, topics, administration, _parts);
@@ -41,7 +41,7 @@ internal sealed class DelayedMessages : IScheduleStore
         var values = await _topics.OpenAsync(topic).ConfigureAwait(false);
         var payloads = MessageTracing.Stamp(OutgoingPayload.PayloadsOf(messages));
         var writes = new LatestWrite[messages.Length];
-        var now = _parts.Context.Clock.CorrectedTime;
+        var now = _parts.Context.Clock.Time.GetUtcNow();
         foreach (var (index, payload) in payloads.Index())
         {
             if (SchedulePermissions.RefusalOf(topic, payload) is { } refusal)

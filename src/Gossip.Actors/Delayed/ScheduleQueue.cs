@@ -51,7 +51,8 @@ internal sealed class ScheduleQueue(Did self)
         {
             _clock ??= clock;
             var end = (long)(clock.Reading.Elapsed.TotalMilliseconds + delay.TotalMilliseconds);
-            _times.Begin(id, dueAt, end, AreAlike(_clock.Value, clock) ? _clock.Value : clock);
+            var basis = AreAlike(_clock.Value, clock) ? _clock.Value : clock;
+            _times.Begin(id, dueAt, end, clock.Reading.Elapsed, basis);
         }
     }
 

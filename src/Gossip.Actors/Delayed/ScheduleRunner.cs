@@ -29,10 +29,8 @@ internal sealed partial class ScheduleRunner(
 
     private readonly TopicId _schedules = CompanionTopics.SchedulesOf(topic.Id).Id;
     private readonly GossipNode _node = parts.Node;
-    private readonly ScheduleGate _gate =
-        new(parts.Node.Did, parts.Context.Options.Times.CatchUpTimeout);
-
-    private Task _comparison = Task.CompletedTask;
+    private readonly ScheduleGate _gate = new(parts.Node.Did);
+    private readonly string _steps = $"the due messages of topic '{topic.Name}'";
 
     /// <summary>
     /// Describes the schedules that cannot be published, each of which is logged; null if there are
@@ -100,16 +98,15 @@ internal sealed partial class ScheduleRunner(
     /// <summary>Publishes one batch if it may, and returns the time until the next try.</summary>
     private async Task<TimeSpan> TryPublishAsync(CancellationToken stop)
     {
-        var situation = ReadSituation();
-        queue.FollowClock(situation.Clock);
+        var clock = parts.Context.Clock.Judge();
+        queue.FollowClock(clock);
         if (queue.TakeMisdated(BatchMax) is [_, ..] misdated)
         {
             await CorrectAsync(misdated, stop).ConfigureAwait(false);
             return TimeSpan.Zero;
         }
 
-        var uncompared = _gate.FindUncompared(situation);
-        var left = queue.NextTurn - situation.Now.TotalMilliseconds;
+        var left = queue.NextTurn - clock.Reading.Elapsed.TotalMilliseconds;
         if (left is null or > 0)
         {
             return left is null ? Timeout.InfiniteTimeSpan
@@ -118,51 +115,24 @@ internal sealed partial class ScheduleRunner(
                 : SleepMax;
         }
 
-        // What is still to arrive may cancel a schedule, or show that it was published.
-        if (uncompared.Count > 0 || _node.Conditions.Check(_schedules).IsSyncing)
-        {
-            CompareWith(uncompared, stop);
-            return HoldInterval;
-        }
-
-        var turns = queue.FindDue(situation.Now, turn => _gate.Allows(turn, situation), BatchMax);
+        var turns = CreateFilter() is { } isAllowed
+            ? queue.FindDue(clock.Reading.Elapsed, isAllowed, BatchMax)
+            : [];
         if (turns.Length == 0)
         {
             return HoldInterval;
         }
 
-        await PublishDueAsync(turns, situation.Contact, stop).ConfigureAwait(false);
+        await PublishDueAsync(turns, stop).ConfigureAwait(false);
         return TimeSpan.Zero;
     }
 
-    private ScheduleGate.Situation ReadSituation()
+    /// <summary>Returns the test for due messages; null while none may be published.</summary>
+    private Func<ScheduleTurn, bool>? CreateFilter()
     {
-        var (clock, facts) = (parts.Context.Clock.Judge(), parts.Facts);
-        return new(
-            clock, facts.Contact.Read(clock.Reading), facts.HoldingsOf(_schedules)?.Copies ?? [])
-        {
-            RemembersMembers = facts.Members.All.Any(row => row.Value > 0 && row.Key != _node.Did),
-            IsRestored = parts.Rollbacks.IsRestored || parts.Rollbacks.IsRecovering,
-            IsSite = parts.Context.Options.IsSite,
-        };
-    }
-
-    /// <summary>The regular rounds take one peer at a time. The gate sees the result.</summary>
-    private void CompareWith(List<Did> members, CancellationToken stop)
-    {
-        if (_comparison.IsCompleted)
-        {
-            _comparison = Task.WhenAll(members.Select(CompareAsync));
-        }
-
-        async Task CompareAsync(Did member)
-        {
-            Task round = _node.SyncAsync(member, stop);
-            await round.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            queue.Wake();
-            await Task.Delay(SleepMax, _node.Time, stop)
-                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
+        var verdict = parts.Gates.Judge(_schedules, _steps);
+        var isAllowed = _gate.CreateFilter(verdict);
+        return verdict.Hold == ActionHold.None ? isAllowed : null;
     }
 
     /// <summary>Stores own schedules again, after this node's clock was set.</summary>
@@ -182,8 +152,7 @@ internal sealed partial class ScheduleRunner(
         await values.WriteAsync(writes, PublishOptions.ForSchedules, stop).ConfigureAwait(false);
     }
 
-    private async Task PublishDueAsync(
-        ScheduleTurn[] turns, MemberContact contact, CancellationToken stop)
+    private async Task PublishDueAsync(ScheduleTurn[] turns, CancellationToken stop)
     {
         using var held = await LockAsync(turns.Select(t => t.Terms), stop).ConfigureAwait(false);
         List<Schedule> due = [];
@@ -204,8 +173,8 @@ internal sealed partial class ScheduleRunner(
             }
         }
 
-        // The node may have been paused while it read the schedules.
-        if (ReadSituation().Contact.ResumedAt == contact.ResumedAt)
+        // The node may have been paused, or have found a fork, while it read the schedules.
+        if (CreateFilter() is { } isAllowed && turns.All(isAllowed))
         {
             await PublishAndDeleteAsync(due, stop).ConfigureAwait(false);
         }

@@ -21,6 +21,9 @@ internal class SystemServices
     /// <summary>Differs after each start of the operating system; empty when unknown.</summary>
     public virtual string BootId => FileIdentity.Boot;
 
+    /// <inheritdoc cref="Suspends.ReadTotal"/>
+    public virtual TimeSpan ReadSuspendedTime() => Suspends.ReadTotal();
+
 #pragma warning disable RS0030 // This is the source behind RandomSource.
     public virtual void FillRandom(Span<byte> bytes) => RandomNumberGenerator.Fill(bytes);
 #pragma warning restore RS0030

@@ -8,7 +8,15 @@ namespace Gossip.Actors.Protocol;
 /// Reading of both clocks: monotonic time, and wall-clock time in Unix milliseconds.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct ClockReading(TimeSpan Elapsed, long UnixMilliseconds);
+public readonly record struct ClockReading(TimeSpan Elapsed, long UnixMilliseconds)
+{
+    /// <summary>The milliseconds that the node has added to its system clock.</summary>
+    internal long Correction { get; init; }
+
+    /// <summary>The reading of the system clock, which only comparisons of clocks may use.
+    /// </summary>
+    internal ClockReading Uncorrected => new(Elapsed, UnixMilliseconds - Correction);
+}
 
 /// <summary>A pure state machine. No clock, I/O, task or lock: same inputs, same effects.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]

@@ -58,7 +58,7 @@ internal abstract partial class RequestHandler
             Message<TRequest>? message = null;
             try
             {
-                var deadline = _parts.Context.Clock.CorrectedTime + left;
+                var deadline = _parts.Context.Clock.Time.GetUtcNow() + left;
                 message = request.Read<TRequest>(_parts.Types, "The request", deadline);
                 var reply = await _respond(message, stop).ConfigureAwait(false)
                     ?? throw new InvalidOperationException("A responder must not return null.");

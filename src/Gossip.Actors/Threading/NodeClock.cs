@@ -1,73 +1,150 @@
 using System.Collections.Immutable;
-using System.Runtime.CompilerServices;
+using Gossip.Actors.Platform;
 using Gossip.Actors.Protocol;
 
 namespace Gossip.Actors.Threading;
 
 /// <summary>
-/// Clock of a node, with one start time for all its state machines. Whatever decides by the time
-/// of day what is published, expired or deleted must use <see cref="Judge"/>. Thread-safe.
+/// The one time of a node. The time of day is the one that the node trusts, and elapsed time
+/// includes a suspend of the machine. No other class reads the system's clocks. Thread-safe.
 /// </summary>
-internal sealed class NodeClock(TimeProvider time)
+internal sealed class NodeClock
 {
-    private static readonly TimeSpan VerdictLifetime = TimeSpan.FromMilliseconds(100);
+    /// <summary>Hot paths reuse a verdict for this long, unless the wall clock moves.</summary>
+    private const long VerdictMilliseconds = 100;
 
-    private readonly long _start = time.GetTimestamp();
+    /// <summary>A smaller increase of the suspended time is within the error of reading it.
+    /// </summary>
+    private static readonly TimeSpan SuspendMin = TimeSpan.FromMilliseconds(VerdictMilliseconds);
+
+    private readonly TimeProvider _source;
+    private readonly SystemServices _system = SystemServices.Current;
+    private readonly long _start;
+    private readonly TimeSpan _suspendedAtStart;
     private readonly Lock _gate = new();
     private readonly ClockJudge _judge = new();
+    private readonly RecentClocks _recent = new();
+    private volatile State _state;
 
-    /// <summary>The last verdict without doubt, which readers in hot paths reuse for a moment.
+    public NodeClock(TimeProvider source)
+    {
+        _source = source;
+        _start = source.GetTimestamp();
+        _suspendedAtStart = _system.ReadSuspendedTime();
+        _state = new(_judge.Judge(ReadBothAtOnce(TimeSpan.Zero)), TimeSpan.Zero, new());
+        Time = new TrustedTime(source, this);
+    }
+
+    /// <summary>The same time as <see cref="Now"/>, and the timers.</summary>
+    public TimeProvider Time { get; }
+
+    /// <summary>The clock that the node was given. Use it only to compare it with another.
     /// </summary>
-    private volatile StrongBox<ClockVerdict>? _trusted;
+    public TimeProvider Source => _source;
 
-    public TimeProvider Time => time;
+    public ClockReading Now => Correct(Read(out var reading).Verdict.Correction, reading);
 
-    public ClockReading Now => new(
-        time.GetElapsedTime(_start), time.GetUtcNow().ToUnixTimeMilliseconds());
+    /// <summary>It reads no clock once the answer is no, so every message can ask.</summary>
+    public bool AwaitsWitness => _state.Verdict.AwaitsWitness && Judge().AwaitsWitness;
 
-    /// <summary>The time from which deadlines and versions are computed.</summary>
-    public DateTimeOffset CorrectedTime =>
-        time.GetUtcNow().AddMilliseconds(Judge().Correction ?? 0);
+    public PauseHistory Pauses => Read(out _).Pauses;
 
-    public ClockVerdict Judge()
-    {
-        var now = Now;
-        if (_trusted?.Value is { } last && now.Elapsed - last.Reading.Elapsed < VerdictLifetime
-            && Math.Abs(ClockJudge.OriginOf(now) - last.Origin) < VerdictLifetime.TotalMilliseconds)
-        {
-            return last with { Reading = now };
-        }
+    /// <summary>For how long the machine has slept since the node started.</summary>
+    public TimeSpan Suspended => Read(out _).Suspended;
 
-        lock (_gate)
-        {
-            var verdict = _judge.Judge(ReadBothAtOnce());
-            _trusted = verdict.IsInDoubt ? null : new(verdict);
-            return verdict;
-        }
-    }
+    public ClockVerdict Judge() => Read(out var reading).Verdict with { Reading = reading };
 
-    public void SetWitnesses(ImmutableArray<ClockWitness> connected)
+    /// <summary>Returns the time by each clock that has dated something within a period.</summary>
+    public long[] ReadRecentClocks(TimeSpan period)
     {
         lock (_gate)
         {
-            _trusted = null;
-            _judge.SetWitnesses(connected, ReadBothAtOnce());
+            var now = Update().Verdict.Reading.Elapsed;
+            return _recent.ReadAll(now, since: now - period);
         }
     }
+
+    public void SetWitnesses(ImmutableArray<ClockWitness> connected) =>
+        Change(now => _judge.SetWitnesses(connected, now));
+
+    /// <inheritdoc cref="ClockJudge.AwaitWitness"/>
+    public void AwaitWitness(TimeSpan patience) =>
+        Change(now => _judge.AwaitWitness(now.Elapsed + patience));
+
+    /// <inheritdoc cref="ClockJudge.Restore"/>
+    public void Restore(ClockDoubt doubt) => Change(now => _judge.Restore(doubt, now));
 
     /// <inheritdoc cref="ClockJudge.Confirm"/>
     public bool Confirm()
     {
+        var wasInDoubt = false;
+        Change(now => wasInDoubt = _judge.Confirm(now));
+        return wasInDoubt;
+    }
+
+    /// <inheritdoc cref="ClockJudge.DescribeDoubt"/>
+    public ClockDoubt? DescribeDoubt()
+    {
         lock (_gate)
         {
-            return _judge.Confirm(ReadBothAtOnce());
+            return _judge.DescribeDoubt(Update().Verdict.Reading);
         }
     }
 
-    /// <summary>A pause between the readings of the two clocks would look like a jump.</summary>
-    private ClockReading ReadBothAtOnce()
+    private static ClockReading Correct(long correction, ClockReading reading) =>
+        new(reading.Elapsed, reading.UnixMilliseconds + correction) { Correction = correction };
+
+    private static bool IsValidAt(ClockReading judged, ClockReading now) =>
+        (now.Elapsed - judged.Elapsed).TotalMilliseconds < VerdictMilliseconds
+        && Math.Abs(ClockJudge.OriginOf(now) - ClockJudge.OriginOf(judged)) < VerdictMilliseconds;
+
+    private State Read(out ClockReading reading)
     {
-        var now = Now;
-        return time.GetElapsedTime(_start) - now.Elapsed < TimeSpan.FromSeconds(1) ? now : Now;
+        var state = _state;
+        reading = ReadSource(state.Suspended);
+        if (IsValidAt(state.Verdict.Reading, reading))
+        {
+            return state;
+        }
+
+        lock (_gate)
+        {
+            state = Update();
+            reading = state.Verdict.Reading;
+            return state;
+        }
     }
+
+    private void Change(Action<ClockReading> change)
+    {
+        lock (_gate)
+        {
+            change(Update().Verdict.Reading);
+            Update();
+        }
+    }
+
+    private State Update()
+    {
+        var last = _state;
+        var suspended = _system.ReadSuspendedTime() - _suspendedAtStart;
+        suspended = suspended - last.Suspended < SuspendMin ? last.Suspended : suspended;
+        var verdict = _judge.Judge(ReadBothAtOnce(suspended));
+        _recent.Note(verdict);
+        var before = Correct(last.Verdict.Correction, last.Verdict.Reading);
+        return _state = new(verdict, suspended, last.Pauses.After(before, verdict.Reading));
+    }
+
+    private ClockReading ReadSource(TimeSpan suspended) => new(
+        _source.GetElapsedTime(_start) + suspended, _source.GetUtcNow().ToUnixTimeMilliseconds());
+
+    /// <summary>A pause between the readings of the two clocks would look like a jump.</summary>
+    private ClockReading ReadBothAtOnce(TimeSpan suspended)
+    {
+        var now = ReadSource(suspended);
+        var taken = _source.GetElapsedTime(_start) + suspended - now.Elapsed;
+        return taken < TimeSpan.FromSeconds(1) ? now : ReadSource(suspended);
+    }
+
+    private sealed record State(ClockVerdict Verdict, TimeSpan Suspended, PauseHistory Pauses);
 }

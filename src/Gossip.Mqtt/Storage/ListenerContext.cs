@@ -15,18 +15,11 @@ internal sealed record ListenerContext(
     /// </summary>
     public long Id { get; } = NodeRandom.NextInt64();
 
-    /// <summary>The time, corrected as the node corrects its own deadlines.</summary>
-    public DateTimeOffset Now => Time.GetUtcNow() + Node.Clock.Correction;
+    /// <summary>The time that the node trusts.</summary>
+    public DateTimeOffset Now => Time.GetUtcNow();
 
     /// <summary>The time by which a session or a message has certainly expired.</summary>
-    public DateTimeOffset ExpiredBy
-    {
-        get
-        {
-            var clock = Node.Clock;
-            return Time.GetUtcNow() + clock.Correction - clock.Uncertainty;
-        }
-    }
+    public DateTimeOffset ExpiredBy => Clocks.Earliest(Node, Time);
 
     /// <summary>Runs work again and again, with pauses, and reports its failures.</summary>
     public async Task RepeatAsync(

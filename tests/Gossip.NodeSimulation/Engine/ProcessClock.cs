@@ -11,13 +11,14 @@ internal sealed class ProcessClock(SimulatedProcess process) : TimeProvider
     private static readonly TimeSpan UptimeAtStart = TimeSpan.FromDays(1);
 
     private readonly Dictionary<ITimer, Alarm> _alarms = [];
-    private TimeSpan _suspended;
 
     public override long TimestampFrequency => TimeSpan.TicksPerSecond;
 
     public override TimeZoneInfo LocalTimeZone => TimeZoneInfo.Utc;
 
-    public TimeSpan Uptime => UptimeAtStart + process.Loop.Now - _suspended;
+    public TimeSpan Suspended { get; private set; }
+
+    public TimeSpan Uptime => UptimeAtStart + process.Loop.Now - Suspended;
 
     public IEnumerable<ITimer> PendingTimers =>
         _alarms.Keys.Where(timer => !TimeHooks.IsDisposed(timer));
@@ -28,7 +29,7 @@ internal sealed class ProcessClock(SimulatedProcess process) : TimeProvider
     public override long GetTimestamp() => Uptime.Ticks;
 
     /// <summary>As on Linux, the monotonic clock omits the time of a suspend.</summary>
-    public void Omit(TimeSpan suspended) => _suspended += suspended;
+    public void Omit(TimeSpan suspended) => Suspended += suspended;
 
     /// <summary>Sets a timer. A null delay stops it, and with a null period it fires once.
     /// </summary>

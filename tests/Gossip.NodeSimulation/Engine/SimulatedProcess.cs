@@ -62,6 +62,8 @@ internal sealed class SimulatedProcess : SystemServices
 
     public override string BootId => $"{Hardware.Name} {Hardware.Reboots}";
 
+    public override TimeSpan ReadSuspendedTime() => Clock.Suspended;
+
     public override void FillRandom(Span<byte> bytes) => _bytes.NextBytes(bytes);
 
     public override string MapFileAttribute(string path, string actual) =>

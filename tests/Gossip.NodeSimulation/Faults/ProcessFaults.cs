@@ -41,7 +41,7 @@ internal sealed class PauseFault() : Fault("pause", FaultKinds.Pause)
     }
 }
 
-/// <summary>Puts the machine to sleep. Only its wall clock shows that time has passed.</summary>
+/// <summary>Puts the machine to sleep. Its timers and timestamps leave that time out.</summary>
 internal sealed class SuspendFault() : Fault("suspend", FaultKinds.Suspend)
 {
     protected override void Begin(Injection fault)

@@ -34,9 +34,12 @@ internal sealed class ClockJudge
     private TimeSpan _jumpedAt;
     private TimeSpan _judgedAt;
 
-    /// <summary>The last time before the clock jumped ahead, as it does after a suspend.</summary>
+    /// <summary>The last time before the clock jumped ahead, as when a virtual machine resumes.
+    /// </summary>
     private TimeSpan _steadyUntil;
 
+    private TimeSpan _awaitsWitnessUntil;
+    private bool _hasMetWitness;
     private bool _isConfirmed;
     private bool _isOutvoted;
 
@@ -67,13 +70,62 @@ internal sealed class ClockJudge
         if (!connected.IsEmpty)
         {
             (_witnesses, _aloneSince) = (connected, null);
+            _hasMetWitness = true;
         }
         else if (_aloneSince is null)
         {
-            // The machine may have slept, which stops the monotonic clock and spoils old samples.
+            // A frozen virtual machine stops the monotonic clock, which spoils old samples.
             _witnesses = _witnesses.RemoveAll(witness => witness.Sample.At < _jumpedAt);
             _aloneSince = now.Elapsed;
         }
+    }
+
+    /// <summary>Notes that a witness may soon show that the clock has been wrong since the start.
+    /// </summary>
+    public void AwaitWitness(TimeSpan until) => _awaitsWitnessUntil = until;
+
+    /// <summary>Returns what a later run needs to continue the doubt; null without one.</summary>
+    public ClockDoubt? DescribeDoubt(ClockReading now)
+    {
+        if (!Judge(now).IsInDoubt)
+        {
+            return null;
+        }
+
+        var origin = OriginOf(now);
+        var since = _witnesses.IsEmpty ? _jumpedAt : _aloneSince ?? now.Elapsed;
+        return new(now.UnixMilliseconds, (long)(now.Elapsed - since).TotalMilliseconds)
+        {
+            BeforeJump = _originBeforeJump - origin,
+            Agreed = _agreedOrigin - origin,
+            Votes = [.. _witnesses.Select(w => (w.Did, w.Sample.Origin - origin, w.IsHub))],
+        };
+    }
+
+    /// <summary>Continues the doubt of an earlier run, unless the clock was corrected since.
+    /// </summary>
+    public void Restore(ClockDoubt doubt, ClockReading now)
+    {
+        if (doubt.IsResolvedAt(now.UnixMilliseconds))
+        {
+            return;
+        }
+
+        Judge(now);
+
+        // A clock that has gone back differs from the other times by that much more.
+        var origin = OriginOf(now) + Math.Max(0, doubt.SeenAt - now.UnixMilliseconds);
+        var since = now.Elapsed - TimeSpan.FromMilliseconds(doubt.SettledFor);
+        (_originBeforeJump, _agreedOrigin) = (origin + doubt.BeforeJump, origin + doubt.Agreed);
+        (_jumpedAt, _aloneSince) = (since, since);
+        _witnesses =
+        [
+            .. from vote in doubt.Votes
+               let sample = new ClockSample(vote.Offset, origin + vote.Offset, now.Elapsed)
+               select new ClockWitness(vote.Did, Name: null, sample, vote.IsHub),
+        ];
+        _isOutvoted = !_witnesses.IsEmpty
+            && JudgeByVote(now, OriginOf(now)) is { IsInDoubt: true, IsTimeUnknown: false };
     }
 
     /// <summary>Trusts the clock until it jumps. Returns whether it was in doubt.</summary>
@@ -82,6 +134,7 @@ internal sealed class ClockJudge
         var wasInDoubt = Judge(now).IsInDoubt;
         _isConfirmed |= wasInDoubt;
         _originBeforeJump = null;
+        _awaitsWitnessUntil = TimeSpan.Zero;
         return wasInDoubt;
     }
 
@@ -95,8 +148,9 @@ internal sealed class ClockJudge
         }
 
         var verdict = _witnesses.IsEmpty ? JudgeAlone(now, origin) : JudgeByVote(now, origin);
-        _isOutvoted = verdict.Correction is not null;
-        return verdict;
+        _isOutvoted = verdict is { IsInDoubt: true, IsTimeUnknown: false };
+        var awaitsWitness = !_hasMetWitness && now.Elapsed < _awaitsWitnessUntil;
+        return verdict with { AwaitsWitness = awaitsWitness };
     }
 
     private void FollowJumps(long origin, TimeSpan elapsed)
@@ -123,8 +177,10 @@ internal sealed class ClockJudge
         _originBeforeJump is not { } before ? new(now) : new(now)
         {
             IsInDoubt = true,
+            IsTimeUnknown = true,
             Jump = origin - before,
-            Uncertainty = Math.Max(0, origin - before),
+            Correction = Math.Max(0, before - origin),
+            Uncertainty = Math.Abs(origin - before),
             OwnCorrection = Math.Min(0, before - origin),
         };
 
@@ -147,19 +203,27 @@ internal sealed class ClockJudge
 
         var former = _agreedOrigin ?? _originBeforeJump;
         var elected = FindMajority(origin, former);
-        var correction = (elected ?? FindHub(origin))?.Sample.Origin - origin;
+        var measured = (elected ?? FindHub(origin))?.Sample.Origin - origin;
+        var toFormer = (former - origin) ?? 0;
+        var correction = measured ?? Math.Max(0, toFormer);
         var earliest = Math.Min(0, dissenters.Min(dissenter => dissenter.Offset));
+        var latest = Math.Max(correction, dissenters.Max(dissenter => dissenter.Offset));
+
+        // A clock that has run evenly since a majority agreed with it is not the one that is behind.
+        var mayBeBehind = measured is null && !Agree(origin, _agreedOrigin);
 
         // The result of a vote must outlast it, because its witnesses leave one at a time.
         _agreedOrigin = elected?.Sample.Origin ?? _agreedOrigin;
-        var ownCorrection = Math.Min(0, Math.Min(correction ?? 0, (former - origin) ?? 0));
         return new(now)
         {
             IsInDoubt = true,
             IsVouchedFor = elected is not null,
+            IsTimeUnknown = measured is null,
             Correction = correction,
-            Uncertainty = elected is null ? (correction ?? 0) - earliest : 0,
-            OwnCorrection = elected is null ? ownCorrection : correction!.Value,
+            Uncertainty = elected is null ? correction - earliest : 0,
+            Lead = mayBeBehind ? latest - correction : 0,
+            OwnCorrection =
+                elected is null ? Math.Min(0, Math.Min(correction, toFormer)) : correction,
             Jump = (origin - _originBeforeJump) ?? 0,
             Dissenters = dissenters,
         };
@@ -179,7 +243,7 @@ internal sealed class ClockJudge
         ? null
         : _witnesses.FirstOrDefault(witness => witness.IsHub && CanCorrect(witness, origin));
 
-    /// <summary>A suspend stops the monotonic clock, so that earlier samples are too low.</summary>
+    /// <summary>If the monotonic clock has stood still, the earlier samples are too low.</summary>
     private bool CanCorrect(ClockWitness witness, long origin) => witness.Sample.At >= _steadyUntil
         && !WasNeverSet(witness.Sample.Origin) && !Agree(origin, witness.Sample.Origin);
 

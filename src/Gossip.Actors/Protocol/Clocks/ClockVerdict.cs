@@ -4,23 +4,35 @@ namespace Gossip.Actors.Protocol;
 
 /// <summary>
 /// What a node believes of the time. Times are in Unix milliseconds. An origin is the time at which
-/// the monotonic clock began, according to one wall clock.
+/// the monotonic clock began, according to one wall clock. A node in doubt writes deadlines by
+/// <see cref="Latest"/> and judges them by <see cref="ExpiredBy"/>, so that nothing ends early.
 /// </summary>
-/// <param name="Reading">The node's own clocks.</param>
+/// <param name="Reading">The node's own clocks, without a correction.</param>
 internal readonly record struct ClockVerdict(ClockReading Reading)
 {
     /// <summary>While this is true, the node takes no irreversible step for others.</summary>
     public bool IsInDoubt { get; init; }
 
+    /// <summary>Whether the node has just started, and still expects to meet a witness.</summary>
+    public bool AwaitsWitness { get; init; }
+
     /// <summary>Whether other nodes agree with the clock, or have given a correction.</summary>
     public bool IsVouchedFor { get; init; }
 
-    /// <summary>What must be added to the wall clock; null if that is unknown or needless.
+    /// <summary>Whether the node doubts its clock, and does not know the right time.</summary>
+    public bool IsTimeUnknown { get; init; }
+
+    /// <summary>
+    /// What is added to the wall clock: the difference to the majority or the hub, or else that to
+    /// the time before the clock jumped back.
     /// </summary>
-    public long? Correction { get; init; }
+    public long Correction { get; init; }
 
     /// <summary>By how much the time may be earlier than <see cref="Now"/>.</summary>
     public long Uncertainty { get; init; }
+
+    /// <summary>By how much the time may be later than <see cref="Now"/>.</summary>
+    public long Lead { get; init; }
 
     /// <summary>
     /// What must be added to the wall clock to judge this node's own deadlines. A single peer with
@@ -35,16 +47,19 @@ internal readonly record struct ClockVerdict(ClockReading Reading)
     /// </summary>
     public ImmutableArray<(ClockWitness Witness, long Offset)> Dissenters { get; init; } = [];
 
-    /// <summary>The time from which deadlines and versions are computed.</summary>
-    public long Now => Reading.UnixMilliseconds + (Correction ?? 0);
+    /// <summary>Whether the time may decide about a step that cannot be undone.</summary>
+    public bool IsReliable => !IsInDoubt && !AwaitsWitness;
+
+    /// <summary>The time that the node trusts.</summary>
+    public long Now => Reading.UnixMilliseconds + Correction;
+
+    /// <summary>The time from which a time to live is counted.</summary>
+    public long Latest => Now + Lead;
 
     /// <summary>The time by which something has certainly expired.</summary>
     public long ExpiredBy => Now - Uncertainty;
 
-    public long Origin => ClockJudge.OriginOf(Reading) + (Correction ?? 0);
+    public long Origin => ClockJudge.OriginOf(Reading) + Correction;
 
     public long OwnOrigin => ClockJudge.OriginOf(Reading) + OwnCorrection;
-
-    /// <summary>Whether the node doubts its clock, and does not know the right time.</summary>
-    public bool IsTimeUnknown => IsInDoubt && Correction is null;
 }

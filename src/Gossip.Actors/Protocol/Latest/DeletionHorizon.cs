@@ -11,10 +11,13 @@ internal readonly record struct DeletionHorizon(ClockVerdict Clock, TimeSpan Kee
     /// <summary>A time server corrects a clock within this time after a start.</summary>
     private static readonly TimeSpan StartTime = TimeSpan.FromMinutes(1);
 
+    /// <summary>Whether the node may have missed writes, and so must leave out nothing.</summary>
+    public bool IsHeld { get; init; }
+
     public bool Omits(KeyedWrite write)
     {
         var oldest = Clock.Now - (long)Keep.TotalMilliseconds;
-        return !Clock.IsInDoubt && (write.IsDeletion
+        return !IsHeld && Clock.IsReliable && (write.IsDeletion
             ? write.Version / 1000 < oldest
             : Clock.Reading.Elapsed >= StartTime && write.ExpiresAt < oldest);
     }

@@ -17,12 +17,12 @@ internal sealed class ScheduleTimes(Did self)
 
     /// <summary>Notes a due time, and the end of its delay by the monotonic clock.</summary>
     /// <remarks>The node may have learned the time since it computed the due time.</remarks>
-    public void Begin(string id, long dueAt, long end, ClockVerdict clock)
+    public void Begin(string id, long dueAt, long end, TimeSpan madeAt, ClockVerdict clock)
     {
         var isRight = ClockJudge.Agree(end + clock.Origin, dueAt);
         _anchors[id] = isRight || dueAt >= ProtocolLimits.TimeMax
-            ? new(dueAt, dueAt - clock.Origin, clock.IsVouchedFor, IsNew: true)
-            : new(dueAt, end, IsVouchedFor: false, IsNew: true);
+            ? new(dueAt, dueAt - clock.Origin, clock.IsVouchedFor, madeAt)
+            : new(dueAt, end, IsVouchedFor: false, madeAt);
     }
 
     /// <summary>Forgets a schedule, unless a new one has its id by now.</summary>
@@ -42,7 +42,7 @@ internal sealed class ScheduleTimes(Did self)
             ? anchor.End
             : (terms.DueAt ?? 0) - (isOwn ? clock.OwnOrigin : clock.Origin);
         var margin = TakeOverMilliseconds + (long)(Buckets.HashOf(_self) % SpreadMilliseconds);
-        return new(isOwn ? at : at + margin, terms, knownSince) { IsNew = anchor?.IsNew == true };
+        return new(isOwn ? at : at + margin, terms, knownSince) { MadeAt = anchor?.MadeAt };
     }
 
     /// <summary>
@@ -84,19 +84,19 @@ internal sealed class ScheduleTimes(Did self)
             && !ClockJudge.WasNeverSet(clock.Now) && FindAnchor(terms) is null)
         {
             var end = (long)knownSince.TotalMilliseconds + due - madeAt;
-            _anchors[terms.Id] = new(due, end, IsVouchedFor: false, IsNew: false);
+            _anchors[terms.Id] = new(due, end, IsVouchedFor: false, MadeAt: null);
         }
     }
 
     /// <summary>A stored due time, and the same moment by the monotonic clock.</summary>
-    private sealed record Anchor(long DueAt, long End, bool IsVouchedFor, bool IsNew)
+    private sealed record Anchor(long DueAt, long End, bool IsVouchedFor, TimeSpan? MadeAt)
     {
         /// <summary>The stored time until a correction has replaced it.</summary>
         public long? FormerDueAt { get; init; }
 
         /// <summary>
         /// If others have vouched for the clock both then and now, a difference between the two
-        /// clocks means that the machine has slept, and the wall clock is right.
+        /// clocks means that a virtual machine was frozen, and the wall clock is right.
         /// </summary>
         public bool CountsBy(ClockVerdict clock) => !IsVouchedFor || !clock.IsVouchedFor;
     }

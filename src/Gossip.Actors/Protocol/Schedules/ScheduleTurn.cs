@@ -8,8 +8,8 @@ internal sealed record ScheduleTurn(long At, ScheduleTerms Terms, TimeSpan Known
 {
     public string Id => Terms.Id;
 
-    /// <summary>Whether this node has made the schedule in this run.</summary>
-    public bool IsNew { get; init; }
+    /// <summary>When this node made the schedule; null unless it did so in this run.</summary>
+    public TimeSpan? MadeAt { get; init; }
 }
 
 /// <summary>What decides when a delayed message is published.</summary>

@@ -3,7 +3,8 @@ namespace Gossip.Actors.Protocol;
 /// <summary>
 /// Estimates how far a peer's wall clock is from this node's. Both sides send their time in the
 /// hello, and again in a ping and its pong when either clock is set or may have drifted. The
-/// estimate is too low by the time that the message took.
+/// estimate is too low by the time that the message took. The times are uncorrected, because a node
+/// that repeated the time of others would count as a further witness of it.
 /// </summary>
 internal sealed class PeerClock
 {
@@ -34,8 +35,8 @@ internal sealed class PeerClock
     /// <summary>Returns the time for a message to the peer.</summary>
     public long Send(ClockReading now)
     {
-        _sentOrigin = ClockJudge.OriginOf(now);
-        return now.UnixMilliseconds;
+        _sentOrigin = ClockJudge.OriginOf(now.Uncorrected);
+        return now.Uncorrected.UnixMilliseconds;
     }
 
     /// <summary>Takes the time in a message of the peer; 0 if it has none.</summary>
@@ -43,8 +44,8 @@ internal sealed class PeerClock
     {
         if (time > 0)
         {
-            var offset = time - now.UnixMilliseconds;
-            var origin = ClockJudge.OriginOf(now) + offset;
+            var offset = time - now.Uncorrected.UnixMilliseconds;
+            var origin = ClockJudge.OriginOf(now.Uncorrected) + offset;
             var isConfirmed = Math.Abs(origin - (Sample?.Origin ?? 0)) < StepMillisecondsMin;
             _isSuspect = !isConfirmed && !ClockJudge.Agree(offset, 0);
             Sample = new(offset, origin, now.Elapsed);
@@ -64,7 +65,7 @@ internal sealed class PeerClock
     /// </summary>
     public bool IsOutdated(ClockReading now) => _unanswered is not null
         || (Sample is { } sample
-            && (Math.Abs(ClockJudge.OriginOf(now) - _sentOrigin) >= StepMillisecondsMin
+            && (Math.Abs(ClockJudge.OriginOf(now.Uncorrected) - _sentOrigin) >= StepMillisecondsMin
                 || now.Elapsed - sample.At >= Lifetime));
 
     public GossipMessage.Ping Ping(ulong token, ClockReading now)

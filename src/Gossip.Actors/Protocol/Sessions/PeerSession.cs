@@ -248,7 +248,7 @@ public sealed class PeerSession(
                 break;
             case (State.Established, GossipMessage.Ping ping):
                 _clock.Receive(ping.Time, now);
-                var time = ping.Time > 0 ? now.UnixMilliseconds : 0;
+                var time = ping.Time > 0 ? now.Uncorrected.UnixMilliseconds : 0;
                 Say(new GossipMessage.Pong(ping.Token) { Time = time, Stage = OwnStage() }, outbox);
                 break;
             case (State.Established(_, var names), GossipMessage.Pong pong):

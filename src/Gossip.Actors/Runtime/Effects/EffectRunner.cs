@@ -108,7 +108,7 @@ internal sealed class EffectRunner
         }
         else if (signal is Signal.PeerUp or Signal.PeerDown)
         {
-            _facts.Contact.Note(signal, _node.Now.Elapsed);
+            _facts.Contact.Note(signal, _node.Now.Elapsed, _node.Clock.Pauses);
         }
     }
 }

@@ -8,9 +8,13 @@ internal sealed class ContactRecord
 {
     private MemberContact _contact = new();
 
-    public MemberContact Read(ClockReading now) => Update(contact => contact.At(now));
+    /// <summary>Notes that members can connect from now on.</summary>
+    public void Start(TimeSpan now) => Update(contact => contact with { ResumedAt = now });
 
-    public void Note(Signal signal, TimeSpan now) => Update(contact => contact.After(signal, now));
+    public MemberContact Read(PauseHistory pauses) => Update(contact => contact.After(pauses));
+
+    public void Note(Signal signal, TimeSpan now, PauseHistory pauses) =>
+        Update(contact => contact.After(pauses).After(signal, now));
 
     private MemberContact Update(Func<MemberContact, MemberContact> change)
     {

@@ -15,6 +15,7 @@ internal sealed class TopicFaults(TimeProvider time)
     private static readonly TimeSpan AgeMax = TimeSpan.FromMinutes(1);
 
     private readonly ConcurrentDictionary<TopicId, (string Code, long At)> _faults = new();
+    private readonly ConcurrentDictionary<TopicId, long> _failedAt = new();
     private volatile bool _isAny;
 
     /// <summary>Waits for a commit; while all are well it costs nothing.</summary>
@@ -31,10 +32,16 @@ internal sealed class TopicFaults(TimeProvider time)
         catch (Exception e)
             when (e is not StoreException { Fault: StoreFault.Superseded or StoreFault.Closed })
         {
-            (_faults[topic], _isAny) = ((CallErrors.Of(e).Code, time.GetTimestamp()), true);
+            var now = _failedAt[topic] = time.GetTimestamp();
+            (_faults[topic], _isAny) = ((CallErrors.Of(e).Code, now), true);
             throw;
         }
     }
+
+    /// <summary>Returns the time since the last failure, also after a recovery; null without one.
+    /// </summary>
+    public TimeSpan? MeasureSinceFailure(TopicId topic) =>
+        _failedAt.TryGetValue(topic, out var at) ? time.GetElapsedTime(at) : null;
 
     /// <summary>Null while the topic stores what it gets.</summary>
     public string? Of(TopicId topic) =>

@@ -195,6 +195,14 @@ internal sealed class LocalWorker(
     private async ValueTask<ImmutableArray<GroupDelivery>> FinishExpiredAsync(
         ImmutableArray<GroupDelivery> fetched)
     {
+        if (groups.Reader.Expiry.AwaitsWitness)
+        {
+            var messages = fetched.Select(delivery => delivery.Entry.Payloads[delivery.Index]);
+            await groups.Reader.Expiry
+                .WaitForWitnessAsync(messages.TakeWhile(_ => !IsLeaving), CancellationToken.None)
+                .ConfigureAwait(false);
+        }
+
         HashSet<long>? expired = null;
         foreach (var delivery in fetched)
         {

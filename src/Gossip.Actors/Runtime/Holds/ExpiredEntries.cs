@@ -24,7 +24,7 @@ internal sealed class ExpiredEntries(NodeContext node, IEntryStore store, Replay
         Signal.StorageMeasured measured, TopicName name, CancellationToken stop)
     {
         var verdict = node.Clock.Judge();
-        if (verdict.IsInDoubt || replays.IsReplayedHere(name))
+        if (!verdict.IsReliable || replays.IsReplayedHere(name))
         {
             return measured;
         }

@@ -20,6 +20,7 @@ internal sealed class LatestCompactor(
     private const int CrowdedDivisor = 4;
 
     private static readonly TimeSpan CrowdedKeep = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan ComparisonCheckInterval = TimeSpan.FromMilliseconds(100);
 
     private readonly NodeContext _node = parts.Node;
     private readonly Random _random = RandomSource.NewGenerator();
@@ -36,6 +37,8 @@ internal sealed class LatestCompactor(
 
     /// <summary>Whether this node should write a snapshot, unless another does so first.</summary>
     public bool IsSnapshotDue => FindWait() is not null;
+
+    private ActionTerms OmissionTerms => ActionTerms.Shared(_node.Options.Times.CatchUpTimeout);
 
     /// <summary>Tells retention which entries are no longer needed.</summary>
     public async Task ReleaseAsync(CancellationToken stop)
@@ -103,11 +106,11 @@ internal sealed class LatestCompactor(
 
     private async Task<bool> TryWriteAsync(bool acceptsGap, CancellationToken stop)
     {
-        await follower.CatchUpAsync(stop).ConfigureAwait(false);
+        var isHeld = !await MayOmitAsync(stop).ConfigureAwait(false);
         SnapshotContent? draft;
         lock (reader.Gate)
         {
-            draft = reader.State.DraftSnapshot(ReadHorizon(), acceptsGap);
+            draft = reader.State.DraftSnapshot(ReadHorizon() with { IsHeld = isHeld }, acceptsGap);
         }
 
         if (draft is null)
@@ -142,16 +145,48 @@ internal sealed class LatestCompactor(
         }
 
         var unit = _node.Options.Retention.SweepInterval;
+        var isHeld = OmittedBytes > 0 && !JudgeOmission().Allows(OmissionTerms);
         lock (reader.Gate)
         {
             var state = reader.State;
             var turn = state.SnapshotTurnOf(_node.Self.Did);
-            return !state.IsSnapshotDue(ReadHorizon()) ? null
+            return !state.IsSnapshotDue(ReadHorizon() with { IsHeld = isHeld }) ? null
                 : state.UsesWithdrawn ? TimeSpan.Zero
                 : turn == 0 ? unit * 0.1
                 : unit * (turn + _random.NextDouble());
         }
     }
+
+    /// <summary>
+    /// Applies all new entries, and returns whether a snapshot may leave out old deletions and
+    /// expired values. A comparison that is under way is waited for, because it is brief.
+    /// </summary>
+    private async Task<bool> MayOmitAsync(CancellationToken stop)
+    {
+        while (true)
+        {
+            await follower.CatchUpAsync(stop).ConfigureAwait(false);
+            lock (reader.Gate)
+            {
+                if (!reader.State.FindOmitted(ReadHorizon()).Any())
+                {
+                    return false;
+                }
+            }
+
+            var verdict = JudgeOmission();
+            if (verdict.Hold != ActionHold.Comparing)
+            {
+                await follower.CatchUpAsync(stop).ConfigureAwait(false);
+                return verdict.Allows(OmissionTerms);
+            }
+
+            await Task.Delay(ComparisonCheckInterval, _node.Time, stop).ConfigureAwait(false);
+        }
+    }
+
+    private ActionVerdict JudgeOmission() =>
+        parts.Gates.Judge(topic.Id, $"the removal of old values from topic '{topic.Name}'");
 
     private DeletionHorizon ReadHorizon()
     {

@@ -4,7 +4,7 @@ namespace Gossip.Actors.Runtime;
 internal sealed record LatestParts(
     NodeContext Node, NodeJobs Jobs, StoreAccess Storage, CarriedTopics Topics, NodeFacts Facts,
     DeliveryWatermarks Watermarks, LatestHolds Holds, TopicConditions Conditions,
-    Publisher Publisher, SignalRouter Router)
+    ActionGates Gates, Publisher Publisher, SignalRouter Router)
 {
     public LatestMemory Memory { get; } = new(Node.Options);
 }

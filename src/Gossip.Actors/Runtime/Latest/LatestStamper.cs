@@ -33,14 +33,14 @@ internal sealed class LatestStamper(LatestReader reader, NodeClock clock)
     public PublishOptions Stamp(string key, bool isDeletion, PublishOptions options)
     {
         Check(key);
-        var version = NextVersion(key, LatestWrite.VersionAt(clock.CorrectedTime));
+        var version = NextVersion(key, LatestWrite.VersionAt(clock.Time.GetUtcNow()));
         return options with { Headers = HeadersOf(key, version, isDeletion, options.Headers) };
     }
 
     /// <exception cref="GossipException">latest-….</exception>
     public List<OutgoingMessage> Stamp(IEnumerable<LatestWrite> writes)
     {
-        var now = LatestWrite.VersionAt(clock.CorrectedTime);
+        var now = LatestWrite.VersionAt(clock.Time.GetUtcNow());
         var messages = new List<OutgoingMessage>();
 
         // A write without a version must also win over the earlier ones of its batch. An equal

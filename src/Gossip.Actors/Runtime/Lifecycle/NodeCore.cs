@@ -25,6 +25,7 @@ internal sealed class NodeCore : IAsyncDisposable
     private readonly PublishKeyRecovery _keyRecovery;
     private readonly KnownPeersFile _knownPeers;
     private readonly PeerHistoryUpkeep _peerHistory;
+    private readonly ClockUpkeep _clockUpkeep;
     private readonly FleetProblems _fleetProblems;
     private readonly ForgottenTopics _forgotten;
     private readonly DuplicateTopics _duplicates;
@@ -126,9 +127,15 @@ internal sealed class NodeCore : IAsyncDisposable
             node, Storage, Outputs.Watermarks, Outputs.Facts, Outputs.ReaderWatch,
             Outputs.ReplayHolds, Outputs.Events, host, Messages, new(node, Store),
             new(options, system, Files)));
+        Gates = new(
+            node, Topics, Outputs.Facts, Outputs.Faults, Conditions, Rollbacks, _connectionTable,
+            _router, Calls)
+        {
+            AwaitsCopies = topic => Withdrawals!.AwaitsCopies(topic),
+        };
         var latestParts = new LatestParts(
             node, Jobs, Storage, Topics, Outputs.Facts, Outputs.Watermarks, Outputs.Holds.Latest,
-            Conditions, Publisher, _router);
+            Conditions, Gates, Publisher, _router);
         Latest = new(latestParts, Actors.AreIn);
         var withdrawalHost = new WithdrawalHost(
             node, Outputs.Facts, MessageIds, Publisher, _router,
@@ -142,6 +149,7 @@ internal sealed class NodeCore : IAsyncDisposable
             node, Storage, Outputs.Calls, Outputs.Facts, Outputs.PeerHistory, Outputs.Status,
             _router, Topics, _system.Remove);
         _peerHistory = new(node, Outputs.PeerHistory, PeerAdministration.FindInvited);
+        _clockUpkeep = new(node, Storage.Features.Database);
         _damaged = new(logger);
         var tracer = new EntryTracer(
             node, Storage, Outputs.Faults, Outputs.History, Outputs.Purges, Calls, _router,
@@ -256,6 +264,8 @@ internal sealed class NodeCore : IAsyncDisposable
     public SupervisedMachines Machines { get; }
 
     public TopicConditions Conditions { get; }
+
+    public ActionGates Gates { get; }
 
     public RollbackWatch Rollbacks { get; }
 
@@ -426,6 +436,7 @@ internal sealed class NodeCore : IAsyncDisposable
             Problems.AddSource(() => FindProblemsOf(late)).Refresh();
         }
 
+        await _clockUpkeep.BeginAsync(Jobs, stop).ConfigureAwait(false);
         Jobs.Start(Outputs.ReaderWatch.Job);
         if (MessageIds.Store is { } ids)
         {
@@ -438,6 +449,7 @@ internal sealed class NodeCore : IAsyncDisposable
             await upkeep.BeginAsync(Jobs, stop).ConfigureAwait(false);
         }
 
+        AwaitClockWitness();
         Options.LatestTopics.Select(topic => topic.Name.Value).Concat(_setup.Parts.ActorTopics)
             .ToList().ForEach(Replayed.Add);
         await _connectionTable.Ages.StartAsync().ConfigureAwait(false);
@@ -445,6 +457,10 @@ internal sealed class NodeCore : IAsyncDisposable
         await Latest.BeginAsync(stop).ConfigureAwait(false);
 
         _peerHistory.Start(Jobs);
+
+        // The waits for other nodes run from here, however long the start has taken.
+        AwaitClockWitness();
+        Outputs.Facts.Contact.Start(Context.Now.Elapsed);
 
         // After all actors, so that none misses a peer, and it is known which are barred.
         _connections.Accept();
@@ -464,6 +480,14 @@ internal sealed class NodeCore : IAsyncDisposable
         LogStart();
     }
 
+    private void AwaitClockWitness()
+    {
+        if (Options.IsSite || Outputs.Facts.Members.Remembered.Any(key => key != Self.Did))
+        {
+            Context.Clock.AwaitWitness(Options.Times.CatchUpTimeout);
+        }
+    }
+
     private void WatchProblems()
     {
         Problems.AddSource(Conditions.FindProblems);
@@ -474,9 +498,7 @@ internal sealed class NodeCore : IAsyncDisposable
         Problems.AddSource(EntityFaults.FindProblems);
         Problems.AddSource(Withdrawals.FindProblems);
         Problems.AddSource(() => ClockProblems.Of(Context.Clock.Judge()));
-        Jobs.Start(Job.Every(
-            MemberContact.BeatInterval, "pause-watch", "The node cannot notice pauses",
-            () => Outputs.Facts.Contact.Read(Context.Now)));
+        Problems.AddSource(Gates.FindProblems);
         Problems.AddSource(_fleetProblems.FindProblems);
         Problems.AddSource(_forgotten.FindProblems);
         Problems.AddSource(_duplicates.FindProblems);
@@ -598,6 +620,8 @@ internal sealed class NodeCore : IAsyncDisposable
         await EndAsync(_system.DisposeAsync().AsTask()).ConfigureAwait(false);
         await _knownPeers.Saved.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await _peerHistory.Ended.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await _clockUpkeep.Ended.WaitAsync(deadline.Token)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         Files.CheckAll();
         Actors.Dispose();
         await _setup.DisposeAsync().ConfigureAwait(false);

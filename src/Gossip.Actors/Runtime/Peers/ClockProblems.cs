@@ -15,9 +15,9 @@ internal static class ClockProblems
             yield break;
         }
 
-        var writes = clock.Correction is { } correction
-            ? $"It corrects new deadlines and versions by {ClockOffsets.Show(correction)}."
-            : "It cannot tell the right time, so new deadlines and versions may be wrong.";
+        var writes = clock.IsTimeUnknown
+            ? "It cannot tell the right time, so new deadlines may be too late."
+            : $"It corrects the times that it writes by {ClockOffsets.Show(clock.Correction)}.";
         yield return new(
             NodeProblemCodes.ClockInDoubt,
             $"{CauseOf(clock)} The node takes over no delayed messages, and drops nothing for "

@@ -30,6 +30,12 @@ internal sealed class NodeWithdrawals(
         from withdrawal in topic.Value.List.Summary
         select ProblemOf(withdrawal);
 
+    /// <inheritdoc cref="TopicWithdrawals.AwaitsCopies"/>
+    public bool AwaitsCopies(TopicId topic) =>
+        facts.DeliveryOf(topic) is { } delivery && TopicWithdrawals.MayBeNeeded(delivery)
+        && Find(topic) is { } joined
+        && Track(joined).List.AwaitsCopies(delivery, node.Options.Times.CatchUpTimeout);
+
     /// <summary>Returns the withdrawn messages of all topics, as they are now.</summary>
     /// <exception cref="GossipException">store-…, stopped.</exception>
     public async Task<List<Withdrawal>> ListAsync(CancellationToken stop)
@@ -133,9 +139,7 @@ internal sealed class NodeWithdrawals(
         JoinedTopic topic, bool isComplete, Func<TopicWithdrawals, Task<T>> use,
         CancellationToken stop)
     {
-        var window = node.Options.Retention.MessageIdWindow;
-        var (list, turn) = _tracked.GetOrAdd(
-            topic, _ => new(new(storage.Store, new(topic.Id, topic.Name), host, window), new(1)));
+        var (list, turn) = Track(topic);
         await turn.WaitAsync(stop).ConfigureAwait(false);
         try
         {
@@ -150,6 +154,13 @@ internal sealed class NodeWithdrawals(
         {
             turn.Release();
         }
+    }
+
+    private Tracked Track(JoinedTopic topic)
+    {
+        var window = node.Options.Retention.MessageIdWindow;
+        return _tracked.GetOrAdd(
+            topic, _ => new(new(storage.Store, new(topic.Id, topic.Name), host, window), new(1)));
     }
 
     private sealed record Tracked(TopicWithdrawals List, SemaphoreSlim Turn);

@@ -7,8 +7,8 @@ namespace Gossip.Actors.Runtime;
 /// <summary>
 /// Keeps the list of a topic's withdrawn messages, and works it off: messages of a fork are
 /// published again by their author, and all others wait for an operator. A message leaves the list
-/// when the topic has a copy of it, or when it is discarded. Only <see cref="Summary"/> is
-/// thread-safe.
+/// when the topic has a copy of it, or when it is discarded. Only <see cref="Summary"/> and
+/// <see cref="AwaitsCopies"/> are thread-safe.
 /// </summary>
 internal sealed class TopicWithdrawals(
     IEntryStore store, TopicRef topic, IWithdrawalHost host, TimeSpan idWindow)
@@ -27,11 +27,26 @@ internal sealed class TopicWithdrawals(
     private StatusView.Delivery? _reviewed;
     private TimeSpan _completedAt;
 
+    /// <summary>The forks that count, and when the last of them was found.</summary>
+    private volatile Forks _forks = new([], null);
+
     public ImmutableArray<Withdrawal> Summary { get; private set; } = [];
 
     /// <summary>Whether a topic can have withdrawn entries.</summary>
     public static bool MayBeNeeded(StatusView.Delivery delivery) =>
         !delivery.Revoked.IsEmpty || delivery.Closures.Any(closure => !closure.Proof.IsEnd);
+
+    /// <summary>
+    /// Whether a fork has withdrawn messages whose copies may still arrive. That is also true for a
+    /// while after a fork was found, because only other nodes may hold one of its branches.
+    /// </summary>
+    public bool AwaitsCopies(StatusView.Delivery delivery, TimeSpan patience)
+    {
+        var forks = _forks;
+        return !ForksIn(delivery).All(forks.Slots.Contains)
+            || host.Now.Elapsed - forks.FoundAt < patience
+            || Summary.Any(withdrawal => withdrawal.Cause == WithdrawalCause.Fork);
+    }
 
     /// <summary>Updates the list from the store.</summary>
     /// <param name="delivery">The topic's present state.</param>
@@ -58,6 +73,10 @@ internal sealed class TopicWithdrawals(
         _completedAt = isComplete ? host.Now.Elapsed : _completedAt;
         _reviewed = delivery;
         Summarize();
+        if (!ForksIn(delivery).All(_forks.Slots.Contains))
+        {
+            _forks = new([.. ForksIn(delivery)], host.Now.Elapsed);
+        }
     }
 
     /// <summary>Publishes own messages of forks again, and returns others to their authors.
@@ -202,6 +221,9 @@ internal sealed class TopicWithdrawals(
         }
     }
 
+    private IEnumerable<Dot> ForksIn(StatusView.Delivery delivery) => delivery.Closures
+        .Where(IsCountedFork).Select(fork => new Dot(fork.Log, delivery.EndOf(fork.Log)));
+
     /// <summary>An attestation would change its meaning if another node published it.</summary>
     private bool IsCountedFork(LogClosure closure) => !closure.Proof.IsEnd
         && (topic.Name == SystemTopic.Trust
@@ -285,4 +307,6 @@ internal sealed class TopicWithdrawals(
            select new Withdrawal(
                topic.Name.Value, counts.Key.Author.ToString(), counts.Key.Cause, counts.Sum()),
     ];
+
+    private sealed record Forks(HashSet<Dot> Slots, TimeSpan? FoundAt);
 }

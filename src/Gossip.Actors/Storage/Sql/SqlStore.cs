@@ -378,6 +378,12 @@ public abstract class SqlStore
     Task IEntryAgeStore.WriteOutagesAsync(string outages, CancellationToken stop) =>
         Writer.WriteBesideTailAsync((session, _) => session.SetMeta("outages", outages), stop);
 
+    internal Task<string?> ReadClockDoubtAsync(CancellationToken stop) =>
+        _reads.ReadBesideTailAsync(session => session.GetMeta("clock_doubt"), stop);
+
+    internal Task WriteClockDoubtAsync(string? doubt, CancellationToken stop) =>
+        Writer.WriteBesideTailAsync((session, _) => session.SetMeta("clock_doubt", doubt), stop);
+
     public Task<StoreStatistics> StatisticsAsync(TopicId topic, CancellationToken stop) =>
         _reads.ReadAsync(topic, session => SqlQueries.Statistics(session, topic), stop);
 

@@ -7,6 +7,8 @@ internal sealed class SimulatedProcess
 {
     private readonly Cluster _cluster;
     private readonly ClockJudge _judge = new();
+    private PauseHistory _pauses = new();
+    private ClockReading? _lastStep;
     private bool _hasRolledBack;
 
     public SimulatedProcess(Cluster cluster, SimulatedNode node, AccidentLedger ledger)
@@ -46,6 +48,7 @@ internal sealed class SimulatedProcess
         };
         var guards = asksPeers && Mutation is not UnconfirmedLogs;
         Node.RiskOf = topic => guards && stored.Contains(topic) ? risk : null;
+        Contact = Contact with { ResumedAt = Now.Elapsed };
         Node.Start();
     }
 
@@ -72,7 +75,13 @@ internal sealed class SimulatedProcess
 
     public void Step()
     {
-        Contact = Contact.At(Now);
+        if (_lastStep is { } last)
+        {
+            _pauses = _pauses.After(last, Now);
+        }
+
+        _lastStep = Now;
+        Contact = Contact.After(_pauses);
         Schedules?.Step();
         Withdrawals.Step();
     }

@@ -22,8 +22,8 @@ internal sealed class SimulatedSchedules(SimulatedProcess process, AccidentLedge
 
     private readonly ScheduleQueue _queue = new(process.Node.Did);
 
-    private readonly ScheduleGate _gate =
-        new(process.Node.Did, process.Node.Options.Times.CatchUpTimeout);
+    private readonly ActionGate _actions = new(process.Node.Options.Times.CatchUpTimeout);
+    private readonly ScheduleGate _gate = new(process.Node.Did);
 
     private readonly LatestReader _reader = new(
         process.Node.Disk.Store, Topic, new(TimeSpan.Zero, []), () => process.Now.Elapsed);
@@ -45,7 +45,7 @@ internal sealed class SimulatedSchedules(SimulatedProcess process, AccidentLedge
 
     public void PutValue(string key, TimeSpan timeToLive)
     {
-        var expiresAt = process.Clock.Now + (long)timeToLive.TotalMilliseconds;
+        var expiresAt = process.Clock.Latest + (long)timeToLive.TotalMilliseconds;
         Write(ValuePrefix + key, null, MessageExpiry.Header, $"{expiresAt}");
     }
 
@@ -53,7 +53,7 @@ internal sealed class SimulatedSchedules(SimulatedProcess process, AccidentLedge
     {
         ReadTopic();
         var copies = Node.Record.Topics[Topic].Copies;
-        var situation = new ScheduleGate.Situation(process.Clock, process.Contact, copies)
+        var situation = new ActionGate.Situation(process.Clock, process.Contact, copies)
         {
             RemembersMembers = true,
             IsRestored = process.IsRestored,
@@ -66,16 +66,17 @@ internal sealed class SimulatedSchedules(SimulatedProcess process, AccidentLedge
         }
 
         var skipsGate = process.Mutation is UnnoticedPause;
-        var uncompared = _gate.FindUncompared(situation);
-        if (uncompared.Count > 0 && !skipsGate)
+        var verdict = _actions.Judge(situation);
+        var isAllowed = _gate.CreateFilter(verdict);
+        if (!verdict.Uncompared.IsEmpty && !skipsGate)
         {
-            CompareWith(uncompared);
+            CompareWith([.. verdict.Uncompared]);
             return;
         }
 
         var due = _queue.FindDue(
             situation.Now,
-            turn => (skipsGate && turn.IsNew) || _gate.Allows(turn, situation), BatchMax);
+            turn => (skipsGate && turn.MadeAt is not null) || isAllowed(turn), BatchMax);
         foreach (var terms in due.Select(turn => turn.Terms))
         {
             ledger.NotePublished(terms, Node);

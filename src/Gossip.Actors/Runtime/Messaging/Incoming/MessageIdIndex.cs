@@ -25,7 +25,7 @@ internal sealed class MessageIdIndex(
     public async Task<IdentifiedMessage[][]> FindAsync(
         TopicRef topic, UInt128[] hashes, bool ignoresWindow, CancellationToken stop)
     {
-        var now = node.Now.UnixMilliseconds;
+        var times = node.Clock.ReadRecentClocks(node.Options.Retention.MessageIdWindow);
         try
         {
             var found = Store is null
@@ -39,8 +39,10 @@ internal sealed class MessageIdIndex(
             throw CallErrors.Of(e);
         }
 
-        bool IsKnown(IdentifiedMessage stored) =>
-            Counts(topic.Name, ignoresWindow ? stored.Time : now, stored);
+        // The first attempt may have been dated by a clock that was wrong, here or on a member.
+        bool IsKnown(IdentifiedMessage stored) => ignoresWindow
+            ? Counts(topic.Name, stored.Time, stored)
+            : Array.Exists(times, now => Counts(topic.Name, now, stored));
     }
 
     /// <summary>Waits until the entries of some messages are delivered, or for a time.</summary>

@@ -37,7 +37,7 @@ internal sealed class BatchWriter(MessageTypes types, GossipLimitOptions sizes, 
         TopicName topic, IEnumerable<OutgoingMessage> messages, PublishOptions options,
         HandlerMessageIds? handler)
     {
-        var now = clock.CorrectedTime;
+        var now = WriteTime.Read(clock);
         var serialized = messages.Select(message =>
         {
             ArgumentNullException.ThrowIfNull(message);
@@ -65,7 +65,7 @@ internal sealed class BatchWriter(MessageTypes types, GossipLimitOptions sizes, 
     /// </exception>
     public static Payload Serialize(
         object message, Type declared, PublishOptions options, MessageTypes types,
-        DateTimeOffset now)
+        WriteTime now)
     {
         ArgumentNullException.ThrowIfNull(message);
         Payload payload;
@@ -88,11 +88,11 @@ internal sealed class BatchWriter(MessageTypes types, GossipLimitOptions sizes, 
     }
 
     /// <summary>Most messages have no deadline, and should not pay for judging the clock.</summary>
-    private DateTimeOffset TimeFor(PublishOptions options) =>
-        options is { HasDelay: false, TimeToLive: null } ? default : clock.CorrectedTime;
+    private WriteTime TimeFor(PublishOptions options) =>
+        options is { HasDelay: false, TimeToLive: null } ? default : WriteTime.Read(clock);
 
     private OutgoingPayload Serialize(
-        object message, Type declared, PublishOptions options, DateTimeOffset now)
+        object message, Type declared, PublishOptions options, WriteTime now)
     {
         var payload = Serialize(message, declared, options, types, now);
         var corrected = ContentTypeCorrection.Apply(message, payload, options, types);

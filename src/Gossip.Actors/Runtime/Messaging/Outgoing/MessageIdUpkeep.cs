@@ -65,12 +65,14 @@ internal sealed class MessageIdUpkeep(
             members.Renew(link.Peer, now);
         }
 
-        var window = (long)node.Options.Retention.MessageIdWindow.TotalMilliseconds;
-        await store.ExpireIdsAsync(now - window, stop).ConfigureAwait(false);
+        var window = node.Options.Retention.MessageIdWindow;
+        var earliest = node.Clock.ReadRecentClocks(window).Min();
+        var windowStart = earliest - (long)window.TotalMilliseconds;
+        await store.ExpireIdsAsync(windowStart, stop).ConfigureAwait(false);
         if (!IsCatchingUp())
         {
             var authors = await store.ReadIdAuthorsAsync(stop).ConfigureAwait(false);
-            members.Expire(now - window, authors);
+            members.Expire(windowStart, authors);
         }
     }
 }

@@ -10,7 +10,7 @@ namespace Gossip.Actors.Runtime;
 internal static class OutgoingHeaders
 {
     /// <exception cref="GossipException">payload-header-invalid.</exception>
-    public static Payload Add(Payload payload, PublishOptions options, DateTimeOffset now)
+    public static Payload Add(Payload payload, PublishOptions options, WriteTime time)
     {
         var added = (options.Headers?.Count ?? 0) + (options.PartitionKey is null ? 0 : 1)
             + (options.Subject is null ? 0 : 1) + (options.TimeToLive is null ? 0 : 1)
@@ -34,7 +34,7 @@ internal static class OutgoingHeaders
         AddIfMissing(Buckets.KeyHeader, options.PartitionKey);
         AddIfMissing(Payload.SubjectHeader, options.Subject);
         AddIfMissing(Payload.DelayKeyHeader, options.DelayKey);
-        var due = After(now, options.Delay ?? TimeSpan.Zero);
+        var due = After(time.Now, options.Delay ?? TimeSpan.Zero);
         if (options.HasDelay)
         {
             // Rounded up to milliseconds, because the message must not be early.
@@ -44,7 +44,8 @@ internal static class OutgoingHeaders
 
         if (options.TimeToLive is { } timeToLive)
         {
-            AddIfMissing(MessageExpiry.Header, MessageExpiry.Format(After(due, timeToLive)));
+            var expiry = After(After(due, time.Lead), timeToLive);
+            AddIfMissing(MessageExpiry.Header, MessageExpiry.Format(expiry));
         }
 
         return payload with { Headers = all.DrainToImmutable() };

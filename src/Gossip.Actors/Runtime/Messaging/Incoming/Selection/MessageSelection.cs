@@ -33,6 +33,11 @@ internal sealed class MessageSelection(
     /// <exception cref="GossipException">store-…, stopped.</exception>
     public async ValueTask<IncomingEntry> SelectAsync(DeliveredEntry entry, CancellationToken stop)
     {
+        if (policy.HidesExpired && expiry!.AwaitsWitness)
+        {
+            await expiry.WaitForWitnessAsync(entry.Entry.Payloads, stop).ConfigureAwait(false);
+        }
+
         var selected = Select(entry);
         if (policy.HasCursors)
         {

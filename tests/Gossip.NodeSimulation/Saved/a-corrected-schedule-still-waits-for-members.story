@@ -1,6 +1,5 @@
-# B's clock is corrected just as B loses its only member. It then publishes its own schedule without
-# the wait of 15 seconds that the manual promises for a node that is alone.
-expect delays.no-wait-alone after=clock
+# B's clock is corrected just as B loses its only member. Storing the corrected due time does not
+# make the schedule a new one, so B waits for 15 seconds before it publishes the message.
 seed 59
 members A B
 feature delays

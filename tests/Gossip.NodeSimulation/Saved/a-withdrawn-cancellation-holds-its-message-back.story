@@ -1,10 +1,9 @@
 # A cancels a message, and B stores that. A returns to an image, and C, which was cut off, lets it
-# continue its log. The fork withdraws the cancellation, so B lists the message again. B publishes
-# it, although it holds the withdrawn cancellation.
+# continue its log. The fork withdraws the cancellation, so B lists the message again. B does not
+# publish it while it waits for the copy of the cancellation.
 seed 1
 members A B C
 feature delays
-expect delays.canceled-published.undone after=image,clone
 5.000 delays.schedule at=B key=k1 n=1 delay=90 acks=2
 7.000 delays.cancel at=A key=k2
 10.000 partition at=C from=A reset for=13

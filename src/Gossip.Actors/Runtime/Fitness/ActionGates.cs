@@ -1,0 +1,158 @@
+using System.Collections.Concurrent;
+using Gossip.Actors.Protocol;
+
+namespace Gossip.Actors.Runtime;
+
+/// <summary>
+/// Keeps an <see cref="ActionGate"/> for each topic that is asked about, starts the comparisons for
+/// which it waits, and reports a wait that has no bound as a problem. Thread-safe.
+/// </summary>
+internal sealed class ActionGates(
+    NodeContext node, CarriedTopics topics, NodeFacts facts, TopicFaults faults,
+    TopicConditions conditions, RollbackWatch rollbacks, ConnectionTable connections,
+    SignalRouter router, MachineCalls calls)
+{
+    /// <summary>The shortest time between two requests for a comparison with one member.</summary>
+    private static readonly TimeSpan ComparisonInterval = TimeSpan.FromSeconds(1);
+
+    private readonly ConcurrentDictionary<TopicId, Tracked> _tracked = new();
+    private readonly Lock _gate = new();
+    private readonly Dictionary<Did, (Task Round, TimeSpan At)> _comparisons = [];
+
+    /// <summary>Whether a fork has withdrawn writes of a topic whose copies have not arrived.
+    /// </summary>
+    public required Func<TopicId, bool> AwaitsCopies { get; init; }
+
+    private TimeSpan Patience => node.Options.Times.CatchUpTimeout;
+
+    /// <summary>
+    /// Judges a topic. Call it only when a step is due, after reading what it depends on, and again
+    /// at least every few seconds while the step waits.
+    /// </summary>
+    /// <param name="topic">The topic that decides about the step.</param>
+    /// <param name="steps">What waits, as in "the due messages of topic 'orders'".</param>
+    public ActionVerdict Judge(TopicId topic, string steps)
+    {
+        var tracked = _tracked.GetOrAdd(topic, _ => new(new(Patience)));
+        ActionVerdict verdict;
+        lock (tracked.Turn)
+        {
+            verdict = tracked.Gate.Judge(ReadSituation(topic));
+            tracked.Note(verdict, steps);
+        }
+
+        foreach (var member in verdict.Uncompared)
+        {
+            Compare(member, topic, verdict.Situation.Now);
+        }
+
+        return verdict;
+    }
+
+    public IEnumerable<NodeProblem> FindProblems()
+    {
+        var now = node.Now.Elapsed;
+        foreach (var (topic, tracked) in _tracked)
+        {
+            if (!topics.Has(topic))
+            {
+                _tracked.TryRemove(topic, out _);
+            }
+            else if (tracked.Wait is { } wait && now - wait.AskedAt <= ActionGate.IdleTime
+                && now - wait.Since > 2 * Patience)
+            {
+                yield return ProblemOf(topics.NameOf(topic), wait);
+            }
+        }
+    }
+
+    private static NodeProblem ProblemOf(TopicName topic, Wait wait)
+    {
+        var (cause, remedy) = wait.Hold switch
+        {
+            ActionHold.Withdrawn => (
+                "A fork has withdrawn writes that may affect them.",
+                "Connect the author of those writes, or run: gossip withdrawn list"),
+            ActionHold.StoreFails => (
+                "Its store has failed, so it may have missed writes that affect them.",
+                "Repair the store, for example by freeing disk space."),
+            _ => (
+                "It is still fetching writes that may affect them.",
+                "Wait, or check the connections with: gossip peers"),
+        };
+        var message = $"The node holds back {wait.Steps}. {cause}";
+        return new(NodeProblemCodes.ActionsHeld, message, remedy)
+        {
+            Topic = topic.Value,
+            Area = ProblemArea.Topic,
+        };
+    }
+
+    private ActionGate.Situation ReadSituation(TopicId topic)
+    {
+        var source = CompanionTopics.SourceOf(topics.NameOf(topic)) ?? topic;
+        var isPublic = topics.Has(source) && topics.NameOf(source).IsPublic;
+        var writers = isPublic ? ReadAccess.Everyone : topics.WritersOf(topic);
+        var isReceiving = conditions.Check(topic).IsSyncing;
+        var contact = facts.Contact.Read(node.Clock.Pauses).Among(writers.Allow);
+        var clock = node.Clock.Judge();
+        var unnamed = connections.All
+            .Where(link => link.ProbeAnswer is null && contact.Links.ContainsKey(link.Id));
+        return new(clock, contact, facts.HoldingsOf(topic)?.Copies ?? [])
+        {
+            RemembersMembers =
+                facts.Members.Remembered.Any(key => key != node.Self.Did && writers.Allow(key)),
+            Unnamed = [.. unnamed.Select(link => link.Peer)],
+            IsRestored = rollbacks.IsRestored || rollbacks.IsRecovering,
+            StoreFailedAt = clock.Reading.Elapsed - faults.MeasureSinceFailure(topic),
+            IsStoreFailing = faults.Of(topic) is not null,
+            IsReceiving = isReceiving,
+            AwaitsCopies = AwaitsCopies(topic),
+        };
+    }
+
+    /// <summary>The regular rounds take one peer at a time. The gate sees the result.</summary>
+    private void Compare(Did member, TopicId topic, TimeSpan now)
+    {
+        lock (_gate)
+        {
+            var ended = _comparisons.Where(asked => asked.Value.Round.IsCompleted
+                && now - asked.Value.At >= ComparisonInterval);
+            ended.ToList().ForEach(asked => _comparisons.Remove(asked.Key));
+            if (!_comparisons.ContainsKey(member))
+            {
+                _comparisons[member] = (CompareAsync(member, topic), now);
+            }
+        }
+    }
+
+    private async Task CompareAsync(Did member, TopicId topic)
+    {
+        // A member names its topics before it answers this.
+        foreach (var link in connections.All.Where(l => l.Peer == member && l.ProbeAnswer is null))
+        {
+            router.Tell(new Signal.ProbeAsked(link.Id, [topic]));
+        }
+
+        Task round = calls.SyncAsync(member, method: null, node.Stopping);
+        await round.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    private sealed record Wait(ActionHold Hold, string Steps, TimeSpan Since, TimeSpan AskedAt);
+
+    private sealed class Tracked(ActionGate gate)
+    {
+        public Lock Turn { get; } = new();
+
+        public ActionGate Gate => gate;
+
+        public Wait? Wait { get; private set; }
+
+        public void Note(ActionVerdict verdict, string steps)
+        {
+            var now = verdict.Situation.Now;
+            var since = now - Wait?.AskedAt <= ActionGate.IdleTime ? Wait!.Since : now;
+            Wait = verdict.Hold == ActionHold.None ? null : new(verdict.Hold, steps, since, now);
+        }
+    }
+}
