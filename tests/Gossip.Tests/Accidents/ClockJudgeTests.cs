@@ -5,6 +5,7 @@ using Gossip.Tests.Protocol;
 namespace Gossip.Tests.Accidents;
 
 [Row("G34")]
+[Row("G42")]
 public sealed class ClockJudgeTests
 {
     private const long Today = 1_800_000_000_000;
@@ -26,7 +27,8 @@ public sealed class ClockJudgeTests
 
         var verdict = _judge.Judge(At(1));
 
-        Assert.Equal((isInDoubt, correction), (verdict.IsInDoubt, verdict.Correction));
+        Assert.Equal((isInDoubt, correction ?? 0), (verdict.IsInDoubt, verdict.Correction));
+        Assert.Equal(isInDoubt && correction is null, verdict.IsTimeUnknown);
     }
 
     [Fact]
@@ -71,7 +73,7 @@ public sealed class ClockJudgeTests
         _judge.Judge(At(1));
 
         // The machine may have been suspended, which only a new sample can tell.
-        Assert.Null(_judge.Judge(At(2, Hour)).Correction);
+        Assert.True(_judge.Judge(At(2, Hour)).IsTimeUnknown);
         var sample = new ClockSample(-Hour, Today, TimeSpan.FromSeconds(3));
         _judge.SetWitnesses([new(Some.Author(0), null, sample, IsHub: false)], At(3, Hour));
 
@@ -118,6 +120,94 @@ public sealed class ClockJudgeTests
 
         Assert.Equal(isOmitted, horizon.Omits(new("deleted", 1, default, 0, deleted)));
         Assert.Equal(isOmitted, horizon.Omits(new("expired", 1, default, 0, expired)));
+    }
+
+    [Fact]
+    public void After_a_jump_back_a_node_writes_the_later_time_and_judges_by_the_earlier()
+    {
+        _judge.Judge(At(0));
+
+        var verdict = _judge.Judge(At(0, -Hour));
+
+        Assert.Equal((Today, Today), (verdict.Now, verdict.Latest));
+        Assert.Equal(Today - Hour, verdict.ExpiredBy);
+    }
+
+    [Theory]
+    [InlineData(false, Hour)]
+    [InlineData(true, 0)]
+    public void A_peer_that_is_ahead_extends_lifetimes_only_if_this_clock_was_never_confirmed(
+        bool wasConfirmed, long lead)
+    {
+        SetWitnesses(wasConfirmed ? [0] : []);
+        SetWitnesses(Hour);
+
+        var verdict = _judge.Judge(At(0));
+
+        Assert.Equal((Today, Today + lead), (verdict.Now, verdict.Latest));
+    }
+
+    [Fact]
+    public void The_time_is_unreliable_after_a_start_until_a_witness_or_the_timeout()
+    {
+        _judge.AwaitWitness(TimeSpan.FromSeconds(15));
+        Assert.False(_judge.Judge(At(0)).IsReliable);
+
+        SetWitnesses(0);
+        Assert.True(_judge.Judge(At(0)).IsReliable);
+
+        var alone = new ClockJudge();
+        alone.AwaitWitness(TimeSpan.FromSeconds(15));
+        Assert.True(alone.Judge(At(15)).IsReliable);
+    }
+
+    [Theory]
+    [InlineData(Hour)]
+    [InlineData(-Hour)]
+    public void A_node_stays_outvoted_through_restarts_until_its_clock_is_corrected(long offset)
+    {
+        SetWitnesses(offset, offset);
+
+        var (again, now) = Restart(_judge, At(1), downtime: 5);
+        ClockReading later = new(TimeSpan.FromDays(1), now.UnixMilliseconds + (24 * Hour));
+
+        Assert.Equal(offset, again.Judge(later).Correction);
+        var (third, thirdStart) = Restart(again, later, downtime: 5);
+        Assert.Equal(offset, third.Judge(thirdStart).Correction);
+        var (corrected, start) = Restart(again, later, downtime: 5, offset);
+        Assert.False(corrected.Judge(start).IsInDoubt);
+    }
+
+    [Fact]
+    public void A_restart_neither_ends_nor_renews_the_ten_minutes_after_a_jump()
+    {
+        _judge.Judge(At(0));
+        _judge.Judge(At(0, Hour));
+
+        var (again, now) = Restart(_judge, At(500, Hour), downtime: 1);
+
+        Assert.Equal(now.UnixMilliseconds - Hour, again.Judge(now).ExpiredBy);
+        ClockReading settled = new(TimeSpan.FromSeconds(100), now.UnixMilliseconds + 100_000);
+        Assert.False(again.Judge(settled).IsInDoubt);
+    }
+
+    [Theory]
+    [InlineData(null)]
+    [InlineData("")]
+    [InlineData("2 1 1 - -")]
+    [InlineData("1 x 1 - -")]
+    public void A_stored_doubt_of_another_format_is_ignored(string? text) =>
+        Assert.Null(ClockDoubt.Parse(text));
+
+    /// <summary>Returns the judge of the next run, and its first reading.</summary>
+    private static (ClockJudge Judge, ClockReading Start) Restart(
+        ClockJudge judge, ClockReading end, int downtime, long step = 0)
+    {
+        var stored = judge.DescribeDoubt(end)!.Format();
+        ClockReading start = new(TimeSpan.Zero, end.UnixMilliseconds + (downtime * 1000L) + step);
+        var next = new ClockJudge();
+        next.Restore(ClockDoubt.Parse(stored)!, start);
+        return (next, start);
     }
 
     private static ClockReading At(int seconds, long error = 0) =>

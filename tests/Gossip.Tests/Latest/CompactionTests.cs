@@ -81,7 +81,10 @@ public sealed class CompactionTests
     {
         var time = new ShiftedClock();
         await using var cluster = new Cluster { Tune = Hurried, Time = _ => time };
-        var a = await cluster.StartAsync("a", null);
+        var a = await cluster.StartAsync("a", options => options with
+        {
+            Times = options.Times with { CatchUpTimeout = TimeSpan.FromMilliseconds(250) },
+        });
         var away = await cluster.StartAsync("away", null, a);
         var values = await a.OpenLatestAsync<string>(Topic);
         var stale = await away.OpenLatestAsync<string>(Topic);
@@ -90,9 +93,10 @@ public sealed class CompactionTests
         await cluster.StopAsync(away);
         var deletion = await values.DeleteAsync("gone");
         time.Skip(TimeSpan.FromHours(25));
-        await values.SnapshotAsync();
+
+        // After this pause, the node first waits for its member.
+        await SnapshotUntilForgottenAsync(values, "gone");
         await UntilDeletedAsync(a, deletion);
-        Assert.Null(await values.GetVersionAsync("gone"));
         await cluster.StopAsync(a);
 
         // It even lists the old value in a snapshot of its own before it learns anything.
@@ -108,6 +112,32 @@ public sealed class CompactionTests
         await stale.BecomesAsync("kept=1 new=1");
         Assert.True(await changes.MoveNextAsync());
         Assert.Equal(new("gone", null), changes.Current);
+    }
+
+    [Fact]
+    [Row("G42")]
+    public async Task A_node_that_may_have_missed_writes_forgets_no_deletion()
+    {
+        var time = new ShiftedClock();
+        await using var cluster = new Cluster { Time = _ => time };
+        var a = await cluster.StartAsync("a", options => options with
+        {
+            Times = options.Times with { CatchUpTimeout = TimeSpan.FromMinutes(10) },
+        });
+        var away = await cluster.StartAsync("away", null, a);
+        var values = await a.OpenLatestAsync<string>(Topic);
+        await values.DeleteAsync("gone");
+        await cluster.StopAsync(away);
+        await HubAndSites.UntilAsync(
+            () => a.Peers().All(peer => peer.State != "connected"), "the member has left");
+        time.Skip(TimeSpan.FromHours(25));
+
+        await values.SnapshotAsync();
+        Assert.NotNull(await values.GetVersionAsync("gone"));
+
+        await cluster.StartAsync("away", null, a);
+        await Cluster.CompareAsync(a, peers: 1);
+        await SnapshotUntilForgottenAsync(values, "gone");
     }
 
     [Theory]
@@ -297,6 +327,15 @@ public sealed class CompactionTests
         Assert.Equal([1, 2], handled.Order());
         Assert.Equal(0, Assert.Single(node.Groups.Measure()).Status.DeadLetters);
     }
+
+    private static Task SnapshotUntilForgottenAsync(ILatestValues<string> values, string key) =>
+        Cluster.UntilAsync(
+            async () =>
+            {
+                await values.SnapshotAsync();
+                return await values.GetVersionAsync(key) is null;
+            },
+            () => "the deletion is not forgotten");
 
     private static async Task UntilSmallerAsync(GossipNode node, long bound)
     {

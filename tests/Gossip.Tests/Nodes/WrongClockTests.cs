@@ -51,7 +51,9 @@ public sealed class WrongClockTests
         await OffsetAsync(peer, days: 400);
         await OffsetAsync(wrong, days: -400);
 
+        // The peer is no member, so only the operator can say which of the two times is right.
         clock.Shift = TimeSpan.Zero;
+        Assert.True(wrong.ConfirmClock());
         await Cluster.PublishAsync(wrong, "corrected");
 
         await OffsetAsync(peer, days: 0);

@@ -209,7 +209,7 @@ internal sealed class ClockJudge
         var earliest = Math.Min(0, dissenters.Min(dissenter => dissenter.Offset));
         var latest = Math.Max(correction, dissenters.Max(dissenter => dissenter.Offset));
 
-        // A clock that has run evenly since a majority agreed with it is not the one that is behind.
+        // A clock that has run evenly since a majority agreed with it cannot be behind.
         var mayBeBehind = measured is null && !Agree(origin, _agreedOrigin);
 
         // The result of a vote must outlast it, because its witnesses leave one at a time.

@@ -20,6 +20,21 @@ internal static class MessageExpiry
             ? DateTimeOffset.FromUnixTimeMilliseconds(milliseconds)
             : null;
 
+    /// <summary>Returns a message whose expiry, if it has one, is later by some milliseconds.
+    /// </summary>
+    public static Payload Postpone(Payload payload, long milliseconds)
+    {
+        if (milliseconds == 0 || Of(payload) is not { } expiry)
+        {
+            return payload;
+        }
+
+        var moved = expiry.ToUnixTimeMilliseconds() + milliseconds;
+        var others = payload.Headers.RemoveAll(header => header.Key == Header);
+        var text = Math.Min(moved, ProtocolLimits.TimeMax).ToString(CultureInfo.InvariantCulture);
+        return payload with { Headers = others.Add(new(Header, text)) };
+    }
+
     public static string Format(DateTimeOffset time) =>
         time.ToUnixTimeMilliseconds().ToString(CultureInfo.InvariantCulture);
 }

@@ -87,7 +87,7 @@ internal sealed class ActionGate(TimeSpan patience)
         TimeSpan now, TimeSpan blindUntil, TimeSpan? aloneSince, bool isComparing)
     {
         var isConfirmed = aloneSince is null && !isComparing;
-        if (isConfirmed || now - _askedAt > IdleTime || blindUntil > _askedAt)
+        if (isConfirmed || now - _askedAt > IdleTime || blindUntil >= _askedAt)
         {
             (_comparedFor, _unconfirmedSince) = (TimeSpan.Zero, null);
         }
@@ -120,10 +120,11 @@ internal sealed class ActionGate(TimeSpan patience)
         /// <summary>Whether the node knows that its store was restored.</summary>
         public bool IsRestored { get; init; }
 
-        /// <summary>When the topic last failed to store something.</summary>
+        /// <summary>When the topic last failed to store something, or recovered from that.
+        /// </summary>
         public TimeSpan? StoreFailedAt { get; init; }
 
-        /// <summary>Whether it has stored nothing since then.</summary>
+        /// <summary>Whether it has stored nothing since its last failure.</summary>
         public bool IsStoreFailing { get; init; }
 
         /// <summary>Whether the node is still fetching or applying entries of the topic.</summary>

@@ -24,8 +24,9 @@ internal sealed class TopicFaults(TimeProvider time)
         try
         {
             await commit.ConfigureAwait(false);
-            if (_isAny)
+            if (_isAny && _faults.ContainsKey(topic))
             {
+                _failedAt[topic] = time.GetTimestamp();
                 _faults.TryRemove(topic, out _);
             }
         }
@@ -38,8 +39,7 @@ internal sealed class TopicFaults(TimeProvider time)
         }
     }
 
-    /// <summary>Returns the time since the last failure, also after a recovery; null without one.
-    /// </summary>
+    /// <summary>Returns the time since the last failure or recovery; null without any.</summary>
     public TimeSpan? MeasureSinceFailure(TopicId topic) =>
         _failedAt.TryGetValue(topic, out var at) ? time.GetElapsedTime(at) : null;
 

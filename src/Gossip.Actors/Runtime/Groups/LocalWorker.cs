@@ -195,18 +195,18 @@ internal sealed class LocalWorker(
     private async ValueTask<ImmutableArray<GroupDelivery>> FinishExpiredAsync(
         ImmutableArray<GroupDelivery> fetched)
     {
-        if (groups.Reader.Expiry.AwaitsWitness)
-        {
-            var messages = fetched.Select(delivery => delivery.Entry.Payloads[delivery.Index]);
-            await groups.Reader.Expiry
-                .WaitForWitnessAsync(messages.TakeWhile(_ => !IsLeaving), CancellationToken.None)
-                .ConfigureAwait(false);
-        }
-
         HashSet<long>? expired = null;
         foreach (var delivery in fetched)
         {
             var message = delivery.Entry.Payloads[delivery.Index];
+            if (message.HeaderOf(MessageExpiry.Header) is null)
+            {
+                continue;
+            }
+
+            var postponement = await groups.Reader.Expiry
+                .PrepareAsync(delivery.Entry.Entry, CancellationToken.None).ConfigureAwait(false);
+            message = MessageExpiry.Postpone(message, postponement);
             if (groups.Reader.Expiry.PassesOver(message, decidesForOthers: true))
             {
                 expired ??= [];

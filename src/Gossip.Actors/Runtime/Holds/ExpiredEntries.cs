@@ -64,10 +64,12 @@ internal sealed class ExpiredEntries(NodeContext node, IEntryStore store, Replay
 
     /// <summary>
     /// An expired latest value still hides older ones, also for peers that this node serves. An
-    /// entry without messages, such as an erased one, does not hold up those after it.
+    /// entry without messages, such as an erased one, does not hold up those after it. If the
+    /// author's clock was never set, the header does not say when a message expires.
     /// </summary>
     private static long ExpiryOf(Entry entry) => entry.Payloads
         .Select(payload => payload.HeaderOf(LatestHeaders.Key) is null
+            && !ClockJudge.WasNeverSet(entry.Header.Time)
             ? MessageExpiry.Of(payload)?.ToUnixTimeMilliseconds() ?? Never
             : Never)
         .DefaultIfEmpty(0).Max();

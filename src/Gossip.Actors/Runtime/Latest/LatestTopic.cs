@@ -13,6 +13,7 @@ internal sealed class LatestTopic : IAsyncDisposable
 
     private readonly LatestParts _parts;
     private readonly LatestReader _reader;
+    private readonly UndatedValues _undated;
     private readonly CancellationTokenSource _closing;
     private readonly RunningJob _upkeep;
     private volatile RunningJob? _snapshot;
@@ -34,6 +35,7 @@ internal sealed class LatestTopic : IAsyncDisposable
         Follower = new(parts, topic.Id, _reader, _closing.Token);
         Compactor = new(parts, topic, _reader, Follower) { Options = options };
         View = new(node, _reader, Follower, _closing.Token);
+        _undated = new(parts, topic, _reader);
         Stamper = new(_reader, node.Clock);
         Limit = new(topic.Name, _reader, Compactor, share);
         var upkeep = Describe("update its state", UpdateAsync) with
@@ -158,6 +160,7 @@ internal sealed class LatestTopic : IAsyncDisposable
     private async Task UpdateAsync(CancellationToken stop)
     {
         await Follower.ApplyNewAsync(stop).ConfigureAwait(false);
+        await _undated.CorrectAsync(stop).ConfigureAwait(false);
         if (!_compactionDue.IsCompleted)
         {
             return;

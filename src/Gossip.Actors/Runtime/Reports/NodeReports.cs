@@ -47,8 +47,7 @@ internal sealed class NodeReports(NodeContext node, NodeOutputs outputs, Carried
             case Effect.Show(StatusView.Peers peers):
                 outputs.PeerHistory.Update(peers.Connected, node.Now.UnixMilliseconds);
                 outputs.Show(peers);
-                node.Clock.SetWitnesses(
-                    ClockJudge.WitnessesAmong(peers.Connected, node.Self.Did, node.Options));
+                CompareClocks(peers);
                 _peerLog.CheckClocks(peers.All);
                 return true;
             case Effect.Show(var view):
@@ -182,6 +181,19 @@ internal sealed class NodeReports(NodeContext node, NodeOutputs outputs, Carried
         }
 
         outputs.Events.Publish(happened);
+    }
+
+    private void CompareClocks(StatusView.Peers peers)
+    {
+        var witnesses = ClockJudge.WitnessesAmong(peers.Connected, node.Self.Did, node.Options);
+        node.Clock.SetWitnesses(witnesses);
+
+        // The members were recorded when they connected, by a time that may now prove wrong.
+        var now = node.Now.UnixMilliseconds;
+        foreach (var witness in witnesses)
+        {
+            outputs.Facts.Members.Renew(witness.Did, now);
+        }
     }
 
     private void Report(PeerProblem problem)

@@ -86,8 +86,13 @@ internal sealed class DelayAudit(DelaysFeature delays)
 
     private void CheckPunctuality(DelayedMessage message)
     {
-        var deadline = message.Attempts[^1].At + message.Delay + LatenessMax;
-        var isUndisturbed = World.Accidents.All.All(accident => accident.From > deadline)
+        // A node without members has nobody to wait for when it wakes.
+        var sleeps = World.Accidents.All.Where(
+            accident => World.Machines.Count == 1 && accident.Kind == FaultKinds.Suspend).ToList();
+        var awakeAt = sleeps.Max(sleep => (TimeSpan?)(sleep.Until ?? World.Now));
+        var dueAt = message.Attempts[^1].At + message.Delay;
+        var deadline = (awakeAt > dueAt ? awakeAt.Value : dueAt) + LatenessMax;
+        var isUndisturbed = World.Accidents.All.Except(sleeps).All(other => other.From > deadline)
             && delays.Caller.FindRivals(message).All(call => call.At > deadline);
         if (isUndisturbed && (message.ReadAt ?? World.Now) > deadline)
         {

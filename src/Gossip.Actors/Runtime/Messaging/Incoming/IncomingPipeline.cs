@@ -13,7 +13,7 @@ internal sealed class IncomingPipeline(
     NodeContext node, StoreAccess storage, CarriedTopics topics, DeliveryWatermarks watermarks,
     NodeFacts facts, MessageIdIndex ids, ReaderWatch watch, Func<TopicRef, ICursorCatchUp> catchUp)
 {
-    public ExpiryCheck Expiry { get; } = new(node.Clock);
+    public ExpiryCheck Expiry { get; } = new(node.Clock, storage);
 
     public PatternReview Patterns { get; } = new(node.Logger);
 

@@ -5,7 +5,7 @@ namespace Gossip.Actors.Runtime;
 
 /// <summary>Recognizes expired messages by the node's clock, and counts them. Thread-safe.
 /// </summary>
-internal sealed class ExpiryCheck(NodeClock clock)
+internal sealed class ExpiryCheck(NodeClock clock, StoreAccess storage)
 {
     private static readonly TimeSpan WitnessCheckInterval = TimeSpan.FromMilliseconds(100);
 
@@ -14,25 +14,20 @@ internal sealed class ExpiryCheck(NodeClock clock)
     /// <summary>How often a reader has passed over an expired message.</summary>
     public long Passed => Interlocked.Read(ref _passed);
 
-    /// <inheritdoc cref="ClockVerdict.AwaitsWitness"/>
-    public bool AwaitsWitness => clock.AwaitsWitness;
-
     /// <summary>Whether a message with this expiry has expired. It is not counted.</summary>
     public bool HasExpired(DateTimeOffset? expiry) =>
         expiry?.ToUnixTimeMilliseconds() <= clock.Judge().ExpiredBy;
 
     /// <summary>
-    /// Waits while a message seems to have expired by a clock that may have been wrong since the
-    /// start. A reader can neither be given such a message, nor move past it.
+    /// Returns the milliseconds by which the expiries in an entry must be postponed. Call it before
+    /// <see cref="PassesOver"/>. It waits while a message seems to have expired by a clock that may
+    /// have been wrong since the start, because a reader can neither get nor skip such a message.
     /// </summary>
-    public async ValueTask WaitForWitnessAsync(
-        IEnumerable<Payload> messages, CancellationToken stop)
-    {
-        while (AwaitsWitness && messages.Any(message => HasExpired(MessageExpiry.Of(message))))
-        {
-            await Task.Delay(WitnessCheckInterval, clock.Time, stop).ConfigureAwait(false);
-        }
-    }
+    /// <exception cref="GossipException">store-…, stopped.</exception>
+    public ValueTask<long> PrepareAsync(Entry entry, CancellationToken stop) =>
+        clock.AwaitsWitness || ClockJudge.WasNeverSet(entry.Header.Time)
+            ? new(PrepareInDoubtAsync(entry, stop))
+            : default;
 
     /// <summary>Call it once, just before the reader would get the message.</summary>
     /// <param name="payload">The message.</param>
@@ -54,5 +49,45 @@ internal sealed class ExpiryCheck(NodeClock clock)
 
         Interlocked.Increment(ref _passed);
         return true;
+    }
+
+    private async Task<long> PrepareInDoubtAsync(Entry entry, CancellationToken stop)
+    {
+        if (entry.Payloads.Min(MessageExpiry.Of) is not { } first)
+        {
+            return 0;
+        }
+
+        while (clock.AwaitsWitness && HasExpired(first))
+        {
+            await Task.Delay(WitnessCheckInterval, clock.Time, stop).ConfigureAwait(false);
+        }
+
+        var now = clock.Now.UnixMilliseconds;
+        if (!ClockJudge.WasNeverSet(entry.Header.Time) || ClockJudge.WasNeverSet(now)
+            || !ClockJudge.WasNeverSet(first.ToUnixTimeMilliseconds()))
+        {
+            return 0;
+        }
+
+        // Nobody knows how much of such a time to live had passed, so it begins at the arrival.
+        var arrived = await FindArrivalAsync(entry, stop).ConfigureAwait(false);
+        return (ClockJudge.WasNeverSet(arrived) ? now : arrived) - entry.Header.Time;
+    }
+
+    /// <summary>Returns 0 if the store does not know it.</summary>
+    private async Task<long> FindArrivalAsync(Entry entry, CancellationToken stop)
+    {
+        if (storage.Features.EntryAges is not { } ages)
+        {
+            return 0;
+        }
+
+        var (log, seq) = entry.Dot;
+        var query = new DateQuery(log, new(seq, seq), EntriesMax: 1);
+        var pages = await storage
+            .AskAsync(_ => ages.ReadDatesAsync(entry.SignedHeader.Topic, [query], stop))
+            .ConfigureAwait(false);
+        return pages is [[var dated]] ? dated.Arrived : 0;
     }
 }

@@ -33,12 +33,17 @@ internal sealed class MessageSelection(
     /// <exception cref="GossipException">store-…, stopped.</exception>
     public async ValueTask<IncomingEntry> SelectAsync(DeliveredEntry entry, CancellationToken stop)
     {
-        if (policy.HidesExpired && expiry!.AwaitsWitness)
+        var postponement = policy.HidesExpired
+            ? await expiry!.PrepareAsync(entry.Entry, stop).ConfigureAwait(false)
+            : 0;
+        var selected = Select(entry);
+        if (postponement != 0)
         {
-            await expiry.WaitForWitnessAsync(entry.Entry.Payloads, stop).ConfigureAwait(false);
+            var redated =
+                ImmutableArray.CreateRange(selected.Payloads, MessageExpiry.Postpone, postponement);
+            selected = selected with { Payloads = redated };
         }
 
-        var selected = Select(entry);
         if (policy.HasCursors)
         {
             await cursor!.RefreshAsync(entry, stop).ConfigureAwait(false);
