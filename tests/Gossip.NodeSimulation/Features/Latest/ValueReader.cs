@@ -95,9 +95,20 @@ internal sealed class ValueReader(LatestFeature latest)
         {
             latest.Fail("expired-early", $"{instance} hides {write} at its time {now:O}.");
         }
-        else if (!hasExpired && now > write.LatestTime + life)
+        else if (!hasExpired && now > FindLatestStart(write) + life)
         {
             latest.Fail("expired-shown", $"{instance} shows {write} at its time {now:O}.");
         }
+    }
+
+    /// <summary>A node in doubt may count a time to live from the latest clock that it has seen.
+    /// </summary>
+    private DateTimeOffset FindLatestStart(ValueWrite write)
+    {
+        var lead = latest.World.Story.Steps.Where(step => step.Command.Name == "clock")
+            .Sum(step => Math.Max(0, step.Command.Duration("by").TotalSeconds));
+        return write.Clocks.Where(clock => clock.Status.IsInDoubt)
+            .Select(clock => clock.TrueTime + TimeSpan.FromSeconds(lead + 1))
+            .Append(write.LatestTime).Max();
     }
 }
