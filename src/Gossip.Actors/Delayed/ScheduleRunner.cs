@@ -115,7 +115,9 @@ internal sealed partial class ScheduleRunner(
                 : SleepMax;
         }
 
-        var turns = CreateFilter() is { } isAllowed
+        var verdict = parts.Gates.Judge(_schedules, _steps);
+        var isAllowed = _gate.CreateFilter(verdict);
+        var turns = verdict.Hold == ActionHold.None
             ? queue.FindDue(clock.Reading.Elapsed, isAllowed, BatchMax)
             : [];
         if (turns.Length == 0)
@@ -123,16 +125,17 @@ internal sealed partial class ScheduleRunner(
             return HoldInterval;
         }
 
-        await PublishDueAsync(turns, stop).ConfigureAwait(false);
-        return TimeSpan.Zero;
-    }
+        var resumedAt = verdict.Situation.Contact.ResumedAt;
+        if (!await TryPublishDueAsync(turns, resumedAt, stop).ConfigureAwait(false))
+        {
+            // One invalid message must not hold back the others.
+            foreach (var turn in turns)
+            {
+                await TryPublishDueAsync([turn], resumedAt, stop).ConfigureAwait(false);
+            }
+        }
 
-    /// <summary>Returns the test for due messages; null while none may be published.</summary>
-    private Func<ScheduleTurn, bool>? CreateFilter()
-    {
-        var verdict = parts.Gates.Judge(_schedules, _steps);
-        var isAllowed = _gate.CreateFilter(verdict);
-        return verdict.Hold == ActionHold.None ? isAllowed : null;
+        return TimeSpan.Zero;
     }
 
     /// <summary>Stores own schedules again, after this node's clock was set.</summary>
@@ -152,7 +155,9 @@ internal sealed partial class ScheduleRunner(
         await values.WriteAsync(writes, PublishOptions.ForSchedules, stop).ConfigureAwait(false);
     }
 
-    private async Task PublishDueAsync(ScheduleTurn[] turns, CancellationToken stop)
+    /// <summary>Returns false if several messages have failed together.</summary>
+    private async Task<bool> TryPublishDueAsync(
+        ScheduleTurn[] turns, TimeSpan resumedAt, CancellationToken stop)
     {
         using var held = await LockAsync(turns.Select(t => t.Terms), stop).ConfigureAwait(false);
         List<Schedule> due = [];
@@ -174,10 +179,10 @@ internal sealed partial class ScheduleRunner(
         }
 
         // The node may have been paused, or have found a fork, while it read the schedules.
-        if (CreateFilter() is { } isAllowed && turns.All(isAllowed))
-        {
-            await PublishAndDeleteAsync(due, stop).ConfigureAwait(false);
-        }
+        var verdict = parts.Gates.Judge(_schedules, _steps);
+        var isCurrent = verdict.Situation.Contact.ResumedAt == resumedAt
+            && turns.All(_gate.CreateFilter(verdict));
+        return !isCurrent || await TryPublishAndDeleteAsync(due, stop).ConfigureAwait(false);
     }
 
     private async Task<IDisposable> LockAsync(
@@ -198,7 +203,7 @@ internal sealed partial class ScheduleRunner(
             ? SchedulePermissions.RefusalOf(topic, schedule.Message)
         : $"The scheduling node {schedule.Author} may no longer write to the topic.";
 
-    private async Task PublishAndDeleteAsync(List<Schedule> due, CancellationToken stop)
+    private async Task<bool> TryPublishAndDeleteAsync(List<Schedule> due, CancellationToken stop)
     {
         try
         {
@@ -221,18 +226,15 @@ internal sealed partial class ScheduleRunner(
         }
         catch (GossipException e) when (e.Code != GossipErrorCodes.Stopped)
         {
-            if (due is [var only])
+            if (due is not [var only])
             {
-                Postpone(only, e.Message);
-                return;
+                return false;
             }
 
-            // One invalid message must not hold back the others.
-            foreach (var schedule in due)
-            {
-                await PublishAndDeleteAsync([schedule], stop).ConfigureAwait(false);
-            }
+            Postpone(only, e.Message);
         }
+
+        return true;
     }
 
     private void Postpone(Schedule schedule, string? failure)

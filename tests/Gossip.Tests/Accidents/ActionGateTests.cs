@@ -125,6 +125,20 @@ public sealed class ActionGateTests
         Assert.Equal(15, CountSecondsUntilAllowed());
     }
 
+    [Fact]
+    public void A_member_that_was_never_compared_does_not_use_up_the_wait_for_a_partition()
+    {
+        _copy = new(Member);
+        for (var second = 0; second < 100; second++)
+        {
+            AskAfterASecond();
+        }
+
+        Disconnect();
+
+        Assert.Equal(15, CountSecondsUntilAllowed());
+    }
+
     private void Connect()
     {
         var peer = new Peer(Member, 1, "", null) { IsMember = true };

@@ -179,6 +179,32 @@ public sealed class ClockJudgeTests
     }
 
     [Fact]
+    public void Restored_votes_allow_for_a_correction_during_a_long_downtime()
+    {
+        SetWitnesses(-Hour, -Hour);
+
+        var (again, now) = Restart(_judge, At(1), downtime: 8 * 3600, step: -Hour);
+
+        var verdict = again.Judge(now);
+        Assert.False(verdict.IsVouchedFor);
+        Assert.InRange(now.UnixMilliseconds, verdict.ExpiredBy, verdict.Latest);
+    }
+
+    [Fact]
+    public void A_clock_that_stays_wrong_extends_the_window_of_message_ids_only_once()
+    {
+        var recent = new RecentClocks();
+        SetWitnesses(0, -48 * Hour);
+        recent.Note(_judge.Judge(At(0)));
+        Assert.Equal(2, recent.ReadAll(TimeSpan.Zero, since: TimeSpan.Zero).Length);
+
+        recent.Note(_judge.Judge(At(60)));
+
+        var now = TimeSpan.FromSeconds(60);
+        Assert.Equal([At(60).UnixMilliseconds], recent.ReadAll(now, since: now));
+    }
+
+    [Fact]
     public void A_restart_neither_ends_nor_renews_the_ten_minutes_after_a_jump()
     {
         _judge.Judge(At(0));

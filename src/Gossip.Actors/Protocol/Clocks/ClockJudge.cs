@@ -106,7 +106,8 @@ internal sealed class ClockJudge
     /// </summary>
     public void Restore(ClockDoubt doubt, ClockReading now)
     {
-        if (doubt.IsResolvedAt(now.UnixMilliseconds))
+        // A clock that begins in 1970 at every boot says nothing about the length of the downtime.
+        if (doubt.IsResolvedAt(now.UnixMilliseconds) || WasNeverSet(now.UnixMilliseconds))
         {
             return;
         }
@@ -197,7 +198,7 @@ internal sealed class ClockJudge
         if (IsMajority(supporters + 1) || _isConfirmed)
         {
             (_agreedOrigin, _originBeforeJump) = (origin, null);
-            var isVouchedFor = !WasNeverSet(now.UnixMilliseconds);
+            var isVouchedFor = _hasMetWitness && !WasNeverSet(now.UnixMilliseconds);
             return new(now) { IsVouchedFor = isVouchedFor, Dissenters = dissenters };
         }
 
@@ -211,19 +212,22 @@ internal sealed class ClockJudge
 
         // A clock that has run evenly since a majority agreed with it cannot be behind.
         var mayBeBehind = measured is null && !Agree(origin, _agreedOrigin);
+        var lead = mayBeBehind ? latest - correction : 0;
+
+        // Votes from an earlier run are wrong if the clock was corrected during a long downtime.
+        var isCertain = elected is not null && _hasMetWitness;
 
         // The result of a vote must outlast it, because its witnesses leave one at a time.
         _agreedOrigin = elected?.Sample.Origin ?? _agreedOrigin;
         return new(now)
         {
             IsInDoubt = true,
-            IsVouchedFor = elected is not null,
+            IsVouchedFor = isCertain,
             IsTimeUnknown = measured is null,
             Correction = correction,
-            Uncertainty = elected is null ? correction - earliest : 0,
-            Lead = mayBeBehind ? latest - correction : 0,
-            OwnCorrection =
-                elected is null ? Math.Min(0, Math.Min(correction, toFormer)) : correction,
+            Uncertainty = isCertain ? 0 : correction - earliest,
+            Lead = _hasMetWitness ? lead : Math.Max(lead, -correction),
+            OwnCorrection = isCertain ? correction : Math.Min(0, Math.Min(correction, toFormer)),
             Jump = (origin - _originBeforeJump) ?? 0,
             Dissenters = dissenters,
         };

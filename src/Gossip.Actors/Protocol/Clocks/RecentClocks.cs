@@ -1,38 +1,44 @@
 namespace Gossip.Actors.Protocol;
 
 /// <summary>
-/// Remembers the different times that this node and its witnesses have had. What was dated by a
-/// wrong clock ages by that clock, also after it has been corrected.
+/// Remembers the different times by which this node and its witnesses may have dated something.
+/// What was dated by a wrong clock ages by that clock, also after it has been corrected.
 /// </summary>
 internal sealed class RecentClocks
 {
     /// <summary>A cluster rarely has more than one wrong clock. The oldest is forgotten.</summary>
     private const int ClocksMax = 16;
 
-    private readonly List<(long Origin, TimeSpan SeenAt)> _clocks = [];
+    private readonly List<(long Origin, TimeSpan UsedAt)> _clocks = [];
 
     public void Note(ClockVerdict verdict)
     {
         var (own, now) = (ClockJudge.OriginOf(verdict.Reading), verdict.Reading.Elapsed);
-        Note(own, now);
-        Note(verdict.Origin, now);
+        _clocks.RemoveAll(clock => ClockJudge.Agree(clock.Origin, verdict.Origin));
+        AddIfNew(verdict.Origin, now);
+
+        // A witness stops using its clock once it is outvoted, however long that stays wrong.
         foreach (var (_, offset) in verdict.Dissenters)
         {
-            Note(own + offset, now);
+            AddIfNew(own + offset, now);
         }
     }
 
-    /// <summary>Returns what each clock that was seen since a time would show now.</summary>
+    /// <summary>Returns what each clock that was in use since a time would show now.</summary>
     public long[] ReadAll(TimeSpan now, TimeSpan since) =>
     [
         .. from clock in _clocks
-           where clock.SeenAt >= since
+           where clock.UsedAt >= since
            select clock.Origin + (long)now.TotalMilliseconds,
     ];
 
-    private void Note(long origin, TimeSpan now)
+    private void AddIfNew(long origin, TimeSpan now)
     {
-        _clocks.RemoveAll(clock => ClockJudge.Agree(clock.Origin, origin));
+        if (_clocks.Exists(clock => ClockJudge.Agree(clock.Origin, origin)))
+        {
+            return;
+        }
+
         if (_clocks.Count == ClocksMax)
         {
             _clocks.RemoveAt(0);

@@ -37,12 +37,10 @@ internal sealed class ActionGate(TimeSpan patience)
         var blindUntil = Later(contact.ResumedAt, situation.StoreFailedAt ?? default);
         TimeSpan? aloneSince = contact.Links.IsEmpty ? Later(contact.LostAt, blindUntil) : null;
         var uncompared = FindUncompared(situation, blindUntil);
-        CountWaits(now, blindUntil, aloneSince, isComparing: uncompared.Count > 0);
+        CountWaits(now, blindUntil, aloneSince, isComparing: !uncompared.IsEmpty);
 
-        // A member that never completes a comparison must not hold up the step for ever.
-        var awaited = uncompared.Where(member => situation.IsStoreFailing
-            || (now - member.Since < patience && _comparedFor < patience));
-        ImmutableArray<Did> members = [.. awaited.Select(member => member.Did)];
+        // Members that keep reconnecting without a comparison must not hold up the step for ever.
+        var members = situation.IsStoreFailing || _comparedFor < patience ? uncompared : [];
 
         // A member that has shut down cleanly holds nothing that this node lacks.
         var missesMembers = (contact.HasMetMember || situation.RemembersMembers)
@@ -63,9 +61,11 @@ internal sealed class ActionGate(TimeSpan patience)
         : situation.IsStoreFailing ? ActionHold.StoreFails
         : ActionHold.Comparing;
 
-    /// <summary>Lists the connected members that may have writes which this node has missed.
+    /// <summary>
+    /// Lists the connected members that may have writes which this node has missed, and whose time
+    /// for a comparison has not run out.
     /// </summary>
-    private List<(Did Did, TimeSpan Since)> FindUncompared(Situation situation, TimeSpan blindUntil)
+    private ImmutableArray<Did> FindUncompared(Situation situation, TimeSpan blindUntil)
     {
         var now = situation.Now;
         var oldest =
@@ -79,7 +79,8 @@ internal sealed class ActionGate(TimeSpan patience)
                where !situation.Copies.Any(c => c.Did == member.Key && c.FetchedAsOf >= since)
                where _holders.Contains(member.Key) || situation.Unnamed.Contains(member.Key)
                    || now - member.Min() < NamingTime
-               select (member.Key, since),
+               where situation.IsStoreFailing || now - since < patience
+               select member.Key,
         ];
     }
 

@@ -25,6 +25,10 @@ internal sealed class ActionGates(
 
     private TimeSpan Patience => node.Options.Times.CatchUpTimeout;
 
+    /// <summary>A step still waits if it was asked about this recently. Snapshots ask least often.
+    /// </summary>
+    private TimeSpan AskInterval => ActionGate.IdleTime + node.Options.Retention.SweepInterval;
+
     /// <summary>
     /// Judges a topic. Call it only when a step is due, after reading what it depends on, and again
     /// at least every few seconds while the step waits.
@@ -38,7 +42,7 @@ internal sealed class ActionGates(
         lock (tracked.Turn)
         {
             verdict = tracked.Gate.Judge(ReadSituation(topic));
-            tracked.Note(verdict, steps);
+            tracked.Note(verdict, steps, AskInterval);
         }
 
         foreach (var member in verdict.Uncompared)
@@ -58,8 +62,8 @@ internal sealed class ActionGates(
             {
                 _tracked.TryRemove(topic, out _);
             }
-            else if (tracked.Wait is { } wait && now - wait.AskedAt <= ActionGate.IdleTime
-                && now - wait.Since > 2 * Patience)
+            else if (tracked.Wait is { } wait && now - wait.AskedAt <= AskInterval
+                && wait.AskedAt - wait.Since > 2 * Patience)
             {
                 yield return ProblemOf(topics.NameOf(topic), wait);
             }
@@ -148,10 +152,10 @@ internal sealed class ActionGates(
 
         public Wait? Wait { get; private set; }
 
-        public void Note(ActionVerdict verdict, string steps)
+        public void Note(ActionVerdict verdict, string steps, TimeSpan askInterval)
         {
             var now = verdict.Situation.Now;
-            var since = now - Wait?.AskedAt <= ActionGate.IdleTime ? Wait!.Since : now;
+            var since = now - Wait?.AskedAt <= askInterval ? Wait!.Since : now;
             Wait = verdict.Hold == ActionHold.None ? null : new(verdict.Hold, steps, since, now);
         }
     }

@@ -15,6 +15,7 @@ internal sealed class LocalWorker(
 #pragma warning restore CA1001
 {
     private readonly CancellationTokenSource _abort = new(Timeout.InfiniteTimeSpan, node.Time);
+    private readonly CancellationTokenSource _leaving = new();
     private readonly TaskCompletionSource _left =
         new(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -101,6 +102,10 @@ internal sealed class LocalWorker(
                     return unexpired;
                 }
             }
+            catch (OperationCanceledException) when (IsLeaving)
+            {
+                await ReturnAsync(fetched).ConfigureAwait(false);
+            }
             catch (Exception)
             {
                 await ReturnAsync(fetched).ConfigureAwait(false);
@@ -149,6 +154,7 @@ internal sealed class LocalWorker(
         {
             var grace = options.LeaveTimeout < graceMax ? options.LeaveTimeout : graceMax;
             AbortAfter(grace);
+            await _leaving.CancelAsync().ConfigureAwait(false);
 
             // A canceled handler gets a moment to return. If the call fails, the worker has ended
             // with its state machine.
@@ -205,7 +211,7 @@ internal sealed class LocalWorker(
             }
 
             var postponement = await groups.Reader.Expiry
-                .PrepareAsync(delivery.Entry.Entry, CancellationToken.None).ConfigureAwait(false);
+                .PrepareAsync(delivery.Entry.Entry, _leaving.Token).ConfigureAwait(false);
             message = MessageExpiry.Postpone(message, postponement);
             if (groups.Reader.Expiry.PassesOver(message, decidesForOthers: true))
             {

@@ -64,12 +64,10 @@ internal sealed class ExpiredEntries(NodeContext node, IEntryStore store, Replay
 
     /// <summary>
     /// An expired latest value still hides older ones, also for peers that this node serves. An
-    /// entry without messages, such as an erased one, does not hold up those after it. If the
-    /// author's clock was never set, the header does not say when a message expires.
+    /// entry without messages, such as an erased one, does not hold up those after it.
     /// </summary>
     private static long ExpiryOf(Entry entry) => entry.Payloads
         .Select(payload => payload.HeaderOf(LatestHeaders.Key) is null
-            && !ClockJudge.WasNeverSet(entry.Header.Time)
             ? MessageExpiry.Of(payload)?.ToUnixTimeMilliseconds() ?? Never
             : Never)
         .DefaultIfEmpty(0).Max();
@@ -111,6 +109,12 @@ internal sealed class ExpiredEntries(NodeContext node, IEntryStore store, Replay
                 store.ScanAsync(topic, log, slots.First, slots.Last, stop).ConfigureAwait(false))
             {
                 var expiry = ExpiryOf(entry);
+                if (expiry is > 0 and not Never)
+                {
+                    expiry += await UndatedExpiry
+                        .FindPostponementAsync(store, entry, expiredBy, stop).ConfigureAwait(false);
+                }
+
                 if (expiry > expiredBy)
                 {
                     live[log] = new(entry.Dot.Seq, expiry, Floors.ContainsKey(log));

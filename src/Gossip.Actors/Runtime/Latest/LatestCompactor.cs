@@ -28,6 +28,9 @@ internal sealed class LatestCompactor(
     private ImmutableHashSet<SnapshotPlace> _marked = reader.Release.ReliedOn;
     private long _written;
 
+    /// <summary>That can last, so old deletions then count toward the limit on memory.</summary>
+    private volatile bool _isHeldByFork;
+
     public required LatestOptions Options { get; set; }
 
     public long SnapshotsWritten => Interlocked.Read(ref _written);
@@ -53,7 +56,7 @@ internal sealed class LatestCompactor(
             reliedOn = reader.Release.ReliedOn;
             var omitted = reader.State.FindOmitted(ReadHorizon()).ToList();
             OmittedBytes = omitted.Sum(write => (long)write.Bytes);
-            reader.Discount(omitted.Sum(write => (long)write.MemoryBytes));
+            reader.Discount(_isHeldByFork ? 0 : omitted.Sum(write => (long)write.MemoryBytes));
         }
 
         if (!reliedOn.SetEquals(_marked))
@@ -185,8 +188,13 @@ internal sealed class LatestCompactor(
         }
     }
 
-    private ActionVerdict JudgeOmission() =>
-        parts.Gates.Judge(topic.Id, $"the removal of old values from topic '{topic.Name}'");
+    private ActionVerdict JudgeOmission()
+    {
+        var steps = $"the removal of old values from topic '{topic.Name}'";
+        var verdict = parts.Gates.Judge(topic.Id, steps);
+        _isHeldByFork = verdict.Hold == ActionHold.Withdrawn;
+        return verdict;
+    }
 
     private DeletionHorizon ReadHorizon()
     {

@@ -457,6 +457,7 @@ internal sealed class NodeCore : IAsyncDisposable
         await Latest.BeginAsync(stop).ConfigureAwait(false);
 
         _peerHistory.Start(Jobs);
+        Withdrawals.Start();
 
         // The waits for other nodes run from here, however long the start has taken.
         AwaitClockWitness();
@@ -465,7 +466,6 @@ internal sealed class NodeCore : IAsyncDisposable
         // After all actors, so that none misses a peer, and it is known which are barred.
         _connections.Accept();
         Conditions.Start(Jobs);
-        Withdrawals.Start();
         Jobs.Start(_duplicates.Job);
         SiteValueSets.Start(Jobs);
         if (Options.IsSite)

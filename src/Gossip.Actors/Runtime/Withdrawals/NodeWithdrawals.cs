@@ -17,12 +17,23 @@ internal sealed class NodeWithdrawals(
 
     private readonly ConcurrentDictionary<JoinedTopic, Tracked> _tracked = new();
 
-    public void Start() => jobs.Start(new Job(
-        "withdrawn-messages", "The node cannot recover or list withdrawn messages", ReviewAllAsync)
+    /// <summary>Call it before peers can connect, so that the forks in the store count as old.
+    /// </summary>
+    public void Start()
     {
-        Area = ProblemArea.Topic,
-        Interval = ReviewInterval,
-    });
+        foreach (var topic in topics.Joined.Where(IsAffected))
+        {
+            Track(topic).List.NoteStart(facts.DeliveryOf(topic.Id)!);
+        }
+
+        jobs.Start(new Job(
+            "withdrawn-messages", "The node cannot recover or list withdrawn messages",
+            ReviewAllAsync)
+        {
+            Area = ProblemArea.Topic,
+            Interval = ReviewInterval,
+        });
+    }
 
     public IEnumerable<NodeProblem> FindProblems() =>
         from topic in _tracked

@@ -29,6 +29,7 @@ internal sealed class TopicWithdrawals(
 
     /// <summary>The forks that count, and when the last of them was found.</summary>
     private volatile Forks _forks = new([], null);
+    private HashSet<Dot> _forksAtStart = [];
 
     public ImmutableArray<Withdrawal> Summary { get; private set; } = [];
 
@@ -47,6 +48,9 @@ internal sealed class TopicWithdrawals(
             || host.Now.Elapsed - forks.FoundAt < patience
             || Summary.Any(withdrawal => withdrawal.Cause == WithdrawalCause.Fork);
     }
+
+    /// <summary>Notes the forks that an earlier run has found. Call it before any review.</summary>
+    public void NoteStart(StatusView.Delivery delivery) => _forksAtStart = [.. ForksIn(delivery)];
 
     /// <summary>Updates the list from the store.</summary>
     /// <param name="delivery">The topic's present state.</param>
@@ -75,7 +79,8 @@ internal sealed class TopicWithdrawals(
         Summarize();
         if (!ForksIn(delivery).All(_forks.Slots.Contains))
         {
-            _forks = new([.. ForksIn(delivery)], host.Now.Elapsed);
+            var areOld = ForksIn(delivery).All(_forksAtStart.Contains);
+            _forks = new([.. ForksIn(delivery)], areOld ? null : host.Now.Elapsed);
         }
     }
 

@@ -1,4 +1,5 @@
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Storage;
 using Gossip.Actors.Threading;
 
 namespace Gossip.Actors.Runtime;
@@ -53,41 +54,20 @@ internal sealed class ExpiryCheck(NodeClock clock, StoreAccess storage)
 
     private async Task<long> PrepareInDoubtAsync(Entry entry, CancellationToken stop)
     {
-        if (entry.Payloads.Min(MessageExpiry.Of) is not { } first)
-        {
-            return 0;
-        }
-
-        while (clock.AwaitsWitness && HasExpired(first))
+        while (clock.AwaitsWitness && HasExpired(entry.Payloads.Min(MessageExpiry.Of)))
         {
             await Task.Delay(WitnessCheckInterval, clock.Time, stop).ConfigureAwait(false);
         }
 
-        var now = clock.Now.UnixMilliseconds;
-        if (!ClockJudge.WasNeverSet(entry.Header.Time) || ClockJudge.WasNeverSet(now)
-            || !ClockJudge.WasNeverSet(first.ToUnixTimeMilliseconds()))
+        try
         {
-            return 0;
+            return await UndatedExpiry
+                .FindPostponementAsync(storage.Store, entry, clock.Now.UnixMilliseconds, stop)
+                .ConfigureAwait(false);
         }
-
-        // Nobody knows how much of such a time to live had passed, so it begins at the arrival.
-        var arrived = await FindArrivalAsync(entry, stop).ConfigureAwait(false);
-        return (ClockJudge.WasNeverSet(arrived) ? now : arrived) - entry.Header.Time;
-    }
-
-    /// <summary>Returns 0 if the store does not know it.</summary>
-    private async Task<long> FindArrivalAsync(Entry entry, CancellationToken stop)
-    {
-        if (storage.Features.EntryAges is not { } ages)
+        catch (StoreException e)
         {
-            return 0;
+            throw CallErrors.Of(e);
         }
-
-        var (log, seq) = entry.Dot;
-        var query = new DateQuery(log, new(seq, seq), EntriesMax: 1);
-        var pages = await storage
-            .AskAsync(_ => ages.ReadDatesAsync(entry.SignedHeader.Topic, [query], stop))
-            .ConfigureAwait(false);
-        return pages is [[var dated]] ? dated.Arrived : 0;
     }
 }
