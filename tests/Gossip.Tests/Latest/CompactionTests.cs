@@ -127,6 +127,7 @@ public sealed class CompactionTests
         var away = await cluster.StartAsync("away", null, a);
         var values = await a.OpenLatestAsync<string>(Topic);
         await values.DeleteAsync("gone");
+        await Cluster.CompareAsync(a, peers: 1);
         await cluster.StopAsync(away);
         await HubAndSites.UntilAsync(
             () => a.Peers().All(peer => peer.State != "connected"), "the member has left");
