@@ -101,6 +101,26 @@ public sealed class TopicFitnessTests
     }
 
     [Fact]
+    public void A_searching_member_is_a_problem_only_after_its_own_timeout()
+    {
+        var seen = With(Fetched with { Stage = CatchUpStage.Searching });
+        Judge(3, seen);
+        Assert.True(Judge(18, seen) is { IsFirstWait: false, IsProblem: false, IsOverdue: true });
+        Assert.True(Judge(22, seen) is { Cause: FitnessCause.NoAnswer, IsProblem: true });
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_node_without_an_invitation_searches_only_while_it_expects_members(bool hasPolicy)
+    {
+        var seen = With(Uncompared) with { LacksPolicy = !hasPolicy, LacksInvitation = hasPolicy };
+        var expecting = seen with { Search = new() { ExpectsMore = true } };
+        Assert.Equal(CatchUpStage.Searching, Judge(1, expecting).Stage);
+        Assert.True(Judge(2, seen) is { IsFirstWait: true, Stage: CatchUpStage.Idle });
+    }
+
+    [Fact]
     public void A_new_member_that_leaves_after_sending_all_interrupts_nothing()
     {
         Judge(1, With(Ahead with { Stage = CatchUpStage.Searching }));

@@ -6,11 +6,15 @@ namespace Gossip.Actors.Protocol;
 /// <param name="quietSince">When that time begins to run.</param>
 internal sealed class CatchUp(TimeSpan timeout, TimeSpan quietSince)
 {
+    /// <summary>A change of a member's stage is judged there, asked for, and judged here.</summary>
+    private static readonly TimeSpan StageDelayMax = TimeSpan.FromSeconds(4);
+
     /// <summary>Members that have shown entries, and from which not all were fetched.</summary>
     private readonly HashSet<Did> _unfinished = [];
 
     private TimeSpan _quietSince = quietSince;
     private TimeSpan? _gapSince;
+    private TimeSpan? _firstAnswerAt;
     private bool _hasMetSource;
 
     /// <summary>The position that entities must reach, once all is delivered.</summary>
@@ -24,9 +28,22 @@ internal sealed class CatchUp(TimeSpan timeout, TimeSpan quietSince)
 
     public void End() => IsDone = true;
 
+    /// <summary>
+    /// Whether only the searches of other new members are missing, whose timeouts may have begun
+    /// later than this one.
+    /// </summary>
+    public bool MayEndSoon(TopicObservation seen, TimeSpan now) =>
+        !seen.Members.IsEmpty && !seen.Members.Any(IsUnanswered)
+        && now - _firstAnswerAt < timeout + StageDelayMax;
+
     /// <summary>Returns what the catch-up waits for; none when it is done.</summary>
     public FitnessCause Advance(TopicObservation seen, TimeSpan now)
     {
+        if (seen.Members.Any(member => member.Stage is not null))
+        {
+            _firstAnswerAt ??= now;
+        }
+
         if (_goal is null)
         {
             var awaited = FindAwaited(seen, now);

@@ -27,7 +27,8 @@ internal readonly record struct FitnessReport(FitnessCause Cause)
     public bool IsFirstWait { get; init; }
 
     /// <summary>Whether the first catch-up has timed out or is slow, and has not ended.</summary>
-    public bool IsOverdue => IsProblem && Condition == TopicCondition.CatchingUp;
+    public bool IsOverdue =>
+        Cause == FitnessCause.NoAnswer || (IsProblem && Condition == TopicCondition.CatchingUp);
 
     /// <summary>Whether a decision that needs the whole topic should wait.</summary>
     public bool IsSyncing { get; init; }

@@ -75,7 +75,7 @@ internal sealed class TopicFitness(bool hasCaughtUp, TimeSpan timeout, TimeSpan 
                 IsProblem = isOverdue,
                 IsFirstWait = !isOverdue && !HasCaughtUp,
                 IsSyncing = !isOverdue,
-                Stage = CatchUpStage.Searching,
+                Stage = StageWithoutAccess(seen),
             };
         }
 
@@ -87,13 +87,16 @@ internal sealed class TopicFitness(bool hasCaughtUp, TimeSpan timeout, TimeSpan 
         HasCaughtUp |= _catchUp.IsDone || _hasGivenUp;
         if (!HasCaughtUp)
         {
-            _hasStoppedWaiting |= hasTimedOut;
+            var mayEndSoon = awaited == FitnessCause.NoAnswer && _catchUp.MayEndSoon(seen, now);
+            _hasStoppedWaiting |= hasTimedOut && !mayEndSoon;
             return new(awaited)
             {
                 IsProblem = _hasStoppedWaiting || FindDelay(seen, now) != FitnessCause.None,
                 IsFirstWait = !hasTimedOut,
                 IsSyncing = !hasTimedOut,
-                Stage = _catchUp.Stage,
+                Stage = seen.LacksInvitation && _catchUp.Stage == CatchUpStage.Searching
+                    ? StageWithoutAccess(seen)
+                    : _catchUp.Stage,
             };
         }
 
@@ -104,6 +107,15 @@ internal sealed class TopicFitness(bool hasCaughtUp, TimeSpan timeout, TimeSpan 
 
         return JudgeCaughtUp(seen, now);
     }
+
+    /// <summary>
+    /// The stage applies to all topics of a node. One that lacks only an invitation must not keep
+    /// the other new members waiting in the topics that they do share.
+    /// </summary>
+    private static CatchUpStage StageWithoutAccess(TopicObservation seen) =>
+        seen.Members.IsEmpty || seen.Search.ExpectsMore
+            ? CatchUpStage.Searching
+            : CatchUpStage.Idle;
 
     private FitnessReport JudgeCaughtUp(TopicObservation seen, TimeSpan now)
     {

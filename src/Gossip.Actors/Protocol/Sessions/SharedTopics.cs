@@ -101,9 +101,12 @@ internal sealed class SharedTopics(Link link, bool isOutbound, int topicsMax)
         _carried.TryGetValue(topic, out var carried)
         && carried.Readers.Allow(peer) && !Locality.IsWithin(carried.Scope);
 
-    /// <summary>Whether the peer has named a topic, even if it is not shared yet.</summary>
+    /// <summary>
+    /// Whether the peer has named a topic that it may replicate, even if it is not shared yet.
+    /// </summary>
     public bool IsNamedByPeer(TopicId topic, Did peer, TopicTokens names) =>
-        _tokens.Contains(names.Peek(topic).Hash) && !IsOutOfScope(topic, peer);
+        _tokens.Contains(names.Peek(topic).Hash) && !IsOutOfScope(topic, peer)
+        && (!_carried.TryGetValue(topic, out var carried) || carried.Readers.Allow(peer));
 
     /// <summary>Records a carried topic; <see cref="Offer"/> tells the peer.</summary>
     public void Carry(Signal.TopicCarried carried)
