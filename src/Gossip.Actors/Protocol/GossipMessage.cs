@@ -136,6 +136,9 @@ public abstract record GossipMessage
         /// </summary>
         internal bool ReadsLimits { get; init; }
 
+        /// <summary>Whether it reads <see cref="Ping.KeyUse"/>.</summary>
+        internal bool ReadsKeyUse { get; init; }
+
         /// <summary>Whether the sender reads the messages of <see cref="LogGuard"/>.</summary>
         internal bool GuardsLogs { get; init; }
 
@@ -154,6 +157,9 @@ public abstract record GossipMessage
 
     public sealed record Ping(ulong Token) : GossipMessage
     {
+        /// <summary>Set when the sender's view of the receiver's key has changed.</summary>
+        internal KeyUse KeyUse { get; init; }
+
         /// <inheritdoc cref="Hello.Time"/>
         internal long Time { get; init; }
     }

@@ -147,6 +147,7 @@ internal static class LinkMessageDecoder
             TakesShortEntries = takesShortEntries,
             TellsAges = tellsAges,
             ReadsLimits = NumberIn(body, Proto.Hello.ReadsLimitsFieldNumber) != 0,
+            ReadsKeyUse = NumberIn(body, Proto.Hello.ReadsKeyUseFieldNumber) != 0,
             HasNoDisk = NumberIn(body, Proto.Hello.HasNoDiskFieldNumber) != 0,
             AsksForHeads = asksForHeads,
             ReportsDelivery = reportsDelivery,
@@ -188,8 +189,14 @@ internal static class LinkMessageDecoder
             Text(reason, WireLimits.ReasonBytesMax));
     }
 
-    public static GossipMessage.Ping Ping(ReadOnlyMemory<byte> body) =>
-        new(Token(body)) { Time = TimeIn(body, Proto.Ping.TimeMsFieldNumber) };
+    public static GossipMessage.Ping Ping(ReadOnlyMemory<byte> body) => new(Token(body))
+    {
+        Time = TimeIn(body, Proto.Ping.TimeMsFieldNumber),
+        KeyUse = NumberIn(body, Proto.Ping.KeyUseFieldNumber)
+            is var use and <= (ulong)KeyUse.Exclusive
+                ? (KeyUse)use
+                : KeyUse.NotGiven,
+    };
 
     public static GossipMessage.Pong Pong(ReadOnlyMemory<byte> body) => new(Token(body))
     {

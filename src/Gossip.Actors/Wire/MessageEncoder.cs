@@ -68,8 +68,15 @@ internal static class MessageEncoder
     {
         GossipMessage.Hello hello => new Proto.Frame { Hello = Of(hello) },
         GossipMessage.Goodbye goodbye => new Proto.Frame { Goodbye = Of(goodbye) },
-        GossipMessage.Ping ping =>
-            new Proto.Frame { Ping = new() { Token = ping.Token, TimeMs = (ulong)ping.Time } },
+        GossipMessage.Ping ping => new Proto.Frame
+        {
+            Ping = new()
+            {
+                Token = ping.Token,
+                TimeMs = (ulong)ping.Time,
+                KeyUse = (uint)ping.KeyUse,
+            },
+        },
         GossipMessage.Pong pong => new Proto.Frame
         {
             Pong = new()
@@ -170,6 +177,7 @@ internal static class MessageEncoder
         HasMemoryTopics = hello.HasMemoryTopics,
         TellsAges = hello.TellsAges,
         ReadsLimits = hello.ReadsLimits,
+        ReadsKeyUse = hello.ReadsKeyUse,
         HasNoDisk = hello.HasNoDisk,
         AsksForHeads = hello.AsksForHeads,
         ReportsDelivery = hello.ReportsDelivery,

@@ -24,6 +24,9 @@ public sealed record Peer(Did Did, ulong Instance, string ListenAddress, string?
     /// <summary>Whether its connection proved that it is a cluster member.</summary>
     internal bool IsMember { get; init; }
 
+    /// <summary>Whether it says that another process is connected with this node's key.</summary>
+    internal bool SeesTwin { get; init; }
+
     /// <summary>Whether it is a cluster member that reads removals of peers.</summary>
     internal bool RemovesPeers { get; init; }
 }

@@ -26,6 +26,7 @@ internal static class Handshake
             TakesShortEntries = true,
             TellsAges = true,
             ReadsLimits = true,
+            ReadsKeyUse = true,
             AsksForHeads = true,
             ReportsDelivery = true,
             Name = options.NodeName,

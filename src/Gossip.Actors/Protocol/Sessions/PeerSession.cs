@@ -42,8 +42,15 @@ public sealed class PeerSession(
     /// <summary>The ping after whose answer policies are offered.</summary>
     private ulong? _offerPing;
 
+    /// <summary>What the peer knows about its key; not given if it cannot be told.</summary>
+    private KeyUse _toldKeyUse;
+    private KeyUse _heardKeyUse;
+
     /// <summary>Reads how far this node is with its first catch-up.</summary>
     internal Func<CatchUpStage> OwnStage { get; init; } = () => CatchUpStage.Established;
+
+    /// <summary>Reads whether two processes are connected with the peer's key.</summary>
+    internal Func<bool> IsPeerKeyShared { get; init; } = () => false;
 
     private LinkMonitor Monitor => field ??= new(link, options, Say);
 
@@ -248,6 +255,7 @@ public sealed class PeerSession(
                 break;
             case (State.Established, GossipMessage.Ping ping):
                 _clock.Receive(ping.Time, now);
+                _heardKeyUse = ping.KeyUse == KeyUse.NotGiven ? _heardKeyUse : ping.KeyUse;
                 var time = ping.Time > 0 ? now.Uncorrected.UnixMilliseconds : 0;
                 Say(new GossipMessage.Pong(ping.Token) { Time = time, Stage = OwnStage() }, outbox);
                 break;
@@ -318,6 +326,7 @@ public sealed class PeerSession(
         };
         var established = new State.Established(peer, new(nonce, hello.Nonce));
         _state = established;
+        _toldKeyUse = hello.ReadsKeyUse ? KeyUse.Exclusive : KeyUse.NotGiven;
         _encoder.Heed(hello);
         _topics.TakesKeyedRounds = hello.TakesKeyedRounds;
         _topics.ComparesErasures = hello.ComparesErasures;
@@ -520,6 +529,7 @@ public sealed class PeerSession(
             ShareWaiting(established, now, outbox);
             _topics.OfferPolicies(proven, established.Names, outbox);
             FollowClocks(established, now, outbox);
+            FollowKeyUse(outbox);
         }
 
         if (_state is not State.Closed)
@@ -539,6 +549,25 @@ public sealed class PeerSession(
         if (established.Peer.Clock != _clock.Sample)
         {
             var peer = established.Peer with { Clock = _clock.Sample };
+            _state = established with { Peer = peer };
+            outbox.Tell(new Signal.PeerUp(link, peer));
+        }
+    }
+
+    /// <summary>Runs on a timer, like <see cref="FollowClocks"/>.</summary>
+    private void FollowKeyUse(Outbox outbox)
+    {
+        var use = IsPeerKeyShared() ? KeyUse.Shared : KeyUse.Exclusive;
+        if (_toldKeyUse != KeyUse.NotGiven && _toldKeyUse != use)
+        {
+            _toldKeyUse = use;
+            Say(new GossipMessage.Ping(++_pings) { KeyUse = use }, outbox);
+        }
+
+        var seesTwin = _heardKeyUse == KeyUse.Shared;
+        if (_state is State.Established established && established.Peer.SeesTwin != seesTwin)
+        {
+            var peer = established.Peer with { SeesTwin = seesTwin };
             _state = established with { Peer = peer };
             outbox.Tell(new Signal.PeerUp(link, peer));
         }

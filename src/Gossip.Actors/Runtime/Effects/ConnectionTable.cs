@@ -122,6 +122,7 @@ internal sealed class ConnectionTable(NodeContext node, NodeFacts facts)
             connection.IsMember)
         {
             OwnStage = () => facts.Stage,
+            IsPeerKeyShared = () => facts.SharedKeys.Contains(peer),
         });
     }
 }

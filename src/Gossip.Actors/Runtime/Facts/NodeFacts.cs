@@ -37,6 +37,9 @@ internal sealed class NodeFacts
     /// <inheritdoc cref="StatusView.Peers.Connected"/>
     public ImmutableArray<Peer> Connected { get; private set; } = [];
 
+    /// <summary>The keys with which two running processes were last found connected.</summary>
+    public IReadOnlySet<Did> SharedKeys { get; set; } = ImmutableHashSet<Did>.Empty;
+
     /// <summary>How far this node is with its first catch-up, as it tells its peers.</summary>
     public CatchUpStage Stage { get; set; } = CatchUpStage.Searching;
 
