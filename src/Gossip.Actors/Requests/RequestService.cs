@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Gossip.Actors.Diagnostics;
+using Gossip.Actors.Protocol;
 using Gossip.Actors.Runtime;
 
 namespace Gossip.Actors.Requests;
@@ -111,11 +112,45 @@ internal sealed class RequestService
         var named = Resolve(topic);
         RequestChannels.ThrowIfReserved(named.Name);
         _parts.Publisher.ThrowIfClosed();
-        await _node.UseAsync(named, stop).ConfigureAwait(false);
-        var channel = await _channels.OpenAsync(_parts.Topics.IdOf(named.Name), stop)
-            .ConfigureAwait(false);
+        var opening = JoinAndOpenAsync(named, stop);
+        if (!opening.IsCompleted)
+        {
+            await WaitForJoinAsync(opening, named.Name, deadline).ConfigureAwait(false);
+        }
+
+        var channel = await opening.ConfigureAwait(false);
         return await channel.Caller.RequestAsync(content, options, deadline, stop)
             .ConfigureAwait(false);
+    }
+
+    private async Task<RequestChannel> JoinAndOpenAsync(TopicText topic, CancellationToken stop)
+    {
+        await _node.UseAsync(topic, stop).ConfigureAwait(false);
+        return await _channels.OpenAsync(_parts.Topics.IdOf(topic.Name), stop)
+            .ConfigureAwait(false);
+    }
+
+    /// <summary>A join continues after the deadline, so that the next request need not wait.
+    /// </summary>
+    /// <exception cref="GossipException">request-timeout.</exception>
+    private async Task WaitForJoinAsync(Task join, TopicName topic, TimeSpan deadline)
+    {
+        var left = deadline - _parts.Context.Now.Elapsed;
+        var ended = ObserveAsync(join);
+        await ended.WaitAsync(left > TimeSpan.Zero ? left : TimeSpan.Zero, _parts.Context.Time)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!join.IsCompleted
+            || (join.IsCompletedSuccessfully && _parts.Context.Now.Elapsed >= deadline))
+        {
+            throw new GossipException(
+                GossipErrorCodes.RequestTimeout,
+                $"This node has not joined topic '{topic}' in time, so the request was not sent. "
+                + "Try again, and check the disk if this repeats.");
+        }
+
+        // Nobody else sees a failure that comes after the deadline.
+        static async Task ObserveAsync(Task task) =>
+            await task.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     /// <summary>Gives a site that never existed the same code as one that was removed.</summary>
