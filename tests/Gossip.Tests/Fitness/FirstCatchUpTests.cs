@@ -194,6 +194,31 @@ public sealed class FirstCatchUpTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_full_disk_is_one_problem_and_one_error_for_all_topics()
+    {
+        var store = DispatchProxy.Create<IEntryStore, FaultyStore>();
+        TopicName[] topics = [Cluster.Topic, new("other"), new("third")];
+        var node = await _cluster.StartAsync("a", o => o with { Topics = [.. topics] }, store);
+        Assert.True(await node.WaitForCatchUpAsync().WaitAsync(Deadline));
+        await ReadyAsync(node);
+
+        // The second round meets the topics before they have restarted.
+        foreach (var topic in topics.Concat(topics))
+        {
+            ((FaultyStore)store).Faults[TopicId.OfPublic(topic)] =
+                new StoreException(StoreFault.Full, "The disk is full.");
+            var error = await Assert.ThrowsAsync<GossipException>(
+                () => node.PublishAsync(topic, new byte[1], default));
+            Assert.Equal(GossipErrorCodes.StoreFull, error.Code);
+        }
+
+        await GroupRig.UntilAsync(
+            () => node.Status().Problems.Where(p => p.Code == NodeProblemCodes.TopicNotStored)
+                .ToList() is [{ Topic: null }],
+            () => string.Join("; ", node.Status().Problems));
+    }
+
+    [Fact]
     public async Task A_missing_or_revoked_invitation_is_reported_with_the_command_that_fixes_it()
     {
         var owner = await _cluster.StartAsync("owner", null);

@@ -46,7 +46,7 @@ public sealed class FullDiskTests
             {
                 Assert.Contains(
                     await TryPutAsync(keys, tooMuch),
-                    new[] { "store-full", "topic-busy", "entity-restarted" });
+                    new[] { "store-full", "entity-restarted" });
                 return small.Status().NotReady.Any(r => r.Contains("No room is left"));
             },
             () => "the status does not name the full disk");

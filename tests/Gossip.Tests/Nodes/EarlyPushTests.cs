@@ -142,7 +142,7 @@ public sealed class EarlyPushTests
                     await PublishAsync(node, text);
                     return true;
                 }
-                catch (GossipException e) when (e.Code == "topic-busy")
+                catch (GossipException e) when (e.Code is "topic-failed" or "store-full")
                 {
                     return false;
                 }

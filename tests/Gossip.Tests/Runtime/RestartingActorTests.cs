@@ -106,7 +106,8 @@ public sealed class RestartingActorTests : Akka.TestKit.Xunit2.TestKit
             "topic-failed", (await Assert.ThrowsAsync<GossipException>(() => first)).Code);
 
         var second = Publish();
-        Assert.Equal("topic-busy", (await Assert.ThrowsAsync<GossipException>(() => second)).Code);
+        Assert.Equal(
+            "topic-failed", (await Assert.ThrowsAsync<GossipException>(() => second)).Code);
         Assert.NotEmpty(_actors.Faults);
         going.Release();
         await UntilAsync(() => !_actors.Faults.Any());

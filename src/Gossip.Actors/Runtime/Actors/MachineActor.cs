@@ -32,6 +32,9 @@ internal abstract class MachineActor : UntypedActor, IWithTimers
     /// <summary>The state machine; null until it is created.</summary>
     protected IStateMachine? StateMachine { get; set; }
 
+    /// <summary>The error that ended the previous state machine, if there was one.</summary>
+    protected virtual Exception? LastFault => null;
+
     protected NodeContext Node { get; }
 
     protected EffectRunner Effects { get; }
@@ -44,13 +47,13 @@ internal abstract class MachineActor : UntypedActor, IWithTimers
         switch (message)
         {
             case Signal signal when StateMachine is null:
-                Effects.Undeliverable.Handle(signal);
+                Effects.Undeliverable.Handle(signal, LastFault);
                 break;
             case Signal signal:
                 Take(signal);
                 break;
             case Awaited awaited when StateMachine is null:
-                Effects.Calls.Fail(awaited.Call, CallErrors.Busy);
+                Effects.Undeliverable.Fail(awaited.Call, LastFault);
                 break;
             case Awaited awaited:
                 Take(awaited.Signal);

@@ -25,6 +25,8 @@ internal abstract class RestartingActor(
     /// <summary>What this actor remembers through its restarts.</summary>
     protected SupervisedMachine Supervised => machine;
 
+    protected override Exception? LastFault => machine.LastFault;
+
     /// <summary>
     /// Signals that a new state machine needs before it gets changes from the others.
     /// </summary>

@@ -8,7 +8,7 @@ namespace Gossip.Actors.Runtime;
 internal static class CallErrors
 {
     public static GossipException Busy => new(
-        "topic-busy", "A part of the node is restarting after an error. Try again.");
+        "topic-busy", "A part of the node is starting or stopping. Try again.");
 
     public static GossipException Stopped => new(GossipErrorCodes.Stopped, "The node is stopped.");
 
@@ -21,7 +21,17 @@ internal static class CallErrors
 
     public static GossipException Of(Exception fault) => fault is StoreException store
         ? new($"store-{NameOf(store.Fault)}", store.Message, store)
-        : new("topic-failed", $"The topic failed and is restarting: {fault.Message}", fault);
+        : Failed(fault);
+
+    /// <summary>
+    /// Answers a call that arrives between a fault and the restart. It has not reached the store,
+    /// so of the store's errors only a full disk applies to it too.
+    /// </summary>
+    public static GossipException WhileRestarting(Exception fault) =>
+        fault is StoreException { Fault: StoreFault.Full } ? Of(fault) : Failed(fault);
+
+    private static GossipException Failed(Exception fault) =>
+        new("topic-failed", $"The topic failed and is restarting: {fault.Message}", fault);
 
     private static string NameOf(StoreFault fault) =>
         JsonNamingPolicy.KebabCaseLower.ConvertName(fault.ToString());

@@ -7,7 +7,10 @@ internal sealed class UndeliverableSignals(
     ConnectionTable connections, NodeReports reports, PendingCalls calls, CarriedTopics topics)
 {
     /// <summary>Returns received bytes to their session, or fails the call that waits.</summary>
-    public void Handle(Signal signal)
+    public void Handle(Signal signal) => Handle(signal, fault: null);
+
+    /// <summary>As above, for a state machine that may be restarting after a fault.</summary>
+    public void Handle(Signal signal, Exception? fault)
     {
         switch (signal)
         {
@@ -23,11 +26,14 @@ internal sealed class UndeliverableSignals(
 
                 break;
             case Signal.Called { Call: var call }:
-                calls.Fail(call, CallErrors.Busy);
+                Fail(call, fault);
                 break;
             case Signal.SyncAsked(var call, _, _):
-                calls.Fail(call, CallErrors.Busy);
+                Fail(call, fault);
                 break;
         }
     }
+
+    public void Fail(CallId call, Exception? fault) =>
+        calls.Fail(call, fault is null ? CallErrors.Busy : CallErrors.WhileRestarting(fault));
 }

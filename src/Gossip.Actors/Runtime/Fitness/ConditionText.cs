@@ -22,8 +22,29 @@ internal static class ConditionText
         return remedy is null ? message : $"{message} {remedy}";
     }
 
+    /// <summary>Returns a problem for each topic, but only one for a store that fails.</summary>
+    public static List<NodeProblem> ProblemsOf(List<TrackedTopic> topics, Did self)
+    {
+        var problems = topics.ConvertAll(tracked => ProblemOf(tracked, self));
+        var unstored = problems.FindAll(problem => problem.Code == NodeProblemCodes.TopicNotStored);
+        if (unstored.Count > 1)
+        {
+            problems.RemoveAll(problem => problem.Code == NodeProblemCodes.TopicNotStored);
+            problems.Add(unstored[0] with
+            {
+                Topic = null,
+                Message = "This node cannot store the messages of its topics.",
+            });
+        }
+
+        return problems;
+    }
+
+    public static string List(IEnumerable<TopicName> topics) =>
+        ProblemText.ListTopics(topics.Select(name => name.Value));
+
     /// <summary>The failure of a store is logged where it happens.</summary>
-    public static NodeProblem ProblemOf(TrackedTopic tracked, Did self)
+    private static NodeProblem ProblemOf(TrackedTopic tracked, Did self)
     {
         var (cause, name) = (tracked.Report.Cause, tracked.Topic.Name);
         var (message, remedy) = Explain(cause, List([name]), self);
@@ -35,9 +56,6 @@ internal static class ConditionText
             StartLevel = cause == FitnessCause.StoreFails ? LogLevel.None : LogLevel.Warning,
         };
     }
-
-    public static string List(IEnumerable<TopicName> topics) =>
-        ProblemText.ListTopics(topics.Select(name => name.Value));
 
     private static string CodeOf(FitnessCause cause) => cause switch
     {

@@ -262,8 +262,8 @@ internal sealed class TopicConditions(
     {
         lock (_gate)
         {
-            return Select(tracked => tracked.NeedsAttention)
-                .ConvertAll(tracked => ConditionText.ProblemOf(tracked, node.Self.Did));
+            return ConditionText.ProblemsOf(
+                Select(tracked => tracked.NeedsAttention), node.Self.Did);
         }
     }
 

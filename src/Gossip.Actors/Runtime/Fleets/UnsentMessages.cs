@@ -30,7 +30,11 @@ internal sealed class UnsentMessages(
     {
         Area = ProblemArea.Topic,
         Interval = Interval,
-        IsExpected = e => e is GossipException { Code: GossipErrorCodes.TopicBusy },
+        IsExpected = e => e is GossipException
+        {
+            Code: GossipErrorCodes.TopicBusy or GossipErrorCodes.TopicFailed
+                or GossipErrorCodes.StoreFull,
+        },
         Finish = FinishAsync,
     };
 
