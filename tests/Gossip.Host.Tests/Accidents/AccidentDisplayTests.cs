@@ -9,7 +9,8 @@ using static Microsoft.Playwright.Assertions;
 
 namespace Gossip.Host.Tests.Accidents;
 
-/// <summary>An operator deals with withdrawn messages and a doubted clock on the dashboard.
+/// <summary>
+/// An operator deals with withdrawn messages and a doubted clock, on the dashboard or by command.
 /// </summary>
 [Slow]
 [Row("G34")]
@@ -55,6 +56,37 @@ public sealed class AccidentDisplayTests(Browser browser) : IClassFixture<Browse
         await ClickAsync(page, "Discard");
 
         await app.ExpectClearedAsync(page, "has withdrawn messages");
+    }
+
+    [Fact]
+    public async Task The_command_in_the_remedy_publishes_the_messages_of_all_topics_again()
+    {
+        await using var cluster = new Cluster();
+        var (app, hub) = await StartSiteAsync(cluster);
+        await using var disposal = app;
+        await hub.Fleet.OpenValuesAsync<string>("readings");
+        var readings = await app.Node.OpenLatestAsync<string>(FleetTopics.OwnValues("readings"));
+        await cluster.StopAsync(hub);
+        await readings.PutAsync("t1", "4");
+        await app.Node.PublishAsync(FleetTopics.OwnSite, "sale");
+        await RemoveAndAddAsync(cluster, hub, app.Node);
+        await Cluster.UntilAsync(
+            async () => (await app.Node.Withdrawn.ListAsync()).Count == 2
+                && (await app.Node.TopicsAsync()).Count(t => t.Policy?.MayWrite == true) == 2
+                && app.Node.Status().Problems.Any(IsWithdrawal),
+            () => "both topics have a withdrawn message");
+        string[] command = ["withdrawn", "republish", "--author", $"{app.Node.Did}"];
+        Assert.Contains(
+            $"gossip {string.Join(' ', command)}",
+            app.Node.Status().Problems.First(IsWithdrawal).Remedy);
+
+        var run = await InProcess.RunAsync([.. command, "--api", app.Api]);
+
+        Assert.Matches(@"^(1 message published again in \S+\n){2}$", run.Output + run.Error);
+        Assert.Empty(await app.Node.Withdrawn.ListAsync());
+
+        static bool IsWithdrawal(NodeProblem problem) =>
+            problem.Code == NodeProblemCodes.MessagesWithdrawn;
     }
 
     [BrowserFact]

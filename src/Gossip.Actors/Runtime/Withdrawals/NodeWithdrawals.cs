@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
-using Gossip.Actors.Diagnostics;
 using Gossip.Actors.Protocol;
 
 namespace Gossip.Actors.Runtime;
@@ -82,8 +81,8 @@ internal sealed class NodeWithdrawals(
             (isFork
                 ? "Their author publishes them again when it is connected. Otherwise, run "
                 : "When this node may write, for a site after gossip fleet add on the hub, run ")
-            + ShellCommand.Format("gossip withdrawn republish", [topic])
-            + ", or export or discard them in the same way.")
+            + $"gossip withdrawn republish --author {author}, which covers all topics. You can "
+            + "also export or discard the messages of a topic with gossip withdrawn.")
         {
             Topic = topic,
             Subject = $"{author}/{(isFork ? "fork" : "revocation")}",

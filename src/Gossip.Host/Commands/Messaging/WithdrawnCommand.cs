@@ -21,20 +21,8 @@ internal static class WithdrawnCommand
     {
         List(),
         Export(),
-        Settle(
-            "republish", "published again",
-            CommandHelp.Of(
-                "Publishes the withdrawn messages of a topic again.",
-                "This node becomes their author. They keep their headers, keys and message ids. It "
-                + "is safe to repeat, also on another node.",
-                "gossip withdrawn republish site@hub")),
-        Settle(
-            "discard", "discarded",
-            CommandHelp.Of(
-                "Gives up the withdrawn messages of a topic.",
-                "This cannot be undone on this node, so export them first. Other nodes keep their "
-                + "own lists.",
-                "gossip withdrawn discard site@hub")),
+        Republish(),
+        Discard(),
     };
 
     private static Argument<string> Topic() => Argument("TOPIC", "The topic of the messages.");
@@ -89,13 +77,78 @@ internal static class WithdrawnCommand
         });
     }
 
-    private static Command Settle(string action, string outcome, string help)
+    private static Command Republish()
+    {
+        var topic = OptionalArgument("TOPIC", "The topic of the messages. Default: all topics.");
+        var author = Author();
+        return new Command("republish", CommandHelp.Of(
+            "Publishes the withdrawn messages of one topic or of all topics again.",
+            "This node becomes their author. They keep their headers, keys and message ids. It "
+            + "is safe to repeat, also on another node. With --json, each topic gets one line.",
+            "gossip withdrawn republish"))
+        {
+            topic, author,
+        }.Asks(async call =>
+        {
+            var did = call.Result.GetValue(author);
+            if (call.Result.GetValue(topic) is not { } name)
+            {
+                return await RepublishAllAsync(call, did);
+            }
+
+            await RepublishAsync(call, name, did, "");
+            return ExitCode.Done;
+        });
+    }
+
+    /// <summary>A topic to which this node may not write must not hold up the others.</summary>
+    private static async Task<int> RepublishAllAsync(ClientCall call, string? author)
+    {
+        var all = await call.Node.GetAsync(
+            "/withdrawn", ApiJson.Shared.WithdrawalsShape, call.Stop);
+        var topics = all.Withdrawals.Select(row => row.Topic).Distinct().ToList();
+        if (topics.Count == 0)
+        {
+            call.Terminal.Note("this node has no withdrawn messages");
+        }
+
+        var exitCode = ExitCode.Done;
+        foreach (var topic in topics)
+        {
+            try
+            {
+                await RepublishAsync(call, topic, author, $" in {topic}");
+            }
+            catch (CommandException e) when (e.ExitCode != ExitCode.Unreachable)
+            {
+                exitCode = call.Terminal.Fail(new(e.ExitCode, e.Code, $"{topic}: {e.Message}", e));
+            }
+        }
+
+        return exitCode;
+    }
+
+    private static Task<WithdrawnSettledShape> RepublishAsync(
+        ClientCall call, string topic, string? author, string suffix) =>
+        call.ShowAsync<WithdrawnSettledShape>(
+            new(HttpMethod.Post, PathOf(topic, "/republish", author)),
+            settled => call.Terminal.Print(
+                $"{Plural.Of(settled.Messages, "message")} published again{suffix}"));
+
+    private static Command Discard()
     {
         var (topic, author) = (Topic(), Author());
-        return new Command(action, help) { topic, author }.Asks<WithdrawnSettledShape>(
+        return new Command("discard", CommandHelp.Of(
+            "Gives up the withdrawn messages of a topic.",
+            "This cannot be undone on this node, so export them first. Other nodes keep their "
+            + "own lists.",
+            "gossip withdrawn discard site@hub"))
+        {
+            topic, author,
+        }.Asks<WithdrawnSettledShape>(
             result => new(
                 HttpMethod.Post,
-                PathOf(result.GetValue(topic)!, $"/{action}", result.GetValue(author))),
-            settled => $"{Plural.Of(settled.Messages, "message")} {outcome}");
+                PathOf(result.GetValue(topic)!, "/discard", result.GetValue(author))),
+            settled => $"{Plural.Of(settled.Messages, "message")} discarded");
     }
 }
