@@ -189,6 +189,7 @@ public abstract class TopicActor : ReceiveActor
     /// <see cref="OnEvent"/>; both are done when the task completes. For messages that are handled
     /// by <c>ReceiveAsync</c>; an entry needs no event, because it is replayed itself.
     /// </summary>
+    /// <typeparam name="T">A registered type, <see cref="string"/> or a byte array.</typeparam>
     /// <exception cref="GossipException">
     /// message-type-unknown; actor-event: it cannot be written now, and the actor restarts.
     /// </exception>
@@ -203,7 +204,8 @@ public abstract class TopicActor : ReceiveActor
                 + "replayed. Change the state directly.");
         }
 
-        await _context.PersistAsync(_position, Messages.Write(persisted)).ConfigureAwait(true);
+        var payload = Messages.WriteEvent(persisted);
+        await _context.PersistAsync(_position, payload).ConfigureAwait(true);
         OnEvent(persisted);
     }
 

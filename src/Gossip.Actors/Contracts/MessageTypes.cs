@@ -23,6 +23,9 @@ public sealed class MessageTypes
     private static readonly ImmutableArray<KeyValuePair<string, string>> TextHeaders =
         [new(ContentType, ContentTypes.Text)];
 
+    private static readonly ImmutableArray<KeyValuePair<string, string>> BytesHeaders =
+        [new(ContentType, MediaTypeNames.Application.Octet)];
+
     private readonly ConcurrentDictionary<Type, MessageType> _byType = new();
     private readonly ConcurrentDictionary<string, MessageType> _byName =
         new(StringComparer.Ordinal);
@@ -179,6 +182,27 @@ public sealed class MessageTypes
     }
 
     /// <summary>
+    /// Serializes an event of a topic actor. Its only header is the content type, because nothing
+    /// else is stored. What <see cref="Read"/> could not restore is refused.
+    /// </summary>
+    /// <exception cref="GossipException">message-type-unknown.</exception>
+    internal Payload WriteEvent<T>(T persisted)
+        where T : notnull
+    {
+        var payload = Write(persisted);
+        var headers = FindFor(ContentTypes.Of(payload))?.Headers ?? persisted switch
+        {
+            string => TextHeaders,
+            byte[] => BytesHeaders,
+            _ => throw new GossipException(
+                "message-type-unknown",
+                $"An event of type {persisted.GetType()} cannot be replayed. Use a registered "
+                + "type, a string or a byte array."),
+        };
+        return new(payload.Data, headers);
+    }
+
+    /// <summary>
     /// Reads an event that a topic actor persisted. Members that it lacks were added by a later
     /// version of the actor, and get their default values.
     /// </summary>
@@ -186,7 +210,16 @@ public sealed class MessageTypes
     internal object Read(Payload payload)
     {
         var contentType = ContentTypes.Of(payload);
-        var type = FindFor(contentType) ?? throw Unknown(contentType);
+        if (FindFor(contentType) is not { } type)
+        {
+            return contentType switch
+            {
+                ContentTypes.Text => Encoding.UTF8.GetString(payload.Data.Span),
+                MediaTypeNames.Application.Octet => payload.Data.ToArray(),
+                _ => throw Unknown(contentType),
+            };
+        }
+
         return type.TryRead(type.ReadLeniently ?? type.Read, payload.Data, out var error)
             ?? throw error!;
     }

@@ -156,6 +156,26 @@ public sealed class MessageActorTests
         Assert.Equal(1, await (await AttachAsync(node, hasState: true)).Ask<int>("beer", Soon));
     }
 
+    [Fact]
+    [Row("G9")]
+    public async Task Text_and_bytes_are_replayed_as_events_and_other_raw_values_are_refused()
+    {
+        await using var cluster = NewCluster();
+        var node = await cluster.StartAsync("a", null);
+        var diary = await node.AttachAsync(Cluster.Topic, "diary", () => new Diary(), Go);
+        Assert.Equal("text", await AppendAsync("text"));
+        Assert.Equal("text 0A0B", await AppendAsync(new byte[] { 10, 11 }));
+        Assert.Equal("message-type-unknown", await AppendAsync(new Memory<byte>([12])));
+
+        await cluster.StopAsync(node);
+        node = await cluster.StartAsync("a", null);
+        diary = await node.AttachAsync(Cluster.Topic, "diary", () => new Diary(), Go);
+
+        Assert.Equal("text 0A0B more", await AppendAsync("more"));
+
+        Task<string> AppendAsync(object value) => diary.Ask<string>(new Append(value), Soon);
+    }
+
     private static Cluster NewCluster(bool onDisk = true)
     {
         var cluster = new Cluster(onDisk: onDisk);
@@ -177,6 +197,32 @@ public sealed class MessageActorTests
     private sealed record Wait;
 
     private sealed record Begun;
+
+    private sealed record Append(object Value);
+
+    private sealed class Diary : TopicActor<Delivered>
+    {
+        private readonly List<string> _events = [];
+
+        public Diary() => ReceiveAsync<Append>(async append =>
+        {
+            try
+            {
+                await PersistAsync(append.Value);
+                Sender.Tell(string.Join(' ', _events));
+            }
+            catch (GossipException e)
+            {
+                Sender.Tell(e.Code);
+            }
+        });
+
+        protected override Task OnMessageAsync(Delivered message, CancellationToken stop) =>
+            Task.CompletedTask;
+
+        protected override void OnEvent(object persisted) =>
+            _events.Add(persisted as string ?? Convert.ToHexString((byte[])persisted));
+    }
 
     private sealed class Stock : TopicActor<Delivered>, IWithTimers
     {
