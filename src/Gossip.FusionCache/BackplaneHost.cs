@@ -14,6 +14,8 @@ internal sealed class BackplaneHost(IServiceProvider services) : IHostedLifecycl
 {
     private readonly TimeProvider? _time = services.GetService<TimeProvider>();
     private readonly ConcurrentDictionary<GossipBackplane, bool> _backplanes = [];
+    private readonly Lock _gate = new();
+    private long? _run;
     private volatile bool _isStopping;
     private volatile bool _hasStarted;
 
@@ -33,6 +35,16 @@ internal sealed class BackplaneHost(IServiceProvider services) : IHostedLifecycl
         ?? NullLogger.Instance;
 
     public bool IsStopping => _isStopping;
+
+    /// <summary>See <see cref="NotificationBatch.Run"/>. Use it only once the node runs.</summary>
+    public long Run
+    {
+        get
+        {
+            using var scope = _gate.EnterScope();
+            return _run ??= RunCounter.Next(Gossip.Node, "fusioncache-runs");
+        }
+    }
 
     public void Add(GossipBackplane backplane) => _backplanes[backplane] = true;
 

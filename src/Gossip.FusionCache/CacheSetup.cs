@@ -35,6 +35,7 @@ internal sealed class CacheSetup(IFusionCacheBuilder builder)
     public void Connect(IServiceProvider services, IFusionCache cache)
     {
         var host = services.GetRequiredService<BackplaneHost>();
+        TagCascade.Disable(cache, _options!);
         cache.SetupBackplane(new GossipBackplane(host, cache, _options!.Duplicate(), _memory!));
     }
 

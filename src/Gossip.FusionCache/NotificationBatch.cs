@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using Gossip.Actors.Protocol;
 using ZiggyCreatures.Caching.Fusion.Backplane;
 
@@ -23,6 +24,11 @@ internal sealed record NotificationBatch(
         RespectNullableAnnotations = true,
         RespectRequiredConstructorParameters = true,
     };
+
+    /// <summary>Counts the processes that have run a cache on the sender's node; 0 if unknown.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public long Run { get; init; }
 
     /// <summary>Returns null if the bytes are not a batch.</summary>
     public static NotificationBatch? TryParse(ReadOnlySpan<byte> json)

@@ -96,13 +96,13 @@ internal sealed class NotificationReceiver(
         }
         else if (batch.Channel == channel && batch.Sender != ownId)
         {
-            await ApplyAsync(batch, stop).ConfigureAwait(false);
+            await ApplyAsync(message.Author, batch, stop).ConfigureAwait(false);
         }
     }
 
-    private async Task ApplyAsync(NotificationBatch batch, CancellationToken stop)
+    private async Task ApplyAsync(string author, NotificationBatch batch, CancellationToken stop)
     {
-        if (!_senders.Record(batch))
+        if (!_senders.Record(author, batch))
         {
             await DropAsync("it has missed changes of another instance", stop)
                 .ConfigureAwait(false);

@@ -114,7 +114,10 @@ internal sealed class NotificationSender(BackplaneHost host, string cacheName)
         }
 
         var isLeaving = _isClosed || host.IsStopping;
-        var batch = new NotificationBatch(channel, Id, _numbered, isLeaving, notifications);
+        var batch = new NotificationBatch(channel, Id, _numbered, isLeaving, notifications)
+        {
+            Run = host.Run,
+        };
         _numbered += notifications.Length;
         try
         {

@@ -19,7 +19,7 @@ public sealed class BackplanePartsTests
     {
         var time = new FakeTimeProvider();
         var ledger = new SenderLedger(time);
-        ledger.Record(new("channel", "a", 0, isLeaving, []));
+        ledger.Record("node", new("channel", "a", 0, isLeaving, []));
 
         time.Advance(CacheRig.Keep);
         Assert.False(ledger.ForgetSilent(CacheRig.Keep));
@@ -27,7 +27,21 @@ public sealed class BackplanePartsTests
 
         Assert.Equal(!isLeaving, ledger.ForgetSilent(CacheRig.Keep));
         Assert.False(ledger.ForgetSilent(CacheRig.Keep));
-        Assert.False(ledger.Record(new("channel", "a", 1, false, [])));
+        Assert.False(ledger.Record("node", new("channel", "a", 1, false, [])));
+    }
+
+    [Theory]
+    [InlineData(0, true)]
+    [InlineData(2, true)]
+    [InlineData(3, false)]
+    public void A_run_that_was_never_heard_is_a_loss_once(long run, bool isComplete)
+    {
+        var ledger = new SenderLedger(new FakeTimeProvider());
+        Assert.True(ledger.Record("node", new("channel", "a", 0, true, []) { Run = 1 }));
+        var next = new NotificationBatch("channel", "b", 0, false, []) { Run = run };
+
+        Assert.Equal(isComplete, ledger.Record("node", next));
+        Assert.True(ledger.Record("node", next));
     }
 
     [Fact]

@@ -111,6 +111,21 @@ public sealed class SharedCacheRemovalTests : IAsyncLifetime
         Assert.Null(Read(b, "between"));
     }
 
+    [Theory]
+    [MemberData(nameof(Removals))]
+    public async Task Reading_a_removed_copy_finds_the_newer_shared_value(string removal)
+    {
+        var (a, b) = await _rig.StartPairAsync();
+        await b.Cache.SetAsync("key", "old", tags: [Tag]);
+        await RemoveAsync(a, removal);
+        await HealAsync(a, b);
+        await _rig.CutAsync();
+
+        await WriteAsync(a, "key");
+
+        Assert.Equal("key", Read(b, "key"));
+    }
+
     [Fact]
     public async Task Two_late_expiries_leave_the_value_to_fail_safe()
     {
@@ -137,8 +152,7 @@ public sealed class SharedCacheRemovalTests : IAsyncLifetime
         await HealAsync(a, b);
         await _rig.CutAsync();
 
-        // FusionCache announces an expiry when a read finds that an entry's tag was removed.
-        await RemoveAsync(a, "tag");
+        await ExpireAsync(a, "key");
         Assert.Null(Read(a, "key"));
         await WriteAsync(writer == "a" ? a : b, "key");
         await HealAsync(a, b);

@@ -13,23 +13,12 @@ internal sealed class CacheHistory(CacheFeature feature)
 
     private readonly List<CacheChange> _changes = [];
 
-    /// <summary>What each instance has last written or returned.</summary>
-    private readonly Dictionary<(Instance, string Key), CacheChange> _copies = [];
-
-    /// <summary>The writes that were on their way when an instance read a removed copy.</summary>
-    private readonly HashSet<CacheChange> _overtaken = [];
-
     private World World => feature.World;
 
     public CacheChange Begin(Instance author, Command step)
     {
         var change = new CacheChange(_changes.Count, step, author, World.Now);
         _changes.Add(change);
-        if (change.IsWrite)
-        {
-            _copies[(author, step.Text("key"))] = change;
-        }
-
         return change;
     }
 
@@ -37,7 +26,6 @@ internal sealed class CacheHistory(CacheFeature feature)
     public Finding? CheckHit(Instance reader, string key, int value)
     {
         var write = _changes[value];
-        _copies[(reader, key)] = write;
         var newer = _changes.FindAll(change => change.Covers(key) && Outdates(change, write));
         var text = $"{reader} returns the value of {write} after";
         World.Ledger.Count(SharedValue, write.Author != reader);
@@ -47,18 +35,14 @@ internal sealed class CacheHistory(CacheFeature feature)
             feature.Fail("change-ignored", $"{text} {ignored}.");
         }
 
-        return newer is [.., var last] ? feature.Describe("stays-stale", $"{text} {last}.") : null;
+        return newer.FindLast(change => !MayHaveLeftNoTrace(change)) is { } last
+            ? feature.Describe("stays-stale", $"{text} {last}.")
+            : null;
     }
 
     public void CheckMiss(Instance reader, string key)
     {
         var changes = _changes.FindAll(change => change.Covers(key));
-        if (_copies.Remove((reader, key), out var copy)
-            && changes.Exists(change => change.IsRemovalOfTag && !change.Precedes(copy)))
-        {
-            _overtaken.UnionWith(changes.Where(change => change.IsWrite && MayBeInTransit(change)));
-        }
-
         if (feature.IsShared)
         {
             CheckSharedMiss(reader, changes);
@@ -76,9 +60,7 @@ internal sealed class CacheHistory(CacheFeature feature)
             && changes.TrueForAll(change => change.IsWrite || change.Precedes(write))
             && !World.Accidents.Include(FaultKinds.Clock))
         {
-            // FusionCache itself deletes the shared entry when it reads a removed local copy.
-            var check = _overtaken.Contains(write) ? "deleted-by-old-copy" : "newer-value-deleted";
-            feature.Fail(check, $"{reader} lacks the value of {write}.");
+            feature.Fail("newer-value-deleted", $"{reader} lacks the value of {write}.");
         }
     }
 
@@ -106,8 +88,11 @@ internal sealed class CacheHistory(CacheFeature feature)
         && (!feature.IsShared || change.IsRemovalOfKey
             || !World.Accidents.Include(FaultKinds.Clock, since: write.Began));
 
-    private bool MayBeInTransit(CacheChange change) => World.Now - change.Began < DeliveryTime
-        || World.Accidents.Disturb(FaultKinds.Any, change.Began, change.Began + DeliveryTime);
+    /// <summary>Only its node's disk shows that an instance has run that nobody has heard.
+    /// </summary>
+    private bool MayHaveLeftNoTrace(CacheChange change) =>
+        World.Accidents.MayHaveHidden(change.Author, change.Began)
+        && World.Accidents.Include(FaultKinds.DiskLoss, change.Author.Machine, change.Began);
 
     private bool MustHaveArrived(CacheChange change, Instance reader)
     {
