@@ -70,7 +70,7 @@ internal sealed class Dispatcher(Backplane backplane, BackplaneProblems problems
                 _ = RelayResultAsync(client, request, sender.Run);
                 break;
             default:
-                backplane.Outbox.Post(new Reply(request.Id, ReplyKind.NotHere));
+                backplane.Calls.Decline(request);
                 break;
         }
     }

@@ -39,8 +39,12 @@ internal sealed class Inbox(
             return;
         }
 
-        var sender = _senders.GetValueOrDefault(envelope.Run)
-            ?? (_senders[envelope.Run] = new(envelope.Run, stored.Author));
+        if (!_senders.TryGetValue(envelope.Run, out var sender))
+        {
+            sender = _senders[envelope.Run] = new(envelope.Run, stored.Author);
+            roster.Update(_senders.Values);
+        }
+
         NoteArrival(sender, envelope);
         switch (message)
         {
@@ -140,7 +144,14 @@ internal sealed class Inbox(
 
         sender.Held.Messages.Add((envelope, message));
         sender.Held.Bytes += bytes;
-        if (sender.Held.Bytes > heldBytesMax || message is Goodbye)
+        if (message is Goodbye)
+        {
+            sender.HasSaidGoodbye = true;
+            roster.Update(_senders.Values);
+        }
+
+        // An instance still answers probes after its goodbye, for as long as its host is stopping.
+        if (sender.Held.Bytes > heldBytesMax || (message is Goodbye && sender.Clock.IsKnown))
         {
             Release(sender);
         }

@@ -43,6 +43,13 @@ internal sealed class RemoteCalls(InstanceContext context, Outbox outbox, Roster
         }
     }
 
+    /// <summary>Tells a caller that the connection is not here, and where else it can be.</summary>
+    public void Decline(Request request) => outbox.Post(new Reply(request.Id, ReplyKind.NotHere)
+    {
+        OtherRuns = roster.RunsWithClients,
+        MayLackInstances = roster.MayLackInstances,
+    });
+
     public void Accept(Sender sender, Reply reply)
     {
         using var scope = _gate.EnterScope();
@@ -54,7 +61,7 @@ internal sealed class RemoteCalls(InstanceContext context, Outbox outbox, Roster
         switch (reply.Kind)
         {
             case ReplyKind.NotHere:
-                call.Declined.Add(sender.Node);
+                call.NoteDecline(sender, reply);
                 EndIfDeclinedByAll(call, roster.FindNodesToAsk());
                 break;
             case ReplyKind.Accepted:
@@ -106,11 +113,15 @@ internal sealed class RemoteCalls(InstanceContext context, Outbox outbox, Roster
             return;
         }
 
-        if (roster.HasLost)
+        // A flush concerns only the instances that can be asked.
+        var isAnySilent = call.Request.Kind != RequestKind.Flush
+            && !call.DeclinedRuns.IsSupersetOf(roster.FindPossibleRuns(call.ReportedRuns));
+        if (roster.HasLost || (!call.HasFullReport && roster.MayLackInstances)
+            || (isAnySilent && context.Now - call.StartedAt > context.AnswerTime))
         {
             call.Fail("It does not exist, or is on an instance that cannot be reached.");
         }
-        else
+        else if (!isAnySilent)
         {
             call.Outcome.TrySetResult(new(call.Request.Id, ReplyKind.NotHere));
         }
@@ -121,11 +132,29 @@ internal sealed class RemoteCalls(InstanceContext context, Outbox outbox, Roster
         /// <summary>The nodes that do not have the connection.</summary>
         public HashSet<string> Declined { get; } = [];
 
+        public HashSet<long> DeclinedRuns { get; } = [];
+
+        /// <summary>The runs that may have the connection, according to those that do not.
+        /// </summary>
+        public HashSet<long> ReportedRuns { get; } = [];
+
+        /// <summary>Whether one of those reports is from an instance that knows all others.
+        /// </summary>
+        public bool HasFullReport { get; private set; }
+
         /// <summary>The instance that is invoking the client, for as long as that takes.</summary>
         public Sender? Holder { get; set; }
 
         public TaskCompletionSource<Reply> Outcome { get; } =
             new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public void NoteDecline(Sender sender, Reply reply)
+        {
+            Declined.Add(sender.Node);
+            DeclinedRuns.Add(sender.Run);
+            ReportedRuns.UnionWith(reply.OtherRuns);
+            HasFullReport |= !reply.MayLackInstances;
+        }
 
         public void Fail(string reason) => Outcome.TrySetException(
             new IOException($"Connection '{Request.ConnectionId}' is not available. {reason}"));

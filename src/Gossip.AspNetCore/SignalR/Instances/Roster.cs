@@ -9,6 +9,9 @@ internal sealed class Roster(InstanceContext context)
     private readonly Lock _gate = new();
     private Dictionary<string, TimeSpan> _peersSince = [];
     private string[] _running = [];
+    private long[] _unconfirmedRuns = [];
+    private HashSet<long> _endedRuns = [];
+    private volatile long[] _runsWithClients = [];
     private volatile bool _hasLost;
     private volatile bool _hasCaughtUp;
     private volatile bool _hasStartedCutOff;
@@ -18,7 +21,15 @@ internal sealed class Roster(InstanceContext context)
     public bool HasCaughtUp => _hasCaughtUp;
 
     /// <summary>Whether an instance that may still have clients cannot be asked.</summary>
-    public bool HasLost => _hasLost || (_hasStartedCutOff && !_hasMetAny && context.Now < Memory);
+    public bool HasLost => _hasLost;
+
+    /// <summary>The runs that this instance has met, and that may still have clients.</summary>
+    public long[] RunsWithClients => _runsWithClients;
+
+    /// <summary>Whether an instance may have been out of reach ever since this one started.
+    /// </summary>
+    public bool MayLackInstances => context.Now < Memory
+        && (!_hasCaughtUp || (_hasStartedCutOff && !_hasMetAny) || HasUnreachedAddress());
 
     public void EndCatchUp(bool hasReachedMembers)
     {
@@ -32,6 +43,34 @@ internal sealed class Roster(InstanceContext context)
         _running = [.. senders.Where(s => s.State == SenderState.Running).Select(s => s.Node)];
         _hasLost = senders.Any(sender => sender.State == SenderState.Lost);
         _hasMetAny |= _running.Length > 0;
+        _runsWithClients =
+        [
+            .. senders.Where(s => s.State is SenderState.Running or SenderState.Lost)
+                .Select(s => s.Run),
+        ];
+        _endedRuns =
+        [
+            .. senders.Where(s => s.State == SenderState.Ended || s.HasSaidGoodbye)
+                .Select(s => s.Run),
+        ];
+
+        // A node has one instance at a time, so its other runs have ended.
+        _unconfirmedRuns =
+        [
+            .. from node in senders.GroupBy(sender => sender.Node)
+               where node.Key != $"{context.Node.Did}"
+               where node.All(s => s is { State: SenderState.Unconfirmed, HasSaidGoodbye: false })
+               from sender in node
+               select sender.Run,
+        ];
+    }
+
+    /// <summary>Returns the runs that may have clients, whether or not they can be asked.</summary>
+    /// <param name="reported">The runs that other instances have met.</param>
+    public long[] FindPossibleRuns(IEnumerable<long> reported)
+    {
+        using var scope = _gate.EnterScope();
+        return [.. reported.Union(_unconfirmedRuns).Except(_endedRuns.Append(context.Run))];
     }
 
     /// <summary>
@@ -47,4 +86,8 @@ internal sealed class Roster(InstanceContext context)
         var recent = _peersSince.Where(peer => now - peer.Value < context.AnswerTime);
         return [.. _running.Union(recent.Select(peer => peer.Key))];
     }
+
+    private bool HasUnreachedAddress() => context.Node.CanHaveMembers && context.Node.Peers()
+        .Where(peer => context.Node.Options.Bootstrap.Contains(peer.Address))
+        .GroupBy(peer => peer.Address).Any(address => address.All(peer => peer.Successes == 0));
 }

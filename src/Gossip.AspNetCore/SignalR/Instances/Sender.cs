@@ -14,6 +14,9 @@ internal sealed class Sender(long run, string node)
 
     public SenderState State { get; set; }
 
+    /// <summary>Whether its goodbye was among the held messages.</summary>
+    public bool HasSaidGoodbye { get; set; }
+
     public TimeSpan HeardAt { get; set; }
 
     /// <summary>How many of its counted messages were handled, or are known to be lost.</summary>

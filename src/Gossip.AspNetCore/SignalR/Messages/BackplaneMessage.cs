@@ -33,6 +33,13 @@ internal sealed record Reply(string Id, ReplyKind Kind) : BackplaneMessage
     public string Error { get; init; } = "";
 
     public ClientMessage Result { get; init; } = ClientMessage.None;
+
+    /// <summary>The other runs that may have clients, as far as the sender knows.</summary>
+    public long[] OtherRuns { get; init; } = [];
+
+    /// <summary>Whether the sender has started so recently that it may not know all of them.
+    /// </summary>
+    public bool MayLackInstances { get; init; }
 }
 
 /// <summary>The caller no longer waits for a client's result.</summary>

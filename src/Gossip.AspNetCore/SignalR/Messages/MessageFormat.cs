@@ -100,6 +100,7 @@ internal static class MessageFormat
                 writer.Write((byte)reply.Kind);
                 writer.Write(reply.Error);
                 WriteForms(writer, reply.Result);
+                WriteOtherRuns(writer, reply);
                 break;
             case Cancellation cancellation:
                 writer.Write((byte)Tag.Cancellation);
@@ -131,10 +132,27 @@ internal static class MessageFormat
         {
             Error = reader.ReadString(),
             Result = ReadForms(reader),
+            OtherRuns = HasMore(reader) ? ReadList(reader, r => r.ReadInt64()) : [],
+            MayLackInstances = HasMore(reader) && reader.ReadBoolean(),
         },
         Tag.Cancellation => new Cancellation(reader.ReadString()),
         _ => new UnknownMessage(),
     };
+
+    /// <summary>Most replies have nothing to say about other runs, and leave the fields out.
+    /// </summary>
+    private static void WriteOtherRuns(BinaryWriter writer, Reply reply)
+    {
+        if (reply.OtherRuns.Length > 0 || reply.MayLackInstances)
+        {
+            writer.Write7BitEncodedInt(reply.OtherRuns.Length);
+            Array.ForEach(reply.OtherRuns, writer.Write);
+            writer.Write(reply.MayLackInstances);
+        }
+    }
+
+    private static bool HasMore(BinaryReader reader) =>
+        reader.BaseStream.Position < reader.BaseStream.Length;
 
     private static void WriteNames(BinaryWriter writer, string[] names)
     {

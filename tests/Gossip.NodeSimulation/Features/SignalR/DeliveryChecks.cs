@@ -6,6 +6,9 @@ internal sealed class DeliveryChecks(Feature feature)
     /// <summary>The manual's half second, and the usual latency of the network.</summary>
     private static readonly TimeSpan AgeMax = TimeSpan.FromMilliseconds(550);
 
+    /// <summary>The allowance for drift that a slow link leaves, and the usual latency.</summary>
+    private static readonly TimeSpan AgeBeyondDelayMax = TimeSpan.FromMilliseconds(150);
+
     private static readonly TimeSpan DeliveryTime = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan Keep = TimeSpan.FromMinutes(1);
 
@@ -38,9 +41,10 @@ internal sealed class DeliveryChecks(Feature feature)
         {
             feature.Fail("not-in-group", $"{text}, but is not in its group.");
         }
-        else if (joinedAt - message.SentAt > AgeMax)
+        else if (joinedAt - message.SentAt is var age && age > AgeMax
+            && age > SumDelays() + AgeBeyondDelayMax)
         {
-            feature.Fail("too-old", $"{text}, sent {joinedAt - message.SentAt} before it joined.");
+            feature.Fail("too-old", $"{text}, sent {age} before it joined.");
         }
     }
 
@@ -84,4 +88,11 @@ internal sealed class DeliveryChecks(Feature feature)
             (connection.ClosedAt is null || connection.ClosedAt > time)
             && (message.Group is null || connection.StayedIn(message.Group, message.SentAt, time));
     }
+
+    /// <summary>
+    /// Without trusted clocks, the lasting delay of a link looks like a difference of the clocks.
+    /// </summary>
+    private TimeSpan SumDelays() => World.Story.Steps
+        .Where(step => step.Command.Name == "delay" && step.At <= World.Now)
+        .Sum(step => step.Command.Duration("by").TotalSeconds).Seconds();
 }

@@ -41,7 +41,11 @@ internal sealed class HubCaller(Feature feature)
         try
         {
             await StartCall(HubOf(instance), step, connection.Id);
-            call.SucceededAt = World.Now;
+
+            // The connection of an instance that nobody has heard of seems not to exist.
+            var mayBeUnknown = step.Verb == "leave" && instance != connection.Instance
+                && World.Accidents.MayHaveHidden(connection.Instance, call.At);
+            call.SucceededAt = mayBeUnknown ? null : World.Now;
             instance.Note($"{step.Verb} of {connection}: ok");
         }
         catch (Exception e) when (e is IOException or HubException or GossipException)
