@@ -27,8 +27,8 @@ internal sealed class BackplaneHost(IServiceProvider services) : IHostedLifecycl
     /// <summary>Because it is injected, the node stops after all hosted services.</summary>
     public IGossipPublisher Publisher { get; } = services.GetRequiredService<IGossipPublisher>();
 
-    /// <summary>The registered clock, or else the node's. Use it only once the node runs.</summary>
-    public TimeProvider Time => _time ?? Clocks.Of(Gossip.Node);
+    /// <summary>The time that the node trusts. Use it only once the node runs.</summary>
+    public TimeProvider Time => field ??= Clocks.Of(Gossip.Node, _time);
 
     public ILogger Logger { get; } =
         services.GetService<ILoggerFactory>()?.CreateLogger(BackplaneLog.Category)

@@ -66,7 +66,7 @@ internal sealed class BackplaneService : IHostedLifecycleService, IDisposable
 
         var node = services.GetRequiredService<GossipNode>();
         await node.ResolveStartAsync(topic, StartAt.Now, stop).ConfigureAwait(false);
-        var time = services.GetService<TimeProvider>() ?? Clocks.Of(node);
+        var time = Clocks.Of(node, services.GetService<TimeProvider>());
         var logger = services.GetRequiredService<ILoggerFactory>()
             .CreateLogger(typeof(Backplane).Namespace!);
         var backplane = new Backplane(new(node, topic, options.InstanceTimeout, time, logger));

@@ -23,7 +23,8 @@ internal sealed class InstanceContext(
     /// <summary>Tells this run from other instances, and from earlier runs of this one.</summary>
     public long Run { get; } = NodeRandom.NextInt64();
 
-    /// <summary>The monotonic time since the start. The backplane never reads the date.</summary>
+    /// <summary>The time since the start, including a suspend. It never depends on the date.
+    /// </summary>
     public TimeSpan Now => time.GetElapsedTime(_started);
 
     /// <inheritdoc cref="GossipBackplaneOptions.InstanceTimeout"/>
