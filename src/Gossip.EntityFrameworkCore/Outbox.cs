@@ -31,8 +31,8 @@ internal sealed class Outbox
 
     public DbOutboxOptions Options { get; }
 
-    /// <summary>The registered clock, or else that of <see cref="Node"/>.</summary>
-    public TimeProvider Time => _time ?? Clocks.Of(Node);
+    /// <summary>The time that <see cref="Node"/> trusts.</summary>
+    public TimeProvider Time => field ??= Clocks.Of(Node, _time);
 
     public ILogger Logger { get; }
 

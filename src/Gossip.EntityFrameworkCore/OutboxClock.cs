@@ -12,7 +12,7 @@ namespace Gossip.EntityFrameworkCore;
 internal sealed class OutboxClock(Outbox outbox)
 {
     /// <summary>In milliseconds; the same tolerance as between nodes.</summary>
-    private const long Tolerance = 30_000;
+    public const long Tolerance = 30_000;
 
     private const long SampleLifetimeMilliseconds = 60_000;
 
@@ -21,9 +21,19 @@ internal sealed class OutboxClock(Outbox outbox)
     /// <summary>The time for new rows.</summary>
     public long Now => LocalNow + (DatabaseOffset ?? 0);
 
+    /// <summary>The time from which the lifetime of a new record is counted.</summary>
+    public long Latest =>
+        _sample is null ? Clocks.Latest(outbox.Node, Time).ToUnixTimeMilliseconds() : Now;
+
     /// <summary>The time by which a row is certainly due.</summary>
     public long DueBy =>
-        _sample is null ? Now - (long)outbox.Node.Clock.Uncertainty.TotalMilliseconds : Now;
+        _sample is null ? Clocks.Earliest(outbox.Node, Time).ToUnixTimeMilliseconds() : Now;
+
+    /// <summary>
+    /// Whether the instance has just started, and neither its database nor a member has shown a
+    /// clock yet. Until then, no delayed row is due and no record is old.
+    /// </summary>
+    public bool AwaitsWitness => _sample is null && Clocks.AwaitsWitness(outbox.Node);
 
     /// <summary>The earliest time that any clock shows, by which old records are deleted.</summary>
     public long Earliest => Math.Min(DueBy, LocalNow);
@@ -34,7 +44,7 @@ internal sealed class OutboxClock(Outbox outbox)
             ? offset
             : null;
 
-    private TimeProvider Time => field ??= Clocks.Of(outbox.Node, outbox.Time);
+    private TimeProvider Time => outbox.Time;
 
     private long LocalNow => Time.GetUtcNow().ToUnixTimeMilliseconds();
 

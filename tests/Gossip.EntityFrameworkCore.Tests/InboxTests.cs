@@ -80,7 +80,7 @@ public sealed class InboxTests(PostgresServer server) : DatabaseTests(server)
         var options = new PublishOptions { MessageId = "same" };
         await app.Node.PublishAsync("site/a", "sale", options);
         await app.Node.PublishAsync("site/b", "sale", options);
-        clock.Shift = TimeSpan.FromDays(2);
+        clock.Skip(TimeSpan.FromDays(2));
         await app.Node.PublishAsync("site/a", "sale", options);
         var copies = await app.ReadAsync<string>(2, "site/a");
         var others = await app.ReadAsync<string>(1, "site/b");

@@ -34,6 +34,11 @@ internal sealed class InboxCleaner(Outbox outbox)
     private async Task<bool> DeleteAsync(DbContext db, CancellationToken stop)
     {
         await outbox.Clock.CompareAsync(db, stop).ConfigureAwait(false);
+        if (outbox.Clock.AwaitsWitness)
+        {
+            return false;
+        }
+
         var limit = outbox.Clock.Earliest - (long)outbox.Options.InboxRetention.TotalMilliseconds;
         var last = await db.Rows<InboxRecord>().Where(record => record.HandledAt < limit)
             .OrderBy(record => record.HandledAt).Take(RecordsPerStatement)

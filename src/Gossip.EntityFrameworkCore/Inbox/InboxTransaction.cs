@@ -47,6 +47,7 @@ internal sealed class InboxTransaction(DbContext db, string consumer, string key
 
     private async Task CommitAsync(Func<Task> handle, CancellationToken stop)
     {
+        var handledAt = await ChooseTimeAsync(stop).ConfigureAwait(false);
         var transaction = await db.Database.BeginTransactionAsync(stop).ConfigureAwait(false);
         await using (transaction.ConfigureAwait(false))
         {
@@ -55,7 +56,7 @@ internal sealed class InboxTransaction(DbContext db, string consumer, string key
             {
                 Consumer = consumer,
                 IdempotencyKey = key,
-                HandledAt = _outbox.Clock.Now,
+                HandledAt = handledAt,
             };
             await db.InsertAsync(record, stop).ConfigureAwait(false);
             _hasInserted = true;
@@ -71,6 +72,19 @@ internal sealed class InboxTransaction(DbContext db, string consumer, string key
             await ConfirmAsync(record, stop).ConfigureAwait(false);
             await transaction.CommitAsync(stop).ConfigureAwait(false);
         }
+    }
+
+    /// <summary>
+    /// A clock that has been behind since the start would date the record so early that other
+    /// instances delete it at once. Until that is ruled out, the newest record is a lower bound.
+    /// </summary>
+    private async Task<long> ChooseTimeAsync(CancellationToken stop)
+    {
+        var newest = _outbox.Clock.AwaitsWitness && Providers.ClockQueryOf(db) is null
+            ? await db.Rows<InboxRecord>().MaxAsync(record => (long?)record.HandledAt, stop)
+                .ConfigureAwait(false)
+            : null;
+        return Math.Max(_outbox.Clock.Latest, newest ?? long.MinValue);
     }
 
     /// <summary>

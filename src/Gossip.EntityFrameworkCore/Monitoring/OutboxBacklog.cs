@@ -22,7 +22,8 @@ internal sealed record OutboxBacklog(List<OutboxBacklog.Topic> Topics, List<stri
                 rows.Count(row => row.NotBefore <= now || row.Failures > 0),
                 rows.Count(row => row.NotBefore > now && row.Failures == 0),
                 rows.Count(row => row.Failures >= FailuresMin),
-                rows.Min(row => row.DueAt)))
+                rows.Min(row => row.DueAt),
+                rows.Max(row => row.Failures > 0 ? row.NotBefore : 0)))
             .ToListAsync(stop).ConfigureAwait(false);
         if (topics.TrueForAll(topic => topic.Failing == 0))
         {
@@ -38,5 +39,6 @@ internal sealed record OutboxBacklog(List<OutboxBacklog.Topic> Topics, List<stri
             + $"{row.Failures} times: {row.LastError}"));
     }
 
-    public sealed record Topic(string Name, int Waiting, int Delayed, int Failing, long FirstDueAt);
+    public sealed record Topic(
+        string Name, int Waiting, int Delayed, int Failing, long FirstDueAt, long LastRetryAt);
 }

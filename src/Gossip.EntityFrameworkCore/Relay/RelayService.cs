@@ -114,7 +114,7 @@ internal sealed class RelayService(Outbox outbox, HostedGossip hosted, IGossipPu
         {
             try
             {
-                var backlog = await outbox.UseContextAsync(db => ReadBacklogAsync(db, stop))
+                var backlog = await outbox.UseContextAsync(db => ReviewBacklogAsync(db, stop))
                     .ConfigureAwait(false);
                 outbox.Monitor.ReportBacklog(backlog);
                 foreach (var topic in backlog.Topics.Where(topic => topic.Waiting > 0))
@@ -129,6 +129,18 @@ internal sealed class RelayService(Outbox outbox, HostedGossip hosted, IGossipPu
 
             await Task.Delay(outbox.Options.PollInterval, outbox.Time, stop).ConfigureAwait(false);
         }
+    }
+
+    private async Task<OutboxBacklog> ReviewBacklogAsync(DbContext db, CancellationToken stop)
+    {
+        var backlog = await ReadBacklogAsync(db, stop).ConfigureAwait(false);
+        foreach (var topic in backlog.Topics.Where(topic => topic.LastRetryAt > 0))
+        {
+            await new TopicRows(outbox, topic.Name).CorrectRetriesAsync(db, topic.LastRetryAt, stop)
+                .ConfigureAwait(false);
+        }
+
+        return backlog;
     }
 
     private async Task<OutboxBacklog> ReadBacklogAsync(DbContext db, CancellationToken stop)

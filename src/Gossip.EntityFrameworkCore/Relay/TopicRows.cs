@@ -36,11 +36,19 @@ internal sealed class TopicRows(Outbox outbox, string topic)
         DbContext db, List<long> published, CancellationToken stop)
     {
         await outbox.Clock.CompareAsync(db, stop).ConfigureAwait(false);
+
+        // A witness that arrives in between must not release rows by the time from before it.
+        var awaitsWitness = outbox.Clock.AwaitsWitness;
         var now = outbox.Clock.DueBy;
         var all = db.Rows<OutboxMessage>().Where(row => row.Topic == topic);
         var failedKeys = all.Where(row => row.Failures > 0)
             .Select(row => row.KeyHash ?? 0);
         var due = all.Where(row => row.NotBefore <= now);
+        if (awaitsWitness)
+        {
+            due = due.Where(row => row.NotBefore == 0 || row.Failures > 0);
+        }
+
         if (published.Count > 0)
         {
             due = due.Where(row => !EF.Parameter(published).Contains(row.Id));
@@ -86,6 +94,28 @@ internal sealed class TopicRows(Outbox outbox, string topic)
                 outbox.Logger.RowsFailed(outbox.Name, alike.Count(), topic, alike.First(), error);
             }
         }
+    }
+
+    /// <summary>
+    /// Makes the failed rows due whose next attempt is further away than any pause. A clock that
+    /// was ahead has set that time, and the later rows of their keys would wait for it too.
+    /// </summary>
+    public async Task CorrectRetriesAsync(DbContext db, long lastRetryAt, CancellationToken stop)
+    {
+        var limit = outbox.Clock.Latest + (1000 * RetrySecondsMax) + OutboxClock.Tolerance;
+        if (lastRetryAt <= limit)
+        {
+            return;
+        }
+
+        var ids = await db.Rows<OutboxMessage>()
+            .Where(row => row.Topic == topic && row.Failures > 0 && row.NotBefore > limit)
+            .OrderBy(row => row.Id).Select(row => row.Id).Take(BatchRowsMax)
+            .ToListAsync(stop).ConfigureAwait(false);
+        var now = outbox.Clock.DueBy;
+        await db.MessagesWithIds(ids).Where(row => row.Failures > 0)
+            .ExecuteUpdateAsync(set => set.SetProperty(row => row.NotBefore, now), stop)
+            .ConfigureAwait(false);
     }
 
     private async Task<(List<OutboxMessage> Rows, bool IsFull)> ReadFirstAsync(

@@ -50,7 +50,7 @@ internal sealed class OutboxFeature : Feature
 
     public override void OnStarted(Instance instance)
     {
-        _rows.RecordStart(instance.Machine);
+        instance.Start(() => _rows.WatchClockAfterStartAsync(instance));
         instance.KeepRunning("outbox reader", () => HandleMessagesAsync(instance));
     }
 

@@ -9,6 +9,10 @@ internal sealed class OutboxRows(OutboxFeature feature)
     /// <summary>A run does not wait for rows with a longer delay.</summary>
     private static readonly TimeSpan AwaitedDelayMax = TimeSpan.FromSeconds(90);
 
+    /// <summary>Just less than the time for which a new instance waits to see another clock.
+    /// </summary>
+    private static readonly TimeSpan WitnessWait = TimeSpan.FromSeconds(14);
+
     private static readonly Situation Canceled = new("outbox: a waiting row was canceled");
     private static readonly Situation GaveUp = new("outbox: a relay gave up a handover");
     private static readonly Situation WrongClock =
@@ -16,12 +20,22 @@ internal sealed class OutboxRows(OutboxFeature feature)
 
     private readonly Dictionary<string, OutboxRow> _rows = [];
     private bool _hasGivenUpOrder;
-    private bool _hasStartedWithWrongClock;
+    private bool _hasBelievedWrongClock;
 
     private World World => feature.World;
 
-    public void RecordStart(Machine machine) =>
-        _hasStartedWithWrongClock |= machine.Hardware.ClockError > ClockTolerance;
+    /// <summary>A clock that is wrong from the start does not jump, so only a member reveals it.
+    /// </summary>
+    public async Task WatchClockAfterStartAsync(Instance instance)
+    {
+        if (IsWrong())
+        {
+            await instance.DelayAsync(WitnessWait);
+            _hasBelievedWrongClock |= IsWrong() && !instance.Node.Clock.IsInDoubt;
+        }
+
+        bool IsWrong() => instance.Machine.Hardware.ClockError.Duration() > ClockTolerance;
+    }
 
     public void RecordHandoverTimeout()
     {
@@ -71,7 +85,7 @@ internal sealed class OutboxRows(OutboxFeature feature)
             return;
         }
 
-        if (row.WasHandled)
+        if (row.WasHandled && !_hasBelievedWrongClock)
         {
             feature.Fail("handled-twice", $"The inbox did not recognize {row}.");
         }
@@ -104,7 +118,7 @@ internal sealed class OutboxRows(OutboxFeature feature)
         World.Ledger.Count(WrongClock, row.IsDelayed && wrongClocks > 0);
 
         // Several wrong clocks can confirm each other. A row is judged when it first appears.
-        if (!row.IsDelayed || wrongClocks > 1 || row.WasHandled)
+        if (!row.IsDelayed || wrongClocks > 1 || _hasBelievedWrongClock || row.WasHandled)
         {
             return;
         }
@@ -112,10 +126,7 @@ internal sealed class OutboxRows(OutboxFeature feature)
         var earliest = row.DueAt - EstimateUnnoticedError();
         if (World.Now < earliest)
         {
-            // A node that starts with a wrong clock sees no jump, so it needs another defense.
-            feature.Fail(
-                _hasStartedWithWrongClock ? "early-after-start" : "early",
-                $"{row} was published {row.DueAt - World.Now} early.");
+            feature.Fail("early", $"{row} was published {row.DueAt - World.Now} early.");
         }
         else if (row.CanceledAt < earliest)
         {
