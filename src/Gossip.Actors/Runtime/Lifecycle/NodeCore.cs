@@ -482,7 +482,9 @@ internal sealed class NodeCore : IAsyncDisposable
 
     private void AwaitClockWitness()
     {
-        if (Options.IsSite || Outputs.Facts.Members.Remembered.Any(key => key != Self.Did))
+        var seeksMembers = Options.HasMembers && (Options.Bootstrap.Count > 0 || DiscoversPeers());
+        if (Options.IsSite || seeksMembers
+            || Outputs.Facts.Members.Remembered.Any(key => key != Self.Did))
         {
             Context.Clock.AwaitWitness(Options.Times.CatchUpTimeout);
         }
