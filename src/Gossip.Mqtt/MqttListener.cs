@@ -24,6 +24,7 @@ public sealed class MqttListener : IMqttClientAdministration, IAsyncDisposable
     private readonly ListenerProblems _problems;
     private readonly IProblemRegistration _problemSource;
     private readonly CancellationTokenSource _stopping = new();
+    private readonly CancellationTokenSource _stoppingQueues = new();
     private readonly Task _running;
     private readonly Lazy<Task> _stopped;
 
@@ -36,7 +37,8 @@ public sealed class MqttListener : IMqttClientAdministration, IAsyncDisposable
         _meter = new(node, parts.Topic.Values.Topic, Status);
         _problems = new(parts);
         _problemSource = node.AddProblemSource(_problems.FindAll, hasOwnHealthCheck);
-        _running = parts.RunAsync(_stopping.Token);
+        _running = Task.WhenAll(
+            parts.RunAsync(_stopping.Token), parts.RunQueuesAsync(_stoppingQueues.Token));
         _stopped = new(StopAsync);
         node.AddMqttListener(this);
     }
@@ -191,7 +193,11 @@ public sealed class MqttListener : IMqttClientAdministration, IAsyncDisposable
     private async Task StopAsync()
     {
         _parts.Context.Node.RemoveMqttListener(this);
+        _parts.Context.Reports.NoteStopping();
         _meter.Dispose();
+
+        // The queues are saved first, because the node may not wait for slow connections to end.
+        await _stoppingQueues.CancelAsync().ConfigureAwait(false);
         await _parts.ToClients.StopAsync().ConfigureAwait(false);
         await _parts.Clients.CloseAllAsync().ConfigureAwait(false);
         await _parts.WithdrawAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -202,9 +208,8 @@ public sealed class MqttListener : IMqttClientAdministration, IAsyncDisposable
 
         // A start of the responder that had failed at first may have succeeded meanwhile.
         await _parts.ToClients.StopAsync().ConfigureAwait(false);
-        await _parts.Queues.SaveChangedAsync()
-            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _stopping.Dispose();
+        _stoppingQueues.Dispose();
 
         // A session that could not be saved during the stop must still be logged.
         _problemSource.Refresh();

@@ -18,7 +18,6 @@ internal sealed class ListenerParts
     /// <summary>A store that hangs must not keep the listener from stopping.</summary>
     private static readonly TimeSpan WithdrawTimeout = TimeSpan.FromSeconds(2);
 
-    private readonly PeerWatch _peers;
     private readonly HandoverChannel _channel;
     private readonly SessionSettler _settler;
     private readonly ConnectionUpkeep _upkeep;
@@ -32,7 +31,7 @@ internal sealed class ListenerParts
         Bookmark end, StartAt clientsEnd, MemoryRoute? memory)
     {
         Silence = new(context.Time);
-        _peers = peers;
+        Peers = peers;
         Context = context;
         Topic = topic;
         ClientsTopic = clientsTopic.Values.Topic;
@@ -104,6 +103,8 @@ internal sealed class ListenerParts
     public SharedRestarts Restarts { get; }
 
     public SharedSubscriptions Shared { get; }
+
+    public PeerWatch Peers { get; }
 
     public ListenerRoster Roster { get; }
 
@@ -177,16 +178,15 @@ internal sealed class ListenerParts
             .. Enumerable.Range(0, CatchUpScheduler.PassesMax)
                 .Select(_ => Repeat("read stored messages", retry, CatchUp.RunAsync)),
             Repeat("follow the offline queues", retry, _queueSaver.WatchAsync),
-            Repeat(
-                "collect messages for absent clients", OfflineQueues.Interval,
-                _ => Queues.ExtendAsync(Directory.Resumable, Live.Place, stop)),
             Repeat("follow the sessions", retry, Directory.RunAsync),
             Repeat("read replaced sessions", retry, Directory.FollowLosersAsync),
+            Repeat("read earlier replaced sessions", retry, Directory.ReadLosersOnceAsync),
             Repeat("save salvaged sessions", PauseWatch.TickInterval, Directory.SaveSalvagedAsync),
             Repeat(
                 "delete replaced amendments", tick,
                 _ => Directory.DeleteReplacedAsync(Gate.Opened.IsCompleted, stop)),
             Repeat("catch up with the sessions", retry, Gate.RunAsync),
+            Repeat("catch up with late peers", retry, Peers.MeetLatePeersAsync),
             Repeat("announce itself", ListenerRoster.CheckInterval, Roster.CheckAsync),
             Repeat("read handovers", retry, Handover.RunAsync),
             Repeat("write handovers", retry, _channel.WriteAsync),
@@ -212,6 +212,16 @@ internal sealed class ListenerParts
 
         Task Repeat(string name, TimeSpan pause, Func<CancellationToken, Task> work) =>
             Context.RepeatAsync(name, pause, work, stop);
+    }
+
+    /// <summary>Fills the offline queues until it is stopped, and then saves them.</summary>
+    public async Task RunQueuesAsync(CancellationToken stop)
+    {
+        await Context.RepeatAsync(
+            "collect messages for absent clients", OfflineQueues.Interval,
+            _ => Queues.ExtendAsync(Directory.Resumable, Live.Place, stop), stop)
+            .ConfigureAwait(false);
+        await Queues.SaveChangedAsync().ConfigureAwait(false);
     }
 
     public Task SendHeartbeatAsync(CancellationToken stop) =>
@@ -249,7 +259,7 @@ internal sealed class ListenerParts
     private Task CheckConnections()
     {
         _upkeep.CloseSilent();
-        _peers.Check();
+        Peers.Check();
         Messages.Late.Check();
         return Task.CompletedTask;
     }

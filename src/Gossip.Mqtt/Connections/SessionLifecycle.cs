@@ -17,6 +17,9 @@ internal sealed class SessionLifecycle(ListenerParts parts, SessionHandover.Tick
 
     private readonly ClientRegistry.Claim _claim = ticket.Claim;
 
+    /// <summary>It is read before the record, which can arrive while the answer changes.</summary>
+    private readonly bool _mayLackRecord = parts.Peers.MayLackListeners;
+
     /// <summary>The record that the connection continues, or null for a new session.</summary>
     private SessionRecord? _resumed;
 
@@ -84,7 +87,7 @@ internal sealed class SessionLifecycle(ListenerParts parts, SessionHandover.Tick
             when (e is GossipException or OperationCanceledException or MqttRefusalException)
         {
             // The record stays open, so this node or another one settles it later.
-            parts.Context.Reports.ReportFailure("end a session", e);
+            parts.Context.Reports.ReportUnsavedSession(e);
         }
         finally
         {
@@ -162,7 +165,8 @@ internal sealed class SessionLifecycle(ListenerParts parts, SessionHandover.Tick
             ? await parts.Queues.FindStartAsync(resumed!, stop).ConfigureAwait(false)
             : (parts.Live.Place, 0);
         var others = parts.Roster.Serving;
-        var record = SessionRules.Open(own, previous, resumed, terms.IsCleanStart, reach, others);
+        var isFork = !terms.IsCleanStart && (reach != Reach.Complete || _mayLackRecord);
+        var record = SessionRules.Open(own, previous, resumed, isFork, reach, others);
         var unfinished = await parts.Exchanges
             .TryLoadAsync(record.Exchanges!, start, terms.Reading, stop).ConfigureAwait(false);
         if (unfinished is null)
@@ -172,7 +176,11 @@ internal sealed class SessionLifecycle(ListenerParts parts, SessionHandover.Tick
                 .TryLoadAsync(record.Exchanges, start, terms.Reading, stop).ConfigureAwait(false);
         }
 
-        var state = new Session(subscriptions, terms.Reading, start);
+        var state = new Session(subscriptions, terms.Reading, start)
+        {
+            // A record that was salvaged for the previous connection may still be on its way.
+            KeepsStarts = isFork || resumed?.Fork is not null,
+        };
         var keepsOutbound = !record.Exchanges!.Outbound.IsEmpty;
         var names = (keepsOutbound ? resumed : resumed?.WithoutOutbound())?.Corrections ?? [];
         state.AddCorrections(

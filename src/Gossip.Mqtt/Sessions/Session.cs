@@ -45,6 +45,12 @@ internal sealed class Session(SubscriptionList subscriptions, ClientRights right
 
     public bool IsClosed { get; private set; }
 
+    /// <summary>
+    /// Whether records keep the starts that the cursor has passed. A merge needs them to see that
+    /// a subscription is younger than the same one at another node.
+    /// </summary>
+    public bool KeepsStarts { get; init; }
+
     /// <summary>Whether this connection may have sent a retained message.</summary>
     public bool HasSentValues { get; private set; }
 
@@ -165,7 +171,9 @@ internal sealed class Session(SubscriptionList subscriptions, ClientRights right
         var rests = _retained.FindRests(Unconfirmed);
         return ImmutableArray.CreateRange(chosen, subscription => subscription with
         {
-            Start = subscription.Start?.IsPassedBy(progress) == false ? subscription.Start : null,
+            Start = KeepsStarts || subscription.Start?.IsPassedBy(progress) == false
+                ? subscription.Start
+                : null,
             RetainedAfter = rests.GetValueOrDefault(subscription.Filter),
         });
     }

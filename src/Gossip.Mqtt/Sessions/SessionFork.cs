@@ -97,21 +97,22 @@ internal sealed record SessionFork(long Version)
 
         merged = merged.WithoutOutbound() with
         {
-            // The times of another listener mean nothing to the one that wrote this record.
-            Subscriptions =
-                [.. resumed.Subscriptions, .. missing.Select(s => s with { MadeAt = null })],
+            Subscriptions = Combine(resumed.Subscriptions, missing),
             Cursor = servesAll ? salvaged.Cursor : resumed.Cursor,
         };
         return (merged, servesAll ? CursorMerge.None : CursorMerge.Intersection);
     }
 
-    /// <summary>Returns the salvaged subscriptions that a session neither has nor has ended.
+    /// <summary>
+    /// Returns the salvaged subscriptions whose messages a session may lack: it has not ended them,
+    /// and either does not have them or has made them again.
     /// </summary>
     public static ClientSubscription[] FindMissing(
         IEnumerable<ClientSubscription> own, SessionFork? fork, SessionRecord salvaged)
     {
         var offered = salvaged.Fork is null ? [] : salvaged.Subscriptions;
-        var missing = offered.ExceptBy(own.Select(s => s.Filter), s => s.Filter);
+        var byFilter = own.ToLookup(s => s.Filter);
+        var missing = offered.Where(other => byFilter[other.Filter].All(s => IsRemade(s, other)));
         return [.. fork?.Keep(missing) ?? missing];
     }
 
@@ -129,6 +130,28 @@ internal sealed record SessionFork(long Version)
 
     private IEnumerable<ClientSubscription> Keep(IEnumerable<ClientSubscription> subscriptions) =>
         subscriptions.Where(subscription => !Removed.Contains(subscription.Filter));
+
+    /// <summary>Whether a subscription has skipped messages for which its twin was waiting.
+    /// </summary>
+    private static bool IsRemade(ClientSubscription own, ClientSubscription other) =>
+        own is { Start: { } start, Qos: > 0, IsShared: false } && other.Qos > 0
+        && start.Cursor != other.Start?.Cursor;
+
+    /// <summary>
+    /// A filter that both sides have keeps the later options. It loses its start, because either
+    /// side's start can cover messages for which the other side was waiting.
+    /// </summary>
+    private static ImmutableArray<ClientSubscription> Combine(
+        ImmutableArray<ClientSubscription> own, ClientSubscription[] missing)
+    {
+        var filters = missing.Select(s => s.Filter).ToHashSet();
+        var kept = own.Select(s => filters.Contains(s.Filter) ? s with { Start = null } : s);
+
+        // The times of another listener mean nothing to the one that wrote this record.
+        var added = missing.ExceptBy(own.Select(s => s.Filter), s => s.Filter)
+            .Select(s => s with { MadeAt = null });
+        return [.. kept, .. added];
+    }
 
     /// <summary>Only the last record of a connection says all that it has sent.</summary>
     private static bool MayHaveSentValues(SessionRecord record) =>

@@ -43,17 +43,17 @@ internal static class SessionRules
     /// <param name="own">The record with the terms of the new connection.</param>
     /// <param name="stored">The client's newest record, as far as this listener knows.</param>
     /// <param name="resumed">The session that the connection continues, or null.</param>
-    /// <param name="isCleanStart">Whether the client has discarded all earlier sessions.</param>
+    /// <param name="isFork">
+    /// Whether another node may have a record that this connection should have continued.
+    /// </param>
     /// <param name="reach">The result of the handover.</param>
     /// <param name="others">The other listeners, reachable or not.</param>
     public static SessionRecord Open(
-        SessionRecord own, SessionRecord? stored, SessionRecord? resumed, bool isCleanStart,
+        SessionRecord own, SessionRecord? stored, SessionRecord? resumed, bool isFork,
         Reach reach, IReadOnlyList<long> others) => own with
         {
             Exchanges = PacketIds.Continue(own, resumed, reach, others),
-            Fork = reach == Reach.Complete || isCleanStart
-                ? null
-                : SessionFork.After(stored, resumed),
+            Fork = isFork ? SessionFork.After(stored, resumed) : null,
         };
 
     /// <summary>Returns the last record of a connection, and whether its will is due now.</summary>

@@ -25,8 +25,9 @@ internal static class SubscriptionSections
 
     private static void WriteStarts(BinaryWriter writer, SessionRecord record)
     {
+        // An inherited start precedes one of this connection that has the same end.
         var cursors = record.Subscriptions.Select(s => s.Start).OfType<SubscriptionStart>()
-            .OrderBy(start => (start.End.Position, start.End.Index))
+            .OrderBy(start => (start.End.Position, start.End.Index, start.Resolved is null))
             .Select(start => start.Cursor).Distinct().Take(StartsMax).ToList();
         if (cursors.Count == 0)
         {

@@ -19,7 +19,19 @@ internal sealed class PeerWatch(ListenerContext context)
 
     /// <summary>The node lists these peers until they are removed or replaced.</summary>
     private readonly ConcurrentDictionary<string, bool> _direct = new();
+    private readonly long _startedAt = context.Time.GetTimestamp();
     private long _lastDoubt;
+    private volatile bool _mayLackListeners;
+
+    /// <summary>
+    /// Whether a peer that this node has not met since its start may run a listener. A node that is
+    /// empty or was away for long has no announcement of it, so its handovers seem complete.
+    /// </summary>
+    public bool MayLackListeners => _mayLackListeners;
+
+    private bool HasUnmetPeer => _direct.IsEmpty || context.Node.Peers().Any(
+        peer => peer.State != "connected" && peer.Did != _self
+            && !_direct.ContainsKey(peer.Did ?? ""));
 
     private bool HasPeer => context.Node.ConnectedPeersOf(context.Options.Topic).Count > 0
         && context.Node.ConnectedPeersOf(context.Options.ClientsTopic).Count > 0;
@@ -46,13 +58,35 @@ internal sealed class PeerWatch(ListenerContext context)
             reports.Logger.WaitingForPeers(patience);
         }
 
-        if (!await WaitForPeerAsync(patience, stop).ConfigureAwait(false))
+        var hasPeer = await WaitForPeerAsync(patience, stop).ConfigureAwait(false);
+        Check();
+        _mayLackListeners = mayShareSessions && node.ExpectsPeers && HasUnmetPeer;
+        if (hasPeer)
         {
-            return false;
+            await SyncAsync(stop).ConfigureAwait(false);
         }
 
-        await SyncAsync(stop).ConfigureAwait(false);
-        return true;
+        return hasPeer;
+    }
+
+    /// <summary>Catches up with the peers that were absent at the start, once all have come.
+    /// </summary>
+    public async Task MeetLatePeersAsync(CancellationToken stop)
+    {
+        if (!_mayLackListeners)
+        {
+            return;
+        }
+
+        if (context.Time.GetElapsedTime(_startedAt) > Memory)
+        {
+            _mayLackListeners = false;
+        }
+        else if (!HasUnmetPeer)
+        {
+            await SyncAsync(stop).ConfigureAwait(false);
+            _mayLackListeners = false;
+        }
     }
 
     /// <summary>Returns whether a peer is connected, now or within a time.</summary>

@@ -19,6 +19,10 @@ internal sealed class SessionStore(ListenerContext context, ListenerTopic topic)
 
     public const string ListenerPrefix = "listener/";
 
+    private const int PageSize = 256;
+
+    private const string RecordPrefix = "client/";
+
     private const string SalvagePrefix = "salvaged/";
 
     private const string AmendmentPrefix = "amended/";
@@ -79,14 +83,36 @@ internal sealed class SessionStore(ListenerContext context, ListenerTopic topic)
         return amendment?.ApplyTo(record) ?? record;
     }
 
-    /// <summary>Returns every write with a key as it arrives, also one that loses.</summary>
+    /// <summary>Returns the persistent sessions that have a fork, by their keys.</summary>
+    public async Task<Dictionary<string, SessionRecord>> ListForkedAsync(CancellationToken stop)
+    {
+        Dictionary<string, SessionRecord> forked = [];
+        string? after = null;
+        while (await topic.Values.ListAsync(RecordPrefix, after, PageSize, stop)
+            .ConfigureAwait(false) is [.., var last] page)
+        {
+            foreach (var stored in page)
+            {
+                if (SessionRecordFormat.TryDecode(stored.Value) is { Fork: not null } record)
+                {
+                    forked[stored.Key] = record;
+                }
+            }
+
+            after = last.Key;
+        }
+
+        return forked;
+    }
+
+    /// <summary>Returns every write with a key in the order of arrival, also one that loses.
+    /// </summary>
     public async IAsyncEnumerable<(string Key, byte[] Value)> ReadWritesAsync(
-        [EnumeratorCancellation] CancellationToken stop)
+        SubscribeOptions range, [EnumeratorCancellation] CancellationToken stop)
     {
         await topic.ThrowIfLeftAsync(stop).ConfigureAwait(false);
         await foreach (var write in context.Node
-            .SubscribeAsync<byte[]>(topic.Values.Topic, new() { Start = StartAt.Now }, stop)
-            .ConfigureAwait(false))
+            .SubscribeAsync<byte[]>(topic.Values.Topic, range, stop).ConfigureAwait(false))
         {
             if (write.Headers.TryGetValue(LatestHeaders.Key, out var key))
             {
@@ -226,7 +252,7 @@ internal sealed class SessionStore(ListenerContext context, ListenerTopic topic)
         HeartbeatKeyOf(context.Id), Heartbeat, new() { TimeToLive = TimeSpan.FromDays(1) }, stop);
 
     public static string KeyOf(ClientKey client) =>
-        $"client/{Uri.EscapeDataString(client.Name)}/{client.Id}";
+        $"{RecordPrefix}{Uri.EscapeDataString(client.Name)}/{client.Id}";
 
     private static string AmendmentKeyOf(ClientKey client) => AmendmentPrefix + KeyOf(client);
 

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Text.Json;
+using Gossip.Actors;
 using Gossip.Mqtt.Wire;
 using Microsoft.Extensions.Logging;
 
@@ -8,6 +9,8 @@ namespace Gossip.Mqtt.Telemetry;
 /// <summary>Counts and logs what operators should see. Thread-safe.</summary>
 internal sealed class ListenerReports(ILogger logger, TimeProvider time)
 {
+    private const string EndOfSession = "end a session";
+
     /// <summary>Clients must not be able to fill the log, so a warning repeats only this often.
     /// </summary>
     private static readonly TimeSpan WarningInterval = TimeSpan.FromMinutes(1);
@@ -19,6 +22,7 @@ internal sealed class ListenerReports(ILogger logger, TimeProvider time)
     private readonly ConcurrentDictionary<string, long> _warnedAt = new();
     private readonly ConcurrentDictionary<string, (long At, Exception Error)> _failures = new();
     private int _hasReportedNameless;
+    private volatile bool _isStopping;
 
     public ILogger Logger => logger;
 
@@ -51,6 +55,7 @@ internal sealed class ListenerReports(ILogger logger, TimeProvider time)
     public IEnumerable<(string Work, Exception Error)> Failures =>
         from failure in _failures
         where time.GetElapsedTime(failure.Value.At) < FailureAge
+            && !IsPartOfShutdown(failure.Key, failure.Value.Error)
         select (failure.Key, failure.Value.Error);
 
     private LogLevel ConnectionLevel => LogsConnections ? LogLevel.Information : LogLevel.Debug;
@@ -102,8 +107,20 @@ internal sealed class ListenerReports(ILogger logger, TimeProvider time)
     public void ReportFailure(string work, Exception error) =>
         _failures[work] = (time.GetTimestamp(), error);
 
+    public void ReportUnsavedSession(Exception error) => ReportFailure(EndOfSession, error);
+
+    public void NoteStopping() => _isStopping = true;
+
     private static string NameOf(Reason reason) =>
         JsonNamingPolicy.KebabCaseLower.ConvertName(reason.ToString());
+
+    /// <summary>
+    /// The node can stop before the listener has. The next start makes up for all work that fails
+    /// then, but an unsaved session repeats messages and delays its will.
+    /// </summary>
+    private bool IsPartOfShutdown(string work, Exception error) =>
+        _isStopping && work != EndOfSession
+        && error is GossipException { Code: GossipErrorCodes.Stopped };
 
     private bool MayWarn(string subject) => _warnedAt.TryGetValue(subject, out var at)
         ? time.GetElapsedTime(at) >= WarningInterval

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Gossip.Actors;
 using Gossip.Mqtt.Delivery;
 using Gossip.Mqtt.Peers;
 using Gossip.Mqtt.Sessions;
@@ -20,6 +21,8 @@ internal sealed class SessionDirectory(
 
     /// <summary>What replaced records had to add to their sessions, until it is stored.</summary>
     private readonly ConcurrentDictionary<string, SessionRecord> _salvaged = new();
+
+    private bool _hasReadLosers;
 
     /// <summary>The records that are open or persistent.</summary>
     public IEnumerable<SessionRecord> Records => _records.Select(pair => pair.Value.Record);
@@ -93,7 +96,8 @@ internal sealed class SessionDirectory(
     /// </summary>
     public async Task FollowLosersAsync(CancellationToken stop)
     {
-        await foreach (var (key, value) in store.ReadWritesAsync(stop).ConfigureAwait(false))
+        var writes = store.ReadWritesAsync(new() { Start = StartAt.Now }, stop);
+        await foreach (var (key, value) in writes.ConfigureAwait(false))
         {
             var amended = SessionStore.KeyAmendedBy(key);
             if (_records.GetValueOrDefault(amended ?? key) is not { Whole.Fork: not null } winner)
@@ -101,15 +105,28 @@ internal sealed class SessionDirectory(
                 continue;
             }
 
-            var record = amended is null
-                ? SessionRecordFormat.TryDecode(value)
-                : await CompleteLoserAsync(amended, value, stop).ConfigureAwait(false);
+            var record = await DecodeWriteAsync(amended, value, stop).ConfigureAwait(false);
             if (record is not null && record.Listener != context.Id
                 && record.Version < winner.Whole.Version)
             {
                 Salvage(amended ?? key, record, winner.Record);
             }
         }
+    }
+
+    /// <summary>
+    /// Salvages the records that arrived before this listener ran, such as those of the catch-up at
+    /// its start. The writes that precede a winner on this node may be its own ancestors.
+    /// </summary>
+    public async Task ReadLosersOnceAsync(CancellationToken stop)
+    {
+        var winners = _hasReadLosers ? [] : await store.ListForkedAsync(stop).ConfigureAwait(false);
+        if (winners.Count > 0)
+        {
+            await ReadLosersAsync(winners, stop).ConfigureAwait(false);
+        }
+
+        _hasReadLosers = true;
     }
 
     public Task DeleteReplacedAsync(bool isGateOpen, CancellationToken stop) => _amendments.IsEmpty
@@ -144,6 +161,38 @@ internal sealed class SessionDirectory(
             }
         }
     }
+
+    private async Task ReadLosersAsync(
+        Dictionary<string, SessionRecord> winners, CancellationToken stop)
+    {
+        HashSet<string> decided = [];
+        var writes = store.ReadWritesAsync(new SubscribeOptions { StopAtEnd = true }, stop);
+        await foreach (var (key, value) in writes.ConfigureAwait(false))
+        {
+            var amended = SessionStore.KeyAmendedBy(key);
+            var recordKey = amended ?? key;
+            if (!winners.TryGetValue(recordKey, out var winner)
+                || await DecodeWriteAsync(amended, value, stop).ConfigureAwait(false)
+                    is not { } record)
+            {
+                continue;
+            }
+
+            if (record.IsOfSameConnection(winner))
+            {
+                decided.Add(recordKey);
+            }
+            else if (decided.Contains(recordKey) && record.Version < winner.Version)
+            {
+                Salvage(recordKey, record, winner);
+            }
+        }
+    }
+
+    private async Task<SessionRecord?> DecodeWriteAsync(
+        string? amendedKey, byte[] bytes, CancellationToken stop) => amendedKey is null
+        ? SessionRecordFormat.TryDecode(bytes)
+        : await CompleteLoserAsync(amendedKey, bytes, stop).ConfigureAwait(false);
 
     /// <summary>
     /// Applies a late amendment to its salvaged record. If there is none, the winner already has

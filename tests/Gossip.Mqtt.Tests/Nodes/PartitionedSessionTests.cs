@@ -57,6 +57,41 @@ public sealed class PartitionedSessionTests
     }
 
     [Fact]
+    public async Task A_filter_that_is_subscribed_again_gets_the_messages_that_waited()
+    {
+        await using var brokers = await Brokers.StartAsync(2);
+        await brokers.Cluster.WaitForConvergenceAsync();
+        await brokers.PartitionAsync();
+        await (await brokers.SubscriberAsync(0, "s", "a")).DisconnectAsync();
+        await brokers.PublishAsync(1, "a", "waited");
+        var client = await brokers.SubscriberAsync(1, "s", "a");
+
+        await brokers.HealAsync();
+
+        await client.ExpectDisconnectAsync(0x98);
+        await (await brokers.ConnectAsync(1, "s")).ExpectTextsAsync("waited");
+    }
+
+    [Fact]
+    public async Task A_subscription_survives_although_the_records_meet_while_no_listener_runs()
+    {
+        await using var brokers = await Brokers.StartAsync(2);
+        await brokers.Cluster.WaitForConvergenceAsync();
+        await brokers.PartitionAsync();
+        await (await brokers.SubscriberAsync(0, "s", "left")).DisconnectAsync();
+        await brokers.PublishAsync(0, "left", "waited");
+        await (await brokers.SubscriberAsync(1, "s", "right")).DisconnectAsync();
+        await brokers[0].DisposeAsync();
+        await brokers[1].DisposeAsync();
+
+        await brokers.HealAsync();
+        await brokers.StartListenerAsync(1);
+        await WaitForSalvageAsync(brokers);
+
+        await (await brokers.ConnectAsync(1, "s")).ExpectTextsAsync("waited");
+    }
+
+    [Fact]
     public async Task A_value_that_the_other_side_repeats_is_followed_by_the_current_one()
     {
         await using var brokers = await Brokers.StartAsync(2);

@@ -47,8 +47,7 @@ internal sealed class DeviceInbox(MqttFeature mqtt, Device device)
 
     public IEnumerable<Finding> FindUnmet() =>
         from message in Missing
-        let check = message.SentAt <= device.Session.ResubscribedAt ? "merged-session" : "session"
-        select mqtt.Describe($"{check}.lost", $"{device} never got {message}.");
+        select mqtt.Describe("session.lost", $"{device} never got {message}.");
 
     private DeviceMessage? FindOvertaken(DeviceMessage message) => Missing.FirstOrDefault(
         other => other.Author == message.Author && other.SentAt < message.SentAt

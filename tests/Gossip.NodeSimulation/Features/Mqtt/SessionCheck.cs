@@ -15,9 +15,6 @@ internal sealed class SessionCheck(MqttFeature mqtt, Device device)
     /// </summary>
     public TimeSpan? SubscribedSince { get; private set; }
 
-    /// <summary>When the device last subscribed at a node that did not know its session.</summary>
-    public TimeSpan? ResubscribedAt { get; private set; }
-
     public bool WasDestroyed => World.Copies.WasDestroyed(device.Marker);
 
     private World World => mqtt.World;
@@ -27,10 +24,6 @@ internal sealed class SessionCheck(MqttFeature mqtt, Device device)
         if (SubscribedSince is null)
         {
             (SubscribedSince, _subscribedAt) = (World.Now, visit.Machine);
-        }
-        else
-        {
-            ResubscribedAt = World.Now;
         }
     }
 

@@ -1,7 +1,5 @@
 # A device connects to an empty node that is alone, and gives up before it gets an answer. When the
-# other node is back, the device is told that its session is present. However, its subscription and
-# the waiting message are gone, and it has no reason to subscribe again.
-expect mqtt.session.lost after=replace,clone
+# other node is back, the device still has its subscription and gets the waiting message.
 seed 95
 members A B
 feature mqtt acks=always

@@ -1,0 +1,87 @@
+using Gossip.Mqtt.Sessions;
+using Gossip.Mqtt.Transport;
+using Gossip.Tests;
+using Gossip.Tests.Nodes;
+
+namespace Gossip.Mqtt.Tests;
+
+/// <summary>A host stops its node even if the listener has not finished stopping.</summary>
+[Slow]
+public sealed class ShutdownTests
+{
+    [Fact]
+    public async Task Offline_queues_are_saved_without_waiting_for_the_connections()
+    {
+        await using var brokers = await Brokers.StartAsync(1);
+        var endpoints = new SlowEndpoints();
+        var options = Brokers.Defaults with { CreateEndpoints = _ => endpoints };
+        await QueueMessageAsync(brokers, options);
+        var records = await brokers.Cluster[0].Node.OpenLatestAsync("mqtt.clients");
+
+        var stopping = brokers[0].DisposeAsync();
+
+        try
+        {
+            await Brokers.UntilAsync(async () => await records.GetAsync("queue//s") is { } stored
+                && OfflineQueueFormat.TryDecode(stored.Value) is { Messages.Count: 1 });
+        }
+        finally
+        {
+            endpoints.Closed.SetResult();
+            await stopping;
+        }
+    }
+
+    [Fact]
+    public async Task A_queue_that_the_stopping_node_refuses_causes_no_warning_and_no_loss()
+    {
+        using var log = new LoggedWarnings();
+        await using var brokers = await Brokers.StartAsync(1, logs: log);
+        await QueueMessageAsync(brokers, Brokers.Defaults);
+
+        brokers.Cluster[0].Node.BeginStop();
+        await brokers[0].DisposeAsync();
+
+        Assert.Empty(log.With("offline queue"));
+        await brokers.Cluster[0].StopAsync();
+        await brokers.Cluster[0].StartAsync();
+        await brokers.StartListenerAsync(0);
+        await (await brokers.ConnectAsync(0, "s")).ExpectTextsAsync("waited");
+    }
+
+    [Fact]
+    public async Task A_session_that_the_stopping_node_refuses_causes_a_warning()
+    {
+        using var log = new LoggedWarnings();
+        await using var brokers = await Brokers.StartAsync(1, logs: log);
+        await brokers.SubscriberAsync(0, "s", "a");
+
+        brokers.Cluster[0].Node.BeginStop();
+        await brokers[0].DisposeAsync();
+
+        Assert.NotEmpty(log.With("failed to end a session"));
+    }
+
+    /// <summary>Leaves a listener with these options and with a queue that is not saved.</summary>
+    private static async Task QueueMessageAsync(Brokers brokers, MqttOptions options)
+    {
+        await (await brokers.SubscriberAsync(0, "s", "a")).DisconnectAsync();
+        await brokers[0].DisposeAsync();
+        await brokers.StartListenerAsync(0, options);
+        await brokers.Cluster[0].Node
+            .PublishAsync("mqtt", "waited", MqttNames.ToPublishOptions("a"));
+        var parts = brokers[0].Parts;
+        var record = await parts.Records.FindAsync(new("", "s"), default);
+        await Brokers.UntilAsync(() => parts.Queues.CountWaiting(record!) is (1, _));
+    }
+
+    private sealed class SlowEndpoints : IEndpoints
+    {
+        public TaskCompletionSource Closed { get; } =
+            new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public Task<string[]> StartAsync(CancellationToken stop) => Task.FromResult<string[]>([]);
+
+        public ValueTask DisposeAsync() => new(Closed.Task);
+    }
+}
