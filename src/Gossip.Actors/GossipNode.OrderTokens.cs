@@ -56,4 +56,9 @@ public sealed partial class GossipNode
             cancellationToken.ThrowIfCancellationRequested();
         }
     }
+
+    /// <inheritdoc cref="Packages.WithdrawalSupport.IsTokenWithdrawn"/>
+    internal bool IsOrderTokenWithdrawn(string topic, string token) =>
+        _node.Outputs.Facts.DeliveryOf(IdOf(Resolve(topic).Name)) is { } delivery
+        && OrderToken.Parse(token).IsWithdrawnIn(delivery);
 }

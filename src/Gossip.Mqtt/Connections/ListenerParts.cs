@@ -186,7 +186,7 @@ internal sealed class ListenerParts
                 "delete replaced amendments", tick,
                 _ => Directory.DeleteReplacedAsync(Gate.Opened.IsCompleted, stop)),
             Repeat("catch up with the sessions", retry, Gate.RunAsync),
-            Repeat("catch up with late peers", retry, Peers.MeetLatePeersAsync),
+            Repeat("catch up with returned peers", retry, Peers.CatchUpAfterAbsenceAsync),
             Repeat("announce itself", ListenerRoster.CheckInterval, Roster.CheckAsync),
             Repeat("read handovers", retry, Handover.RunAsync),
             Repeat("write handovers", retry, _channel.WriteAsync),

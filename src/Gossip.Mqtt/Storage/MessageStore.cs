@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Gossip.Actors;
+using Gossip.Actors.Packages;
 using Gossip.Mqtt.Messages;
 using Gossip.Mqtt.Sessions;
 using Gossip.Mqtt.Telemetry;
@@ -86,10 +87,16 @@ internal sealed class MessageStore(ListenerContext context, ListenerTopic topic)
     /// <summary>Reads arrays, so that a queued message does not keep its whole entry alive.
     /// </summary>
     public IAsyncEnumerable<Message<byte[]>> ReadAsync(
-        Bookmark start, bool stopAtEnd, CancellationToken stop) =>
-        context.Node.SubscribeAsync<byte[]>(
-            topic.Values.Topic,
-            new() { Start = StartAt.After(start.Cursor), StopAtEnd = stopAtEnd }, stop);
+        Bookmark start, bool stopAtEnd, CancellationToken stop)
+    {
+        var options = new SubscribeOptions
+        {
+            Start = StartAt.After(start.Cursor),
+            StopAtEnd = stopAtEnd,
+        };
+        return context.Node.SubscribeAsync<byte[]>(
+            topic.Values.Topic, WithdrawalSupport.RepeatCopies(options), stop);
+    }
 
     /// <summary>Places the message that the live reader has just received.</summary>
     public ValueTask<PlacedMessage?> PlaceLiveAsync(

@@ -21,13 +21,20 @@ internal sealed class PeerWatch(ListenerContext context)
     private readonly ConcurrentDictionary<string, bool> _direct = new();
     private readonly long _startedAt = context.Time.GetTimestamp();
     private long _lastDoubt;
-    private volatile bool _mayLackListeners;
+    private volatile bool _awaitsUnmetPeers;
+
+    /// <summary>The number of checks that have found a peer absent.</summary>
+    private long _absences;
+
+    /// <summary>The number of absences after which the node has caught up.</summary>
+    private long _coveredAbsences;
 
     /// <summary>
-    /// Whether a peer that this node has not met since its start may run a listener. A node that is
-    /// empty or was away for long has no announcement of it, so its handovers seem complete.
+    /// Whether a peer is absent, or has returned but not been caught up with. It may run a listener
+    /// whose announcement this node lacks, so even a complete handover can miss a session.
     /// </summary>
-    public bool MayLackListeners => _mayLackListeners;
+    public bool MayLackListeners =>
+        Volatile.Read(ref _absences) != Volatile.Read(ref _coveredAbsences);
 
     private bool HasUnmetPeer => _direct.IsEmpty || context.Node.Peers().Any(
         peer => peer.State != "connected" && peer.Did != _self
@@ -59,8 +66,8 @@ internal sealed class PeerWatch(ListenerContext context)
         }
 
         var hasPeer = await WaitForPeerAsync(patience, stop).ConfigureAwait(false);
+        _awaitsUnmetPeers = mayShareSessions && node.ExpectsPeers;
         Check();
-        _mayLackListeners = mayShareSessions && node.ExpectsPeers && HasUnmetPeer;
         if (hasPeer)
         {
             await SyncAsync(stop).ConfigureAwait(false);
@@ -69,24 +76,22 @@ internal sealed class PeerWatch(ListenerContext context)
         return hasPeer;
     }
 
-    /// <summary>Catches up with the peers that were absent at the start, once all have come.
+    /// <summary>Catches up with the peers that were absent, once all of them are connected.
     /// </summary>
-    public async Task MeetLatePeersAsync(CancellationToken stop)
+    public async Task CatchUpAfterAbsenceAsync(CancellationToken stop)
     {
-        if (!_mayLackListeners)
+        var absences = Volatile.Read(ref _absences);
+        if (!MayLackListeners || Check())
         {
             return;
         }
 
-        if (context.Time.GetElapsedTime(_startedAt) > Memory)
-        {
-            _mayLackListeners = false;
-        }
-        else if (!HasUnmetPeer)
+        if (HasPeer)
         {
             await SyncAsync(stop).ConfigureAwait(false);
-            _mayLackListeners = false;
         }
+
+        Volatile.Write(ref _coveredAbsences, absences);
     }
 
     /// <summary>Returns whether a peer is connected, now or within a time.</summary>
@@ -132,16 +137,20 @@ internal sealed class PeerWatch(ListenerContext context)
         }
     }
 
-    /// <summary>Looks for absent peers.</summary>
-    public void Check()
+    /// <summary>Looks for absent peers, and returns whether there is one.</summary>
+    public bool Check()
     {
         var connected = context.Node.ConnectedPeersOf(context.Options.ClientsTopic).ToList();
         connected.ForEach(Expect);
         connected.ForEach(did => _direct.TryAdd(did, true));
+        _awaitsUnmetPeers = _awaitsUnmetPeers && HasUnmetPeer
+            && context.Time.GetElapsedTime(_startedAt) < Memory;
+        var isAnyAbsent = _awaitsUnmetPeers;
         HashSet<string?>? listed = null;
         foreach (var (did, seenAt) in _seenAt.Where(peer => !connected.Contains(peer.Key)))
         {
             NoteDoubt();
+            isAnyAbsent = true;
             listed ??= [.. context.Node.Peers().Select(peer => peer.Did)];
             if (!listed.Contains(did)
                 && (_direct.TryRemove(did, out _) || context.Time.GetElapsedTime(seenAt) > Memory))
@@ -149,6 +158,9 @@ internal sealed class PeerWatch(ListenerContext context)
                 _seenAt.TryRemove(did, out _);
             }
         }
+
+        Interlocked.Add(ref _absences, isAnyAbsent ? 1 : 0);
+        return isAnyAbsent;
     }
 
     public void NoteDoubt() => Volatile.Write(ref _lastDoubt, context.Time.GetTimestamp());

@@ -92,6 +92,26 @@ public sealed class PartitionedSessionTests
     }
 
     [Fact]
+    public async Task A_subscription_survives_although_its_listener_starts_during_the_partition()
+    {
+        await using var brokers = await Brokers.StartAsync(2);
+        await brokers[0].DisposeAsync();
+        await brokers.Cluster.WaitForConvergenceAsync();
+        await brokers.PartitionAsync();
+        await Brokers.UntilAsync(() => brokers[1].Parts.Peers.MayLackListeners);
+        await brokers.StartListenerAsync(0);
+        await (await brokers.SubscriberAsync(0, "s", "left")).DisconnectAsync();
+        await brokers.PublishAsync(0, "left", "waited");
+        var client = await brokers.SubscriberAsync(1, "s", "right");
+
+        await brokers.HealAsync();
+
+        await client.ExpectDisconnectAsync(0x98);
+        await (await brokers.ConnectAsync(1, "s")).ExpectTextsAsync("waited");
+        await Brokers.UntilAsync(() => !brokers[1].Parts.Peers.MayLackListeners);
+    }
+
+    [Fact]
     public async Task A_value_that_the_other_side_repeats_is_followed_by_the_current_one()
     {
         await using var brokers = await Brokers.StartAsync(2);

@@ -22,6 +22,11 @@ internal sealed class OrderToken
     public bool IsCoveredBy(MessageFrontier delivered) =>
         _items.All(item => delivered.Contains(item.Log, new MessageSlot(item.Seq, 0)));
 
+    /// <summary>Whether a fork or a revocation has withdrawn one of the entries.</summary>
+    public bool IsWithdrawnIn(StatusView.Delivery delivery) => delivery.Closures
+        .Select(closure => new Dot(closure.Log, closure.Slot)).Concat(delivery.Revoked)
+        .Any(end => _items.Any(item => item.Seq >= end.Seq && item.Log == LogKey.Of(end.Log)));
+
     /// <summary>Returns the text of a token that also stands for some receipts.</summary>
     public async Task<string> ExtendAsync(
         IEnumerable<PublishReceipt> receipts, IEntryStore store, Did self, CancellationToken stop)

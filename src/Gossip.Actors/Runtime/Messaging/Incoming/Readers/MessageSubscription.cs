@@ -132,7 +132,9 @@ internal sealed class MessageSubscription<T> : IAsyncDisposable
 
         // A reader without a name that starts at the beginning has asked for what is left.
         var expectsAll = _entry is not null || !_startsAtOldest;
-        _entry = _entries.Current;
+        _entry = _options.RepeatsWithdrawn && _entries.Current.Originals is not null
+            ? _entries.Current with { Originals = null }
+            : _entries.Current;
         _index = _entry.FirstIndex;
         _reader.Open(_topic, _entry.Delivered, _entry.Payloads, _entry.Mark);
         if (_entry.Delivered.Missed is { } missed && expectsAll)

@@ -1,9 +1,6 @@
-# A and C are rolled back together, and their logs fork. Device 4 then never gets message 20, which
-# A has acknowledged on the new branch. That also happens without the clone and the wrong clock.
-# With them, four healthy listeners go on taking about two seconds for each CONNECT.
-# The causes are not known, and the story is only partly shrunk, so it depends on its exact timing.
-expect mqtt.session.lost after=image
-expect mqtt.unavailable after=image
+# A and C are rolled back together, and their logs fork. Device 4 resumes between the withdrawal of
+# message 20 and its copy, at a node whose listener has read the original. It gets the copy.
+# The last message of A is withdrawn too, and the handovers of the others do not wait for it.
 seed 61
 members A B C D
 feature mqtt acks=always
