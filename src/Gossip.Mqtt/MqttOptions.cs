@@ -1,4 +1,5 @@
 using System.Net.Security;
+using Gossip.Actors.Packages;
 using Gossip.Mqtt.Hosting;
 using Gossip.Mqtt.Transport;
 
@@ -216,6 +217,9 @@ public sealed record MqttOptions
 
     /// <summary>Replaces Kestrel. It is given the function that serves a connection.</summary>
     internal Func<Func<ClientLink, Task>, IEndpoints>? CreateEndpoints { get; init; }
+
+    /// <summary>Lets a test pause a listener without its node.</summary>
+    internal Func<ProcessPause?>? FindLastPause { get; init; }
 
     /// <summary>Null unless <see cref="MaxPayloadBytes"/> was set.</summary>
     internal int? OwnPayloadLimit { get; init; }

@@ -19,7 +19,7 @@ internal sealed class ListenerParts
     private static readonly TimeSpan WithdrawTimeout = TimeSpan.FromSeconds(2);
 
     private readonly HandoverChannel _channel;
-    private readonly SessionSettler _settler;
+    private readonly UndatedSessions _undated;
     private readonly ConnectionUpkeep _upkeep;
     private readonly StalledClients _stalled;
     private readonly QueueSaver _queueSaver;
@@ -27,10 +27,11 @@ internal sealed class ListenerParts
     private readonly MemoryReader? _memory;
 
     private ListenerParts(
-        ListenerContext context, PeerWatch peers, ListenerTopic topic, ListenerTopic clientsTopic,
-        Bookmark end, StartAt clientsEnd, MemoryRoute? memory)
+        ListenerContext context, PeerWatch peers, IrreversibleSteps steps, ListenerTopic topic,
+        ListenerTopic clientsTopic, Bookmark end, StartAt clientsEnd, MemoryRoute? memory)
     {
-        Silence = new(context.Time);
+        Silence = new(context);
+        Steps = steps;
         Peers = peers;
         Context = context;
         Topic = topic;
@@ -50,7 +51,7 @@ internal sealed class ListenerParts
         _channel = new(context, topic, clientsTopic, clientsEnd);
         Handover = new(context, Roster, _channel, Clients);
         Pauses = new(context, Handover);
-        Gate = new(context, peers);
+        Gate = new(context, peers, steps);
         Wills = new(context, topic, Records, Roster, _retained);
         Exchanges = new(context, topic, Messages);
         Live = new(context, Messages, Clients, end);
@@ -59,11 +60,12 @@ internal sealed class ListenerParts
             : new(context, memory, Live, Messages.Late.ForAnotherTopic());
         CatchUp = new(Messages, Live);
         var queues = new QueueStore(clientsTopic.Values);
-        _queueSaver = new(context, Messages, queues, Records);
+        _queueSaver = new(context, Messages, queues, Records, steps);
         Queues = new(context, topic.Values.Topic, Messages, queues, _queueSaver);
         Shared = SharedSubscriptions.Create(context, topic.Values.Topic, peers, memory);
         Directory = new(context, Records, Clients, Roster, Quota, Silence, peers);
-        _settler = new(context, Records, Wills, Directory, Clients, Silence, Gate, Pauses);
+        Settler = new(context, Records, Wills, Directory, Clients, Silence, Gate, steps);
+        _undated = new(context, Records, Directory, steps);
         _upkeep = new(Clients, Records, Live, Pauses);
         Restarts = new(context, Messages, clientsTopic, Records, Directory, peers);
         _stalled = new(Clients, context.Options.MaxStalledBytes);
@@ -106,6 +108,8 @@ internal sealed class ListenerParts
 
     public PeerWatch Peers { get; }
 
+    public IrreversibleSteps Steps { get; }
+
     public ListenerRoster Roster { get; }
 
     public SessionHandover Handover { get; }
@@ -119,6 +123,8 @@ internal sealed class ListenerParts
     public RecordQuota Quota { get; }
 
     public SessionDirectory Directory { get; }
+
+    public SessionSettler Settler { get; }
 
     public ListenerSilence Silence { get; }
 
@@ -140,7 +146,8 @@ internal sealed class ListenerParts
         var expiry = new LatestOptions { KeepDeletions = SessionStore.KeepExpired };
         var records =
             await node.OpenLatestAsync(options.ClientsTopic, expiry, stop).ConfigureAwait(false);
-        var peers = new PeerWatch(context);
+        var steps = new IrreversibleSteps(context, records.Topic);
+        var peers = new PeerWatch(context, steps);
         var entries = await node.CountAsync(new(records.Topic), 0, stop).ConfigureAwait(false);
         var hasCaughtUp =
             await peers.CatchUpAsync(isFirstStart: entries == 0, stop).ConfigureAwait(false);
@@ -150,7 +157,7 @@ internal sealed class ListenerParts
             await node.ResolveStartAsync(records.Topic, StartAt.Now, stop).ConfigureAwait(false);
         var clientsTopic = new ListenerTopic(context, records, peers);
         var parts = new ListenerParts(
-            context, peers, topic, clientsTopic, end, clientsEnd.FromPosition, memory)
+            context, peers, steps, topic, clientsTopic, end, clientsEnd.FromPosition, memory)
         {
             Access = access,
         };
@@ -198,7 +205,8 @@ internal sealed class ListenerParts
             Repeat("save sessions", tick, _upkeep.SaveProgressAsync),
             Repeat(
                 "save the details of clients", ConnectionUpkeep.DetailsInterval, SaveDetailsAsync),
-            Repeat("end abandoned sessions", tick, _settler.SettleDueAsync),
+            Repeat("end abandoned sessions", tick, Settler.SettleDueAsync),
+            Repeat("date the ends of sessions", retry, _undated.ReviseAsync),
             Repeat("write its heartbeat", Context.Options.HeartbeatInterval, SendHeartbeatAsync),
             Repeat("follow the retained messages", retry, _retained.RunAsync),
             Repeat("check skipped shared messages", GroupCleanupInterval, Restarts.RepairAsync),
@@ -225,7 +233,7 @@ internal sealed class ListenerParts
     }
 
     public Task SendHeartbeatAsync(CancellationToken stop) =>
-        _settler.SendHeartbeatAsync(Live.Place, stop);
+        Settler.SendHeartbeatAsync(Live.Place, stop);
 
     /// <summary>Only other listeners read the details of this one's connected clients.</summary>
     public Task SaveDetailsAsync(CancellationToken stop) =>

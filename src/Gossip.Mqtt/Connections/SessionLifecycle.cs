@@ -37,7 +37,7 @@ internal sealed class SessionLifecycle(ListenerParts parts, SessionHandover.Tick
         var previous = await screen.CheckAsync(terms, stop).ConfigureAwait(false);
         MqttRefusalException.ThrowIf(
             !parts.Quota.Admits(terms, previous), Reason.QuotaExceeded, RecordQuota.Refusal);
-        _resumed = SessionRules.FindResumed(previous, terms.IsCleanStart, parts.Context.ExpiredBy);
+        _resumed = FindResumed(previous, terms);
         var replacesWill = previous?.Will is not null;
         if (SessionRules.EndsWillDelay(previous, _resumed))
         {
@@ -97,6 +97,24 @@ internal sealed class SessionLifecycle(ListenerParts parts, SessionHandover.Tick
 
     private static IEnumerable<string> SharedFiltersOf(ActiveSession session) =>
         session.State.Subscriptions.All.Where(s => s.IsShared).Select(s => s.Filter);
+
+    /// <summary>A session that seems to have expired continues unless the node may end it.
+    /// </summary>
+    private SessionRecord? FindResumed(SessionRecord? previous, ConnectionTerms terms) =>
+        !terms.IsCleanStart && previous is { IsPersistent: true }
+        && (previous.CanResumeAt(parts.Context.ExpiredBy) || !parts.Steps.AreAllowedByClock())
+            ? previous
+            : null;
+
+    /// <summary>
+    /// Whether the client cannot have a later connection of which this node has not heard. After a
+    /// takeover or a pause, the listeners have just exchanged their records. A listener that stops
+    /// cannot publish the will later.
+    /// </summary>
+    private bool MayPublishWill() =>
+        _claim.Control is { IsTakenOver: true } or { WaitingSince: not null }
+            or { CloseReason: Reason.ServerShuttingDown }
+        || parts.Steps.AreAllowed();
 
     /// <summary>A connection that is closing waits too, because it still has input to store.
     /// </summary>
@@ -246,11 +264,13 @@ internal sealed class SessionLifecycle(ListenerParts parts, SessionHandover.Tick
         var control = _claim.Control;
         var current = session.NextRecord(parts.Live.Place);
         var (record, isWillDue) = SessionRules.Close(
-            current with { SeenAt = control.WaitingSince ?? current.SeenAt }, parts.Context.Now,
-            expiry, control.DiscardsWill);
-        if (isWillDue)
+            current with { SeenAt = control.WaitingSince ?? current.SeenAt },
+            parts.Records.DateEndOf(current), expiry, control.DiscardsWill);
+        if (isWillDue && MayPublishWill())
         {
-            await parts.Wills.PublishAsync(record, control.WaitingSince is not null, stop)
+            // A version that lies in the future would beat the client's next message.
+            var ended = record with { DisconnectedAt = parts.Context.Now };
+            await parts.Wills.PublishAsync(ended, control.WaitingSince is not null, stop)
                 .ConfigureAwait(false);
             record = record with { Will = null };
         }

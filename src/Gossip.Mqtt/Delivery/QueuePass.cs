@@ -1,4 +1,5 @@
 using Gossip.Actors;
+using Gossip.Actors.Packages;
 using Gossip.Mqtt.Messages;
 using Gossip.Mqtt.Sessions;
 using Gossip.Mqtt.Storage;
@@ -118,7 +119,7 @@ internal sealed class QueuePass(
 
     private bool TryAdd(string name, Draft draft, QueuedMessage copy)
     {
-        if (!room.Admits(name, draft.Queue, copy.Bytes.Length))
+        if (!room.Admits(name, draft.Queue, copy.Bytes.Length) && Clocks.IsReliable(context.Node))
         {
             Replace(draft.Queue.WithoutExpired(context.ExpiredBy));
         }

@@ -11,7 +11,8 @@ namespace Gossip.Mqtt.Delivery;
 /// newest messages, but long before retention deletes those.
 /// </summary>
 internal sealed class QueueSaver(
-    ListenerContext context, MessageStore messages, QueueStore store, SessionStore records)
+    ListenerContext context, MessageStore messages, QueueStore store, SessionStore records,
+    IrreversibleSteps steps)
 {
     /// <summary>A restarted node reads this much traffic in about a tenth of a second.</summary>
     private const long TrafficMin = 2 << 20;
@@ -135,8 +136,9 @@ internal sealed class QueueSaver(
         var record = await records.FindAsync(client, stop).ConfigureAwait(false);
         var queue = await store.FindAsync(client, stop).ConfigureAwait(false);
         var chooser = new QueueChooser(messages);
-        if (record is null
-            || await chooser.FitAsync(record, queue, stop).ConfigureAwait(false) is null)
+        var isUnused = record is null
+            || await chooser.FitAsync(record, queue, stop).ConfigureAwait(false) is null;
+        if (isUnused && steps.AreAllowedByClock())
         {
             await store.DeleteAsync(client, stop).ConfigureAwait(false);
         }

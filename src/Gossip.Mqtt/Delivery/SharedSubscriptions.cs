@@ -99,7 +99,8 @@ internal sealed class SharedSubscriptions(ListenerContext context, string topic,
     public Task DeleteUnusedAsync(IEnumerable<string> storedFilters, CancellationToken stop)
     {
         var unused = FindUnused([.. storedFilters.Distinct().Select(SharedGroup.Of)]);
-        var due = peers.MayLackRecords() ? [] : unused.Intersect(_unused);
+        var due = unused.Intersect(_unused).ToArray();
+        due = due.Length > 0 && peers.MayDeleteUnused() ? due : [];
         _unused = unused;
         List<Task> deletions = [InMemory?.DeleteUnusedAsync([], stop) ?? Task.CompletedTask];
 

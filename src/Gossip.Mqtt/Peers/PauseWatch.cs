@@ -1,18 +1,17 @@
 using System.Threading.Channels;
+using Gossip.Actors.Packages;
 using Gossip.Mqtt.Storage;
 
 namespace Gossip.Mqtt.Peers;
 
 /// <summary>
-/// Notices that the process was paused, and holds input back until the node knows what clients did
-/// at other nodes meanwhile. Input that has waited in a socket must not beat that. Thread-safe.
+/// Holds input back after a pause of the process, until the node knows what clients did at other
+/// nodes meanwhile. Input that has waited in a socket must not beat that. Thread-safe.
 /// </summary>
 internal sealed class PauseWatch(ListenerContext context, SessionHandover handover)
 {
+    /// <summary>Checks at this interval tell the node more exactly when a pause began.</summary>
     public static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(250);
-
-    /// <summary>Few clients give up sooner, and a false alarm only delays input briefly.</summary>
-    private static readonly TimeSpan PauseMin = TimeSpan.FromSeconds(1.5);
 
     /// <summary>The time in which the sockets show what has arrived, and who has left.</summary>
     private static readonly TimeSpan SettleTime = TimeSpan.FromMilliseconds(200);
@@ -21,7 +20,7 @@ internal sealed class PauseWatch(ListenerContext context, SessionHandover handov
 
     private readonly Lock _gate = new();
     private readonly Channel<Pause> _detected = Channel.CreateBounded<Pause>(1);
-    private volatile Tick? _tick;
+    private readonly ProcessPause? _beforeStart = context.LastPause;
     private volatile Pause? _pause;
 
     /// <summary>Whether a client's silence may be this node's own.</summary>
@@ -31,9 +30,9 @@ internal sealed class PauseWatch(ListenerContext context, SessionHandover handov
     /// <summary>Returns the pause from which the node is recovering, or null.</summary>
     public Pause? Check()
     {
-        if (_tick is not { } last || last.Age(context.Time) >= TickInterval / 2)
+        if (context.LastPause is { } last && last != (_pause?.Cause ?? _beforeStart))
         {
-            Advance();
+            Begin(last);
         }
 
         return _pause is { HasEnded: false } pause ? pause : null;
@@ -65,20 +64,15 @@ internal sealed class PauseWatch(ListenerContext context, SessionHandover handov
         }
     }
 
-    private void Advance()
+    /// <summary>A pause during the recovery from another one begins after that recovery.</summary>
+    private void Begin(ProcessPause found)
     {
-        var time = context.Time;
-        var now = new Tick(time.GetTimestamp(), time.GetUtcNow(), context.Now);
         using var scope = _gate.EnterScope();
-        if (_tick is { } last && last.Age(time) > PauseMin
-            && _pause is not { HasEnded: false })
+        if (found != _pause?.Cause && _pause is not { HasEnded: false })
         {
-            // The process ran for up to one interval after the tick, and its writes took a moment.
-            _pause = new(last.Corrected + (2 * TickInterval));
+            _pause = new(found);
             _detected.Writer.TryWrite(_pause);
         }
-
-        _tick = now;
     }
 
     /// <summary>Waits until no further connections turn up with input.</summary>
@@ -95,15 +89,20 @@ internal sealed class PauseWatch(ListenerContext context, SessionHandover handov
     }
 
     /// <summary>A pause, which counts as ended once the node has caught up.</summary>
-    internal sealed class Pause(DateTimeOffset since)
+    internal sealed class Pause(ProcessPause cause)
     {
         private readonly TaskCompletionSource _ended =
             new(TaskCreationOptions.RunContinuationsAsynchronously);
 
         private int _waiters;
 
-        /// <summary>About when the pause began.</summary>
-        public DateTimeOffset Since => since;
+        public ProcessPause Cause => cause;
+
+        /// <summary>
+        /// About when the pause began. The process ran for up to one interval after it was last
+        /// seen, and its writes took a moment.
+        /// </summary>
+        public DateTimeOffset Since => cause.BeganAt + (2 * TickInterval);
 
         public int Waiters => Volatile.Read(ref _waiters);
 
@@ -122,12 +121,5 @@ internal sealed class PauseWatch(ListenerContext context, SessionHandover handov
             EndedAt = timestamp;
             _ended.SetResult();
         }
-    }
-
-    private sealed record Tick(long Timestamp, DateTimeOffset Clock, DateTimeOffset Corrected)
-    {
-        /// <summary>A machine that sleeps stops only the monotonic clock.</summary>
-        public TimeSpan Age(TimeProvider time) => TimeSpan.FromTicks(
-            Math.Max(time.GetElapsedTime(Timestamp).Ticks, (time.GetUtcNow() - Clock).Ticks));
     }
 }

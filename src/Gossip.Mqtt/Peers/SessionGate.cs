@@ -7,11 +7,8 @@ namespace Gossip.Mqtt.Peers;
 /// Keeps a new or restored node from acting on sessions until it has caught up. Its records would
 /// otherwise replace the true ones on all nodes.
 /// </summary>
-internal sealed class SessionGate(ListenerContext context, PeerWatch peers)
+internal sealed class SessionGate(ListenerContext context, PeerWatch peers, IrreversibleSteps steps)
 {
-    /// <summary>A restored node whose peers are lost for good must serve in the end.</summary>
-    private const int RestoredTimeouts = 10;
-
     private readonly TaskCompletionSource _opened =
         new(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -48,9 +45,7 @@ internal sealed class SessionGate(ListenerContext context, PeerWatch peers)
 
         await context.Node.WaitForCatchUpAsync(context.Options.ClientsTopic, stop)
             .ConfigureAwait(false);
-        var patience = _isRestoredAmongOthers
-            ? RestoredTimeouts * context.Options.NodeTimeout
-            : TimeSpan.Zero;
+        var patience = _isRestoredAmongOthers ? steps.WaitIfRestored : TimeSpan.Zero;
         if (await peers.WaitForPeerAsync(patience, stop).ConfigureAwait(false))
         {
             await peers.SyncAsync(stop).ConfigureAwait(false);

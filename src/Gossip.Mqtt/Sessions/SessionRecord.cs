@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Gossip.Actors;
+using Gossip.Actors.Packages;
 using Gossip.Mqtt.Messages;
 using Gossip.Mqtt.Topics;
 
@@ -13,6 +14,9 @@ internal sealed record SessionRecord(ClientKey Client, long Listener, long Conne
 {
     /// <summary>Leaves room for what an earlier connection writes until it is closed.</summary>
     private const long TakeoverMargin = 10_000;
+
+    /// <summary>About the year 6400, which leaves room to add an expiry.</summary>
+    private const long MillisecondsMax = 1L << 47;
 
     /// <summary>The number of records that the connection wrote before this one.</summary>
     public long Writes { get; init; }
@@ -29,6 +33,10 @@ internal sealed record SessionRecord(ClientKey Client, long Listener, long Conne
     /// so a node that settles an outdated record never overwrites a newer one.
     /// </summary>
     public long Version => Connection + (2 * Writes) + (IsSettled ? 1 : 0);
+
+    /// <summary>The start of the connection, which follows the end of the previous one.</summary>
+    public DateTimeOffset ConnectedAt =>
+        DateTimeOffset.UnixEpoch.AddMilliseconds(Math.Min(Connection / 1000, MillisecondsMax));
 
     /// <summary>When the client last sent something.</summary>
     public DateTimeOffset SeenAt { get; init; } = DateTimeOffset.UnixEpoch;
@@ -84,6 +92,9 @@ internal sealed record SessionRecord(ClientKey Client, long Listener, long Conne
     /// <summary>Whether a node still has to end the connection or publish the will.</summary>
     public bool IsOpen => DisconnectedAt is null || Will is not null;
 
+    /// <summary>Whether a clock that was never set has dated the end of the connection.</summary>
+    public bool IsUndated => DisconnectedAt is { } end && UnsetClocks.Show(end);
+
     /// <summary>Returns a start time that wins even if this node's clock is behind.</summary>
     public static long NextConnection(SessionRecord? previous, DateTimeOffset now)
     {
@@ -92,8 +103,7 @@ internal sealed record SessionRecord(ClientKey Client, long Listener, long Conne
         return Math.Max(LatestWrite.VersionAt(start), (previous?.Version ?? 0) + TakeoverMargin);
     }
 
-    public bool CanResumeAt(DateTimeOffset now) =>
-        IsPersistent && (DisconnectedAt is not { } end || now - end < Expiry);
+    public bool CanResumeAt(DateTimeOffset now) => IsPersistent && !(AbsenceAt(now) >= Expiry);
 
     public bool IsOfSameConnection(SessionRecord other) =>
         Listener == other.Listener && Connection == other.Connection;
@@ -103,13 +113,13 @@ internal sealed record SessionRecord(ClientKey Client, long Listener, long Conne
         !IsOfSameConnection(own) && Version >= own.Connection;
 
     /// <summary>Whether it is time to settle this record.</summary>
-    /// <param name="now">The present time.</param>
+    /// <param name="now">The earliest time that it can be.</param>
     /// <param name="abandonedFor">
     /// For how long no listener has been serving the client. It is negative while one may be.
     /// </param>
     public bool IsDue(DateTimeOffset now, TimeSpan abandonedFor) =>
         IsOpen && abandonedFor >= TimeSpan.Zero
-        && ((now - DisconnectedAt) ?? abandonedFor) >= EffectiveWillDelay;
+        && (AbsenceAt(now) ?? abandonedFor) >= EffectiveWillDelay;
 
     /// <summary>Gives up the deliveries, and turns their retained messages into corrections.
     /// </summary>
@@ -120,5 +130,16 @@ internal sealed record SessionRecord(ClientKey Client, long Listener, long Conne
     };
 
     public SessionRecord Settle(DateTimeOffset now) =>
-        this with { IsSettled = true, Will = null, DisconnectedAt = DisconnectedAt ?? now };
+        Revise() with { Will = null, DisconnectedAt = DisconnectedAt ?? now };
+
+    /// <summary>Returns the same record with the next version that any node may write.</summary>
+    public SessionRecord Revise() =>
+        this with { IsSettled = true, Writes = IsSettled ? Writes + 1 : Writes };
+
+    /// <summary>For how long the client has certainly been away; null while it is connected.
+    /// </summary>
+    private TimeSpan? AbsenceAt(DateTimeOffset now) =>
+        DisconnectedAt > now || (IsUndated && !UnsetClocks.Show(now))
+            ? TimeSpan.Zero
+            : now - DisconnectedAt;
 }

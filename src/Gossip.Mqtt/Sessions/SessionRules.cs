@@ -29,15 +29,13 @@ internal static class SessionRules
             || (isHarmful && stored?.Connection > LatestWrite.VersionAt(since));
     }
 
-    /// <summary>Returns the record that a CONNECT continues, or null for a new session.</summary>
-    public static SessionRecord? FindResumed(
-        SessionRecord? stored, bool isCleanStart, DateTimeOffset expiredBy) =>
-        !isCleanStart && stored?.CanResumeAt(expiredBy) == true ? stored : null;
-
-    /// <summary>Whether a new session ends the old one, and with it the delay of its will.
+    /// <summary>
+    /// Whether a CONNECT must first publish the will of an ended connection: a new session ends its
+    /// delay, or it has none and was only held back.
     /// </summary>
     public static bool EndsWillDelay(SessionRecord? stored, SessionRecord? resumed) =>
-        resumed is null && stored is { DisconnectedAt: not null, Will: not null };
+        stored is { DisconnectedAt: not null, Will: not null }
+        && (resumed is null || stored.EffectiveWillDelay == TimeSpan.Zero);
 
     /// <summary>Adds what a connection inherits to its first record.</summary>
     /// <param name="own">The record with the terms of the new connection.</param>

@@ -10,6 +10,9 @@ internal sealed class LateArrivals(ListenerContext context)
     /// <summary>The late messages of older returns are delivered like any others.</summary>
     private const int ReturnsMax = 64;
 
+    /// <summary>Nodes whose clocks differ by less correct neither of them.</summary>
+    private static readonly TimeSpan ClockTolerance = TimeSpan.FromSeconds(30);
+
     private readonly Lock _gate = new();
     private readonly string _self = context.Node.Did.ToString();
     private readonly Dictionary<string, TimeSpan> _lastSeen = [];
@@ -56,7 +59,7 @@ internal sealed class LateArrivals(ListenerContext context)
         if (_connected.TryGetValue(author, out var current))
         {
             var wasKept = current.HasLateMessages;
-            var origin = context.Time.GetUtcNow() + offsets[author] - now;
+            var origin = EstimateTimeOf(offsets[author]) - now;
             current.Note(position, message.Time, origin, now);
             if (current.HasLateMessages && !wasKept)
             {
@@ -79,6 +82,16 @@ internal sealed class LateArrivals(ListenerContext context)
         }
 
         return null;
+    }
+
+    /// <summary>
+    /// Returns the earliest time with which a peer may date its entries now. The offset compares
+    /// the uncorrected clocks, and a peer that is far ahead may have been outvoted.
+    /// </summary>
+    private DateTimeOffset EstimateTimeOf(TimeSpan offset)
+    {
+        var ahead = offset - context.Node.Clock.Correction;
+        return ahead > ClockTolerance ? context.Now : context.Now + ahead;
     }
 
     private Dictionary<string, TimeSpan> ReadClockOffsets() => context.Node.Peers()

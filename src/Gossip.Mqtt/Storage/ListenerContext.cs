@@ -11,6 +11,9 @@ internal sealed record ListenerContext(
     /// <summary>The pause after a failure, which gives a store or a disk time to recover.</summary>
     public static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
 
+    /// <summary>Few clients give up sooner, and a false alarm only delays input briefly.</summary>
+    private static readonly TimeSpan PauseMin = TimeSpan.FromSeconds(1.5);
+
     /// <summary>Identifies this run, so that a restarted node knows its old connections as dead.
     /// </summary>
     public long Id { get; } = NodeRandom.NextInt64();
@@ -20,6 +23,10 @@ internal sealed record ListenerContext(
 
     /// <summary>The time by which a session or a message has certainly expired.</summary>
     public DateTimeOffset ExpiredBy => Clocks.Earliest(Node, Time);
+
+    /// <summary>The latest pause of the process, or null.</summary>
+    public ProcessPause? LastPause =>
+        Options.FindLastPause is { } find ? find() : ProcessPause.FindLast(Node, PauseMin);
 
     /// <summary>Runs work again and again, with pauses, and reports its failures.</summary>
     public async Task RepeatAsync(

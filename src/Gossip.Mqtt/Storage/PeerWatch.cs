@@ -4,7 +4,7 @@ using Gossip.Mqtt.Telemetry;
 namespace Gossip.Mqtt.Storage;
 
 /// <summary>Knows whether this node may have missed what other nodes did with sessions.</summary>
-internal sealed class PeerWatch(ListenerContext context)
+internal sealed class PeerWatch(ListenerContext context, IrreversibleSteps steps)
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
 
@@ -165,11 +165,15 @@ internal sealed class PeerWatch(ListenerContext context)
 
     public void NoteDoubt() => Volatile.Write(ref _lastDoubt, context.Time.GetTimestamp());
 
-    /// <summary>Whether a peer is unreachable, or was so until recently.</summary>
-    public bool MayLackRecords()
+    /// <summary>
+    /// Whether the node may delete what no known session needs. That can wait, so it also waits
+    /// while a peer is unreachable, or was so until recently.
+    /// </summary>
+    public bool MayDeleteUnused()
     {
         Check();
         var doubt = Volatile.Read(ref _lastDoubt);
-        return doubt != 0 && context.Time.GetElapsedTime(doubt) < RecoveryTime;
+        var mayLackRecords = doubt != 0 && context.Time.GetElapsedTime(doubt) < RecoveryTime;
+        return !mayLackRecords && steps.AreAllowedByClock();
     }
 }

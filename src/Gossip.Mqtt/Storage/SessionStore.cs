@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Runtime.CompilerServices;
 using Gossip.Actors;
+using Gossip.Actors.Packages;
 using Gossip.Mqtt.Sessions;
 using Gossip.Mqtt.Topics;
 using Gossip.Mqtt.Wire;
@@ -136,6 +137,24 @@ internal sealed class SessionStore(ListenerContext context, ListenerTopic topic)
         return (stored?.Author, heartbeat ?? 0);
     }
 
+    /// <summary>Returns the version of a listener's heartbeat, or 0 if none is stored.</summary>
+    public async Task<long> FindHeartbeatAsync(long listener, CancellationToken stop) =>
+        (await topic.Values.GetAsync(HeartbeatKeyOf(listener), stop).ConfigureAwait(false))
+        ?.Version ?? 0;
+
+    /// <summary>
+    /// Returns the time to store for a connection that ends now. All nodes count the session's
+    /// expiry from it, so it must not be too early.
+    /// </summary>
+    public DateTimeOffset DateEndOf(SessionRecord record)
+    {
+        var latest = Clocks.Latest(context.Node, context.Time);
+
+        // Without its peers, only the session's past can show that the node's clock is behind.
+        var mayBeBehind = context.Node.ExpectsPeers && !topic.HasPeer && !UnsetClocks.Show(latest);
+        return mayBeBehind && record.ConnectedAt > latest ? record.ConnectedAt : latest;
+    }
+
     /// <summary>Saves the record on which a SUBACK or UNSUBACK depends.</summary>
     public Task SaveForAnswerAsync(SessionRecord record, CancellationToken stop) =>
         SaveForAnswerAsync(record, salvaged: null, stop);
@@ -151,19 +170,18 @@ internal sealed class SessionStore(ListenerContext context, ListenerTopic topic)
 
     /// <summary>Deletes the amendments whose record has been replaced or has expired.</summary>
     /// <param name="amendments">The stored amendments.</param>
-    /// <param name="hasCaughtUp">If false, a missing record may still be on its way.</param>
+    /// <param name="hasCaughtUp">Returns false if a missing record may be on its way.</param>
     /// <param name="stop">Ends the wait.</param>
     public async Task DeleteReplacedAsync(
-        IEnumerable<SessionAmendment> amendments, bool hasCaughtUp, CancellationToken stop)
+        IEnumerable<SessionAmendment> amendments, Func<bool> hasCaughtUp, CancellationToken stop)
     {
-        var hasAllRecords = hasCaughtUp
-            && !(await topic.Values.GetStatusAsync(stop).ConfigureAwait(false)).IsIncomplete;
+        var status = await topic.Values.GetStatusAsync(stop).ConfigureAwait(false);
         List<LatestWrite> deletions = [];
         foreach (var record in amendments.Select(amendment => amendment.Record))
         {
             var whole = await topic.Values.GetVersionAsync(KeyOf(record.Client), stop)
                 .ConfigureAwait(false);
-            if (whole is null ? hasAllRecords : whole >= record.Version)
+            if (whole is null ? !status.IsIncomplete && hasCaughtUp() : whole >= record.Version)
             {
                 var deletion = LatestWrite.Delete(AmendmentKeyOf(record.Client));
                 deletions.Add(deletion with { Version = record.Version + 1 });
@@ -264,15 +282,31 @@ internal sealed class SessionStore(ListenerContext context, ListenerTopic topic)
         LatestWrite.Delete(SalvageKeyOf(salvaged.Client)) with { Version = salvaged.Version + 1 };
 
     /// <summary>Several nodes salvage the records of a client, and its newest must win.</summary>
-    private static LatestWrite SalvageWriteOf(SessionRecord record, byte[] bytes)
+    private LatestWrite SalvageWriteOf(SessionRecord record, byte[] bytes)
     {
-        var message = OutgoingMessage.Of(bytes) with { TimeToLive = record.Expiry };
+        var message = OutgoingMessage.Of(bytes) with { TimeToLive = LifetimeOf(record) };
         var write = LatestWrite.Put(SalvageKeyOf(record.Client), message);
         return write with { Version = record.Version };
     }
 
-    private static LatestWrite WriteOf(SessionRecord record, byte[] bytes) =>
-        WriteOf(record, bytes, record.IsOpen ? null : record.Expiry + Afterlife);
+    private LatestWrite WriteOf(SessionRecord record, byte[] bytes) =>
+        WriteOf(record, bytes, record.IsOpen ? null : LifetimeOf(record) + Afterlife);
+
+    /// <summary>
+    /// Returns the time until a session expires. It is null if this node's clock was never set,
+    /// because every other clock would take the record for expired.
+    /// </summary>
+    private TimeSpan? LifetimeOf(SessionRecord record)
+    {
+        var latest = Clocks.Latest(context.Node, context.Time);
+        if (record.IsPersistent && UnsetClocks.Show(latest))
+        {
+            return null;
+        }
+
+        var untilEnd = record.DisconnectedAt > latest ? record.DisconnectedAt - latest : null;
+        return record.Expiry + (untilEnd ?? TimeSpan.Zero);
+    }
 
     private static LatestWrite WriteOf(SessionRecord record, byte[] bytes, TimeSpan? lifetime)
     {

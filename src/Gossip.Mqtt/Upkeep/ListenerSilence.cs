@@ -1,4 +1,6 @@
 using System.Collections.Concurrent;
+using Gossip.Actors.Packages;
+using Gossip.Mqtt.Storage;
 
 namespace Gossip.Mqtt.Upkeep;
 
@@ -6,26 +8,46 @@ namespace Gossip.Mqtt.Upkeep;
 /// Measures for how long nothing has arrived from each listener. That also works between nodes that
 /// have no direct connection, and does not compare their clocks. Thread-safe.
 /// </summary>
-internal sealed class ListenerSilence(TimeProvider time)
+internal sealed class ListenerSilence(ListenerContext context)
 {
-    /// <summary>If this process was suspended, the others were not silent for that long.</summary>
-    private static readonly TimeSpan StepMax = TimeSpan.FromSeconds(2);
-
     private readonly ConcurrentDictionary<long, TimeSpan> _silences = new();
-    private long _advancedAt = time.GetTimestamp();
+    private readonly ConcurrentDictionary<long, long> _heartbeats = new();
+    private long _advancedAt = context.Time.GetTimestamp();
+    private ProcessPause? _lastPause = context.LastPause;
 
     public TimeSpan Of(long listener) => _silences.GetOrAdd(listener, TimeSpan.Zero);
 
     public void Reset(long listener) => _silences.TryRemove(listener, out _);
 
+    /// <summary>Notes the version of a listener's heartbeat, or null once it has expired.</summary>
+    public void NoteHeartbeat(long listener, long? version)
+    {
+        if (version is null)
+        {
+            _heartbeats.TryRemove(listener, out _);
+            return;
+        }
+
+        Reset(listener);
+        _heartbeats[listener] = version.Value;
+    }
+
+    public bool HasNoted(long listener, long heartbeat) =>
+        _heartbeats.GetValueOrDefault(listener) >= heartbeat;
+
     /// <summary>Adds the time since the last call. Call it about once a second.</summary>
     public void Advance()
     {
-        var step = time.GetElapsedTime(_advancedAt);
-        _advancedAt = time.GetTimestamp();
+        var now = context.Time.GetTimestamp();
+        var pause = context.LastPause;
+
+        // If this process was paused, the others were not silent for that long.
+        var step =
+            pause == _lastPause ? context.Time.GetElapsedTime(_advancedAt, now) : TimeSpan.Zero;
+        (_advancedAt, _lastPause) = (now, pause);
         foreach (var (listener, silence) in _silences)
         {
-            _silences.TryUpdate(listener, silence + (step < StepMax ? step : StepMax), silence);
+            _silences.TryUpdate(listener, silence + step, silence);
         }
     }
 }

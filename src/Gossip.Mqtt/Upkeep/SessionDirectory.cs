@@ -55,7 +55,7 @@ internal sealed class SessionDirectory(
             if (SessionStore.ListenerOf(key) is { } listener)
             {
                 roster.ApplyHeartbeat(value);
-                ApplyHeartbeat(listener, value?.Author);
+                ApplyHeartbeat(listener, value);
             }
             else if (ListenerRoster.IsOwnKey(key))
             {
@@ -132,7 +132,7 @@ internal sealed class SessionDirectory(
     public Task DeleteReplacedAsync(bool isGateOpen, CancellationToken stop) => _amendments.IsEmpty
         ? Task.CompletedTask
         : store.DeleteReplacedAsync(
-            _amendments.Values, hasCaughtUp: isGateOpen && !peers.MayLackRecords(), stop);
+            _amendments.Values, () => isGateOpen && peers.MayDeleteUnused(), stop);
 
     /// <summary>Stores what the clients' next connections take over from replaced records.
     /// </summary>
@@ -232,12 +232,12 @@ internal sealed class SessionDirectory(
         }
     }
 
-    private void ApplyHeartbeat(long listener, string? node)
+    private void ApplyHeartbeat(long listener, LatestValue<ReadOnlyMemory<byte>>? heartbeat)
     {
-        if (node is not null && listener != context.Id)
+        silence.NoteHeartbeat(listener, heartbeat?.Version);
+        if (heartbeat is not null && listener != context.Id)
         {
-            silence.Reset(listener);
-            peers.Expect(node);
+            peers.Expect(heartbeat.Author);
         }
     }
 

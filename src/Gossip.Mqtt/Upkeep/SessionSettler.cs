@@ -12,7 +12,7 @@ namespace Gossip.Mqtt.Upkeep;
 /// </summary>
 internal sealed class SessionSettler(
     ListenerContext context, SessionStore store, WillPublisher wills, SessionDirectory directory,
-    ClientRegistry clients, ListenerSilence silence, SessionGate gate, PauseWatch pauses)
+    ClientRegistry clients, ListenerSilence silence, SessionGate gate, IrreversibleSteps steps)
 {
     /// <summary>So many sessions share their writes to disk.</summary>
     private const int Concurrency = 256;
@@ -37,14 +37,16 @@ internal sealed class SessionSettler(
 
     public async Task SettleDueAsync(CancellationToken stop)
     {
-        // A node whose records may be outdated would publish the wills of clients that have moved.
-        if (!gate.Opened.IsCompleted || pauses.Check() is not null)
+        silence.Advance();
+        if (!gate.Opened.IsCompleted)
         {
             return;
         }
 
-        silence.Advance();
-        foreach (var due in directory.Records.Where(IsDue).Chunk(Concurrency))
+        // A node whose records may be outdated would publish the wills of clients that have moved.
+        var now = context.ExpiredBy;
+        var allowed = directory.Records.Where(record => IsDue(record, now) && IsAllowed(record));
+        foreach (var due in allowed.Chunk(Concurrency))
         {
             await Task.WhenAll(due.Select(record => SettleAsync(record, stop)))
                 .ConfigureAwait(false);
@@ -60,7 +62,7 @@ internal sealed class SessionSettler(
         && live == _heartbeat.Live
         && context.Time.GetElapsedTime(_heartbeat.At) < HeartbeatPauseMax;
 
-    private bool IsDue(SessionRecord record)
+    private bool IsDue(SessionRecord record, DateTimeOffset now)
     {
         if (!record.IsOpen || clients.Find(record.Client) is not null)
         {
@@ -71,8 +73,13 @@ internal sealed class SessionSettler(
             ? TimeSpan.MaxValue
             : silence.Of(record.Listener) - context.Options.HeartbeatInterval
                 - context.Options.NodeTimeout;
-        return record.IsDue(context.Now, abandonedFor);
+        return record.IsDue(now, abandonedFor);
     }
+
+    private bool IsAllowed(SessionRecord record) =>
+        record is { DisconnectedAt: not null, EffectiveWillDelay.Ticks: > 0 }
+            ? steps.AreAllowedByClock()
+            : steps.AreAllowed();
 
     private async Task SettleAsync(SessionRecord record, CancellationToken stop)
     {
@@ -80,10 +87,15 @@ internal sealed class SessionSettler(
         {
             // The directory follows the store with a delay.
             var stored = await store.FindAsync(record.Client, stop).ConfigureAwait(false);
-            if (stored?.Version == record.Version)
+            var heartbeat =
+                await store.FindHeartbeatAsync(record.Listener, stop).ConfigureAwait(false);
+            var isAbandoned =
+                record.Listener == context.Id || silence.HasNoted(record.Listener, heartbeat);
+            if (stored?.Version == record.Version && isAbandoned)
             {
                 await wills.PublishAsync(record, wasPaused: false, stop).ConfigureAwait(false);
-                await store.SaveAsync([record.Settle(context.Now)], stop).ConfigureAwait(false);
+                var settled = record.Settle(store.DateEndOf(record));
+                await store.SaveAsync([settled], stop).ConfigureAwait(false);
             }
         }
         catch (GossipException e)

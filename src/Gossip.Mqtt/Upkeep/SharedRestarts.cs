@@ -94,7 +94,7 @@ internal sealed class SharedRestarts(
         {
             await TakeBackAsync(entries, needs, reset, stop).ConfigureAwait(false);
         }
-        else if (!peers.MayLackRecords())
+        else if (peers.MayDeleteUnused())
         {
             // Until now, a reset by an unreachable node could have replaced a take-back.
             foreach (var entry in entries.Where(e => reset is null || e.Gap.Reset == reset))

@@ -156,10 +156,10 @@ public sealed class AmendmentTests
         var amendment = new SessionAmendment(3, [], new(Client, 1, 7) { Writes = 5 });
         await store.SaveForAnswerAsync(amendment, default);
 
-        await store.DeleteReplacedAsync([amendment], hasCaughtUp: false, default);
+        await store.DeleteReplacedAsync([amendment], hasCaughtUp: () => false, default);
         Assert.NotNull(await records.GetAsync(AmendmentKey));
 
-        await store.DeleteReplacedAsync([amendment], hasCaughtUp: true, default);
+        await store.DeleteReplacedAsync([amendment], hasCaughtUp: () => true, default);
         Assert.Null(await records.GetAsync(AmendmentKey));
     }
 

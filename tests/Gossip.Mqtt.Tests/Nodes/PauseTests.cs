@@ -15,6 +15,7 @@ public sealed class PauseTests : IAsyncLifetime
 
     private readonly ShiftedClock _clock = new() { Shift = -Pause };
     private Brokers _brokers = null!;
+    private DateTimeOffset _pausedAt;
 
     public async Task InitializeAsync()
     {
@@ -22,7 +23,11 @@ public sealed class PauseTests : IAsyncLifetime
         await _brokers[0].DisposeAsync();
         await _brokers[2].DisposeAsync();
         await _brokers.Cluster.WaitForConvergenceAsync();
-        await _brokers.StartListenerAsync(0, time: _clock);
+        var options = Brokers.Defaults with
+        {
+            FindLastPause = () => _clock.Skipped > TimeSpan.Zero ? new(_pausedAt, Pause) : null,
+        };
+        await _brokers.StartListenerAsync(0, options, _clock);
     }
 
     public async Task DisposeAsync() => await _brokers.DisposeAsync();
@@ -143,6 +148,7 @@ public sealed class PauseTests : IAsyncLifetime
     {
         await _brokers.AnnounceMuteListenerAsync(2);
         await Brokers.UntilAsync(() => _brokers[0].Parts.Roster.RecentlyConnected.Count == 2);
+        _pausedAt = _clock.GetUtcNow();
         _clock.Skip(Pause);
         var pause = _brokers[0].Parts.Pauses.Check()!;
         await sendInput();

@@ -74,8 +74,9 @@ public sealed class SharedSubscriptionTests
         var time = TimeProvider.System;
         var context =
             new ListenerContext(node, Brokers.Defaults, time, new(NullLogger.Instance, time));
-        var peers = new PeerWatch(context);
+        var peers = new PeerWatch(context, brokers[0].Parts.Steps);
         var shared = new SharedSubscriptions(context, "mqtt", peers);
+        await Brokers.UntilAsync(peers.MayDeleteUnused);
 
         peers.NoteDoubt();
         await shared.DeleteUnusedAsync([], default);
@@ -144,7 +145,7 @@ public sealed class SharedSubscriptionTests
         await brokers.Cluster.WaitForGroupAsync("mqtt", current);
         await brokers.SubscriberAsync(0, "second", "$share/second/x");
 
-        var shared = CreateCleaner(node);
+        var shared = await CreateCleanerAsync(brokers);
         await DeleteUnusedAsync(shared);
         Assert.NotNull(node.Groups.Find("mqtt", keyed));
         await previous.ReleaseAsync([.. byName["jobs/b"]]);
@@ -162,7 +163,7 @@ public sealed class SharedSubscriptionTests
         var node = brokers.Cluster[0].Node;
         await node.Groups.ResetAsync("mqtt", SharedGroup.Of(Filter).KeyedName, StartAt.Now);
 
-        await DeleteUnusedAsync(CreateCleaner(node));
+        await DeleteUnusedAsync(await CreateCleanerAsync(brokers));
 
         Assert.Single(node.Groups.List());
     }
@@ -202,12 +203,14 @@ public sealed class SharedSubscriptionTests
         return fetched;
     }
 
-    private static SharedSubscriptions CreateCleaner(GossipNode node)
+    private static async Task<SharedSubscriptions> CreateCleanerAsync(Brokers brokers)
     {
+        var (node, steps) = (brokers.Cluster[0].Node, brokers[0].Parts.Steps);
+        await Brokers.UntilAsync(steps.AreAllowedByClock);
         var time = TimeProvider.System;
         var context =
             new ListenerContext(node, Brokers.Defaults, time, new(NullLogger.Instance, time));
-        return new(context, "mqtt", new(context));
+        return new(context, "mqtt", new(context, steps));
     }
 
     /// <summary>A group is deleted at the second pass that finds it unused.</summary>

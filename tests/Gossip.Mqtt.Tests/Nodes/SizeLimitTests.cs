@@ -78,7 +78,7 @@ public sealed class SizeLimitTests
         var context =
             new ListenerContext(node, Brokers.Defaults, time, new(NullLogger.Instance, time));
         var values = await node.OpenLatestAsync("records");
-        var store = new SessionStore(context, new(context, values, new(context)));
+        var store = new SessionStore(context, new(context, values, brokers[0].Parts.Peers));
         var small = new SessionRecord(new("", "small"), 1, 1);
         var large = small with { Client = new("", "large"), Cursor = new('x', 256 * KiB) };
 

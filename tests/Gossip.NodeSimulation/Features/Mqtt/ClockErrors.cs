@@ -6,11 +6,6 @@ internal sealed class ClockErrors(World world)
     private IEnumerable<Step> Faults =>
         world.Story.Steps.Where(step => step.Command.Name == "clock" && step.At <= world.Now);
 
-    public bool IsFarAhead(Machine machine) => FindAhead(world.Now).Contains(machine.Name);
-
-    public bool WasFarBehind(TimeSpan since) => Faults.Any(
-        fault => fault.Command.Duration("by") < -Visit.SessionExpiry && EndOf(fault) >= since);
-
     /// <summary>
     /// Whether a node cannot know that the time is wrong: several clocks agree on it, or a node has
     /// started with it and may lack peers that contradict it.

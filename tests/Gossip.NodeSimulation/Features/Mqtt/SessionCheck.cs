@@ -70,10 +70,7 @@ internal sealed class SessionCheck(MqttFeature mqtt, Device device)
         }
         else if (MustKnowSession(visit, since))
         {
-            var check = mqtt.Clocks.WasFarBehind(since) && !mqtt.Clocks.IsFarAhead(visit.Machine)
-                ? "session-gone.clock-behind"
-                : "session-gone";
-            mqtt.Fail(check, $"{visit} lacks the session that it has had since {since}.");
+            mqtt.Fail("session-gone", $"{visit} lacks the session that it has had since {since}.");
             SubscribedSince = null;
         }
         else if (mqtt.Settings.Find("acks") != "always"
