@@ -19,6 +19,12 @@ internal static class EntityPayload
     /// <summary>Header of events with side effects: the store whose node performs them.</summary>
     public const string Origin = "origin";
 
+    /// <summary>
+    /// Header of events whose side effects take their keys from the id of the message. Those of
+    /// earlier releases take them from its slot, and must keep them when they are repeated.
+    /// </summary>
+    public const string KeyedById = "keyed-by-id";
+
     private const string Seen = "seen";
     private const string SeenAt = "seen-at";
     private const string CommandId = "command-id";
@@ -85,6 +91,14 @@ internal static class EntityPayload
         }
 
         return new(events, headers.DrainToImmutable());
+    }
+
+    /// <summary>Adds the headers of events with side effects.</summary>
+    public static Payload WithEffects(Payload events, string origin)
+    {
+        var headers = events.Headers.Add(new(Origin, origin));
+        var hasCommandId = HeaderOf(events, CommandId) is not null;
+        return new(events.Data, hasCommandId ? headers : headers.Add(new(KeyedById, "1")));
     }
 
     /// <summary>Reads a payload of this class's entities; null when it is none.</summary>

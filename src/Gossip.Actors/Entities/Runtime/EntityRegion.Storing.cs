@@ -176,7 +176,7 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState>
         var payload = _replica.Write(command, now, decision.Events, decision.RepliesWithState);
         payload = _effects is null
             ? payload
-            : new(payload.Data, [.. payload.Headers, new(EntityPayload.Origin, _host.Origin)]);
+            : EntityPayload.WithEffects(payload, _host.Origin);
         PublishValidator.Check([payload], _host.Node.Options.Sizes);
         var (after, isExact) = Try(batch.State, payload.Data, now);
         batch.Add(payload, after, isExact);

@@ -82,6 +82,18 @@ internal sealed class SideEffects<TCommand, TEvent, TState>(
         }
     }
 
+    /// <summary>
+    /// After a fork, a copy has another slot than its original, and one slot can hold two events.
+    /// The id of the original has neither fault.
+    /// </summary>
+    private static string? FindMessageId(Entry entry, Payload payload, int index)
+    {
+        var original = WithdrawnCopy.OriginalIdOf(payload, entry.SignedHeader.Topic);
+        return EntityPayload.HeaderOf(payload, EntityPayload.KeyedById) is null
+            ? null
+            : (original ?? new MessageReference(entry.Id, index)).ToString();
+    }
+
     private async Task PerformAsync(Entry entry, Payload payload, int index, CancellationToken stop)
     {
         var at = new EventId(EventId.LogOf(entry.Header.Log), entry.Header.Seq, index, 0);
@@ -99,9 +111,9 @@ internal sealed class SideEffects<TCommand, TEvent, TState>(
         var read = new EntityCommand(id, new EntityMessage.ReadState()) { After = at };
         var state = await ReplicatedEntities.AskAsync<TState>(host.Node, region, read, stop)
             .ConfigureAwait(false);
+        var cause = change.CommandId ?? FindMessageId(entry, payload, index) ?? $"{at}";
         foreach (var (number, stored) in events.Value.Index())
         {
-            var cause = change.CommandId ?? $"{at}";
             var key = Hash.Of("gossip/effect/1", Encoding.UTF8.GetBytes(
                 $"{host.Topic} {host.Type} {number} {id.Length} {id} {cause}"));
             await entity.OnStoredAsync(new(id, stored, state, $"{key.Prefix:x32}"), stop)
