@@ -62,6 +62,19 @@ public sealed class PeerDeliveryTests
         Assert.Equal(2, CountDeliverable(peer, Third));
     }
 
+    [Fact]
+    public void An_entry_of_another_author_that_the_peer_has_skipped_does_not_count()
+    {
+        var peer = Connect();
+        _topic.Advance(Row(Third, 5));
+
+        peer.Learn(new EqualDigests(_topic.Rows, LogRange.All), equalAt: 1);
+        Assert.Equal(0, CountDeliverable(peer, Third));
+
+        peer.Claim([Row(Third, 5) with { Holdings = new(4, 5, IntervalSet.Empty) }]);
+        Assert.Equal(2, CountDeliverable(peer, Third));
+    }
+
     [Theory]
     [InlineData(true, false)]
     [InlineData(false, true)]

@@ -19,6 +19,12 @@ internal sealed class PeerVersions(Did did, TopicVersions topic, OwnHeadHistory 
     /// </summary>
     private readonly HashSet<LogId> _changed = [];
 
+    /// <summary>
+    /// The floor and the head that the peer has shown together, in the logs of other authors. An
+    /// equal round raises a claim, but does not show what the peer has skipped.
+    /// </summary>
+    private readonly Dictionary<LogId, (long Floor, long Head)> _shown = [];
+
     private readonly SortedDictionary<LogId, long> _heldOfOurs = [];
     private readonly SortedSet<LogId> _news = [];
     private readonly PeerDelivery _delivery = new();
@@ -111,6 +117,10 @@ internal sealed class PeerVersions(Did did, TopicVersions topic, OwnHeadHistory 
         foreach (var digest in rows)
         {
             RecordDelivery(digest, showsDelivery);
+            if (showsFloors)
+            {
+                RecordShown(digest);
+            }
 
             // A round shows what was held when it began: heads may have told more since.
             if (digest.ClosedAt is null
@@ -171,6 +181,7 @@ internal sealed class PeerVersions(Did did, TopicVersions topic, OwnHeadHistory 
     public void ForgetAll()
     {
         _claims.Clear();
+        _shown.Clear();
         _ranges = 0;
         _news.UnionWith(_heldOfOurs.Keys);
         _heldOfOurs.Clear();
@@ -182,6 +193,7 @@ internal sealed class PeerVersions(Did did, TopicVersions topic, OwnHeadHistory 
     {
         _ranges -= _claims.Remove(log, out var claim) ? claim.Islands.Count : 0;
         _changed.Remove(log);
+        _shown.Remove(log);
         _delivery.Forget(log);
         _proven.Forget(log);
         if (_heldOfOurs.Remove(log))
@@ -233,7 +245,7 @@ internal sealed class PeerVersions(Did did, TopicVersions topic, OwnHeadHistory 
     /// </summary>
     public bool CanDeliver(Dot dot) =>
         (dot.Seq <= _delivery.UpTo(dot.Log, ClaimOf(dot.Log).Head)
-            && dot.Seq >= FirstCountedOf(dot.Log))
+            && dot.Seq >= FirstCountedOf(dot.Log) && !MayHaveSkipped(dot))
         || (dot.Log.Author.Equals(did) && !(ReportsDelivery && HasRoomFor(dot.Log)));
 
     public Holdings ClaimOf(LogId log) => _claims.GetValueOrDefault(log, Holdings.None);
@@ -310,6 +322,27 @@ internal sealed class PeerVersions(Did did, TopicVersions topic, OwnHeadHistory 
             _heldOfOurs[log] = head;
             _news.Add(log);
         }
+    }
+
+    private void RecordShown(LogDigest claim)
+    {
+        if (HasRoomFor(claim.Log) && !own.IsOwn(claim.Log.Author)
+            && claim.Holdings.Head >= _shown.GetValueOrDefault(claim.Log).Head)
+        {
+            _shown[claim.Log] = (claim.Holdings.Floor, claim.Holdings.Head);
+        }
+    }
+
+    /// <summary>
+    /// Applies the rule of <see cref="ProvenSlots"/> to the durable log of another author. A peer
+    /// of an earlier release cannot be asked for its floor, so the last one that it showed counts.
+    /// </summary>
+    private bool MayHaveSkipped(Dot dot)
+    {
+        var (floor, head) = _shown.GetValueOrDefault(dot.Log);
+        return !topic.Name.IsInMemory && !own.IsOwn(dot.Log.Author)
+            && dot.Seq >= topic.FloorOf(dot.Log)
+            && (dot.Seq < floor || (ReportsDelivery && dot.Seq > head));
     }
 
     private long LastCountedOf(LogId log) => _delivery.UpTo(
