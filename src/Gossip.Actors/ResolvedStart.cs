@@ -55,7 +55,7 @@ public sealed class ResolvedStart
         var isCopy = position == 0 && message.Origin.Dot is not null;
         return (!isCopy && new MessageOffset(position - 1, index).IsBefore(_start.Offset))
             || (_start.Cursor is { } cursor && message.Origin.Dot is { } dot
-                && cursor.Seen.Contains(_frontiers.Logs.KeyOf(dot.Log), new(dot.Seq, index)));
+                && Covers(cursor, message.Origin, dot, index));
     }
 
     /// <summary>Returns a start that leaves out all messages that either start leaves out.
@@ -72,10 +72,7 @@ public sealed class ResolvedStart
         var later = _start.Offset.IsBefore(other._start.Offset) ? other._start : _start;
         if ((_start.Cursor, other._start.Cursor) is ({ } own, { } others))
         {
-            later = later with
-            {
-                Cursor = new(own.Seen.Union(others.Seen), own.Reported.Union(others.Reported)),
-            };
+            later = later with { Cursor = own.Union(others) };
         }
 
         return new(_incoming, _topic, later);
@@ -90,8 +87,7 @@ public sealed class ResolvedStart
         ThrowIfForeign(other);
         var earlier = other._start.Offset.IsBefore(_start.Offset) ? other._start : _start;
         var both = (_start.Cursor, other._start.Cursor) is ({ } own, { } others)
-            ? new CursorContent.Portable(
-                own.Seen.Intersect(others.Seen), own.Reported.Intersect(others.Reported))
+            ? own.Intersect(others)
             : null;
         return new(_incoming, _topic, earlier with { Cursor = both });
     }
@@ -138,6 +134,18 @@ public sealed class ResolvedStart
         var deleted = await _frontiers.DeletedBeyondAsync(cursor.Seen, cancellationToken)
             .ConfigureAwait(false);
         return Math.Max(least, deleted.Except(cursor.Reported).CountEntries());
+    }
+
+    /// <summary>An entry that arrived after the start was resolved may be of another branch.
+    /// </summary>
+    private bool Covers(CursorContent.Portable cursor, MessageOrigin origin, Dot dot, int index)
+    {
+        var log = _frontiers.Logs.KeyOf(dot.Log);
+        var isOfOtherBranch = origin.Entry is { } id
+            && cursor.Anchors.TryGetValue(log, out var anchor) && !anchor.IsProven
+            && anchor.IsContradictedBy(
+                LogAnchor.Of(dot.Seq, origin.Time.ToUnixTimeMilliseconds(), LogAnchor.CheckOf(id)));
+        return !isOfOtherBranch && cursor.Seen.Contains(log, new(dot.Seq, index));
     }
 
     private void ThrowIfForeign(ResolvedStart other)

@@ -20,6 +20,7 @@ public sealed partial class Subscription : IDurableSubscription
     private readonly StoreAccess _storage;
     private readonly SubscriptionReaders _leases;
     private readonly TopicReader _entries;
+    private readonly PassedWithdrawals _withdrawals;
     private readonly TopicId _id;
     private readonly string? _reader;
     private readonly SemaphoreSlim _writing = new(1);
@@ -35,6 +36,7 @@ public sealed partial class Subscription : IDurableSubscription
         (_node, _storage) = (node, storage);
         _leases = leases;
         _entries = node.ReaderOf(topic);
+        _withdrawals = new(storage, id);
         (_id, Topic, Name, _reader) = (id, topic, name, reader);
     }
 
@@ -86,10 +88,21 @@ public sealed partial class Subscription : IDurableSubscription
             FollowAsync(progress, policy.PageBytes, stop).ConfigureAwait(false))
         {
             // Cursors depend on the start, which is known only once this reader has the lease.
-            selection ??= (await _node.Incoming
-                .OpenAsync(Topic, new(_start), policy, null, stop).ConfigureAwait(false)).Selection;
+            selection ??= await OpenSelectionAsync(policy, stop).ConfigureAwait(false);
             yield return await selection.SelectAsync(entry, stop).ConfigureAwait(false);
         }
+    }
+
+    private async Task<MessageSelection> OpenSelectionAsync(
+        ReadPolicy policy, CancellationToken stop)
+    {
+        var start = new ReadStart(_start)
+        {
+            Withdrawn = await _withdrawals.ReadAsync(Name, stop).ConfigureAwait(false),
+        };
+        var session =
+            await _node.Incoming.OpenAsync(Topic, start, policy, null, stop).ConfigureAwait(false);
+        return session.Selection;
     }
 
     private async IAsyncEnumerable<DeliveredEntry> FollowAsync(
@@ -198,6 +211,11 @@ public sealed partial class Subscription : IDurableSubscription
             }
 
             var isForward = Offset.IsBefore(new(position, payloads));
+            if (mayGoBack)
+            {
+                await _withdrawals.ForgetAsync(Name, stop).ConfigureAwait(false);
+            }
+
             if (mayGoBack || isForward)
             {
                 await WriteAsync(position, payloads, stop).ConfigureAwait(false);
@@ -232,6 +250,7 @@ public sealed partial class Subscription : IDurableSubscription
         if (!await opened.LoadAsync(stop).ConfigureAwait(false))
         {
             var first = start is null ? default : await start().ConfigureAwait(false);
+            await opened._withdrawals.ForgetAsync(name, stop).ConfigureAwait(false);
             await opened.WriteAsync(first.Position, first.Messages, stop).ConfigureAwait(false);
         }
 

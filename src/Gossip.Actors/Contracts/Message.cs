@@ -146,7 +146,8 @@ public sealed class Message<T>
 
     /// <summary>
     /// Whether the message is out of order: later messages of its author were delivered first
-    /// because no peer had it, or it is delivered again because its revocation became void.
+    /// because no peer had it, it is delivered again because its revocation became void, or it is
+    /// the copy of a message that was withdrawn.
     /// </summary>
     public bool IsLate
     {
@@ -155,8 +156,8 @@ public sealed class Message<T>
     }
 
     /// <summary>
-    /// The number of entries that retention deleted before this reader reached them, since the
-    /// previous message. An entry holds one or more messages. It is normally 0.
+    /// The number of entries that retention deleted before this reader or its node reached them,
+    /// since the previous message. An entry holds one or more messages. It is normally 0.
     /// </summary>
     public long MissedEntries
     {

@@ -145,6 +145,9 @@ public abstract record GossipMessage
         /// <summary>Whether the sender can replicate memory topics.</summary>
         internal bool HasMemoryTopics { get; init; }
 
+        /// <summary>Whether its readers accept cursors with a <see cref="LogAnchor"/>.</summary>
+        internal bool ReadsAnchoredCursors { get; init; }
+
         /// <inheritdoc cref="LocalNode.HasNoDisk"/>
         internal bool HasNoDisk { get; init; }
 

@@ -51,7 +51,10 @@ public sealed record ConsumerOffset(string Name, long Position)
 /// <param name="Id">Identifies this order of delivery; each store has its own.</param>
 /// <param name="TakenBack">Number of closures that withdrew delivered entries.</param>
 /// <param name="Forgotten">Number of delivered entries that retention removed.</param>
-/// <param name="ForgottenTo">The highest position that retention removed.</param>
+/// <param name="ForgottenTo">
+/// The highest position that retention removed, or that stands for an entry which it had removed
+/// elsewhere before this node got it.
+/// </param>
 /// <param name="FormerActors">
 /// Names of topic actors, with commas between, whose snapshots or skipped positions an earlier
 /// version kept in this store.

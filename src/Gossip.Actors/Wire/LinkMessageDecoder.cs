@@ -149,6 +149,8 @@ internal static class LinkMessageDecoder
             ReadsLimits = NumberIn(body, Proto.Hello.ReadsLimitsFieldNumber) != 0,
             ReadsKeyUse = NumberIn(body, Proto.Hello.ReadsKeyUseFieldNumber) != 0,
             HasNoDisk = NumberIn(body, Proto.Hello.HasNoDiskFieldNumber) != 0,
+            ReadsAnchoredCursors =
+                NumberIn(body, Proto.Hello.ReadsAnchoredCursorsFieldNumber) != 0,
             AsksForHeads = asksForHeads,
             ReportsDelivery = reportsDelivery,
             Name = NodeName.Read(name.Span),

@@ -179,6 +179,7 @@ internal static class MessageEncoder
         ReadsLimits = hello.ReadsLimits,
         ReadsKeyUse = hello.ReadsKeyUse,
         HasNoDisk = hello.HasNoDisk,
+        ReadsAnchoredCursors = hello.ReadsAnchoredCursors,
         AsksForHeads = hello.AsksForHeads,
         ReportsDelivery = hello.ReportsDelivery,
         Name = ByteString.CopyFromUtf8(hello.Name ?? ""),

@@ -40,9 +40,12 @@ internal static class ResponseMapper
     public static EntryShape Shape(DeliveredEntry delivered, ImmutableArray<Payload> payloads) =>
         Shape(delivered.Entry, delivered.Position, payloads) with
         {
-            Late = delivered.IsLate ? true : null,
+            Late = delivered.IsLate || HasCopy(delivered.Entry, payloads) ? true : null,
             Missed = delivered.Missed,
         };
+
+    private static bool HasCopy(Entry entry, ImmutableArray<Payload> payloads) =>
+        payloads.Any(payload => WithdrawnCopy.IsCopy(payload, entry.SignedHeader.Topic));
 
     public static EntryShape Shape(Entry entry, long? position) =>
         Shape(entry, position, entry.Payloads);

@@ -48,7 +48,8 @@ internal sealed record AcksMissingShape(string Error, string Message, ReceiptSha
 
 /// <summary>
 /// An entry. Erased: its payloads were deleted. Late: later entries of its log had been delivered
-/// before it. Missed: entries that retention removed before this reader reached them.
+/// before it, or it has copies of withdrawn messages. Missed: entries that retention removed before
+/// this reader reached them.
 /// </summary>
 internal sealed record EntryShape(
     long? Position, string Id, string Author, string Log, long Seq, long Time,

@@ -30,7 +30,7 @@ internal sealed class CursorTarget : Target
     /// folded cursor are compressed, so they have a fixed limit.
     /// </summary>
     public override long Allowance(byte[] input) =>
-        input is [3 or 0, ..] ? 2 * 1024 * 1024 : (30L * input.Length) + (64 * 1024);
+        input is [3 or 0, ..] or [5, 3, ..] ? 2 * 1024 * 1024 : (30L * input.Length) + (64 * 1024);
 
     public override IEnumerable<byte[]> Samples(Random random)
     {
@@ -40,7 +40,7 @@ internal sealed class CursorTarget : Target
                 ? CursorFormat.Encode(Topic, new("store", new(random.Next(), random.Next(9))))
                 : random.Next(2) == 0 ? DrawFolded(random)
                 : random.Next(4) == 0 ? DrawPlaced(random)
-                : CursorFormat.TryEncode(Topic, new(Draw(random), Draw(random)))!;
+                : CursorFormat.TryEncode(Topic, DrawPortable(random))!;
             var bytes = Base64Url.DecodeFromChars(text);
             yield return random.Next(4) == 0
                 ? [0, .. Encoding.UTF8.GetBytes(text)]
@@ -98,9 +98,19 @@ internal sealed class CursorTarget : Target
         Topic, new(new(Draw(random), Draw(random)), new("store", default), 7))!;
 
     private static string DrawFolded(Random random) => CursorFormat.TryEncodeFolded(
-        Topic, new(Draw(random), Draw(random)),
+        Topic, DrawPortable(random),
         FoldedLogs.TryEncode(Heads, 20, Draw(random), Draw(random))!, new("store", default),
         isPartial: false)!;
+
+    private static CursorContent.Portable DrawPortable(Random random)
+    {
+        var seen = Draw(random);
+        return new(seen, Draw(random))
+        {
+            Anchors = seen.Logs.Where(_ => random.Next(2) == 0).ToImmutableDictionary(
+                log => log.Log, log => new LogAnchor(log.LastSeq, random.Next(), Check: 7)),
+        };
+    }
 
     private static MessageFrontier Draw(Random random) => MessageFrontier.Of(
         Enumerable.Range(0, random.Next(6)).Select(_ => new MessageRange(

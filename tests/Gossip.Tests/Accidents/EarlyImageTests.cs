@@ -40,6 +40,25 @@ public sealed class EarlyImageTests : IAsyncLifetime
         Assert.InRange(await PositionOfLostAsync(node), Skipped, long.MaxValue);
     }
 
+    [Fact]
+    public async Task An_image_from_before_a_topic_was_joined_is_reported_and_skips_positions()
+    {
+        await _cluster.StopAsync(await _cluster.StartAsync("a", WithOtherTopic));
+        var peer = await _cluster.StartAsync("peer", null);
+        var node = await _cluster.StartAsync("a", o => o with { DataDirectory = null }, peer);
+        await node.PublishAsync("news", "lost", new() { Acks = Acks.Peers(1) });
+        await _cluster.StopAsync(node);
+
+        node = await _cluster.StartAsync("a", WithOtherTopic, peer);
+        await node.JoinAsync(Cluster.Topic);
+
+        Assert.InRange(await PositionOfLostAsync(node), Skipped, long.MaxValue);
+        await HubAndSites.UntilAsync(() => node.IsRestored, "the node reports the rollback");
+
+        static GossipOptions WithOtherTopic(GossipOptions options) =>
+            options with { Topics = [new TopicName("other")] };
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]

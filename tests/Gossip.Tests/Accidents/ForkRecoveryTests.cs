@@ -1,7 +1,5 @@
 using System.Collections.Concurrent;
 using Gossip.Actors;
-using Gossip.Actors.Protocol;
-using Gossip.Actors.Storage;
 using Gossip.Tests.Nodes;
 
 namespace Gossip.Tests.Accidents;
@@ -73,6 +71,31 @@ public sealed class ForkRecoveryTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_reader_that_is_opened_after_the_withdrawal_gets_only_copies_that_it_lacks()
+    {
+        var holder = await _cluster.StartAsync("holder", null);
+        var done = TakeAsync(holder, "done", 3);
+        var earlier = Task.WhenAll(
+            done, TakeAsync(holder, "behind", 2), TakeAsync(holder, "reset", 3));
+        var author = await ForkAsync(holder, () => earlier.IsCompleted);
+        await earlier;
+        await Cluster.UntilAsync(
+            async () => (await Cluster.ReadAllAsync(holder)).Count == 4,
+            () => "the messages are not published again");
+        await (await holder.SubscribeAsync(Cluster.Topic, "reset")).ResetAsync(0);
+        await author.PublishAsync(Topic, "end");
+
+        var resumed = await holder
+            .SubscribeAsync<string>(Topic, new() { Start = StartAt.After((await done)[^1].Cursor) })
+            .Take(2).ToListAsync(_stop.Token);
+        Assert.Equal(["offline", "end"], resumed.Select(message => message.Value));
+        Assert.Equal([true, false], resumed.Select(message => message.IsLate));
+        Assert.Equal(["end", "offline"], await ReadOneByOneAsync(holder, "done"));
+        Assert.Equal(["end", "lost 2", "offline"], await ReadOneByOneAsync(holder, "behind"));
+        Assert.Equal(All.Order(), await ReadOneByOneAsync(holder, "reset"));
+    }
+
+    [Fact]
     public async Task The_fork_of_a_stranger_degrades_no_node()
     {
         var holder = await _cluster.StartAsync(
@@ -85,6 +108,26 @@ public sealed class ForkRecoveryTests : IAsyncLifetime
             () => "the fork is not found");
         Assert.Empty(await holder.Withdrawn.ListAsync());
         Assert.Empty(holder.Status().Problems);
+    }
+
+    private async Task<List<Message<string>>> TakeAsync(GossipNode node, string name, int count)
+    {
+        var taken = await node.SubscribeAsync<string>(Topic, new() { Name = name })
+            .Take(count).ToListAsync(_stop.Token);
+        await taken[^1].AcknowledgeAsync();
+        return taken;
+    }
+
+    /// <summary>Opens a subscription anew for each message, and returns them sorted.</summary>
+    private async Task<IEnumerable<string>> ReadOneByOneAsync(GossipNode node, string name)
+    {
+        var texts = new List<string>();
+        while (!texts.Contains("end"))
+        {
+            texts.Add((await TakeAsync(node, name, 1))[0].Value);
+        }
+
+        return texts.Order();
     }
 
     private async Task ReadUntilEndAsync(GossipNode node, ConcurrentQueue<Message<string>> read)
@@ -118,33 +161,5 @@ public sealed class ForkRecoveryTests : IAsyncLifetime
         await author.PublishAsync(Topic, "offline");
         author.Discover(holder.Address!);
         return author;
-    }
-
-    private sealed class RecordingStore() : DelegatingStore(new MemoryStore())
-    {
-        private readonly ConcurrentQueue<TopicCommit> _commits = new();
-
-        public override Task CommitAsync(
-            TopicCommit commit, long generation, CancellationToken stop)
-        {
-            _commits.Enqueue(commit);
-            return base.CommitAsync(commit, generation, stop);
-        }
-
-        public async Task<MemoryStore> CopyAsync()
-        {
-            var copy = new MemoryStore();
-            foreach (var topic in await TopicsAsync(default))
-            {
-                await copy.JoinAsync(topic, null, default);
-            }
-
-            foreach (var commit in _commits)
-            {
-                await copy.CommitAsync(commit, 0, default);
-            }
-
-            return copy;
-        }
     }
 }

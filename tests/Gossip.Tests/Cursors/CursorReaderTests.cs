@@ -59,12 +59,13 @@ public sealed class CursorReaderTests
     [InlineData(170, 1)]
     [InlineData(180, 3)]
     [InlineData(255, 3)]
-    public async Task A_cursor_keeps_the_kind_of_release_0_2_0_while_it_can_name_its_logs(
+    public async Task A_cursor_for_earlier_members_has_the_kind_of_0_2_0_while_it_can_name_its_logs(
         int logs, int kind)
     {
         var entries = Enumerable.Range(0, logs).Select(i => new TestLog(Topic, (byte)i)[1]);
         var own = await Replica.OpenAsync(new MemoryStore(), Topic);
         var other = await Replica.OpenAsync(new MemoryStore(), Topic);
+        own.AreAnchorsUnderstood = false;
         await own.DeliverAsync(entries);
         var (_, cursor) = await ReadAllAsync(await own.ReadAsync(StartAt.Beginning));
         var next = new TestLog(Topic, 0, incarnation: 2)[1];
@@ -113,15 +114,16 @@ public sealed class CursorReaderTests
     }
 
     /// <summary>Applications store cursors, so later versions must read this text.</summary>
-    [Fact]
-    public async Task The_text_of_a_cursor_is_stable()
+    [Theory]
+    [InlineData(false, "AV3i11nCZX90ABFR6aBzstSR0uyYa2ECAQECABRxM44")]
+    [InlineData(true, "BV3i11nCZX90AQAIAP0HArSahxoAEVHpoHOy1JHS7JhrYQIBAQIAVJWOxg")]
+    public async Task The_text_of_a_cursor_is_stable(bool hasAnchors, string text)
     {
         var replica = await Replica.OpenAsync(new MemoryStore(), Topic);
         await replica.DeliverAsync(new TestLog(Topic, 1).Range(1, 3));
+        replica.AreAnchorsUnderstood = hasAnchors;
 
-        Assert.Equal(
-            "AV3i11nCZX90ABFR6aBzstSR0uyYa2ECAQECABRxM44",
-            (await replica.ReadAsync(StartAt.Last(1))).Cursor);
+        Assert.Equal(text, (await replica.ReadAsync(StartAt.Last(1))).Cursor);
     }
 
     private static async Task<string?> RefusalAsync(Replica replica, string cursor) =>

@@ -21,6 +21,10 @@ internal sealed class Replica(IEntryStore store, TopicName topic) : ICursorCatch
 
     public int Warnings { get; private set; }
 
+    public int OtherBranches { get; private set; }
+
+    public bool AreAnchorsUnderstood { get; set; } = true;
+
     public static async Task<Replica> OpenAsync(IEntryStore store, TopicName topic)
     {
         await store.JoinAsync(topic, null, default);
@@ -87,11 +91,16 @@ internal sealed class Replica(IEntryStore store, TopicName topic) : ICursorCatch
 
     void ICursorCatchUp.WarnOfRepeats() => Warnings++;
 
+    void ICursorCatchUp.WarnOfOtherBranch() => OtherBranches++;
+
     public async Task<CursorReader> ReadAsync(StartAt start)
     {
         TopicRef named = topic;
         var reader = new TopicReader(new(store), _watermarks, named.Id);
-        var frontiers = new TopicFrontiers(new(store), _watermarks, _facts, named.Id);
+        var frontiers = new TopicFrontiers(new(store), _watermarks, _facts, named.Id)
+        {
+            AreAnchorsUnderstood = () => AreAnchorsUnderstood,
+        };
         var found = await new StartFinder(named, reader, frontiers, this).FindAsync(start, default);
         return await CursorReader.OpenAsync(
             named, reader, frontiers, found, TimeProvider.System, default);

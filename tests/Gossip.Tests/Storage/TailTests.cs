@@ -204,8 +204,8 @@ public sealed class TailTests : SqliteTestBase
     [Fact]
     public void The_tail_knows_every_property_of_a_commit() => Assert.Equal(
         "Ages Arrived DeletedHeads DiskPart Entries EqualityContract Erased Erasures "
-        + "ErasuresDropped Forgotten Keys Logs NewSubscription Number OwnIncarnation Placements "
-        + "Policies PositionGap RecoveredKeys Restored Tombstones Topic Unconfirmed",
+        + "ErasuresDropped Forgotten Keys LastMissed Logs NewSubscription Number OwnIncarnation "
+        + "Placements Policies PositionGap RecoveredKeys Restored Tombstones Topic Unconfirmed",
         string.Join(' ', typeof(TopicCommit)
             .GetProperties(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic)
             .Select(property => property.Name).Order(StringComparer.Ordinal)));

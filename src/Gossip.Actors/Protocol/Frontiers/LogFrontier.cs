@@ -23,6 +23,9 @@ internal readonly record struct LogFrontier(LogKey Log, ImmutableArray<LogFronti
         }
     }
 
+    /// <summary>The slot of the last entry of which the set has at least a part.</summary>
+    public long LastSeq => Steps[^1].From is var end && end.Index == 0 ? end.Seq - 1 : end.Seq;
+
     /// <summary>Joins ranges of one log, which may overlap. There must be at least one.</summary>
     public static LogFrontier Of(ReadOnlySpan<MessageRange> ranges) => ranges is [var only]
         ? new(only.Log, [new(only.From, only.Buckets), new(only.To, 0)])

@@ -29,4 +29,7 @@ public sealed record Peer(Did Did, ulong Instance, string ListenAddress, string?
 
     /// <summary>Whether it is a cluster member that reads removals of peers.</summary>
     internal bool RemovesPeers { get; init; }
+
+    /// <inheritdoc cref="GossipMessage.Hello.ReadsAnchoredCursors"/>
+    internal bool ReadsAnchoredCursors { get; init; }
 }

@@ -65,6 +65,7 @@ internal sealed class Delivery(TopicState topic, long position)
     {
         LogState[] logs =
             [.. touched.Where(log => !topic.IsPolicyLog(log)).Select(log => topic.Logs[log])];
+        PlaceMissed();
         PlaceLate();
         Array.ForEach(logs, Past.Update);
         foreach (var log in logs)
@@ -107,6 +108,16 @@ internal sealed class Delivery(TopicState topic, long position)
     /// </summary>
     public void ReportMissed(LogState log, long entries) =>
         ReportMissed(log.Delivered > 0 ? entries : IsJoining ? 0 : 1);
+
+    /// <summary>A durable topic stores its empty positions, because a restart may follow.</summary>
+    private void PlaceMissed()
+    {
+        if (topic.Next is { Missed: > 0, LastMissed: null })
+        {
+            ReportMissed(topic.Next.Missed);
+            topic.Next.LastMissed = Position = SkippedTo;
+        }
+    }
 
     private void PlaceLate()
     {

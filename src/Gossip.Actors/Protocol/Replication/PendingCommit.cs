@@ -93,6 +93,12 @@ internal sealed class PendingCommit
     /// how many slots given up.</summary>
     public List<(long Trimmed, long Lost)> Bounds { get; } = [];
 
+    /// <summary>The entries that were given up, and of which readers must be told.</summary>
+    public long Missed { get; set; }
+
+    /// <inheritdoc cref="TopicCommit.LastMissed"/>
+    public long? LastMissed { get; set; }
+
     /// <inheritdoc cref="TopicCommit.Forgotten"/>
     public List<LogId> Forgotten { get; } = [];
 
@@ -167,6 +173,8 @@ internal sealed class PendingCommit
                 entry.Value.Age.ForOrder + Math.Max(0, now.UnixMilliseconds - entry.Value.At),
         });
 
+    public void AddMissed(long entries) => Missed = long.CreateSaturating((Int128)Missed + entries);
+
     /// <summary>Builds the commit: all that must be durable before it is announced.</summary>
     public TopicCommit ToCommit(
         TopicState topic, long number, ulong? ownIncarnation, ClockReading now)
@@ -191,6 +199,7 @@ internal sealed class PendingCommit
             OwnIncarnation = ownIncarnation,
             Unconfirmed = Unconfirmed,
             PositionGap = PositionGap,
+            LastMissed = LastMissed,
             Forgotten = [.. Forgotten],
         };
         return topic.Name.IsInMemory && StoredPolicy.PartOf(commit, topic) is { } part

@@ -34,6 +34,7 @@ public sealed class TopicReplica : IStateMachine
     private readonly LocalAuthor _author;
     private readonly RollbackGuard _guard;
     private readonly LimitChoice _limits;
+    private readonly MissedEntryReports _missed;
 
     /// <summary>Null in a durable topic.</summary>
     private readonly MemoryUpkeep? _memory;
@@ -77,6 +78,7 @@ public sealed class TopicReplica : IStateMachine
             ? new(_topic, options, _delivery, _own, _lanes, _sync) { Stored = record.InMemory }
             : null;
         _limits = new(_topic, options, self.Did);
+        _missed = new(_topic, hadDelivered: record.Position > 0);
     }
 
     /// <inheritdoc cref="LimitChoice.Declared"/>
@@ -90,7 +92,7 @@ public sealed class TopicReplica : IStateMachine
     internal Func<bool> IsNew
     {
         get => _sync.Pulls.Ages.IsNew;
-        init => _sync.Pulls.Ages.IsNew = value;
+        init => _guard.IsNew = _sync.Pulls.Ages.IsNew = value;
     }
 
     /// <inheritdoc cref="HistorySkipping.NeedsHistory"/>
@@ -98,6 +100,13 @@ public sealed class TopicReplica : IStateMachine
     {
         get => _sync.Pulls.History.NeedsHistory;
         init => _sync.Pulls.History.NeedsHistory = value;
+    }
+
+    /// <inheritdoc cref="MissedEntryReports.ArePossible"/>
+    internal Func<bool> ReportsMissed
+    {
+        get => _missed.ArePossible;
+        init => _missed.ArePossible = value;
     }
 
     /// <summary>Null if the stored logs can be continued without asking a peer.</summary>
@@ -130,7 +139,8 @@ public sealed class TopicReplica : IStateMachine
         FollowPolicy(outbox); // The signal may have changed it.
         _lanes.Balance(now, outbox);
         _sync.Pulls.History.Advance();
-        LogTruncation.Lose(_topic, _sync.TakeUnserved(now));
+        _topic.Next.AddMissed(LogTruncation.Lose(_topic, _sync.TakeUnserved(now)));
+        _missed.Review(IsNew, now);
 
         // A lookup reads what is stored, so it waits until all that it is about is.
         _topic.Lookups.WaitFor(_topic.Next.Entries.Count > 0 ? _commits + 1 : _commits);
@@ -273,6 +283,7 @@ public sealed class TopicReplica : IStateMachine
         switch (signal)
         {
             case Signal.Started:
+                _missed.Start(now);
                 Start(outbox);
                 break;
             case Signal.ResendState:

@@ -69,12 +69,15 @@ internal static class LogTruncation
     }
 
     /// <summary>Gives up gaps that no connected peer could serve.</summary>
-    public static void Lose(TopicState topic, (LogId Log, IntervalSet Slots)[] unserved)
+    /// <returns>How many of those entries this node has never delivered.</returns>
+    public static long Lose(TopicState topic, (LogId Log, IntervalSet Slots)[] unserved)
     {
+        var undelivered = Int128.Zero;
         foreach (var (log, slots) in unserved)
         {
             var state = topic.Logs[log];
             var (lost, expected) = (state.Lost.Slots, state.ExpectedHead);
+            var before = state.Lost;
             while (state.FirstGap is { } gap && slots.Contains(gap.First))
             {
                 state.LoseGap();
@@ -88,7 +91,10 @@ internal static class LogTruncation
             // Every node that is new to a memory topic finds the beginnings of its logs gone.
             var isExpected = topic.Name.IsInMemory && state.Delivered == 0;
             Change(topic, state, 0, isExpected ? 0 : state.Lost.Slots - lost);
+            undelivered += CountUndelivered(state, state.Lost.Except(before));
         }
+
+        return long.CreateSaturating(undelivered);
     }
 
     /// <summary>Gives up the gaps below a slot, which are not wanted and so do not count as lost.
@@ -97,6 +103,7 @@ internal static class LogTruncation
     {
         while (!state.Holdings.Islands.IsEmpty && state.FirstGap?.Last < slot)
         {
+            topic.Next.AddMissed(CountUndelivered(state, IntervalSet.Of(state.FirstGap.Value)));
             state.LoseGap();
             Change(topic, state, 0, 0);
         }
@@ -136,6 +143,10 @@ internal static class LogTruncation
         wanted <= state.FloorMost || (topic.Name.IsPublic && wanted == state.IdleFloor)
             ? wanted
             : topic.SegmentLength.FloorAt(state.FloorMost);
+
+    /// <summary>A closure can make a node request entries again that it had deleted.</summary>
+    private static long CountUndelivered(LogState state, IntervalSet slots) =>
+        slots.Within(Math.Max(state.Delivered + 1, state.FloorMax), Dot.SeqMax).Slots;
 
     private static void AnswerWhenDurable(
         TopicState topic, CallId call, int changesBefore, Outbox outbox)

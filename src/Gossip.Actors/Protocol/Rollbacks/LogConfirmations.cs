@@ -4,7 +4,8 @@ namespace Gossip.Actors.Protocol;
 /// Answers the claims of peers that want to continue their logs after a start. A log is confirmed
 /// to one running instance only, because two copies of one disk would otherwise both continue it.
 /// </summary>
-internal sealed class LogConfirmations(TopicState topic, Did self, GuardingPeers peers)
+internal sealed class LogConfirmations(
+    TopicState topic, Did self, GuardingPeers peers, Func<bool> isNew)
 {
     private readonly Dictionary<Did, Grant> _grants = [];
 
@@ -60,6 +61,14 @@ internal sealed class LogConfirmations(TopicState topic, Did self, GuardingPeers
         if (held.Exists(state => state.Holdings.Last > HeadOf(state.Log)))
         {
             return ClaimAnswer.Outdated;
+        }
+
+        // A node that has not followed the logs cannot know whether they were once longer.
+        var holdsAll = claim.Logs.All(
+            head => topic.Logs.GetValueOrDefault(head.Log)?.Holdings.Last >= head.Seq);
+        if (held.Count == 0 || (isNew() && !holdsAll))
+        {
+            return ClaimAnswer.Refused;
         }
 
         var hasTwin = peers.All

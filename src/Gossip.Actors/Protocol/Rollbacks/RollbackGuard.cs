@@ -17,12 +17,15 @@ internal sealed class RollbackGuard(
 
     public RollbackRisk? Risk { get; set; }
 
-    private LogConfirmations Confirmations => _confirmations ??= new(topic, self, _peers);
+    /// <inheritdoc cref="AgeAdoption.IsNew"/>
+    public Func<bool> IsNew { get; set; } = () => false;
+
+    private LogConfirmations Confirmations => _confirmations ??= new(topic, self, _peers, IsNew);
 
     /// <summary>Call this method when the node has resumed the incarnation in its store.</summary>
     public void Start(Outbox outbox)
     {
-        if (Risk is not null)
+        if (Risk is { IsJoined: false })
         {
             _continuation = new(topic, self, own, _peers, Risk);
             _continuation.Begin(outbox);

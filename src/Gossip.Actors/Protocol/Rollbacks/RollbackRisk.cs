@@ -1,8 +1,8 @@
 namespace Gossip.Actors.Protocol;
 
 /// <summary>
-/// Says what a topic must guard against when its state was read from a disk that can be an image or
-/// a snapshot. A topic has none if no other node can hold its entries.
+/// Says what a topic must guard against when the node was started from a disk that can be an image
+/// or a snapshot. A topic has none if no other node can hold its entries.
 /// </summary>
 internal sealed record RollbackRisk
 {
@@ -14,6 +14,10 @@ internal sealed record RollbackRisk
 
     /// <summary>Whether a peer has revealed that in this run, perhaps in another topic.</summary>
     public Func<bool> IsLossRevealed { get; init; } = () => false;
+
+    /// <summary>Whether the topic was joined in this run, so that it has no logs to continue.
+    /// </summary>
+    public bool IsJoined { get; init; }
 
     /// <summary>Whether this run began at the stored position, and has skipped none.</summary>
     public bool ContinuesPositions { get; init; }

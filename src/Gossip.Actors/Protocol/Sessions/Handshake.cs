@@ -33,6 +33,7 @@ internal static class Handshake
             RemovesPeers = true,
             GuardsLogs = true,
             HasMemoryTopics = true,
+            ReadsAnchoredCursors = true,
             HasNoDisk = self.HasNoDisk,
         };
 

@@ -323,6 +323,7 @@ public sealed class PeerSession(
             Name = hello.Name,
             IsMember = isMember,
             RemovesPeers = isMember && hello.RemovesPeers,
+            ReadsAnchoredCursors = hello.ReadsAnchoredCursors,
         };
         var established = new State.Established(peer, new(nonce, hello.Nonce));
         _state = established;

@@ -164,6 +164,12 @@ public sealed record TopicCommit
     /// <summary>Positions to skip, because a peer has revealed lost commits.</summary>
     internal SeqRange? PositionGap { get; init; }
 
+    /// <summary>
+    /// The last of some positions that stay empty for entries which the peers had deleted before
+    /// this node got them. The store treats them like the positions of entries that it has deleted.
+    /// </summary>
+    internal long? LastMissed { get; init; }
+
     /// <summary>Logs of a memory topic to remove completely, before all other changes.</summary>
     internal ImmutableArray<LogId> Forgotten { get; init; } = [];
 

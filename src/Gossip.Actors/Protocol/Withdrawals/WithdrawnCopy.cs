@@ -29,6 +29,10 @@ internal static class WithdrawnCopy
     /// <summary>False if an entry certainly has no copy. It does not decode the entry.</summary>
     public static bool MayBeIn(Entry entry) => entry.PayloadList.Span.IndexOf(HeaderName) >= 0;
 
+    /// <summary>A copy is late, because it follows what depended on its original.</summary>
+    public static bool IsCopy(Payload message, TopicId topic) =>
+        OriginalIdOf(message, topic) is not null;
+
     /// <summary>Returns the id of the message that was withdrawn; null if this is no copy.
     /// </summary>
     public static MessageReference? OriginalIdOf(Payload message, TopicId topic) =>

@@ -66,13 +66,17 @@ internal sealed class TopicReplicaActor(
         return new TopicReplica(record, Node.Self, signer, Node.Options, RandomSource.NextNumber)
         {
             IsNew = () => facts.FirstCopies.ContainsKey(topic.Id),
+            NeedsHistory = NeedsHistory,
 
-            // An application's own store has floors only at the beginning of a segment.
-            NeedsHistory = () =>
-                StoreFeatures.Of(store).EntryAges is null || replays.IsReplayedHere(topic.Name),
+            // A replay would take empty positions for entries that this node has deleted.
+            ReportsMissed = () => !NeedsHistory(),
             DeclaredLimits = facts.DeclaredLimits.GetValueOrDefault(topic.Name),
             RollbackRisk = rollbacks.RiskOf(record),
         };
+
+        // An application's own store has floors only at the beginning of a segment.
+        bool NeedsHistory() =>
+            StoreFeatures.Of(store).EntryAges is null || replays.IsReplayedHere(topic.Name);
     }
 
     /// <summary>
@@ -158,8 +162,29 @@ internal sealed class TopicReplicaActor(
                 await holds.NoteAsync(commit, store, default).ConfigureAwait(false);
             }
 
+            if (PassedWithdrawals.FindWithdrawn(commit, facts.DeliveryOf(topic.Id))
+                is { IsEmpty: false } withdrawn)
+            {
+                await RecordPassedAsync(withdrawn).ConfigureAwait(false);
+            }
+
             // What follows may run on the store's own thread, so it must not block.
             await StoreEffects.CommitInlineAsync(store, commit, Generation).ConfigureAwait(false);
+        }
+    }
+
+    private async Task RecordPassedAsync(MessageFrontier withdrawn)
+    {
+        var storage = new StoreAccess(store);
+        try
+        {
+            await new PassedWithdrawals(storage, topic.Id)
+                .RecordAsync(withdrawn, new(storage, watermarks, facts, topic.Id), default)
+                .ConfigureAwait(false);
+        }
+        catch (GossipException)
+        {
+            // The commit reports a store that fails. Without marks, readers only get a repetition.
         }
     }
 

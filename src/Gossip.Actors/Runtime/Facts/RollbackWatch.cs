@@ -13,8 +13,8 @@ internal sealed partial class RollbackWatch(NodeContext node, NodeFacts facts, I
 {
     private readonly ConcurrentDictionary<TopicId, bool> _storedTopics = new();
 
-    /// <summary>The stored topics that were left and joined again in this run.</summary>
-    private readonly ConcurrentDictionary<TopicId, bool> _rejoinedTopics = new();
+    /// <summary>The topics joined in this run, and whether each was left before.</summary>
+    private readonly ConcurrentDictionary<TopicId, bool> _joinedTopics = new();
     private int _isRevealed;
 
     /// <summary>Is raised once, when a peer reveals a loss that the store has not noticed.
@@ -39,28 +39,26 @@ internal sealed partial class RollbackWatch(NodeContext node, NodeFacts facts, I
     }
 
     /// <summary>Call this method before the actor of a joined topic starts.</summary>
-    public void NoteJoin(TopicId topic)
-    {
-        if (_storedTopics.ContainsKey(topic))
-        {
-            _rejoinedTopics[topic] = true;
-        }
-    }
+    public void NoteJoin(TopicId topic) =>
+        _joinedTopics[topic] = _storedTopics.ContainsKey(topic) || _joinedTopics.ContainsKey(topic);
 
     public RollbackRisk? RiskOf(TopicRecord record)
     {
+        // A disk that an earlier run has used can be an image from before this topic was joined.
         var topic = record.Topic;
-        if (!_storedTopics.ContainsKey(topic))
+        var isStored = _storedTopics.ContainsKey(topic);
+        if (!isStored && (_storedTopics.IsEmpty || Database is null))
         {
             return null;
         }
 
         // A database skips the first positions of a topic that this node has left or lost before.
         // In any other topic, a first catch-up brings no entry of this node.
-        var isRejoined = _rejoinedTopics.ContainsKey(topic);
+        var isRejoined = _joinedTopics.GetValueOrDefault(topic);
         var mayHaveHeld = isRejoined || Database is null || record.PositionGaps.Contains(1);
         return new()
         {
+            IsJoined = !isStored,
             ReadPeers = () => facts.Peers,
             IsLossKnown = () => Volatile.Read(ref _isRevealed) == 1 || IsRecovering
                 || Database?.MovedReason is not null

@@ -29,6 +29,13 @@ internal sealed class TopicLogs(TopicId topic)
 
     public AbsentLogs Absent { get; } = new();
 
+    /// <summary>
+    /// The entry that was last looked up in each log, with the topic's numbers of disturbances and
+    /// losses at that time. Only after one of those can a slot hold another entry.
+    /// </summary>
+    public ConcurrentDictionary<LogId, (LogAnchor Anchor, (long, long) Version)> Anchors { get; } =
+        new();
+
     public LogKey KeyOf(LogId log) => _heads.GetValueOrDefault(log)?.Log ?? LogKey.Of(log);
 
     public MessageFrontier FrontierOf(VectorClock clock)
@@ -51,6 +58,17 @@ internal sealed class TopicLogs(TopicId topic)
                 all.InLogsOf(changed).Ranges.Where(range => range.From.Seq == 1)));
             return (all, _deleted);
         }
+    }
+
+    /// <summary>
+    /// What a reader that starts at the end has left behind. A gap stays outside, so that what it
+    /// yields is delivered late. The deleted beginning of a log does not: another node may still
+    /// have it, and the reader has not asked for it.
+    /// </summary>
+    public MessageFrontier PastOf(StatusView.Delivery? delivery)
+    {
+        var (missing, deleted) = MissingIn(delivery);
+        return FrontierOf(delivery?.Clock ?? VectorClock.Zero).Except(missing.Except(deleted));
     }
 
     /// <exception cref="StoreException">The store cannot be read.</exception>
@@ -106,17 +124,26 @@ internal sealed class TopicLogs(TopicId topic)
         return [.. heads.Values.Order()];
     }
 
-    private async Task<LogHead> ReadHeadAsync(IEntryStore store, Dot dot, CancellationToken stop)
+    /// <summary>Returns null if the store has no readable header in the slot.</summary>
+    /// <exception cref="StoreException">The store cannot be read.</exception>
+    public async Task<SignedHeader?> FindHeaderAsync(
+        IEntryStore store, Dot dot, CancellationToken stop)
     {
         try
         {
             var found = await HeaderReader.ReadAsync(store, topic, dot, stop).ConfigureAwait(false);
-            return new(KeyOf(dot.Log), dot.Seq, found.IsEmpty ? 0 : found[0].Header.Time);
+            return found.FirstOrDefault();
         }
         catch (StoreException e) when (e.Entry is not null)
         {
             // A damaged entry must not stop readers that do not need it.
-            return new(KeyOf(dot.Log), dot.Seq, 0);
+            return null;
         }
+    }
+
+    private async Task<LogHead> ReadHeadAsync(IEntryStore store, Dot dot, CancellationToken stop)
+    {
+        var found = await FindHeaderAsync(store, dot, stop).ConfigureAwait(false);
+        return new(KeyOf(dot.Log), dot.Seq, found?.Header.Time ?? 0);
     }
 }

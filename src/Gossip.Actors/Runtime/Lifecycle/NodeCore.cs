@@ -115,7 +115,11 @@ internal sealed class NodeCore : IAsyncDisposable
         // Reading.
         Incoming = new(
             node, Storage, Topics, Outputs.Watermarks, Outputs.Facts, MessageIds,
-            Outputs.ReaderWatch, topic => new CursorCatchUp(node, Conditions, topic));
+            Outputs.ReaderWatch, topic => new CursorCatchUp(node, Conditions, topic))
+        {
+            AreAnchorsUnderstood = () => !Outputs.PeerHistory.HasEarlierMember(
+                node.Now.UnixMilliseconds),
+        };
 
         // Topic actors, trust, peers and integrity.
         Messages = setup.Parts.Messages;

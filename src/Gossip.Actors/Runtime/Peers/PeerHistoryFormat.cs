@@ -5,7 +5,8 @@ namespace Gossip.Actors.Runtime;
 
 /// <summary>
 /// The stored form of a <see cref="PeerHistory"/>: a line with the version, and one for each peer.
-/// Peers choose their names and addresses, so these are escaped.
+/// Peers choose their names and addresses, so these are escaped. Release 0.4.0 reads the state
+/// "anchors" as "known", and so forgets what a peer can read, which is safe.
 /// </summary>
 internal static class PeerHistoryFormat
 {
@@ -24,7 +25,15 @@ internal static class PeerHistoryFormat
         ' ', peer.Did, peer.LastSeen.ToString(CultureInfo.InvariantCulture),
         Uri.EscapeDataString(peer.Name ?? ""), Uri.EscapeDataString(peer.Address),
         Uri.EscapeDataString(peer.DialedAddress), peer.IsMember ? "member" : "stranger",
-        peer.IsRemoved ? "removed" : peer.IsReplaced ? "replaced" : "known");
+        StateOf(peer));
+
+    private static string StateOf(RememberedPeer peer) => peer switch
+    {
+        { IsRemoved: true } => "removed",
+        { IsReplaced: true } => "replaced",
+        { ReadsAnchoredCursors: true } => "anchors",
+        _ => "known",
+    };
 
     private static RememberedPeer? PeerOf(string line) =>
         Array.ConvertAll(line.Split(' '), Uri.UnescapeDataString)
@@ -41,6 +50,7 @@ internal static class PeerHistoryFormat
                 IsMember = role == "member",
                 IsReplaced = state == "replaced",
                 IsRemoved = state == "removed",
+                ReadsAnchoredCursors = state == "anchors",
             }
             : null;
 }

@@ -101,6 +101,11 @@ internal sealed class MemoryTopic(TopicId id, TopicName name, SegmentLength segm
             _byId[entry.Id] = entry;
         }
 
+        if (commit.LastMissed is { } missed)
+        {
+            _position = ForgottenTo = missed;
+        }
+
         foreach (var placement in commit.Placements)
         {
             var (dot, position) = placement;

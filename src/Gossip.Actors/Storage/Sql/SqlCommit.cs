@@ -250,6 +250,14 @@ internal sealed class SqlCommit(SqlSession session, SqlTopicCache topics)
 
     private void WriteTopic(SqlTopic topic, TopicCommit commit)
     {
+        if (commit.LastMissed is { } missed)
+        {
+            topic.Position = missed;
+            session.Run(
+                "UPDATE topics SET position = ?2, forgotten_to = ?2 WHERE number = ?1",
+                topic.Number, missed);
+        }
+
         if (!commit.Placements.IsEmpty)
         {
             topic.Position = commit.Placements[^1].Position;

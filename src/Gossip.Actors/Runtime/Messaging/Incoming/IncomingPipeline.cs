@@ -15,6 +15,9 @@ internal sealed class IncomingPipeline(
 {
     public ExpiryCheck Expiry { get; } = new(node.Clock, storage);
 
+    /// <inheritdoc cref="TopicFrontiers.AreAnchorsUnderstood"/>
+    public Func<bool> AreAnchorsUnderstood { get; init; } = () => true;
+
     public PatternReview Patterns { get; } = new(node.Logger);
 
     /// <summary>The last position of a topic that can be read.</summary>
@@ -25,8 +28,11 @@ internal sealed class IncomingPipeline(
     public TopicReader ReaderOf(TopicId topic, int pageBytes = TopicReader.DefaultPageBytes) =>
         new(storage, watermarks, topic) { PageBytes = pageBytes };
 
-    public TopicFrontiers FrontiersOf(TopicId topic) =>
-        new(storage, watermarks, facts, topic) { Node = GroupStatus.TagOf(node.Self.Did) };
+    public TopicFrontiers FrontiersOf(TopicId topic) => new(storage, watermarks, facts, topic)
+    {
+        Node = GroupStatus.TagOf(node.Self.Did),
+        AreAnchorsUnderstood = AreAnchorsUnderstood,
+    };
 
     public MessageSelection SelectionOf(
         TopicId topic, ReadPolicy policy, CursorReader? cursor = null) =>
@@ -62,6 +68,7 @@ internal sealed class IncomingPipeline(
         var cursor = await CursorReader
             .OpenAsync(topic, reader, FrontiersOf(topic.Id), start, node.Time, stop)
             .ConfigureAwait(false);
+        cursor.OnOtherBranch = catchUp(topic).WarnOfOtherBranch;
         return new(reader, cursor, SelectionOf(topic.Id, policy, cursor));
     }
 }

@@ -98,6 +98,11 @@ internal sealed class MessageReader<T>(MessageTypes types)
 
         var origin = _missed == 0 ? _origin : _origin with { MissedEntries = _missed };
         _missed = 0;
+        if (WithdrawnCopy.IsCopy(payload, entry.Entry.SignedHeader.Topic))
+        {
+            origin = origin with { IsLate = true };
+        }
+
         return new(selected, origin, index, payload.Headers, SharedKey());
 
         // Computed now, because a message that an application keeps must not keep its entry.

@@ -14,7 +14,48 @@ internal abstract record CursorContent
     /// <summary>The usual form, which every node understands.</summary>
     /// <param name="Seen">The messages that the reader has passed.</param>
     /// <param name="Reported">Deleted entries that the reader has been told about.</param>
-    public sealed record Portable(MessageFrontier Seen, MessageFrontier Reported) : CursorContent;
+    public sealed record Portable(MessageFrontier Seen, MessageFrontier Reported) : CursorContent
+    {
+        public static readonly Portable Empty = new(MessageFrontier.Empty, MessageFrontier.Empty);
+
+        /// <summary>The branch of each log in <see cref="Seen"/>, where it is known.</summary>
+        public ImmutableDictionary<LogKey, LogAnchor> Anchors { get; init; } = [];
+
+        /// <summary>Returns the anchor of a log, if it is at the last slot that was seen.</summary>
+        public LogAnchor? AnchorOf(LogFrontier seen) =>
+            Anchors.TryGetValue(seen.Log, out var anchor) && anchor.Seq == seen.LastSeq
+                ? anchor
+                : null;
+
+        public Portable WithoutLogsOf(MessageFrontier logs) =>
+            new(Seen.WithoutLogsOf(logs), Reported.WithoutLogsOf(logs))
+            {
+                Anchors = Anchors.RemoveRange(logs.Logs.Select(log => log.Log)),
+            };
+
+        public Portable Union(Portable other) =>
+            new(Seen.Union(other.Seen), Reported.Union(other.Reported))
+            {
+                Anchors = MergeAnchors(other, (own, others) => others.Seq > own.Seq),
+            };
+
+        public Portable Intersect(Portable other) =>
+            new(Seen.Intersect(other.Seen), Reported.Intersect(other.Reported))
+            {
+                Anchors = MergeAnchors(other, (own, others) => others.Seq < own.Seq),
+            };
+
+        public bool Equals(Portable? other) => other is not null
+            && Seen.Equals(other.Seen) && Reported.Equals(other.Reported)
+            && Anchors.Count == other.Anchors.Count && Anchors.All(other.Anchors.Contains);
+
+        public override int GetHashCode() => Seen.GetHashCode();
+
+        private ImmutableDictionary<LogKey, LogAnchor> MergeAnchors(
+            Portable other, Func<LogAnchor, LogAnchor, bool> takesOther) =>
+            Anchors.SetItems(other.Anchors.Where(
+                its => !Anchors.TryGetValue(its.Key, out var own) || takesOther(own, its.Value)));
+    }
 
     /// <summary>The form for a reader that has seen more logs than a cursor can name.</summary>
     /// <param name="Named">What the reader has passed of recent logs.</param>
@@ -34,7 +75,10 @@ internal abstract record CursorContent
 
     /// <summary>A place in one store, for a reader that is in the middle of too many logs.
     /// </summary>
-    public sealed record Local(string Store, MessageOffset Offset) : CursorContent;
+    public sealed record Local(string Store, MessageOffset Offset) : CursorContent
+    {
+        public PlaceAnchor? Anchor { get; init; }
+    }
 }
 
 /// <summary>Converts cursors to and from text.</summary>
@@ -45,7 +89,9 @@ internal abstract record CursorContent
 /// has a position (8), a number of messages (2) and the store's id. A folded one has a byte that
 /// is 1 if it is partial, the content of a portable and of a local cursor, each after its length
 /// (2), and <see cref="FoldedLogs"/>. A placed one has a node (8), the content of a portable cursor
-/// after its length (2), and that of a local one. Numbers are big-endian.
+/// after its length (2), and that of a local one. An anchored one has the kind of a portable, local
+/// or folded cursor (1), the anchors as in <see cref="AnchorFormat"/> after their length (2), and
+/// the content of that cursor. Numbers are big-endian.
 /// Applications store cursors, so another layout needs another kind.
 /// </remarks>
 internal static class CursorFormat
@@ -68,12 +114,15 @@ internal static class CursorFormat
     private const byte LocalKind = 2;
     private const byte FoldedKind = 3;
     private const byte PlacedKind = 4;
+    private const byte AnchoredKind = 5;
     private const int HeadBytes = 9;
     private const int ChecksumBytes = 4;
 
     /// <summary>Returns null if the cursor would be too long.</summary>
     public static string? TryEncode(TopicId topic, CursorContent.Portable cursor) =>
-        MayFit(cursor) ? TrySeal(PortableKind, topic, ContentOf(cursor)) : null;
+        MayFit(cursor)
+            ? TrySeal(PortableKind, topic, ContentOf(cursor), AnchorFormat.Encode(cursor, null))
+            : null;
 
     /// <summary>Returns null if the cursor would be too long.</summary>
     public static string? TryEncodeFolded(
@@ -84,14 +133,19 @@ internal static class CursorFormat
         [
             (byte)(isPartial ? 1 : 0), .. WithLength(ContentOf(named)),
             .. WithLength(ContentOf(place)), .. old,
-        ]);
+        ],
+        AnchorFormat.Encode(named, place.Anchor));
 
     /// <summary>Returns null if the cursor would be too long.</summary>
     public static string? TryEncodePlaced(TopicId topic, CursorContent.Placed cursor) =>
-        MayFit(cursor.Named) ? TrySeal(PlacedKind, topic, ContentOf(cursor)) : null;
+        MayFit(cursor.Named) ? TrySeal(PlacedKind, topic, ContentOf(cursor), []) : null;
 
-    public static string Encode(TopicId topic, CursorContent.Local cursor) =>
-        Seal(LocalKind, topic, ContentOf(cursor));
+    public static string Encode(TopicId topic, CursorContent.Local cursor)
+    {
+        var anchors = AnchorFormat.Encode(CursorContent.Portable.Empty, cursor.Anchor);
+        var (kind, content) = AddAnchors(LocalKind, ContentOf(cursor), anchors);
+        return Seal(kind, topic, content);
+    }
 
     /// <summary>Decodes the part of a cursor that needs the heads of the logs.</summary>
     /// <exception cref="GossipException">cursor-invalid.</exception>
@@ -127,6 +181,7 @@ internal static class CursorFormat
                     LocalKind => DecodeLocal(content),
                     FoldedKind => DecodeFolded(content),
                     PlacedKind => DecodePlaced(content),
+                    AnchoredKind => DecodeAnchored(content),
                     _ => throw new GossipException(
                         "cursor-invalid", "The cursor comes from a newer version of Gossip."),
                 };
@@ -157,8 +212,16 @@ internal static class CursorFormat
         cursor.Seen.LogCount + cursor.Reported.LogCount <= LogsMax
         && cursor.Seen.StepCount + cursor.Reported.StepCount <= StepsMax;
 
-    private static string? TrySeal(byte kind, TopicId topic, byte[] content) =>
-        HeadBytes + content.Length + ChecksumBytes <= BytesMax ? Seal(kind, topic, content) : null;
+    private static string? TrySeal(byte kind, TopicId topic, byte[] content, byte[] anchors)
+    {
+        var (outer, all) = AddAnchors(kind, content, anchors);
+        return HeadBytes + all.Length + ChecksumBytes <= BytesMax ? Seal(outer, topic, all) : null;
+    }
+
+    private static (byte Kind, byte[] Content) AddAnchors(
+        byte kind, byte[] content, byte[] anchors) => anchors.Length == 0
+        ? (kind, content)
+        : (AnchoredKind, [kind, .. WithLength(anchors), .. content]);
 
     private static byte[] ContentOf(CursorContent.Portable cursor) =>
     [
@@ -193,6 +256,31 @@ internal static class CursorFormat
         var part = content[2..end];
         content = content[end..];
         return part;
+    }
+
+    private static CursorContent DecodeAnchored(ReadOnlySpan<byte> content)
+    {
+        var rest = content[1..];
+        var anchors = ReadPart(ref rest);
+        Require(!rest.IsEmpty);
+        switch (content[0])
+        {
+            case PortableKind:
+                var cursor = DecodePortable(rest);
+                return cursor with { Anchors = AnchorFormat.Decode(anchors, cursor.Seen).Logs };
+            case LocalKind:
+                var (_, anchor) = AnchorFormat.Decode(anchors, MessageFrontier.Empty);
+                return DecodeLocal(rest) with { Anchor = anchor };
+            default:
+                Require(content[0] == FoldedKind);
+                var folded = DecodeFolded(rest);
+                var (logs, place) = AnchorFormat.Decode(anchors, folded.Named.Seen);
+                return folded with
+                {
+                    Named = folded.Named with { Anchors = logs },
+                    Place = folded.Place with { Anchor = place },
+                };
+        }
     }
 
     private static CursorContent.Portable DecodePortable(ReadOnlySpan<byte> content)

@@ -14,10 +14,13 @@ internal sealed class CursorReader
 {
     private const int SweepsPerPeriod = 8;
 
+    /// <summary>A cursor with no more steps than this needs no place to be resumed.</summary>
+    private const int FewSteps = 128;
+
     private readonly TopicName _name;
     private readonly TopicReader _reader;
     private readonly TopicFrontiers _frontiers;
-    private readonly MessageFrontier? _covered;
+    private readonly BranchWatch _branches;
     private readonly Dictionary<LogId, LogKey> _keys = [];
     private readonly HeadRefresh _heads;
     private readonly TimeProvider _time;
@@ -26,6 +29,7 @@ internal sealed class CursorReader
     /// </summary>
     private readonly bool _isFromOffset;
 
+    private MessageFrontier? _covered;
     private TimeSpan _sweepAt;
     private CursorTrail _trail;
     private MessageFrontier _reported;
@@ -35,12 +39,13 @@ internal sealed class CursorReader
 
     private CursorReader(
         TopicName name, TopicReader reader, TopicFrontiers frontiers, ReadStart start,
-        CursorTrail trail, TimeProvider time)
+        CursorTrail trail, HeadRefresh heads, TimeProvider time)
     {
         (_name, _reader, _frontiers, _trail) = (name, reader, frontiers, trail);
         (Start, _after) = (start.Offset, start.Offset.Position);
         (_covered, _reported) = (start.Cursor?.Seen, trail.Reported);
-        _heads = new(frontiers);
+        _branches = new(frontiers, start.Cursor ?? CursorContent.Portable.Empty);
+        _heads = heads;
         _time = time;
 
         // In a memory topic, empty positions also stand for entries that no log shows any more.
@@ -48,7 +53,10 @@ internal sealed class CursorReader
     }
 
     /// <summary>The place before the first message.</summary>
-    public MessageOffset Start { get; }
+    public MessageOffset Start { get; private set; }
+
+    /// <summary>Is called when the reader goes back, because a log has another branch.</summary>
+    public Action? OnOtherBranch { get; set; }
 
     /// <summary>The last position that was read or passed over.</summary>
     public long Position => _after;
@@ -65,17 +73,32 @@ internal sealed class CursorReader
         TopicRef topic, TopicReader reader, TopicFrontiers frontiers, ReadStart start,
         TimeProvider time, CancellationToken stop)
     {
-        var store = (await reader.HistoryAsync(stop).ConfigureAwait(false)).Id;
-        var before = start.Cursor?.Seen
-            ?? await frontiers.BeforeAsync(start.Offset, stop).ConfigureAwait(false);
-        var writer = new CursorWriter(topic.Id, store, frontiers, time)
+        var gaps = frontiers.Gaps;
+        var history = await reader.HistoryAsync(stop).ConfigureAwait(false);
+
+        // A reader that starts after all empty positions has not asked for what they stand for.
+        var before = start.Cursor ?? new(
+            (await frontiers.BeforeAsync(start.Offset, stop).ConfigureAwait(false))
+                .Union(start.Withdrawn),
+            start.Offset.Position >= history.ForgottenTo ? gaps : MessageFrontier.Empty);
+        var heads = new HeadRefresh(frontiers);
+        await heads.RenewAsync(stop).ConfigureAwait(false);
+        PlaceAnchor? last = null;
+        if (!topic.Name.IsInMemory)
+        {
+            before = await frontiers.Branches.AnchorAsync(before, stop).ConfigureAwait(false);
+            var position = start.Offset.Position + Math.Sign(start.Offset.Messages);
+            last = before.Seen.StepCount + before.Reported.StepCount > FewSteps
+                ? await PlaceAnchor.ReadAsync(reader, position, stop).ConfigureAwait(false)
+                : null;
+        }
+
+        var writer = new CursorWriter(topic.Id, history.Id, frontiers, time)
         {
             IsInMemory = topic.Name.IsInMemory,
         };
         var opened = new CursorReader(
-            topic.Name, reader, frontiers, start,
-            new(writer, before, start.Cursor?.Reported ?? MessageFrontier.Empty), time);
-        await opened._heads.RenewAsync(stop).ConfigureAwait(false);
+            topic.Name, reader, frontiers, start, new(writer, before, last), heads, time);
         if (start is { Cursor: { } cursor, IsFromOffset: false })
         {
             await opened.CountDeletedAsync(cursor.Seen, stop).ConfigureAwait(false);
@@ -99,7 +122,8 @@ internal sealed class CursorReader
     /// <summary>Whether the reader had gone past a message before it was withdrawn.</summary>
     public bool HasPassed(WithdrawnOriginal original) =>
         _trail.Seen.Contains(original.Log, original.Slot)
-        && (original.IsUnique || !HasSeen(original.Log, original.Slot));
+        && (original.IsUnique || !HasSeen(original.Log, original.Slot)
+            || _branches.IsProven(original.Log));
 
     /// <summary>The index of the first message to deliver of an entry.</summary>
     public int FirstIndexOf(DeliveredEntry entry) => _covered is null
@@ -116,7 +140,7 @@ internal sealed class CursorReader
     {
         if (entry.Missed is not null && _covered is null)
         {
-            _reported = _frontiers.Deleted;
+            _reported = _frontiers.Deleted.Union(_frontiers.Gaps);
         }
 
         if (_trail.IsFull || entry.Missed is not null)
@@ -158,6 +182,13 @@ internal sealed class CursorReader
             }
 
             var page = await _reader.ReadAsync(_after, entriesMax, stop).ConfigureAwait(false);
+            if (await _branches.FindOtherBranchesAsync(page, KeyOf, stop).ConfigureAwait(false)
+                is { IsEmpty: false } logs)
+            {
+                await ReadAgainAsync(logs, stop).ConfigureAwait(false);
+                continue;
+            }
+
             _after = page.IsEmpty ? _after : page[^1].Position;
             var uncovered = _covered is null
                 ? page
@@ -198,6 +229,10 @@ internal sealed class CursorReader
             if (!_isFromOffset)
             {
                 await CountDeletedAsync(_trail.Seen, stop).ConfigureAwait(false);
+
+                // Logs that never arrived count only here. Most were gone before the node joined.
+                CountMissed(_frontiers.Missing.WithoutLogsOf(_frontiers.Delivered)
+                    .Beyond(_trail.Seen));
             }
             else
             {
@@ -219,6 +254,19 @@ internal sealed class CursorReader
         return uncovered.DrainToImmutable();
     }
 
+    /// <summary>Goes back to the first entry of some logs, and passes over all others.</summary>
+    private async Task ReadAgainAsync(MessageFrontier logs, CancellationToken stop)
+    {
+        OnOtherBranch?.Invoke();
+        _trail = _trail.Without(logs);
+        _reported = _reported.WithoutLogsOf(logs);
+        _covered = _trail.Seen;
+        _after = await _frontiers.LocateAsync(_covered, MessageRange.AllBuckets, stop)
+            .ConfigureAwait(false);
+        Start = new(_after, 0);
+        await CountDeletedAsync(_covered, stop).ConfigureAwait(false);
+    }
+
     /// <summary>Keeps the cursors of a memory topic short. It looks at intervals.</summary>
     private void DropForgottenLogs()
     {
@@ -237,9 +285,11 @@ internal sealed class CursorReader
         }
     }
 
-    private async Task CountDeletedAsync(MessageFrontier seen, CancellationToken stop)
+    private async Task CountDeletedAsync(MessageFrontier seen, CancellationToken stop) =>
+        CountMissed(await _frontiers.DeletedBeyondAsync(seen, stop).ConfigureAwait(false));
+
+    private void CountMissed(MessageFrontier deleted)
     {
-        var deleted = await _frontiers.DeletedBeyondAsync(seen, stop).ConfigureAwait(false);
         _missed += deleted.Except(_reported).CountEntries();
         _reported = _reported.Union(deleted);
     }

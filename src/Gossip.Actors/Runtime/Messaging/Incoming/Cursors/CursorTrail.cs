@@ -9,10 +9,10 @@ namespace Gossip.Actors.Runtime;
 /// appends, and begins another run when this one is full, so a message keeps little memory alive.
 /// </summary>
 /// <param name="writer">Writes the cursors.</param>
-/// <param name="before">What the reader had passed before this run.</param>
-/// <param name="reported">Deleted entries that the reader has been told about.</param>
+/// <param name="before">What the reader had passed and been told before this run.</param>
+/// <param name="last">The last entry before this run.</param>
 internal sealed class CursorTrail(
-    CursorWriter writer, MessageFrontier before, MessageFrontier reported)
+    CursorWriter writer, CursorContent.Portable before, PlaceAnchor? last)
     : ReadMark.ISource
 {
     private const int Capacity = 128;
@@ -26,49 +26,66 @@ internal sealed class CursorTrail(
 
     public bool IsFull => _count == Capacity;
 
-    public MessageFrontier Reported => reported;
+    public MessageFrontier Reported => before.Reported;
 
     /// <summary>All that the reader has passed.</summary>
     public MessageFrontier Seen => SeenBefore(_count);
 
-    public ReadMark Add(LogKey log, DeliveredEntry entry)
+    private PlaceAnchor? Last => _count == 0 ? last : _entries[_count - 1].Place;
+
+    public ReadMark Add(LogKey log, DeliveredEntry delivered)
     {
-        _entries[_count] =
-            new(log, entry.Entry.Header.Seq, entry.Position, entry.Entry.PayloadCount);
+        var (position, entry) = delivered;
+        _entries[_count] = new(
+            log, entry.Header.Seq, position, entry.Header.Time, entry.PayloadCount,
+            LogAnchor.CheckOf(entry.Id));
         return new(this, _count++);
     }
 
     /// <summary>Begins the next run.</summary>
-    public CursorTrail Continue(MessageFrontier nowReported) => new(writer, Seen, nowReported);
+    public CursorTrail Continue(MessageFrontier nowReported) =>
+        new(writer, PassedBefore(_count) with { Reported = nowReported }, Last);
 
     /// <summary>Begins the next run without some logs.</summary>
     public CursorTrail Without(MessageFrontier logs) =>
-        new(writer, Seen.WithoutLogsOf(logs), reported.WithoutLogsOf(logs));
+        new(writer, PassedBefore(_count).WithoutLogsOf(logs), Last);
 
     /// <summary>The cursor after all entries so far, which end at this offset.</summary>
-    public string CursorAt(MessageOffset? offset) => writer.Write(Seen, reported, offset);
+    public string CursorAt(MessageOffset? offset) =>
+        writer.Write(PassedBefore(_count), offset, Last);
 
     public string CursorAfter(int entry, int index)
     {
-        var (log, seq, position, count) = _entries[entry];
-        return writer.Write(
-            SeenBefore(entry).Add(new(log, new(seq, 0), new MessageSlot(seq, index).Next(count))),
-            reported,
-            MessageOffset.After(new(position, index), count));
+        var passed = _entries[entry];
+        var (log, seq, position, _, count, _) = passed;
+        var earlier = PassedBefore(entry);
+        var end = new MessageSlot(seq, index).Next(count);
+        var cursor = earlier with
+        {
+            Seen = earlier.Seen.Add(new(log, new(seq, 0), end)),
+            Anchors = earlier.Anchors.SetItem(log, passed.Move(earlier.Anchors)),
+        };
+        return writer.Write(cursor, MessageOffset.After(new(position, index), count), passed.Place);
     }
 
-    public MessageFrontier SeenBefore(int entry)
+    public MessageFrontier SeenBefore(int entry) => PassedBefore(entry).Seen;
+
+    private CursorContent.Portable PassedBefore(int entry)
     {
-        var (next, seen) = _folded is var last && last.Entries <= entry ? last : new(0, before);
+        var (next, earlier) =
+            _folded is var folded && folded.Entries <= entry ? folded : new(0, before);
         if (next == entry)
         {
-            return seen;
+            return earlier;
         }
 
         // The entries of a log mostly follow each other, also where several logs alternate.
         var ranges = new List<MessageRange>();
-        foreach (var (log, seq, _, _) in _entries.AsSpan(next..entry))
+        var anchors = earlier.Anchors.ToBuilder();
+        foreach (var passed in _entries.AsSpan(next..entry))
         {
+            var (log, seq) = (passed.Log, passed.Seq);
+            anchors[log] = passed.Move(anchors);
             var at = ranges.Count - 1;
             while (at >= 0 && ranges[at].Log != log)
             {
@@ -85,10 +102,24 @@ internal sealed class CursorTrail(
             }
         }
 
-        return (_folded = new(entry, seen.Union(MessageFrontier.Of(ranges)))).Seen;
+        var all = earlier with
+        {
+            Seen = earlier.Seen.Union(MessageFrontier.Of(ranges)),
+            Anchors = anchors.ToImmutable(),
+        };
+        _folded = new(entry, all);
+        return all;
     }
 
-    private readonly record struct Passed(LogKey Log, long Seq, long Position, int Messages);
+    private readonly record struct Passed(
+        LogKey Log, long Seq, long Position, long Time, int Messages, uint Check)
+    {
+        public PlaceAnchor Place => new(Position, Check);
 
-    private sealed record Folded(int Entries, MessageFrontier Seen);
+        /// <summary>Returns the anchor of this entry's log once the entry is passed.</summary>
+        public LogAnchor Move(IReadOnlyDictionary<LogKey, LogAnchor> anchors) =>
+            anchors.GetValueOrDefault(Log).MoveTo(LogAnchor.Of(Seq, Time, Check));
+    }
+
+    private sealed record Folded(int Entries, CursorContent.Portable Cursor);
 }

@@ -19,10 +19,10 @@ internal sealed class CursorWriter(
     private const int RecentLogs = 16;
 
     /// <summary>When more logs have changed, they are folded again.</summary>
-    private const int ChangedLogsMax = 32;
+    private const int ChangedLogsMax = 24;
 
     /// <summary>Leaves room for the changed logs and the fixed parts of a cursor.</summary>
-    private const int FoldBytesMax = CursorFormat.BytesMax - (ChangedLogsMax * 22) - 64;
+    private const int FoldBytesMax = CursorFormat.BytesMax - (ChangedLogsMax * 29) - 64;
 
     private volatile Fold? _last;
 
@@ -36,9 +36,15 @@ internal sealed class CursorWriter(
     public bool IsInMemory { get; init; }
 
     /// <summary>Without an offset, the cursor's place is valid nowhere.</summary>
-    public string Write(MessageFrontier seen, MessageFrontier reported, MessageOffset? offset)
+    public string Write(CursorContent.Portable passed, MessageOffset? offset, PlaceAnchor? last)
     {
-        var place = new CursorContent.Local(offset is null ? "" : store, offset ?? default);
+        // A memory topic begins new logs at each start, so its logs have no branches.
+        var isAnchored = !IsInMemory && frontiers.AreAnchorsUnderstood();
+        var anchors = isAnchored ? passed.Anchors : [];
+        var place = new CursorContent.Local(offset is null ? "" : store, offset ?? default)
+        {
+            Anchor = isAnchored ? last : null,
+        };
         if (TryWriteWithout(_gone) is { } cursor)
         {
             return cursor;
@@ -47,31 +53,44 @@ internal sealed class CursorWriter(
         _gone = frontiers.Missing.WithoutLogsOf(frontiers.Delivered);
         return TryWriteWithout(_gone) ?? CursorFormat.Encode(topic, place);
 
-        string? TryWriteWithout(MessageFrontier gone) =>
-            TryWrite(seen.Except(gone), reported.Except(gone), place);
+        string? TryWriteWithout(MessageFrontier gone) => TryWrite(
+            new(passed.Seen.Except(gone), passed.Reported.Except(gone)) { Anchors = anchors },
+            place);
     }
 
     /// <summary>Returns a cursor that every node understands; null if it has no room.</summary>
-    private string? TryWrite(
-        MessageFrontier seen, MessageFrontier reported, CursorContent.Local place)
+    private string? TryWrite(CursorContent.Portable all, CursorContent.Local place)
     {
-        if (seen.LogCount <= CursorFormat.LogsMax
-            && TryName(new(seen, reported.Beyond(seen)), place) is { } plain)
+        if (all.Seen.LogCount <= CursorFormat.LogsMax
+            && TryName(all with { Reported = all.Reported.Beyond(all.Seen) }, place) is { } plain)
         {
             return plain;
         }
 
-        var all = new CursorContent.Portable(seen, reported);
         var heads = frontiers.Logs.LastHeads;
-        var fold = _last;
-        if (fold is null || !ReferenceEquals(fold.Heads, heads) || !fold.IsCloseTo(all))
+        if (_last is { } last && ReferenceEquals(last.Heads, heads) && last.IsCloseTo(all))
         {
-            _last = fold = FoldOldLogs(heads, all);
+            // A new fold helps only if it is the later changes that have no room.
+            var cursor = TryExtend(last, all, place);
+            if (cursor is not null || TryExtend(last, last.All, place) is null)
+            {
+                return cursor;
+            }
         }
 
-        var named = new CursorContent.Portable(
-            fold.Named.Seen.Union(seen.Except(fold.All.Seen)),
-            fold.Named.Reported.Union(reported.Except(fold.All.Reported)).Beyond(seen));
+        var fold = _last = FoldOldLogs(heads, all);
+        return TryExtend(fold, all, place);
+    }
+
+    /// <summary>Adds what the reader has passed since its logs were folded.</summary>
+    private string? TryExtend(Fold fold, CursorContent.Portable all, CursorContent.Local place)
+    {
+        var reported = fold.Named.Reported.Union(all.Reported.Except(fold.All.Reported));
+        var named = all with
+        {
+            Seen = fold.Named.Seen.Union(all.Seen.Except(fold.All.Seen)),
+            Reported = reported.Beyond(all.Seen),
+        };
         return fold.Bytes is null
             ? null
             : CursorFormat.TryEncodeFolded(topic, named, fold.Bytes, place, fold.IsPartial);
@@ -95,9 +114,15 @@ internal sealed class CursorWriter(
         var reported = all.Reported.Beyond(all.Seen);
         var old = ChooseOld(heads.Heads, all);
         var keys = old.Select(head => head.Log).ToHashSet();
-        var named = new CursorContent.Portable(
-            new([.. all.Seen.Logs.Where(log => !keys.Contains(log.Log))]),
-            new([.. reported.Logs.Where(log => !keys.Contains(log.Log))]));
+
+        // A head shows no branch beyond itself, so a log in which the reader is further is named.
+        keys.ExceptWith(old.Where(head => all.Anchors.GetValueOrDefault(head.Log).Seq > head.Seq)
+            .TakeLast(RecentLogs).Select(head => head.Log));
+        var named = all with
+        {
+            Seen = new([.. all.Seen.Logs.Where(log => !keys.Contains(log.Log))]),
+            Reported = new([.. reported.Logs.Where(log => !keys.Contains(log.Log))]),
+        };
         if (old.IsEmpty)
         {
             return new(heads, all, named, Bytes: null, IsPartial: false);
@@ -107,7 +132,8 @@ internal sealed class CursorWriter(
         var newest = heads.Heads.LastOrDefault(head => head.Time <= now)?.Time ?? 0;
         var bytes = FoldedLogs.TryEncode(old, newest, all.Seen, reported);
         var namedBytes = FrontierFormat.Encode(named.Seen).Length
-            + FrontierFormat.Encode(named.Reported).Length;
+            + FrontierFormat.Encode(named.Reported).Length
+            + AnchorFormat.Encode(named, null).Length;
         if (bytes?.Length + namedBytes <= FoldBytesMax)
         {
             return new(heads, all, named, bytes, IsPartial: false);

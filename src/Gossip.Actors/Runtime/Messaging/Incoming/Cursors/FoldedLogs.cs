@@ -122,7 +122,15 @@ internal sealed class FoldedLogs
         }
 
         Require(reader.IsWellFormed);
-        return new(MessageFrontier.Of(seen), MessageFrontier.Of(reported), unproven);
+
+        // A head that only the issuer had can be on another branch than this node's log.
+        var foreign = repaired.Zip(candidates, (issuers, own) => issuers.Except(own))
+            .SelectMany(heads => heads).Where(head => head.Time > 0).DistinctBy(head => head.Log);
+        return new(MessageFrontier.Of(seen), MessageFrontier.Of(reported), unproven)
+        {
+            Anchors = foreign.ToImmutableDictionary(
+                head => head.Log, head => new LogAnchor(head.Seq, head.Time, Check: null)),
+        };
     }
 
     private static List<Period> Divide(ReadOnlySpan<LogHead> heads)
@@ -170,7 +178,11 @@ internal sealed class FoldedLogs
     }
 
     /// <summary>The sets of the proven logs, and the number of the other logs.</summary>
-    internal sealed record Unfolded(MessageFrontier Seen, MessageFrontier Reported, int Unproven);
+    internal sealed record Unfolded(MessageFrontier Seen, MessageFrontier Reported, int Unproven)
+    {
+        /// <summary>The issuer's heads, where this node has others.</summary>
+        public ImmutableDictionary<LogKey, LogAnchor> Anchors { get; init; } = [];
+    }
 
     /// <summary>The logs whose heads lie after the previous period, up to a time.</summary>
     private readonly record struct Period(long End, int Logs, UInt128 Digest)

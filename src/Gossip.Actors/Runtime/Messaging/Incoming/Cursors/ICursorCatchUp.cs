@@ -1,6 +1,6 @@
 namespace Gossip.Actors.Runtime;
 
-/// <summary>What a node does if it cannot recognize all old logs of a cursor.</summary>
+/// <summary>What a node does if it cannot recognize all logs of a cursor.</summary>
 internal interface ICursorCatchUp
 {
     /// <summary>Waits while the node is fetching the topic from its members.</summary>
@@ -9,4 +9,8 @@ internal interface ICursorCatchUp
 
     /// <summary>Reports that the reader may get messages again.</summary>
     void WarnOfRepeats();
+
+    /// <summary>Reports that the reader gets a log again, because it has another branch here.
+    /// </summary>
+    void WarnOfOtherBranch();
 }

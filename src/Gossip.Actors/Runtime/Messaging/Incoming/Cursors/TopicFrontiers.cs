@@ -17,6 +17,12 @@ internal sealed class TopicFrontiers(
 
     public TopicLogs Logs { get; } = facts.LogsOf(topic);
 
+    public LogBranches Branches { get; } = new(storage, watermarks, facts, topic);
+
+    /// <summary>Tells whether all members that this node knows can read cursors with anchors.
+    /// </summary>
+    public Func<bool> AreAnchorsUnderstood { get; init; } = () => true;
+
     /// <summary>Every slot that this node has delivered or passed over.</summary>
     public MessageFrontier Delivered => FrontierOf(ClockOf(Delivery));
 
@@ -25,6 +31,20 @@ internal sealed class TopicFrontiers(
 
     /// <summary>The beginning of each log that this node has deleted.</summary>
     public MessageFrontier Deleted => Logs.MissingIn(Delivery).Deleted;
+
+    /// <summary>The slots that no peer had left, in the logs that this node has begun.</summary>
+    public MessageFrontier Gaps
+    {
+        get
+        {
+            var delivery = Delivery;
+            var (missing, deleted) = Logs.MissingIn(delivery);
+            var delivered = FrontierOf(ClockOf(delivery));
+            return delivery?.MemoryPeriod is null
+                ? missing.InLogsOf(delivered).Except(deleted.Intersect(delivered))
+                : MessageFrontier.Empty;
+        }
+    }
 
     /// <inheritdoc cref="StatusView.Delivery.MemoryPeriod"/>
     public TimeSpan? MemoryPeriod => Delivery?.MemoryPeriod;
@@ -92,7 +112,7 @@ internal sealed class TopicFrontiers(
             return MessageFrontier.Empty;
         }
 
-        var before = PastOf(delivery);
+        var before = Logs.PastOf(delivery);
         if (offset.Position < delivery.Position)
         {
             var later = await storage.AskAsync(
@@ -133,7 +153,7 @@ internal sealed class TopicFrontiers(
     /// <exception cref="GossipException">store-…, stopped.</exception>
     public async Task<MessageFrontier> BeforeAsync(DateTimeOffset time, CancellationToken stop)
     {
-        var past = Delivery is { } delivery ? PastOf(delivery) : MessageFrontier.Empty;
+        var past = Logs.PastOf(Delivery);
         var first = await storage.AskAsync(store => IOrderIndex.Of(store, topic)
             .FirstSinceAsync(topic, time.ToUnixTimeMilliseconds(), stop)).ConfigureAwait(false);
         var earlier = past.Except(MessageFrontier.Of(first.Select(
@@ -142,8 +162,8 @@ internal sealed class TopicFrontiers(
     }
 
     /// <summary>
-    /// Returns the entries that a reader would get next from each log, if this node had not deleted
-    /// them. It asks the store, because the node's facts follow a deletion with a delay.
+    /// Returns the entries that a reader would get next from each log, if this node or its peers
+    /// had not deleted them. It asks the store, because the facts follow a deletion with a delay.
     /// </summary>
     /// <exception cref="GossipException">store-…, stopped.</exception>
     public Task<MessageFrontier> DeletedBeyondAsync(MessageFrontier seen, CancellationToken stop) =>
@@ -161,19 +181,8 @@ internal sealed class TopicFrontiers(
                     oldest.IsEmpty ? next : next with { To = new(oldest[0].Header.Seq, 0) });
             }
 
-            return MessageFrontier.Of(deleted);
+            return MessageFrontier.Of(deleted).Union(Gaps.Beyond(seen));
         });
-
-    /// <summary>
-    /// What a reader that starts at the end has left behind. A gap stays outside, so that what it
-    /// yields is delivered late. The deleted beginning of a log does not: another node may still
-    /// have it, and the reader has not asked for it.
-    /// </summary>
-    private MessageFrontier PastOf(StatusView.Delivery delivery)
-    {
-        var (missing, deleted) = Logs.MissingIn(delivery);
-        return FrontierOf(delivery.Clock).Except(missing.Except(deleted));
-    }
 
     private MessageFrontier FrontierOf(VectorClock clock) => Logs.FrontierOf(clock);
 

@@ -19,6 +19,9 @@ internal sealed record ReadStart(MessageOffset Offset, CursorContent.Portable? C
     /// <summary>Whether messages of a memory topic may have vanished without a trace.</summary>
     public bool MayHaveMissed { get; init; }
 
+    /// <summary>Messages before the offset that were withdrawn after the reader had them.</summary>
+    public MessageFrontier Withdrawn { get; init; } = MessageFrontier.Empty;
+
     /// <summary>Counts the first messages of an entry that a frontier covers.</summary>
     public static int CountCovered(MessageFrontier seen, LogKey log, Entry entry)
     {

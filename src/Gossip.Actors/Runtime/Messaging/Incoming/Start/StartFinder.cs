@@ -28,8 +28,8 @@ internal sealed class StartFinder(
                 var earlier = await frontiers.BeforeAsync(time, stop).ConfigureAwait(false);
 
                 // What is already deleted is not reported as missed, because it may be older.
-                return await AfterAsync(new(earlier, frontiers.Deleted), stop)
-                    .ConfigureAwait(false);
+                var deleted = frontiers.Deleted.Union(frontiers.Gaps);
+                return await AfterAsync(new(earlier, deleted), stop).ConfigureAwait(false);
             case StartAt.AfterMessages(var seen):
                 return await AfterAsync(new(seen, MessageFrontier.Empty), stop)
                     .ConfigureAwait(false);
@@ -72,7 +72,7 @@ internal sealed class StartFinder(
         if (cursor is CursorContent.Local)
         {
             catchUp.WarnOfRepeats();
-            cursor = new CursorContent.Portable(MessageFrontier.Empty, MessageFrontier.Empty);
+            cursor = CursorContent.Portable.Empty;
         }
 
         var start = await ResumeAsync(cursor, stop).ConfigureAwait(false);
@@ -99,8 +99,14 @@ internal sealed class StartFinder(
         };
     }
 
-    private async Task<ReadStart> AfterAsync(CursorContent.Portable cursor, CancellationToken stop)
+    private async Task<ReadStart> AfterAsync(CursorContent.Portable given, CancellationToken stop)
     {
+        var cursor = await frontiers.Branches.VerifyAsync(given, [], stop).ConfigureAwait(false);
+        if (cursor.Seen.LogCount < given.Seen.LogCount)
+        {
+            catchUp.WarnOfOtherBranch();
+        }
+
         var after = await frontiers.LocateAsync(cursor.Seen, MessageRange.AllBuckets, stop)
             .ConfigureAwait(false);
         var covered = await reader.FindAsync(after + 1, stop).ConfigureAwait(false) is { } next
@@ -116,7 +122,11 @@ internal sealed class StartFinder(
         {
             var offset = cursor.Place.Offset;
             var before = await frontiers.HeldBeforeAsync(offset, stop).ConfigureAwait(false);
-            return new(offset, JoinWith(before)) { IsFromOffset = true };
+            var all = JoinWith(before);
+            var kept = await frontiers.Branches.VerifyAsync(all, [], stop).ConfigureAwait(false);
+            return kept.Seen.LogCount == all.Seen.LogCount
+                ? new(offset, kept) { IsFromOffset = true }
+                : await AfterAsync(all, stop).ConfigureAwait(false);
         }
 
         if (old.Unproven > 0)
@@ -134,9 +144,8 @@ internal sealed class StartFinder(
 
         bool MayRepeat() => old.Unproven > 0 || cursor.IsPartial;
 
-        CursorContent.Portable JoinWith(MessageFrontier more) => new(
-            old.Seen.Union(cursor.Named.Seen).Union(more),
-            old.Reported.Union(cursor.Named.Reported));
+        CursorContent.Portable JoinWith(MessageFrontier more) =>
+            cursor.Named.Union(new(old.Seen.Union(more), old.Reported) { Anchors = old.Anchors });
     }
 
     private async Task<bool> IsValidHereAsync(CursorContent.Local place, CancellationToken stop)
@@ -165,6 +174,18 @@ internal sealed class StartFinder(
         }
 
         await reader.CheckAsync(topic.Name, cursor.Offset.Position, stop).ConfigureAwait(false);
+        if (cursor.Anchor is { } last
+            && await PlaceAnchor.ReadAsync(reader, last.Position, stop).ConfigureAwait(false)
+                is { } held
+            && held != last)
+        {
+            throw new GossipException(
+                "position-ahead",
+                $"The cursor names a position in '{topic.Name}' that now holds another entry, "
+                + "because this node was started from a disk image or a snapshot. Start at a time "
+                + "before that image was made. Messages may be delivered again.");
+        }
+
         return new(cursor.Offset);
     }
 

@@ -1,6 +1,5 @@
 # B is down for longer than A keeps its messages, so B never receives the second one. Its named
-# subscription continues after the gap, but no message reports it in MissedEntries.
-expect retention.gap-unreported after=stop,kill,pause,suspend,partition,delay,full-disk,slow-disk
+# subscription continues after the gap, and the next message reports it in MissedEntries.
 seed 1
 members A B C
 feature retention

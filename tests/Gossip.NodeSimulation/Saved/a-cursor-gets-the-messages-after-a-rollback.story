@@ -1,7 +1,5 @@
 # Nodes that are rolled back together confirm each other's logs, and use their slots again. A cursor
-# from before the rollback covers those slots, so its reader never gets the new messages in them.
-expect messages.cursor-skipped after=image
-expect retention.cursor-skipped after=image
+# from before the rollback knows its branch, so its reader gets the new messages in those slots.
 seed 1
 members A B
 feature messages

@@ -1,0 +1,43 @@
+namespace Gossip.Actors.Protocol;
+
+/// <summary>
+/// Identifies the last entry that a reader has passed in a log. After a rollback, the author can
+/// use the same slots for other entries. Each entry names the one before it, so the last one tells
+/// the two branches apart.
+/// </summary>
+/// <param name="Seq">The slot of the entry.</param>
+/// <param name="Time">Its author's time in Unix milliseconds.</param>
+/// <param name="Check">The beginning of its id; null if that is unknown.</param>
+internal readonly record struct LogAnchor(long Seq, long Time, uint? Check)
+{
+    /// <summary>The last slot at which the times in the log went back; 0 for none.</summary>
+    public long LastStepBack { get; init; }
+
+    /// <summary>Whether this node is known to have the same branch.</summary>
+    public bool IsProven { get; init; }
+
+    /// <summary>Returns the anchor for an entry of this node.</summary>
+    public static LogAnchor Of(SignedHeader entry) =>
+        Of(entry.Header.Seq, entry.Header.Time, CheckOf(entry.Id));
+
+    public static LogAnchor Of(long seq, long time, uint check) =>
+        new(seq, Math.Clamp(time, 0, LogHead.TimeMax), check) { IsProven = true };
+
+    public static uint CheckOf(EntryId id) => (uint)(id.Hash.A >> 32);
+
+    /// <summary>Returns the anchor after the reader has also passed another entry.</summary>
+    public LogAnchor MoveTo(LogAnchor entry) => entry.Seq <= Seq
+        ? this
+        : entry with { LastStepBack = entry.Time < Time ? entry.Seq : LastStepBack };
+
+    public bool IsAt(LogAnchor entry) =>
+        entry.Seq == Seq && entry.Time == Time && (Check is null || Check == entry.Check);
+
+    /// <summary>
+    /// Whether an entry belongs to another branch. A node that is behind the reader has only
+    /// earlier slots, and can tell it only if the entry there was written after the anchor.
+    /// </summary>
+    public bool IsContradictedBy(LogAnchor entry) => entry.Seq == Seq
+        ? !IsAt(entry)
+        : entry.Seq < Seq && entry.Seq >= LastStepBack && entry.Time > Time;
+}

@@ -1,0 +1,37 @@
+namespace Gossip.Actors.Protocol;
+
+/// <summary>
+/// Decides whether the readers of a durable topic are told of entries that its peers had deleted
+/// before this node got them. A node that has just joined has asked only for what is left.
+/// </summary>
+/// <param name="topic">The topic.</param>
+/// <param name="hadDelivered">Whether the topic had delivered anything before this start.</param>
+internal sealed class MissedEntryReports(TopicState topic, bool hadDelivered)
+{
+    private TimeSpan _startedAt;
+
+    /// <summary>Tells whether the store and all readers of the topic accept empty positions.
+    /// </summary>
+    public Func<bool> ArePossible { get; set; } = () => false;
+
+    public void Start(ClockReading now) => _startedAt = now.Elapsed;
+
+    /// <summary>Removes the report from the next commit, unless readers are to get it.</summary>
+    public void Review(Func<bool> isNew, ClockReading now)
+    {
+        if (topic.Next.Missed > 0
+            && (topic.Name.IsInMemory || !ArePossible() || (isNew() && HasJustJoined(now))))
+        {
+            topic.Next.Missed = 0;
+        }
+    }
+
+    /// <summary>
+    /// A first catch-up can be interrupted for so long that entries from after the join expire.
+    /// </summary>
+    private bool HasJustJoined(ClockReading now)
+    {
+        var keep = topic.AppliedLimits?.Effective.Keep ?? TimeSpan.Zero;
+        return !hadDelivered && (keep == TimeSpan.Zero || now.Elapsed - _startedAt < keep);
+    }
+}

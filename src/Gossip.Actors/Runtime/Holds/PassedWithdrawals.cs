@@ -1,0 +1,97 @@
+using System.Globalization;
+using Gossip.Actors.Protocol;
+using Gossip.Actors.Storage;
+
+namespace Gossip.Actors.Runtime;
+
+/// <summary>
+/// Remembers which withdrawn messages each named subscription had acknowledged, so that it does not
+/// get their copies. Its position cannot show that later, because it also moves past the empty
+/// places. Like the <see cref="RemovalMarks"/>, each range of messages is a hidden subscription.
+/// </summary>
+internal sealed class PassedWithdrawals(StoreAccess storage, TopicId topic)
+{
+    private const string Prefix = "\tpassed/";
+
+    /// <summary>Returns the delivered messages that a commit is about to withdraw.</summary>
+    public static MessageFrontier FindWithdrawn(TopicCommit commit, StatusView.Delivery? delivery)
+    {
+        var withdrawn = MessageFrontier.Empty;
+        foreach (var log in commit.Logs)
+        {
+            if (log.ClosedAt is { } end
+                && delivery?.Clock.Components.GetValueOrDefault(log.Log) is { } last && last >= end)
+            {
+                withdrawn = withdrawn.Add(MessageRange.Of(LogKey.Of(log.Log), new(end, last)));
+            }
+        }
+
+        return withdrawn;
+    }
+
+    /// <summary>Call this method while the messages still have their positions.</summary>
+    /// <exception cref="GossipException">store-…, stopped.</exception>
+    public async Task RecordAsync(
+        MessageFrontier withdrawn, TopicFrontiers frontiers, CancellationToken stop)
+    {
+        var readers = await storage.AskAsync(store => store.ReadersAsync(topic, stop))
+            .ConfigureAwait(false);
+        foreach (var reader in readers.Where(reader => !RemovalMarks.IsMark(reader.Name)))
+        {
+            var offset = new MessageOffset(reader.Position, reader.Payloads);
+            var passed = await frontiers.BeforeAsync(offset, stop).ConfigureAwait(false);
+            await Task.WhenAll(passed.Intersect(withdrawn).Ranges.Select(range => storage.DoAsync(
+                store => store.WriteReaderAsync(topic, MarkOf(reader.Name, range), stop))))
+                .ConfigureAwait(false);
+        }
+    }
+
+    /// <exception cref="GossipException">store-…, stopped.</exception>
+    public async Task<MessageFrontier> ReadAsync(string subscription, CancellationToken stop) =>
+        MessageFrontier.Of(
+            (await ListAsync(subscription, stop).ConfigureAwait(false)).Select(RangeOf));
+
+    /// <summary>A subscription that begins anew, or goes back, must get the copies.</summary>
+    /// <exception cref="GossipException">store-…, stopped.</exception>
+    public async Task ForgetAsync(string subscription, CancellationToken stop)
+    {
+        foreach (var mark in await ListAsync(subscription, stop).ConfigureAwait(false))
+        {
+            await storage.DoAsync(store => store.RemoveReaderAsync(topic, mark.Name, stop))
+                .ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>The name of a subscription has no control characters, so a tab can end it.
+    /// </summary>
+    private static string PrefixOf(string subscription) => $"{Prefix}{subscription}\t";
+
+    private static ConsumerOffset MarkOf(string subscription, MessageRange range)
+    {
+        var place = string.Create(
+            CultureInfo.InvariantCulture, $"{range.Log.High}/{range.Log.Low}/{range.From.Seq}");
+        return new(PrefixOf(subscription) + place, range.To.Seq) { Payloads = range.To.Index };
+    }
+
+    private static MessageRange RangeOf(ConsumerOffset mark)
+    {
+        var numbers = Array.ConvertAll(
+            mark.Name.Split('\t')[^1].Split('/'),
+            text => ulong.Parse(text, CultureInfo.InvariantCulture));
+        return new(
+            new(numbers[0], (uint)numbers[1]), new((long)numbers[2], 0),
+            new(mark.Position, mark.Payloads));
+    }
+
+    private Task<List<ConsumerOffset>> ListAsync(string subscription, CancellationToken stop) =>
+        storage.AskAsync(async store =>
+        {
+            var history = await store.HistoryAsync(topic, stop).ConfigureAwait(false);
+            var readers = history.TakenBack == 0
+                ? []
+                : await store.ReadersAsync(topic, stop).ConfigureAwait(false);
+            var prefix = PrefixOf(subscription);
+            return readers.Where(reader => reader.Name.StartsWith(prefix, StringComparison.Ordinal))
+                .ToList();
+        });
+}
