@@ -8,6 +8,8 @@ namespace Gossip.NodeSimulation;
 /// <param name="causes">What its author had published or received before.</param>
 internal sealed class SentMessage(string marker, Command step, IReadOnlyList<SentMessage> causes)
 {
+    private static readonly TimeSpan IdWindow = new GossipRetentionOptions().MessageIdWindow;
+
     public string Marker => marker;
 
     public Command Step => step;
@@ -27,6 +29,18 @@ internal sealed class SentMessage(string marker, Command step, IReadOnlyList<Sen
 
     public bool WasRetried => Attempts.Count > 1;
 
+    /// <summary>
+    /// Whether a node believed a time that was a whole window of message ids ahead of that of an
+    /// earlier attempt, which another process had made. It cannot tell that from a later reuse.
+    /// </summary>
+    public bool WasRetriedByLaterClock => Attempts.Exists(retry => Attempts.Exists(first =>
+        first.At <= retry.At && first.Instance != retry.Instance
+        && retry.ClockError - first.ClockError >= IdWindow));
+
+    /// <summary>Whether the attempts were dated more than that window apart.</summary>
+    public bool HasDistantTimes =>
+        Attempts.Max(call => call.ClockError) - Attempts.Min(call => call.ClockError) >= IdWindow;
+
     public override string ToString() => marker;
 
     /// <summary>One call. It may have stored the message even if it has no receipt.</summary>
@@ -37,6 +51,9 @@ internal sealed class SentMessage(string marker, Command step, IReadOnlyList<Sen
         public TimeSpan At => at;
 
         public int Peers => peers;
+
+        /// <summary>The error of the time that the node trusted.</summary>
+        public TimeSpan ClockError { get; } = ClockBelief.Read(instance).Error;
 
         public bool HasReturned { get; set; }
 

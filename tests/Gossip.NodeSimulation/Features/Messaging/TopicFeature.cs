@@ -130,7 +130,8 @@ internal abstract class TopicFeature : Feature
     {
         var hasLostFirstCopy = message.WasRetried
             && (!KeepsAll || World.Accidents.Include(FaultKinds.DiskLoss));
-        if (!hasLostFirstCopy && !World.Accidents.Include(FaultKinds.Fork))
+        if (!hasLostFirstCopy && !message.HasDistantTimes
+            && !World.Accidents.Include(FaultKinds.Fork))
         {
             Fail(
                 message.WasRetried ? "retry-repeated" : "repeated",

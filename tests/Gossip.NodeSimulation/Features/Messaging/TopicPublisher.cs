@@ -94,6 +94,7 @@ internal sealed class TopicPublisher(TopicFeature topic)
 
         if (topic.IsDurable && receipt.Id != message.Acknowledged!.Receipt!.Id
             && message.Attempts.TrueForAll(other => other.Instance.Machine == instance.Machine)
+            && !(message.Step.Has("id") && message.WasRetriedByLaterClock)
             && MustRemember(instance.Machine, message))
         {
             topic.Fail(

@@ -26,11 +26,23 @@ internal sealed class MessageIdIndex(
         TopicRef topic, UInt128[] hashes, bool ignoresWindow, CancellationToken stop)
     {
         var times = node.Clock.ReadRecentClocks(node.Options.Retention.MessageIdWindow);
+        var latest = times.Max();
         try
         {
             var found = Store is null
                 ? Array.ConvertAll(hashes, _ => Array.Empty<IdentifiedMessage>())
                 : await Store.FindIdsAsync(topic.Id, hashes, IsKnown, stop).ConfigureAwait(false);
+            for (var i = 0; i < found.Length && !ignoresWindow; i++)
+            {
+                foreach (var early in found[i].Where(stored => !IsInWindow(stored)))
+                {
+                    if (!await HasArrivedRecentlyAsync(topic.Id, early, stop).ConfigureAwait(false))
+                    {
+                        found[i] = Array.FindAll(found[i], other => other != early);
+                    }
+                }
+            }
+
             await AddPositionsAsync(found, stop).ConfigureAwait(false);
             return found;
         }
@@ -39,10 +51,13 @@ internal sealed class MessageIdIndex(
             throw CallErrors.Of(e);
         }
 
+        bool IsKnown(IdentifiedMessage stored) =>
+            (ignoresWindow || stored.Time > latest || IsInWindow(stored))
+            && Counts(topic.Name, stored.Time, stored);
+
         // The first attempt may have been dated by a clock that was wrong, here or on a member.
-        bool IsKnown(IdentifiedMessage stored) => ignoresWindow
-            ? Counts(topic.Name, stored.Time, stored)
-            : Array.Exists(times, now => Counts(topic.Name, now, stored));
+        bool IsInWindow(IdentifiedMessage stored) =>
+            Array.Exists(times, now => node.Options.Retention.AreInOneIdWindow(now, stored.Time));
     }
 
     /// <summary>Waits until the entries of some messages are delivered, or for a time.</summary>
@@ -142,6 +157,19 @@ internal sealed class MessageIdIndex(
     public bool MayHaveIds(TopicId topic, Entry entry) => Store is not null
         && IdentifiedMessage.MayBeIn(entry)
         && Counts(topics.NameOf(topic), entry.Header.Log.Author, entry.Header.Time);
+
+    /// <summary>
+    /// Judges a message from the future, which an earlier run has dated by a later clock. The store
+    /// moves the times of arrival with the clock, so they still tell the age.
+    /// </summary>
+    private async Task<bool> HasArrivedRecentlyAsync(
+        TopicId topic, IdentifiedMessage message, CancellationToken stop)
+    {
+        var arrived = await ArrivalTimes
+            .FindAsync(storage.Store, topic, message.Receipt.Dot, stop).ConfigureAwait(false);
+        var age = node.Now.UnixMilliseconds - arrived;
+        return age < node.Options.Retention.MessageIdWindow.TotalMilliseconds;
+    }
 
     /// <summary>An entry that arrived before its predecessors got its position later.</summary>
     private async Task AddPositionsAsync(IdentifiedMessage[][] found, CancellationToken stop)

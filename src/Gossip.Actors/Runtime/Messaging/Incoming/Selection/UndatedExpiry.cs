@@ -22,13 +22,8 @@ internal static class UndatedExpiry
             return 0;
         }
 
-        var (log, seq) = entry.Dot;
-        var query = new DateQuery(log, new(seq, seq), EntriesMax: 1);
-        var pages = StoreFeatures.Of(store).EntryAges is { } ages
-            ? await ages.ReadDatesAsync(entry.SignedHeader.Topic, [query], stop)
-                .ConfigureAwait(false)
-            : [];
-        var arrived = pages is [[var dated]] ? dated.Arrived : now;
+        var arrived = await ArrivalTimes.FindAsync(store, entry.SignedHeader.Topic, entry.Dot, stop)
+            .ConfigureAwait(false) ?? now;
         return (ClockJudge.WasNeverSet(arrived) ? now : arrived) - entry.Header.Time;
     }
 }
