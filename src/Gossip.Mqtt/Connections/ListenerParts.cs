@@ -45,9 +45,12 @@ internal sealed class ListenerParts
         Writer = new(topic, _retained, memory);
         Figures = new(this, () => _retained.Count);
         Messages = new(context, topic);
-        Records = new(context, clientsTopic);
         Clients = new(context.Options.MaxConnections);
         Roster = new(context, clientsTopic) { MemoryTopic = memory?.Topic };
+        Records = new(context, clientsTopic)
+        {
+            FindPassedTime = () => peers.HasMetPeer ? null : Roster.AnnouncedBeforeStartAt,
+        };
         _channel = new(context, topic, clientsTopic, clientsEnd);
         Handover = new(context, Roster, _channel, Clients);
         Pauses = new(context, Handover);

@@ -40,6 +40,10 @@ internal sealed class ListenerRoster(ListenerContext context, ListenerTopic topi
     /// <summary>This listener's memory topic, which the others must have too.</summary>
     public string? MemoryTopic { get; init; }
 
+    /// <summary>The time of the latest announcement that was stored at the start, or null.
+    /// </summary>
+    public DateTimeOffset? AnnouncedBeforeStartAt { get; private set; }
+
     /// <summary>Whether a node of release 0.3.0 serves clients, which announces nothing.</summary>
     public bool HasOlderListener => Select(IsOlder) is [_, ..] older && older.IntersectBy(
         context.Node.ConnectedPeersOf(topic.Values.Topic), entry => entry.Node).Any();
@@ -96,7 +100,9 @@ internal sealed class ListenerRoster(ListenerContext context, ListenerTopic topi
     /// <summary>Reads the other listeners, and announces this one.</summary>
     public async Task OpenAsync(CancellationToken stop)
     {
-        foreach (var announcement in await ListAsync(Prefix).ConfigureAwait(false))
+        var announcements = await ListAsync(Prefix).ConfigureAwait(false);
+        AnnouncedBeforeStartAt = announcements.Max(stored => stored.Expires - Lifetime);
+        foreach (var announcement in announcements)
         {
             Apply(announcement.Key, announcement);
         }

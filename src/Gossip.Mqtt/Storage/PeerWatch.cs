@@ -36,7 +36,9 @@ internal sealed class PeerWatch(ListenerContext context, IrreversibleSteps steps
     public bool MayLackListeners =>
         Volatile.Read(ref _absences) != Volatile.Read(ref _coveredAbsences);
 
-    private bool HasUnmetPeer => _direct.IsEmpty || context.Node.Peers().Any(
+    public bool HasMetPeer => !_direct.IsEmpty;
+
+    private bool HasUnmetPeer => !HasMetPeer || context.Node.Peers().Any(
         peer => peer.State != "connected" && peer.Did != _self
             && !_direct.ContainsKey(peer.Did ?? ""));
 

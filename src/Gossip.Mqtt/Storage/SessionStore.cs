@@ -40,6 +40,10 @@ internal sealed class SessionStore(ListenerContext context, ListenerTopic topic)
     /// </summary>
     private static readonly TimeSpan Afterlife = TimeSpan.FromMinutes(10);
 
+    /// <summary>Returns a time that has passed although the node's clock may not show it yet.
+    /// </summary>
+    public Func<DateTimeOffset?> FindPassedTime { get; init; } = () => null;
+
     /// <summary>Returns the listener whose heartbeat has this key, or null.</summary>
     public static long? ListenerOf(string key) =>
         key.StartsWith(ListenerPrefix, StringComparison.Ordinal) && long.TryParse(
@@ -150,9 +154,11 @@ internal sealed class SessionStore(ListenerContext context, ListenerTopic topic)
     {
         var latest = Clocks.Latest(context.Node, context.Time);
 
-        // Without its peers, only the session's past can show that the node's clock is behind.
+        // Without its peers, only the stored times can show that the node's clock is behind.
         var mayBeBehind = context.Node.ExpectsPeers && !topic.HasPeer && !UnsetClocks.Show(latest);
-        return mayBeBehind && record.ConnectedAt > latest ? record.ConnectedAt : latest;
+        return mayBeBehind
+            ? new[] { latest, record.ConnectedAt, FindPassedTime() ?? latest }.Max()
+            : latest;
     }
 
     /// <summary>Saves the record on which a SUBACK or UNSUBACK depends.</summary>

@@ -55,6 +55,17 @@ public sealed class WrongClockTests : IAsyncLifetime
         await ExpectMessagesAtBAsync();
     }
 
+    [Fact]
+    public async Task A_new_session_survives_a_restart_with_a_clock_that_is_behind()
+    {
+        await StopAsync("b");
+        await ShiftClockAsync(TimeSpan.FromDays(-30), isSinceStart: true);
+
+        await SubscribeAndLeaveAsync("a");
+
+        await ExpectMessagesAtBAsync();
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]

@@ -64,7 +64,9 @@ internal sealed class SessionCheck(MqttFeature mqtt, Device device)
     /// <summary>A session that is only out of reach is still owed its messages.</summary>
     private void JudgeMissingSession(Visit visit, TimeSpan since)
     {
-        if (WasDestroyed || mqtt.Clocks.MayBelieveLaterTime(visit))
+        var all = mqtt.Devices.SelectMany(other => other.Visits);
+        if (WasDestroyed || mqtt.Clocks.MayBelieveLaterTime(visit)
+            || mqtt.Clocks.MayHaveDatedEarly(device.Visits, all))
         {
             SubscribedSince = null;
         }
