@@ -55,7 +55,7 @@ internal sealed class ListenerParts
         Handover = new(context, Roster, _channel, Clients);
         Pauses = new(context, Handover);
         Gate = new(context, peers, steps);
-        Wills = new(context, topic, Records, Roster, _retained);
+        Wills = new(context, topic, Records, Roster, peers, _retained);
         Exchanges = new(context, topic, Messages);
         Live = new(context, Messages, Clients, end);
         _memory = memory is null

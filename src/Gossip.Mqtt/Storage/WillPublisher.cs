@@ -11,7 +11,7 @@ namespace Gossip.Mqtt.Storage;
 /// <summary>Publishes the will of a session record, if it has one.</summary>
 internal sealed class WillPublisher(
     ListenerContext context, ListenerTopic topic, SessionStore records, ListenerRoster roster,
-    RetainedQuota quota)
+    PeerWatch peers, RetainedQuota quota)
 {
     public async Task PublishAsync(SessionRecord record, bool wasPaused, CancellationToken stop)
     {
@@ -53,7 +53,9 @@ internal sealed class WillPublisher(
     private async Task<long> FindVersionAsync(
         SessionRecord record, bool wasPaused, CancellationToken stop)
     {
-        var witness = new WillWitness { ReachesAll = roster.ReachesAll, WasPaused = wasPaused };
+        // An absent peer may run a listener whose announcement has not arrived.
+        var reachesAll = roster.ReachesAll && !peers.Check();
+        var witness = new WillWitness { ReachesAll = reachesAll, WasPaused = wasPaused };
         if (record.DisconnectedAt is null)
         {
             var sign = await records.FindLastSignAsync(record, stop).ConfigureAwait(false);

@@ -153,10 +153,31 @@ public sealed class WillTests
     }
 
     [Fact]
+    public async Task A_late_will_loses_to_the_status_from_a_listener_that_was_not_announced()
+    {
+        await using var brokers = await Brokers.StartAsync(2);
+        await brokers[1].DisposeAsync();
+        var abandoned = await AnnounceAsync(brokers, 0);
+        await brokers.Cluster.WaitForConvergenceAsync();
+        await Brokers.UntilAsync(() => brokers[0].Parts.Roster.Serving is []);
+        await brokers.PartitionAsync();
+        await brokers.StartListenerAsync(1);
+        await AnnounceAsync(brokers, 1);
+        abandoned.Dispose();
+        await Brokers.UntilAsync(() => brokers[0].Status().WillsPublished == 1);
+
+        await brokers.HealAsync();
+
+        await brokers.PublishAsync(0, "other", "after the partition");
+        await ExpectStatusAsync(brokers, 0, "online");
+    }
+
+    [Fact]
     public async Task A_late_will_loses_to_the_status_from_the_other_side_of_a_partition()
     {
         await using var brokers = await Brokers.StartAsync(2);
         var abandoned = await AnnounceAsync(brokers, 0);
+        await brokers.Cluster.WaitForConvergenceAsync();
         await brokers.PartitionAsync();
         await AnnounceAsync(brokers, 1);
         abandoned.Dispose();
