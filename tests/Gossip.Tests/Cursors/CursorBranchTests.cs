@@ -2,7 +2,6 @@ using Gossip.Actors;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Runtime;
 using Gossip.Actors.Storage;
-using Gossip.TestKit.Contracts;
 
 namespace Gossip.Tests.Cursors;
 

@@ -13,7 +13,8 @@ internal sealed class ClientsTopicRig(
 {
     public ListenerContext Context => context;
 
-    public ListenerTopic Topic => field ??= new(context, values, new(context));
+    public ListenerTopic Topic =>
+        field ??= new(context, values, new(context, new(context, context.Options.ClientsTopic)));
 
     public static async Task<ClientsTopicRig> StartAsync()
     {
