@@ -29,12 +29,34 @@ public sealed class CursorBranchTests
         Assert.Equal(1, restored.OtherBranches);
     }
 
-    [Theory]
-    [InlineData(10L, 20L, 30L, 40L)]
-    [InlineData(10L, 9_000L, 30L, 40L)]
-    public async Task A_node_that_is_only_behind_repeats_nothing(params long[] times)
+    [Fact]
+    public async Task A_clock_that_was_ahead_for_a_while_does_not_hide_a_later_rollback()
     {
-        var log = Write("same", [.. times, 50]);
+        var first = await (await OpenAsync(Write("lost", 10, 9_000, 9_001, 30, 40)))
+            .ReadAsync(StartAt.Beginning);
+        await ReadAsync(first);
+        var kept = Write("kept", 10, 50);
+
+        Assert.Equal(kept, await ResumeAsync(await OpenAsync(kept), first.Cursor));
+    }
+
+    [Fact]
+    public async Task A_node_that_is_behind_a_step_of_the_clock_repeats_the_log_and_skips_nothing()
+    {
+        var log = Write("same", 10, 9_000, 30, 40, 50);
+        var cursor = await EndOfAsync(await OpenAsync(log[..4]));
+        var behind = await OpenAsync(log[..2]);
+        var reader = await behind.ReadAsync(StartAt.After(cursor));
+
+        await behind.DeliverAsync(log[2..]);
+
+        Assert.Equal(log, await ReadAsync(reader));
+    }
+
+    [Fact]
+    public async Task A_node_that_is_only_behind_repeats_nothing()
+    {
+        var log = Write("same", 10, 20, 30, 40, 50);
         var first = await (await OpenAsync(log[..4])).ReadAsync(StartAt.Beginning);
         await ReadAsync(first);
         var behind = await OpenAsync(log[..2]);
@@ -122,6 +144,23 @@ public sealed class CursorBranchTests
         var read = await ResumeAsync(await OpenAsync(kept), await EndOfAsync(earlier));
 
         Assert.Equal([kept[4]], read);
+    }
+
+    [Fact]
+    public async Task A_cursor_that_continues_a_released_one_does_not_vouch_for_its_earlier_slots()
+    {
+        var earlier = await OpenAsync(Lost);
+        earlier.AreAnchorsUnderstood = false;
+        var kept = Write("kept", 10, 50, 60, 70, 80);
+        var restored = await OpenAsync(kept);
+        var first = await restored.ReadAsync(StartAt.After(await EndOfAsync(earlier)));
+        await ReadAsync(first);
+
+        var second = await restored.ReadAsync(StartAt.After(first.Cursor));
+        await ReadAsync(second);
+
+        var log = LogKey.Of(kept[1].Dot.Log);
+        Assert.False(second.HasPassed(new(log, new(2, 0), IsUnique: false)));
     }
 
     /// <summary>Writes one branch of the same log. Only the first entries can be equal.</summary>

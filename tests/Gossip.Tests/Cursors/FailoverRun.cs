@@ -25,10 +25,14 @@ internal sealed class FailoverRun(int seed)
     public async Task<int> RunAsync(IEntryStore store)
     {
         _logs = [.. Enumerable.Range(1, 3).Select(author => new TestLog(_topic, (byte)author))];
+        Dictionary<TestLog, long> times = [];
         foreach (var log in _logs.SelectMany(log => Enumerable.Repeat(log, 60)))
         {
             var messages = Enumerable.Repeat(new Payload("m"u8.ToArray()), _random.Next(1, 4));
-            log.Add([.. messages], time: _random.Next(100));
+
+            // A log whose times go back can be taken for another branch, and is then repeated.
+            times[log] = times.GetValueOrDefault(log) + _random.Next(4);
+            log.Add([.. messages], times[log]);
         }
 
         foreach (var entry in _logs.SelectMany(log => log.Range(5, 60)))
@@ -52,6 +56,9 @@ internal sealed class FailoverRun(int seed)
         }
 
         var cursor = (await replicas[0].ReadAsync(ChooseStart(replicas[0].Order))).Cursor;
+
+        // The reader has not asked for what was gone before its start.
+        _reported.UnionWith(_logs.SelectMany(log => GapsOf(replicas[0], log), (_, e) => e.Dot));
         var before = _passed.Count;
         for (var i = 0; i < 25; i++)
         {
@@ -69,6 +76,9 @@ internal sealed class FailoverRun(int seed)
 
     private static IEnumerable<(Dot Dot, int Index)> MessagesOf(IEnumerable<Entry> entries) =>
         entries.SelectMany(e => Enumerable.Range(0, e.PayloadCount).Select(i => (e.Dot, i)));
+
+    private static IEnumerable<Entry> GapsOf(Replica replica, TestLog log) =>
+        replica.RecordOf(log.Id).Lost.SelectMany(gap => log.Range(gap.First, gap.Last));
 
     private StartAt ChooseStart(List<Entry> order)
     {
@@ -176,13 +186,14 @@ internal sealed class FailoverRun(int seed)
         return last.Mark.CursorAfter(last.Index);
     }
 
-    /// <summary>The slots after the reader's last of each log that a replica has deleted.</summary>
+    /// <summary>The slots after the reader's last of each log that a replica has deleted, or has
+    /// given up.</summary>
     private List<Dot> Deleted(Replica replica) =>
     [
         .. from log in _logs
            let oldest = replica.Order.Where(e => e.Dot.Log == log.Id)
                .Min(e => (long?)e.Dot.Seq) ?? replica.RecordOf(log.Id).Delivered + 1
-           let messages = MessagesOf(log.Range(1, oldest - 1))
+           let messages = MessagesOf(log.Range(1, oldest - 1).Concat(GapsOf(replica, log)))
            let last = _passed.Where(m => m.Dot.Log == log.Id)
                .Max(m => ((long, int)?)(m.Dot.Seq, m.Index))
            from dot in messages.Where(m => last?.CompareTo((m.Dot.Seq, m.Index)) is null or < 0)

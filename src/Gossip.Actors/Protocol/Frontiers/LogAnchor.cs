@@ -10,8 +10,11 @@ namespace Gossip.Actors.Protocol;
 /// <param name="Check">The beginning of its id; null if that is unknown.</param>
 internal readonly record struct LogAnchor(long Seq, long Time, uint? Check)
 {
-    /// <summary>The last slot at which the times in the log went back; 0 for none.</summary>
-    public long LastStepBack { get; init; }
+    /// <summary>
+    /// Whether the reader has passed earlier slots without an anchor, as with the cursor of an
+    /// earlier release. It may have had another branch there.
+    /// </summary>
+    public bool IsAssumed { get; init; }
 
     /// <summary>Whether this node is known to have the same branch.</summary>
     public bool IsProven { get; init; }
@@ -28,16 +31,17 @@ internal readonly record struct LogAnchor(long Seq, long Time, uint? Check)
     /// <summary>Returns the anchor after the reader has also passed another entry.</summary>
     public LogAnchor MoveTo(LogAnchor entry) => entry.Seq <= Seq
         ? this
-        : entry with { LastStepBack = entry.Time < Time ? entry.Seq : LastStepBack };
+        : entry with { IsAssumed = Seq == 0 ? entry.Seq > 1 : IsAssumed };
 
     public bool IsAt(LogAnchor entry) =>
         entry.Seq == Seq && entry.Time == Time && (Check is null || Check == entry.Check);
 
     /// <summary>
     /// Whether an entry belongs to another branch. A node that is behind the reader has only
-    /// earlier slots, and can tell it only if the entry there was written after the anchor.
+    /// earlier slots, and can tell it only if the entry there was written after the anchor. A
+    /// clock that was set back looks the same, which only costs repeats.
     /// </summary>
     public bool IsContradictedBy(LogAnchor entry) => entry.Seq == Seq
         ? !IsAt(entry)
-        : entry.Seq < Seq && entry.Seq >= LastStepBack && entry.Time > Time;
+        : entry.Seq < Seq && entry.Time > Time;
 }

@@ -9,13 +9,13 @@ namespace Gossip.Actors.Runtime;
 /// The first byte is 1 if the position and the check (4 bytes) of a <see cref="PlaceAnchor"/>
 /// follow. Then come the newest time and a number for each log that the cursor names as seen, which
 /// is 0 if the log has no anchor. Otherwise it is 1, plus four times the anchor's distance from
-/// that time, plus 1 if a check (4 bytes) follows, plus 2 if the slot of a step back follows. The
+/// that time, plus 1 if a check (4 bytes) follows, plus 2 if the anchor is assumed. The
 /// slot of an anchor is the last one that the reader has seen. Other numbers are varints.
 /// </remarks>
 internal static class AnchorFormat
 {
     private const ulong HasCheck = 1;
-    private const ulong HasStepBack = 2;
+    private const ulong IsAssumed = 2;
 
     /// <summary>Returns no bytes if there is no anchor.</summary>
     public static byte[] Encode(CursorContent.Portable named, PlaceAnchor? place)
@@ -75,16 +75,11 @@ internal static class AnchorFormat
         }
 
         var flags = (anchor.Check is null ? 0 : HasCheck)
-            | (anchor.LastStepBack == 0 ? 0 : HasStepBack);
+            | (anchor.IsAssumed ? IsAssumed : 0);
         writer.Varint(1 + ((ulong)(newest - anchor.Time) * 4) + flags);
         if (anchor.Check is { } check)
         {
             writer.UInt32(check);
-        }
-
-        if (anchor.LastStepBack != 0)
-        {
-            writer.Varint((ulong)anchor.LastStepBack);
         }
     }
 
@@ -100,7 +95,7 @@ internal static class AnchorFormat
         Require(age <= (ulong)newest);
         return new(seq, newest - (long)age, (flags & HasCheck) == 0 ? null : reader.UInt32())
         {
-            LastStepBack = (flags & HasStepBack) == 0 ? 0 : ReadUpTo(seq, ref reader),
+            IsAssumed = (flags & IsAssumed) != 0,
         };
     }
 

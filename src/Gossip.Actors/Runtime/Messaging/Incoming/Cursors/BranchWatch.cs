@@ -17,7 +17,8 @@ internal sealed class BranchWatch(TopicFrontiers frontiers, CursorContent.Portab
     private CursorContent.Portable _cursor = cursor;
 
     /// <summary>Whether this node is known to have the branch that the cursor covers.</summary>
-    public bool IsProven(LogKey log) => _cursor.Anchors.GetValueOrDefault(log).IsProven;
+    public bool IsProven(LogKey log) =>
+        _cursor.Anchors.GetValueOrDefault(log) is { IsProven: true, IsAssumed: false };
 
     /// <summary>Names the logs that have turned out to have another branch here.</summary>
     /// <exception cref="GossipException">store-…, stopped.</exception>

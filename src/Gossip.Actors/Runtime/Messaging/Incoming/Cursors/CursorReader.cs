@@ -86,7 +86,9 @@ internal sealed class CursorReader
         PlaceAnchor? last = null;
         if (!topic.Name.IsInMemory)
         {
-            before = await frontiers.Branches.AnchorAsync(before, stop).ConfigureAwait(false);
+            var isFromCursor = start is { Cursor: not null, IsFromOffset: false };
+            before = await frontiers.Branches.AnchorAsync(before, isAssumed: isFromCursor, stop)
+                .ConfigureAwait(false);
             var position = start.Offset.Position + Math.Sign(start.Offset.Messages);
             last = before.Seen.StepCount + before.Reported.StepCount > FewSteps
                 ? await PlaceAnchor.ReadAsync(reader, position, stop).ConfigureAwait(false)

@@ -21,7 +21,7 @@ internal sealed class LogBranches(
     /// <summary>Adds the anchors that a reader's start lacks, from this node's entries.</summary>
     /// <exception cref="GossipException">store-…, stopped.</exception>
     public async Task<CursorContent.Portable> AnchorAsync(
-        CursorContent.Portable start, CancellationToken stop)
+        CursorContent.Portable start, bool isAssumed, CancellationToken stop)
     {
         var lacking = FindNamed(start.Seen).Logs.Where(log => start.AnchorOf(log) is null).ToList();
         if (lacking.Count == 0)
@@ -36,7 +36,7 @@ internal sealed class LogBranches(
             var last = new Dot(ids[log.Log], log.LastSeq);
             if (await ReadAnchorAsync(last, stop).ConfigureAwait(false) is { } anchor)
             {
-                anchors[log.Log] = anchor;
+                anchors[log.Log] = anchor with { IsAssumed = isAssumed };
             }
         }
 
