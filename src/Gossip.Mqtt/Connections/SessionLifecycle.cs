@@ -268,9 +268,7 @@ internal sealed class SessionLifecycle(ListenerParts parts, SessionHandover.Tick
             parts.Records.DateEndOf(current), expiry, control.DiscardsWill);
         if (isWillDue && MayPublishWill())
         {
-            // A version that lies in the future would beat the client's next message.
-            var ended = record with { DisconnectedAt = parts.Context.Now };
-            await parts.Wills.PublishAsync(ended, control.WaitingSince is not null, stop)
+            await parts.Wills.PublishAsync(record, control.WaitingSince is not null, stop)
                 .ConfigureAwait(false);
             record = record with { Will = null };
         }

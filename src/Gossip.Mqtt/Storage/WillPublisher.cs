@@ -20,6 +20,12 @@ internal sealed class WillPublisher(
             return;
         }
 
+        // A version that lies in the future would beat the client's next message.
+        if (record.DisconnectedAt > context.Now)
+        {
+            record = record with { DisconnectedAt = context.Now };
+        }
+
         var version = will.IsRetained
             ? await FindVersionAsync(record, wasPaused, stop).ConfigureAwait(false)
             : (long?)null;

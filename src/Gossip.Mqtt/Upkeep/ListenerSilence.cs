@@ -10,6 +10,10 @@ namespace Gossip.Mqtt.Upkeep;
 /// </summary>
 internal sealed class ListenerSilence(ListenerContext context)
 {
+    /// <summary>After a long round of work, a listener may have been heard only a moment ago.
+    /// </summary>
+    private static readonly TimeSpan StepMax = TimeSpan.FromSeconds(2);
+
     private readonly ConcurrentDictionary<long, TimeSpan> _silences = new();
     private readonly ConcurrentDictionary<long, long> _heartbeats = new();
     private long _advancedAt = context.Time.GetTimestamp();
@@ -47,7 +51,7 @@ internal sealed class ListenerSilence(ListenerContext context)
         (_advancedAt, _lastPause) = (now, pause);
         foreach (var (listener, silence) in _silences)
         {
-            _silences.TryUpdate(listener, silence + step, silence);
+            _silences.TryUpdate(listener, silence + (step < StepMax ? step : StepMax), silence);
         }
     }
 }

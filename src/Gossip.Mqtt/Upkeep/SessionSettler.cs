@@ -22,6 +22,9 @@ internal sealed class SessionSettler(
 
     private (Bookmark? Live, long At) _heartbeat;
 
+    /// <summary>When each will was first seen whose connection has ended in the future.</summary>
+    private Dictionary<(long Listener, long Connection), long> _misdated = [];
+
     /// <summary>A listener without clients writes nothing.</summary>
     /// <param name="live">The place of the listener's reader.</param>
     /// <param name="stop">Cancels the write.</param>
@@ -45,6 +48,7 @@ internal sealed class SessionSettler(
 
         // A node whose records may be outdated would publish the wills of clients that have moved.
         var now = context.ExpiredBy;
+        FollowMisdated(now);
         var allowed = directory.Records.Where(record => IsDue(record, now) && IsAllowed(record));
         foreach (var due in allowed.Chunk(Concurrency))
         {
@@ -73,11 +77,31 @@ internal sealed class SessionSettler(
             ? TimeSpan.MaxValue
             : silence.Of(record.Listener) - context.Options.HeartbeatInterval
                 - context.Options.NodeTimeout;
-        return record.IsDue(now, abandonedFor);
+        return record.IsDue(now, abandonedFor)
+            || (abandonedFor >= TimeSpan.Zero && HasWaitedOutDelay(record));
     }
+
+    /// <summary>
+    /// A node that may be behind dates the end of a connection late, so that the session does not
+    /// expire early. Its will must not wait that long.
+    /// </summary>
+    private void FollowMisdated(DateTimeOffset now)
+    {
+        var seenAt = context.Time.GetTimestamp();
+        _misdated = directory.Records
+            .Where(record => record.Will is not null && record.DisconnectedAt > now)
+            .Select(record => (record.Listener, record.Connection)).Distinct()
+            .ToDictionary(key => key, key => _misdated.GetValueOrDefault(key, seenAt));
+    }
+
+    private bool HasWaitedOutDelay(SessionRecord record) =>
+        record.DisconnectedAt is not null
+        && _misdated.TryGetValue((record.Listener, record.Connection), out var seenAt)
+        && context.Time.GetElapsedTime(seenAt) >= record.EffectiveWillDelay;
 
     private bool IsAllowed(SessionRecord record) =>
         record is { DisconnectedAt: not null, EffectiveWillDelay.Ticks: > 0 }
+        && !HasWaitedOutDelay(record)
             ? steps.AreAllowedByClock()
             : steps.AreAllowed();
 

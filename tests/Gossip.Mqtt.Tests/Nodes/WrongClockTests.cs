@@ -137,6 +137,24 @@ public sealed class WrongClockTests : IAsyncLifetime
         await Brokers.UntilAsync(() => listener.Status().WillsPublished == 1);
     }
 
+    [Fact]
+    public async Task A_will_delay_ends_although_the_connection_has_ended_in_the_future()
+    {
+        await StopAsync("b");
+        await StopAsync("a");
+        _clock.Shift = TimeSpan.FromDays(-30);
+        await StartAsync("a", catchUpTimeout: TimeSpan.FromSeconds(1));
+        var client = await ConnectAsync("a", connect =>
+        {
+            (connect.WillFlag, connect.WillDelayInterval) = (true, 1);
+            (connect.WillTopic, connect.WillMessage) = ("status", [.. "offline"u8]);
+        });
+
+        client.Dispose();
+
+        await Brokers.UntilAsync(() => _running["a"].Listener.Status().WillsPublished == 1);
+    }
+
     /// <summary>Publishes at B while A is down, and resumes at B once it has the record of A.
     /// </summary>
     private async Task ExpectMessagesAtBAsync()
