@@ -167,8 +167,8 @@ internal sealed class MessageIdIndex(
     {
         var arrived = await ArrivalTimes
             .FindAsync(storage.Store, topic, message.Receipt.Dot, stop).ConfigureAwait(false);
-        var age = node.Now.UnixMilliseconds - arrived;
-        return age < node.Options.Retention.MessageIdWindow.TotalMilliseconds;
+        return arrived is { } time
+            && node.Options.Retention.AreInOneIdWindow(node.Now.UnixMilliseconds, time);
     }
 
     /// <summary>An entry that arrived before its predecessors got its position later.</summary>
