@@ -39,7 +39,8 @@ internal sealed class SharedKeys(NodeContext node, NodeFacts facts, CarriedTopic
 
     public IEnumerable<NodeProblem> FindProblems()
     {
-        var hasTwin = facts.Connected.Any(peer => peer.SeesTwin && Counts(peer));
+        // A site must not be able to make its hub ask for an empty data directory.
+        var hasTwin = facts.Connected.Any(peer => peer.SeesTwin && IsMemberOrHub(peer));
         return Find().Union(hasTwin ? [node.Self.Did] : []).Select(ProblemOf);
     }
 
@@ -54,6 +55,9 @@ internal sealed class SharedKeys(NodeContext node, NodeFacts facts, CarriedTopic
 
     /// <summary>Only members and invited nodes count, so a stranger cannot degrade a node.
     /// </summary>
-    private bool Counts(Peer peer) => peer.Did == node.Self.Did || peer.IsMember
-        || node.Options.JoinOffersFrom.Contains(peer.Did) || topics.Invites(peer.Did);
+    private bool Counts(Peer peer) =>
+        peer.Did == node.Self.Did || IsMemberOrHub(peer) || topics.Invites(peer.Did);
+
+    private bool IsMemberOrHub(Peer peer) =>
+        peer.IsMember || node.Options.JoinOffersFrom.Contains(peer.Did);
 }

@@ -72,7 +72,8 @@ internal sealed class WorkerStarter(
         EndsOn = _ => worker.IsLeaving,
         IsExpected = e => e is GossipException
         {
-            Code: GossipErrorCodes.TopicBusy or GossipErrorCodes.TopicFailed,
+            Code: GossipErrorCodes.TopicBusy or GossipErrorCodes.TopicFailed
+                or GossipErrorCodes.StoreFull,
         },
     });
 
