@@ -29,12 +29,9 @@ internal sealed class ClockUpkeep(NodeContext node, SqlStore? store)
         jobs.Start(Job.Every(
             PauseHistory.BeatInterval, "pause-watch", "The node cannot notice pauses",
             () => node.Clock.Judge()));
-        if (store is null)
-        {
-            return;
-        }
-
-        var text = await store.ReadClockDoubtAsync(stop).ConfigureAwait(false);
+        var text = store is null
+            ? null
+            : await store.ReadClockDoubtAsync(stop).ConfigureAwait(false);
         _isStored = text is not null;
         if (ClockDoubt.Parse(text) is { } doubt)
         {
@@ -65,14 +62,14 @@ internal sealed class ClockUpkeep(NodeContext node, SqlStore? store)
     {
         var clock = node.Clock.Judge();
         var doubt = node.Clock.DescribeDoubt();
-        if (doubt is null && !_isStored)
+        if (store is null || (doubt is null && !_isStored))
         {
             return;
         }
 
         // A write that fails may still have been stored.
         _isStored = true;
-        await store!.WriteClockDoubtAsync(doubt?.Format(), CancellationToken.None)
+        await store.WriteClockDoubtAsync(doubt?.Format(), CancellationToken.None)
             .ConfigureAwait(false);
         _isStored = doubt is not null;
         _saved = _isStored
