@@ -52,7 +52,7 @@ internal sealed record SessionFork(long Version)
     {
         if (winner is not { Fork: { } fork, IsPersistent: true } || !loser.IsPersistent
             || loser.IsOfSameConnection(winner) || loser.Version <= fork.Version
-            || loser.Version == fork.Parent)
+            || loser.IsContinuedAt(fork.Parent))
         {
             return null;
         }
@@ -61,6 +61,18 @@ internal sealed record SessionFork(long Version)
         return FindMissing(winner.Subscriptions, fork, salvaged) is [_, ..]
             ? salvaged with { Subscriptions = [.. fork.Keep(loser.Subscriptions)] }
             : salvaged with { Fork = null };
+    }
+
+    /// <summary>
+    /// Chooses the one salvaged record that a client keeps: the later one, unless only the earlier
+    /// one has subscriptions to add.
+    /// </summary>
+    public static SessionRecord Prefer(SessionRecord found, SessionRecord kept)
+    {
+        var (earlier, later) = kept.Version > found.Version ? (found, kept) : (kept, found);
+        var losesSubscriptions =
+            later.Fork is null && earlier.Fork is not null && !later.IsOfSameConnection(earlier);
+        return losesSubscriptions ? earlier : later;
     }
 
     /// <summary>Adds the subscriptions of a salvaged record to the record that is resumed.

@@ -15,6 +15,11 @@ internal sealed record SessionRecord(ClientKey Client, long Listener, long Conne
     /// <summary>Leaves room for what an earlier connection writes until it is closed.</summary>
     private const long TakeoverMargin = 10_000;
 
+    /// <summary>
+    /// The versions of 500 writes. One client does not begin two connections within a millisecond.
+    /// </summary>
+    private const long WritesGapMax = 1000;
+
     /// <summary>About the year 6400, which leaves room to add an expiry.</summary>
     private const long MillisecondsMax = 1L << 47;
 
@@ -107,6 +112,11 @@ internal sealed record SessionRecord(ClientKey Client, long Listener, long Conne
 
     public bool IsOfSameConnection(SessionRecord other) =>
         Listener == other.Listener && Connection == other.Connection;
+
+    /// <summary>Whether a version is that of this record, or of a later one of its connection.
+    /// </summary>
+    public bool IsContinuedAt(long version) =>
+        version >= Version && version - Version < WritesGapMax;
 
     /// <summary>Whether this stored record has taken the session from a connection.</summary>
     public bool Supersedes(SessionRecord own) =>

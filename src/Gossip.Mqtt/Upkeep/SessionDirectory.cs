@@ -140,8 +140,22 @@ internal sealed class SessionDirectory(
     {
         if (_salvaged.ToArray() is [_, ..] pending)
         {
-            await store.SaveSalvagedAsync(pending.Select(pair => pair.Value), stop)
-                .ConfigureAwait(false);
+            List<SessionRecord> needed = [];
+            foreach (var (_, record) in pending)
+            {
+                var stored =
+                    await store.FindSalvagedAsync(record.Client, stop).ConfigureAwait(false);
+                if (stored is null || ReferenceEquals(SessionFork.Prefer(record, stored), record))
+                {
+                    needed.Add(record);
+                }
+            }
+
+            if (needed.Count > 0)
+            {
+                await store.SaveSalvagedAsync(needed, stop).ConfigureAwait(false);
+            }
+
             Array.ForEach(pending, pair => _salvaged.TryRemove(pair));
         }
     }
@@ -246,8 +260,7 @@ internal sealed class SessionDirectory(
         if (SessionFork.Salvage(loser, winner) is { } salvaged
             && loser.CanResumeAt(context.ExpiredBy))
         {
-            _salvaged.AddOrUpdate(
-                key, salvaged, (_, other) => other.Version > salvaged.Version ? other : salvaged);
+            _salvaged.AddOrUpdate(key, salvaged, (_, other) => SessionFork.Prefer(salvaged, other));
         }
     }
 
