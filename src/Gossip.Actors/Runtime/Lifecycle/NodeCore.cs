@@ -615,7 +615,7 @@ internal sealed class NodeCore : IAsyncDisposable
         await ((Task)Groups.Directory.FlushAsync().WaitAsync(deadline.Token))
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await _stopping.CancelAsync().ConfigureAwait(false);
-        await Conditions.Ended.WaitAsync(deadline.Token)
+        await Task.WhenAll(Conditions.Ended, _clockUpkeep.Ended).WaitAsync(deadline.Token)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
         // A topic actor that blocks its thread would hold up its parents and its system for ever.
@@ -626,8 +626,6 @@ internal sealed class NodeCore : IAsyncDisposable
         await EndAsync(_system.DisposeAsync().AsTask()).ConfigureAwait(false);
         await _knownPeers.Saved.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await _peerHistory.Ended.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await _clockUpkeep.Ended.WaitAsync(deadline.Token)
-            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         Files.CheckAll();
         Actors.Dispose();
         await _setup.DisposeAsync().ConfigureAwait(false);
