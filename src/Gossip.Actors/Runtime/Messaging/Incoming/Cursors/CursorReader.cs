@@ -86,8 +86,7 @@ internal sealed class CursorReader
         PlaceAnchor? last = null;
         if (!topic.Name.IsInMemory)
         {
-            var isFromCursor = start is { Cursor: not null, IsFromOffset: false };
-            before = await frontiers.Branches.AnchorAsync(before, isAssumed: isFromCursor, stop)
+            before = await frontiers.Branches.AnchorAsync(before, isAssumed: start.IsResumed, stop)
                 .ConfigureAwait(false);
             var position = start.Offset.Position + Math.Sign(start.Offset.Messages);
             last = before.Seen.StepCount + before.Reported.StepCount > FewSteps

@@ -10,6 +10,9 @@ namespace Gossip.Actors.Runtime;
 /// </param>
 internal sealed record ReadStart(MessageOffset Offset, CursorContent.Portable? Cursor = null)
 {
+    /// <summary>Whether the reader has brought the cursor, possibly from another branch.</summary>
+    public bool IsResumed { get; init; }
+
     /// <summary>
     /// Whether the cursor was completed from the offset. It may then lack deleted entries that the
     /// reader has seen, so only the store can tell how many the reader has missed.

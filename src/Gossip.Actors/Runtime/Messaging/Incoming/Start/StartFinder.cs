@@ -35,9 +35,10 @@ internal sealed class StartFinder(
                     .ConfigureAwait(false);
             case StartAt.AfterCursor(var text):
                 var cursor = CursorFormat.Decode(topic.Id, text);
-                return topic.Name.IsInMemory
+                var resumed = topic.Name.IsInMemory
                     ? await ResumeInMemoryAsync(cursor, stop).ConfigureAwait(false)
                     : await ResumeAsync(cursor, stop).ConfigureAwait(false);
+                return resumed with { IsResumed = resumed.Cursor is not null };
             default:
                 return new(default(MessageOffset));
         }
