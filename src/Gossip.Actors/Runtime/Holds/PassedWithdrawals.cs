@@ -51,7 +51,7 @@ internal sealed class PassedWithdrawals(StoreAccess storage, TopicId topic)
         MessageFrontier.Of(
             (await ListAsync(subscription, stop).ConfigureAwait(false)).Select(RangeOf));
 
-    /// <summary>A subscription that begins anew, or goes back, must get the copies.</summary>
+    /// <summary>A subscription that starts over, or goes back, must get the copies.</summary>
     /// <exception cref="GossipException">store-…, stopped.</exception>
     public async Task ForgetAsync(string subscription, CancellationToken stop)
     {
