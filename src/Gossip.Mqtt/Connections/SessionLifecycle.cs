@@ -263,6 +263,7 @@ internal sealed class SessionLifecycle(ListenerParts parts, SessionHandover.Tick
 
         var control = _claim.Control;
         var current = session.NextRecord(parts.Live.Place);
+        current = control.ExpectsReconnect ? SessionRules.AwaitReconnect(current) : current;
         var (record, isWillDue) = SessionRules.Close(
             current with { SeenAt = control.WaitingSince ?? current.SeenAt },
             parts.Records.DateEndOf(current), expiry, control.DiscardsWill);

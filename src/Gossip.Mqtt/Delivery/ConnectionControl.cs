@@ -26,6 +26,7 @@ internal sealed class ConnectionControl(
     private int _reason = -1;
     private long _seenAt = context.Time.GetTimestamp();
     private volatile bool _discardsWill;
+    private volatile bool _expectsReconnect;
     private volatile ReaderState _reader;
     private bool _isTakenOver;
 
@@ -54,6 +55,9 @@ internal sealed class ConnectionControl(
         Volatile.Read(ref _reason) is >= 0 and var code ? (Reason)code : null;
 
     public bool DiscardsWill => _discardsWill;
+
+    /// <summary>Whether the node has closed it so that its client connects again.</summary>
+    public bool ExpectsReconnect => _expectsReconnect;
 
     public bool IsTakenOver => Volatile.Read(ref _isTakenOver);
 
@@ -116,11 +120,15 @@ internal sealed class ConnectionControl(
 
     /// <summary>Makes a client whose will was published connect and announce itself again.
     /// </summary>
-    public void CloseAfterFalseWill() => RequestReconnect("Another node has published its will.");
+    public void CloseAfterFalseWill()
+    {
+        DiscardWill();
+        RequestReconnect("Another node has published its will.");
+    }
 
     public void RequestReconnect(string detail)
     {
-        DiscardWill();
+        _expectsReconnect = true;
         Refuse(Reason.AdministrativeAction, detail);
     }
 

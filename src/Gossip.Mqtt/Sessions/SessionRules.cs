@@ -7,6 +7,9 @@ namespace Gossip.Mqtt.Sessions;
 /// </summary>
 internal static class SessionRules
 {
+    /// <summary>Common client libraries connect again within a few seconds.</summary>
+    private static readonly TimeSpan ReconnectTime = TimeSpan.FromSeconds(30);
+
     /// <summary>
     /// Whether a CONNECT must be ignored, because its client has given up and may have connected
     /// again since. Otherwise it would take the session from that later connection.
@@ -53,6 +56,13 @@ internal static class SessionRules
             Exchanges = PacketIds.Continue(own, resumed, reach, others),
             Fork = isFork ? SessionFork.After(stored, resumed) : null,
         };
+
+    /// <summary>
+    /// Delays the will of a client that was told to connect again. The client may have vanished
+    /// unnoticed, so its will must not be discarded.
+    /// </summary>
+    public static SessionRecord AwaitReconnect(SessionRecord record) =>
+        record.WillDelay < ReconnectTime ? record with { WillDelay = ReconnectTime } : record;
 
     /// <summary>Returns the last record of a connection, and whether its will is due now.</summary>
     public static (SessionRecord Record, bool IsWillDue) Close(
