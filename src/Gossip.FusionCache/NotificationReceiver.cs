@@ -1,4 +1,5 @@
 using Gossip.Actors;
+using Gossip.Actors.Packages;
 using Microsoft.Extensions.Logging;
 
 namespace Gossip.FusionCache;
@@ -30,6 +31,11 @@ internal sealed class NotificationReceiver(
     public bool HasHeardAny => _senders.HasHeardAny;
 
     private TimeSpan Age => host.Time.GetElapsedTime(_startedAt);
+
+    /// <summary>A hub and its sites are not instances of one application.</summary>
+    private bool MayHaveInstances => FleetNodes.HasGuests(node)
+        ? node.ConnectedPeersOf(NotificationBatch.Topic).Count > 0
+        : node.Status().PeersConnected > 0;
 
     /// <summary>Reads the topic until it is stopped, and begins again after a failure.</summary>
     public async Task ReadAsync(CancellationToken stop)
@@ -142,8 +148,7 @@ internal sealed class NotificationReceiver(
             _cutOffAt = null;
         }
 
-        if (!_senders.HasHeardAny && !_hasWarnedOfSolitude && Age > silenceMax
-            && node.Status().PeersConnected > 0)
+        if (!_senders.HasHeardAny && !_hasWarnedOfSolitude && Age > silenceMax && MayHaveInstances)
         {
             _hasWarnedOfSolitude = true;
             host.Logger.NoOtherInstance(cache.Name);
