@@ -29,6 +29,7 @@ public sealed partial class GossipNode
     /// <summary>
     /// Waits until this node has delivered the messages of a token, even if it has deleted them
     /// since. Every node delivers what this node publishes afterwards after those messages.
+    /// It does not wait for messages that a fork or a revocation has withdrawn.
     /// </summary>
     /// <param name="topic">The topic of the token. It is joined if necessary.</param>
     /// <param name="token">A result of <see cref="CreateOrderTokenAsync"/> from any node.</param>
@@ -45,7 +46,8 @@ public sealed partial class GossipNode
         {
             var moved = _node.Outputs.Watermarks.NextMove(id);
             _node.Storage.ThrowIfStopping();
-            if (awaited.IsCoveredBy(_node.Incoming.FrontiersOf(id).Delivered))
+            var delivered = _node.Incoming.FrontiersOf(id).Delivered;
+            if (awaited.IsCoveredBy(delivered, _node.Outputs.Facts.DeliveryOf(id)))
             {
                 return;
             }
@@ -56,9 +58,4 @@ public sealed partial class GossipNode
             cancellationToken.ThrowIfCancellationRequested();
         }
     }
-
-    /// <inheritdoc cref="Packages.WithdrawalSupport.IsTokenWithdrawn"/>
-    internal bool IsOrderTokenWithdrawn(string topic, string token) =>
-        _node.Outputs.Facts.DeliveryOf(IdOf(Resolve(topic).Name)) is { } delivery
-        && OrderToken.Parse(token).IsWithdrawnIn(delivery);
 }

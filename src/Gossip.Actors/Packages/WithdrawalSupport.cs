@@ -9,11 +9,4 @@ internal static class WithdrawalSupport
     /// </summary>
     public static SubscribeOptions RepeatCopies(SubscribeOptions options) =>
         options with { RepeatsWithdrawn = true };
-
-    /// <summary>
-    /// Whether an order token stands for a withdrawn message. A node that had not delivered that
-    /// message would wait for the token forever.
-    /// </summary>
-    public static bool IsTokenWithdrawn(GossipNode node, string topic, string token) =>
-        node.IsOrderTokenWithdrawn(topic, token);
 }

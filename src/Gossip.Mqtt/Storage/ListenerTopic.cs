@@ -57,7 +57,6 @@ internal sealed class ListenerTopic(
     }
 
     /// <summary>Returns an order token for all finished writes. Only one task calls it.</summary>
-    /// <remarks>It is empty if the last write was withdrawn, which no peer will deliver.</remarks>
     public async Task<string> CreateTokenAsync(CancellationToken stop)
     {
         if (Volatile.Read(ref _newest) is { } newest && !ReferenceEquals(newest, _token.Of))
@@ -67,9 +66,7 @@ internal sealed class ListenerTopic(
             _token = (newest, text);
         }
 
-        return WithdrawalSupport.IsTokenWithdrawn(context.Node, values.Topic, _token.Text)
-            ? ""
-            : _token.Text;
+        return _token.Text;
     }
 
     /// <summary>Waits until this node has the writes for which another one has made a token.

@@ -22,6 +22,7 @@ public sealed class ForkRecoveryTests : IAsyncLifetime
     };
 
     private readonly CancellationTokenSource _stop = new(TimeSpan.FromMinutes(2));
+    private string _tokenOfLost = "";
 
     public Task InitializeAsync() => Task.CompletedTask;
 
@@ -96,6 +97,22 @@ public sealed class ForkRecoveryTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_node_does_not_wait_for_the_order_token_of_a_withdrawn_message()
+    {
+        var holder = await _cluster.StartAsync("holder", null);
+        await ForkAsync(holder, () => true);
+        await Cluster.UntilAsync(
+            async () => !(await Cluster.StatusAsync(holder)).Closures.IsEmpty,
+            () => "the fork is not found");
+        var next = await _cluster.StartAsync("next", null, holder);
+
+        await next.WaitForOrderTokenAsync(Topic, _tokenOfLost, _stop.Token);
+
+        var stored = next.SubscribeAsync<string>(Topic, new() { StopAtEnd = true });
+        Assert.Contains(await stored.ToListAsync(), message => message.Value == "before");
+    }
+
+    [Fact]
     public async Task The_fork_of_a_stranger_degrades_no_node()
     {
         var holder = await _cluster.StartAsync(
@@ -151,7 +168,8 @@ public sealed class ForkRecoveryTests : IAsyncLifetime
         await author.PublishAsync(Topic, "before");
         var snapshot = await store.CopyAsync();
         await author.PublishAsync(Topic, "lost 1", new() { Subject = "sale" });
-        await author.PublishAsync(Topic, "lost 2", new() { MessageId = "order-2" });
+        var lost = await author.PublishAsync(Topic, "lost 2", new() { MessageId = "order-2" });
+        _tokenOfLost = await author.CreateOrderTokenAsync([lost]);
         await Cluster.ConvergeAsync(3, author, holder);
         await HubAndSites.UntilAsync(hasHandledLost, "the readers have the lost messages");
         await _cluster.StopAsync(author);

@@ -19,13 +19,14 @@ internal sealed class OrderToken
     public static OrderToken Parse(string text) =>
         new([.. text.Split(',', StringSplitOptions.RemoveEmptyEntries).Select(ParseItem)]);
 
-    public bool IsCoveredBy(MessageFrontier delivered) =>
-        _items.All(item => delivered.Contains(item.Log, new MessageSlot(item.Seq, 0)));
-
-    /// <summary>Whether a fork or a revocation has withdrawn one of the entries.</summary>
-    public bool IsWithdrawnIn(StatusView.Delivery delivery) => delivery.Closures
-        .Select(closure => new Dot(closure.Log, closure.Slot)).Concat(delivery.Revoked)
-        .Any(end => _items.Any(item => item.Seq >= end.Seq && item.Log == LogKey.Of(end.Log)));
+    /// <summary>
+    /// Whether the entries are delivered. One that a fork or a revocation has withdrawn never will
+    /// be, so the last valid entry of its log stands for it.
+    /// </summary>
+    public bool IsCoveredBy(MessageFrontier delivered, StatusView.Delivery? delivery) =>
+        _items.All(item => IsDelivered(delivered, item.Log, item.Seq)
+            || (delivery is not null
+                && IsDelivered(delivered, item.Log, FindLastValid(item, delivery))));
 
     /// <summary>Returns the text of a token that also stands for some receipts.</summary>
     public async Task<string> ExtendAsync(
@@ -48,6 +49,14 @@ internal sealed class OrderToken
             needed.OrderByDescending(item => item.Seq).DistinctBy(item => item.Log)
                 .Select(item => $"{item.Entry}.{item.Log}.{item.Seq}"));
     }
+
+    private static bool IsDelivered(MessageFrontier delivered, LogKey log, long seq) =>
+        seq == 0 || delivered.Contains(log, new MessageSlot(seq, 0));
+
+    private static long FindLastValid(Item item, StatusView.Delivery delivery) => delivery.Closures
+        .Select(closure => new Dot(closure.Log, closure.Slot)).Concat(delivery.Revoked)
+        .Where(end => LogKey.Of(end.Log) == item.Log)
+        .Select(end => end.Seq - 1).Append(item.Seq).Min();
 
     private static Item ParseItem(string text) =>
         text.Split('.') is [var entry, { Length: 2 * LogKey.Bytes } log, var number]
