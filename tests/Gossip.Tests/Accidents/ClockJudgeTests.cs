@@ -67,6 +67,18 @@ public sealed class ClockJudgeTests
     }
 
     [Fact]
+    public void The_members_that_connect_first_do_not_decide_a_later_tie()
+    {
+        SetWitnesses(-Hour, -Hour);
+        Assert.Equal(-Hour, _judge.Judge(At(0)).Correction);
+
+        SetWitnesses(-Hour, -Hour, 0);
+
+        var verdict = _judge.Judge(At(0));
+        Assert.Equal((Today - Hour, Today), (verdict.ExpiredBy, verdict.Latest));
+    }
+
+    [Fact]
     public void Of_two_nodes_the_one_whose_clock_has_jumped_follows_the_other()
     {
         SetWitnesses(0);

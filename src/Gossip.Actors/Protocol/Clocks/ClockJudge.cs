@@ -203,7 +203,10 @@ internal sealed class ClockJudge
         }
 
         var former = _agreedOrigin ?? _originBeforeJump;
-        var elected = FindMajority(origin, former);
+
+        // A time that this node has only adopted is no vote against a clock that others share.
+        var ownVote = supporters > 0 && _originBeforeJump is null ? null : former;
+        var elected = FindMajority(origin, ownVote);
         var measured = (elected ?? FindHub(origin))?.Sample.Origin - origin;
         var toFormer = (former - origin) ?? 0;
         var correction = measured ?? Math.Max(0, toFormer);
