@@ -20,6 +20,7 @@ internal sealed class World : IDisposable
         Ledger = new(Trace, Accidents);
         Network = new(Loop, Trace, story.Seed);
         Copies = new(this);
+        Clocks = new(this);
         Health = new(this);
         Hygiene = new(this);
         Machines = [.. story.Nodes.Select(name => new Machine(this, name))];
@@ -42,6 +43,8 @@ internal sealed class World : IDisposable
     public Accidents Accidents { get; }
 
     public StoredCopies Copies { get; }
+
+    public WrongClocks Clocks { get; }
 
     public HealthWatch Health { get; }
 

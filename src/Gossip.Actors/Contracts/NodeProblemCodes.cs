@@ -21,6 +21,10 @@ public static class NodeProblemCodes
     /// <summary>The node has no invitation to an owned topic.</summary>
     public const string TopicNotInvited = "topic-not-invited";
 
+    /// <summary>An owned topic does not replicate with a peer whose invitation is unconfirmed.
+    /// </summary>
+    public const string TopicPeerUnconfirmed = "topic-peer-unconfirmed";
+
     /// <summary>No member answered during the first catch-up.</summary>
     public const string TopicNoAnswer = "topic-no-answer";
 

@@ -7,7 +7,7 @@ namespace Gossip.Actors.Storage;
 internal static class PageAges
 {
     public static async Task<GossipMessage.PullResponse> AddAsync(
-        IEntryAgeStore store, GossipMessage.PullResponse page, Outages outages, long now,
+        IEntryAgeStore store, GossipMessage.PullResponse page, Func<DatedEntry, EntryAge> ageOf,
         CancellationToken stop)
     {
         ImmutableArray<DateQuery> queries =
@@ -21,7 +21,7 @@ internal static class PageAges
         foreach (var (query, entries) in queries.Zip(dates))
         {
             EntryAge.AddRounded(ages, entries.Select(
-                entry => (new Dot(query.Log, entry.Seq), outages.AgeOf(entry, now))));
+                entry => (new Dot(query.Log, entry.Seq), ageOf(entry))));
         }
 
         // Retention may have deleted some meanwhile. Without an age they would count as new, and

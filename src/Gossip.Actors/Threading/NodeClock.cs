@@ -54,6 +54,13 @@ internal sealed class NodeClock
 
     public ClockVerdict Judge() => Read(out var reading).Verdict with { Reading = reading };
 
+    /// <inheritdoc cref="PauseHistory.MeasureAge"/>
+    public long MeasureAge(TimeSpan since)
+    {
+        var state = Read(out var reading);
+        return state.Pauses.MeasureAge(since, state.Verdict with { Reading = reading });
+    }
+
     /// <summary>Returns the time by each clock that has dated something within a period.</summary>
     public long[] ReadRecentClocks(TimeSpan period)
     {

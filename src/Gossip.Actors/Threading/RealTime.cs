@@ -20,7 +20,7 @@ internal static class RealTime
 #pragma warning disable RS0030 // A test does not advance its fake clock while its host stops.
         using var guard = new CancellationTokenSource(limit + GuardMargin);
 #pragma warning restore RS0030
-        await step.WaitAsync(limit, time, guard.Token)
+        await step.IgnoreFailureAsync().WaitAsync(limit, time, guard.Token)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 }

@@ -40,10 +40,11 @@ internal sealed class Hygiene(World world)
                 "node.timer-left", $"{instance} has stopped with {string.Join(", ", timers)}."));
         }
 
-        foreach (var error in ThreadHooks.FindUnobserved(instance.Process))
+        foreach (var (error, task) in ThreadHooks.FindUnobserved(instance.Process))
         {
             world.Ledger.Add(new(
-                $"node.unobserved.{error.GetType().Name}", $"{instance} ignored {error}"));
+                $"node.unobserved.{error.GetType().Name}",
+                $"{instance} ignored the failure of {task}: {error}"));
         }
     }
 }

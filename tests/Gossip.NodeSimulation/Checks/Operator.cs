@@ -1,4 +1,5 @@
 using Gossip.Actors;
+using Gossip.Actors.Protocol;
 
 namespace Gossip.NodeSimulation;
 
@@ -46,6 +47,8 @@ internal sealed class Operator(World world)
             NodeProblemCodes.MessagesWithdrawn =>
                 instance.Node.Withdrawn.RepublishAsync(problem.Topic!),
             NodeProblemCodes.TopicBlocked => SkipDestroyedAsync(instance.Node, problem.Topic!),
+            NodeProblemCodes.TopicPeerUnconfirmed => instance.Node.Policies.ConfirmAsync(
+                new(problem.Topic!), Did.Parse(problem.Subject!)),
             _ => null,
         };
 

@@ -43,7 +43,11 @@ internal static class Application
 
     private static GossipOptions OptionsOf(World world, Machine machine)
     {
-        var others = world.Story.Members.Where(name => name != machine.Original.Name);
+        // An emptied clone is a new node, and must also know its original if there is no other.
+        var knowsOriginal = machine != machine.Original && world.Story.Members.Count == 1
+            && machine.Disk.Generation > 1;
+        var others =
+            world.Story.Members.Where(name => name != machine.Original.Name || knowsOriginal);
         var options = new GossipOptions
         {
             NodeName = machine.Name,

@@ -68,6 +68,7 @@ internal sealed class Machine
         Hardware.HasPower = true;
         Instance = new(_world, this, ++_starts);
         Instance.Process.Exited += OnExited;
+        _world.Clocks.RecordStart(Instance);
     }
 
     /// <summary>Ends the application, and keeps it down until <see cref="Release"/>.</summary>

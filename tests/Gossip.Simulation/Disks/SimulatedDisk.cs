@@ -44,7 +44,7 @@ public sealed class SimulatedDisk(Cluster cluster, int node)
     /// <summary>The store with the memory topics of the running process.</summary>
     internal RoutedStore Routed => _routed ??= new(
         Store, () => cluster.Time.Now.Ticks,
-        () => new(cluster.Time.Now, cluster[node].Clock.UnixMilliseconds));
+        since => (long)(cluster.Time.Now - since).TotalMilliseconds);
 
     public DiskMood Mood
     {

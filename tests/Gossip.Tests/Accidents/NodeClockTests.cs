@@ -1,6 +1,7 @@
 using Gossip.Actors.Platform;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Threading;
+using Gossip.Tests.Protocol;
 using Microsoft.Extensions.Time.Testing;
 
 namespace Gossip.Tests.Accidents;
@@ -69,6 +70,43 @@ public sealed class NodeClockTests
         Assert.Equal(2, clock.Pauses.FindLast(PauseHistory.PauseMin)?.Length.TotalSeconds);
         Assert.Equal(60, clock.Pauses.FindLast(TimeSpan.FromSeconds(3))?.End.TotalSeconds);
     }
+
+    [Theory]
+    [InlineData(1, 8)]
+    [InlineData(-1, 0)]
+    public void Ages_include_a_step_forward_and_not_a_step_back(int nights, int hours)
+    {
+        var before = _clock.Now.Elapsed;
+
+        _source.Shift = nights * Night;
+
+        Assert.Equal(hours, MeasureHours(before));
+        Assert.Equal(0, MeasureHours(_clock.Now.Elapsed));
+    }
+
+    [Theory]
+    [InlineData(1, -1, 0)]
+    [InlineData(1, 0, 8)]
+    [InlineData(0, 1, 0)]
+    public void Ages_include_only_a_step_that_the_members_confirm(
+        int nightsOfStep, int nightsOfMembers, int hours)
+    {
+        var before = _clock.Now.Elapsed;
+        _source.Shift = nightsOfStep * Night;
+
+        var now = _clock.Now;
+        var offset = nightsOfMembers * (long)Night.TotalMilliseconds;
+        var sample = new ClockSample(offset, ClockJudge.OriginOf(now) + offset, now.Elapsed);
+        _clock.SetWitnesses(
+        [
+            new(Some.Author(0), null, sample, IsHub: false),
+            new(Some.Author(1), null, sample, IsHub: false),
+        ]);
+
+        Assert.Equal(hours, MeasureHours(before));
+    }
+
+    private int MeasureHours(TimeSpan since) => (int)Math.Round(_clock.MeasureAge(since) / 3.6e6);
 
     private sealed class SleepingMachine : SystemServices
     {

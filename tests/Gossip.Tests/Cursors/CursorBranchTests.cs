@@ -54,6 +54,17 @@ public sealed class CursorBranchTests
     }
 
     [Fact]
+    public async Task A_cursor_from_the_future_repeats_a_shorter_log_unless_that_has_its_clock()
+    {
+        var future = TimeProvider.System.GetUtcNow().AddDays(30).ToUnixTimeMilliseconds();
+        var (lost, kept) = (Write("lost", 10, future, future + 1), Write("kept", 10, 50));
+        var cursor = await EndOfAsync(await OpenAsync(lost));
+
+        Assert.Equal(kept, await ResumeAsync(await OpenAsync(kept), cursor));
+        Assert.Empty(await ResumeAsync(await OpenAsync(lost[..2]), cursor));
+    }
+
+    [Fact]
     public async Task A_node_that_is_only_behind_repeats_nothing()
     {
         var log = Write("same", 10, 20, 30, 40, 50);

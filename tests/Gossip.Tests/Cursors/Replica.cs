@@ -97,7 +97,8 @@ internal sealed class Replica(IEntryStore store, TopicName topic) : ICursorCatch
     {
         TopicRef named = topic;
         var reader = new TopicReader(new(store), _watermarks, named.Id);
-        var frontiers = new TopicFrontiers(new(store), _watermarks, _facts, named.Id)
+        var frontiers = new TopicFrontiers(
+            new(store), _watermarks, _facts, named.Id, TimeProvider.System)
         {
             AreAnchorsUnderstood = () => AreAnchorsUnderstood,
         };

@@ -217,20 +217,6 @@ public sealed class MemoryReplicaTests
         Assert.Equal((4, 5), (held.First, held.Head));
     }
 
-    [Fact]
-    public void The_clock_for_ages_follows_a_suspend_and_not_a_step_back()
-    {
-        ClockReading now = new(TimeSpan.Zero, 9_000_000);
-        var clock = new ForwardClock(() => now);
-        var start = clock.Read();
-
-        now = new(TimeSpan.FromSeconds(5), 1_000_000);
-        Assert.Equal(5_000, clock.Read() - start);
-
-        now = new(TimeSpan.FromSeconds(5), 1_060_000);
-        Assert.Equal(65_000, clock.Read() - start);
-    }
-
     private static ReplicaRig Start(int key)
     {
         var drawn = 0UL;

@@ -199,11 +199,12 @@ public sealed class TailTests : SqliteTestBase
 
     /// <summary>
     /// The tail would drop a property that <c>TailAdmission</c> does not know. Only the commits of
-    /// memory topics have <c>DiskPart</c> and <c>Forgotten</c>, and they never reach it.
+    /// memory topics use <c>DiskPart</c>, <c>Elapsed</c> and <c>Forgotten</c>, and they never reach
+    /// it.
     /// </summary>
     [Fact]
     public void The_tail_knows_every_property_of_a_commit() => Assert.Equal(
-        "Ages Arrived DeletedHeads DiskPart Entries EqualityContract Erased Erasures "
+        "Ages Arrived DeletedHeads DiskPart Elapsed Entries EqualityContract Erased Erasures "
         + "ErasuresDropped Forgotten Keys LastMissed Logs NewSubscription Number OwnIncarnation "
         + "Placements Policies PositionGap RecoveredKeys Restored Tombstones Topic Unconfirmed",
         string.Join(' ', typeof(TopicCommit)

@@ -18,6 +18,31 @@ internal sealed record PauseHistory
     /// <summary>Each is longer than all later ones, so the list stays short.</summary>
     private ImmutableArray<Pause> _pauses = [];
 
+    /// <summary>
+    /// Returns how long the gap between two readings can have been. A frozen virtual machine stops
+    /// even the clock that counts a suspend, so a step of the system clock counts too.
+    /// </summary>
+    public static TimeSpan MeasureGap(ClockReading last, ClockReading now)
+    {
+        var byWallClock = now.Uncorrected.UnixMilliseconds - last.Uncorrected.UnixMilliseconds;
+        var elapsed = now.Elapsed - last.Elapsed;
+        return byWallClock > elapsed.TotalMilliseconds
+            ? TimeSpan.FromMilliseconds(byWallClock)
+            : elapsed;
+    }
+
+    /// <summary>
+    /// Returns the milliseconds since a reading of the monotonic clock, including the time in which
+    /// the machine was frozen. A step of the system clock that a witness contradicts was no freeze.
+    /// </summary>
+    public long MeasureAge(TimeSpan since, ClockVerdict clock)
+    {
+        var origin = clock.Origin - (clock.Dissenters.IsEmpty ? 0 : clock.Uncertainty);
+        var frozen = _pauses.Where(pause => pause.End > since).Sum(pause => Math.Clamp(
+            origin - ClockJudge.OriginOf(pause.Start), 0, pause.UncountedMilliseconds));
+        return (long)(clock.Reading.Elapsed - since).TotalMilliseconds + frozen;
+    }
+
     /// <summary>Returns the latest pause that was longer than a time; null if none was.</summary>
     public Pause? FindLast(TimeSpan longerThan)
     {
@@ -35,10 +60,7 @@ internal sealed record PauseHistory
     /// <summary>Adds the gap between two consecutive readings, if it was a pause.</summary>
     public PauseHistory After(ClockReading last, ClockReading now)
     {
-        // A virtual machine that is frozen stops even the clock that counts a suspend.
-        var byWallClock = now.Uncorrected.UnixMilliseconds - last.Uncorrected.UnixMilliseconds;
-        var length = TimeSpan.FromMilliseconds(
-            Math.Max(byWallClock, (now.Elapsed - last.Elapsed).TotalMilliseconds));
+        var length = MeasureGap(last, now);
         return length <= PauseMin ? this : this with
         {
             _pauses =
@@ -54,4 +76,8 @@ internal sealed record PauseHistory
 /// <param name="Start">The last reading before it.</param>
 /// <param name="End">When it ended, by the monotonic clock.</param>
 /// <param name="Length">Its length by the clock that has advanced more.</param>
-internal sealed record Pause(ClockReading Start, TimeSpan End, TimeSpan Length);
+internal sealed record Pause(ClockReading Start, TimeSpan End, TimeSpan Length)
+{
+    /// <summary>The part of its length that only the system clock shows.</summary>
+    public long UncountedMilliseconds => (long)(Length - (End - Start.Elapsed)).TotalMilliseconds;
+}

@@ -31,8 +31,7 @@ internal sealed record MemberContact
     /// <summary>Whether any member has been connected in this run.</summary>
     public bool HasMetMember => !Links.IsEmpty || !Departures.IsEmpty;
 
-    private ImmutableList<(Did Member, TimeSpan At, bool IsAnnounced)> Departures { get; init; } =
-        [];
+    private ImmutableList<Departure> Departures { get; init; } = [];
 
     private Pause? LastPause { get; init; }
 
@@ -49,7 +48,10 @@ internal sealed record MemberContact
         {
             Links = Links.Remove(down.Link),
             Departures =
-                [.. Departures.TakeLast(DeparturesMax - 1), (ended.Member, now, down.IsLeaving)],
+            [
+                .. Departures.TakeLast(DeparturesMax - 1),
+                new(ended.Member, ended.Since, now, down.IsLeaving),
+            ],
         },
         _ => this,
     };
@@ -60,6 +62,12 @@ internal sealed record MemberContact
         Links = Links.Where(link => counts(link.Value.Member)).ToImmutableDictionary(),
         Departures = Departures.FindAll(departure => counts(departure.Member)),
     };
+
+    /// <summary>Returns when a member first connected in this run; null if it has not.</summary>
+    public TimeSpan? FindFirstContact(Did member) =>
+        Links.Values.Concat(Departures.Select(departure => (departure.Member, departure.Since)))
+            .Where(link => link.Member == member)
+            .Min(link => (TimeSpan?)link.Since);
 
     private TimeSpan FindLastDeparture(bool isAnnounced) =>
         Departures.FindLast(departure => departure.IsAnnounced == isAnnounced).At;
@@ -79,4 +87,7 @@ internal sealed record MemberContact
         var shifted = lost > TimeSpan.Zero ? ResumedAt + lost : ResumedAt;
         return shifted < pause.End ? shifted : pause.End;
     }
+
+    private readonly record struct Departure(
+        Did Member, TimeSpan Since, TimeSpan At, bool IsAnnounced);
 }

@@ -44,4 +44,11 @@ internal readonly record struct LogAnchor(long Seq, long Time, uint? Check)
     public bool IsContradictedBy(LogAnchor entry) => entry.Seq == Seq
         ? !IsAt(entry)
         : entry.Seq < Seq && entry.Time > Time;
+
+    /// <summary>
+    /// Whether an earlier slot may have been written after the anchor although its time is lower,
+    /// because only the anchor was dated by a clock that is ahead of the present time.
+    /// </summary>
+    public bool MayBeOlderThan(LogAnchor entry, long now) => entry.Seq < Seq
+        && Time > now + ClockJudge.Tolerance && entry.Time <= now + ClockJudge.Tolerance;
 }

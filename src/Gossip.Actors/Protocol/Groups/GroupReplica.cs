@@ -25,7 +25,7 @@ internal sealed class GroupReplica(
     private TimeSpan _lifetime = WorkerSettings.DefaultTimeout;
     private TimeSpan _sentAt = start.Elapsed - UrgentInterval;
     private TimeSpan _askAt;
-    private TimeSpan _advancedAt = start.Elapsed;
+    private ClockReading _advancedAt = start;
     private TimeSpan _timerAt = TimeSpan.MaxValue;
     private bool _isUrgent;
 
@@ -93,7 +93,7 @@ internal sealed class GroupReplica(
         ClockReading clock, Outbox outbox)
     {
         var now = clock.Elapsed;
-        NoticePause(now);
+        RecoverIfPaused(clock);
         var before = _others.Of(status.Node);
         if (before is null && _worker is not null && status.SeenOf(self.Did) == 0
             && _worker.Queue.Handled.CountIn(status, _others.SilentSince(status.Node))
@@ -141,7 +141,7 @@ internal sealed class GroupReplica(
     public void HandleSignal(Signal signal, ClockReading clock, Outbox outbox)
     {
         var now = clock.Elapsed;
-        NoticePause(now);
+        RecoverIfPaused(clock);
         switch (signal)
         {
             case GroupSignal.Due(_, var at):
@@ -209,7 +209,7 @@ internal sealed class GroupReplica(
     public void Advance(ClockReading clock, Outbox outbox)
     {
         var now = clock.Elapsed;
-        NoticePause(now);
+        RecoverIfPaused(clock);
         _isChanged |= _others.Expire(now);
         var due = _others.NextExpiry;
         if (Memory is { } memory)
@@ -324,11 +324,12 @@ internal sealed class GroupReplica(
     /// After this process was suspended, the others may have taken its buckets, and their statuses
     /// wait unread. It must neither go on nor take them for dead.
     /// </summary>
-    private void NoticePause(TimeSpan now)
+    private void RecoverIfPaused(ClockReading now)
     {
-        if (_worker is { } worker && now - _advancedAt > worker.Settings.Timeout / 2)
+        if (_worker is { } worker
+            && PauseHistory.MeasureGap(_advancedAt, now) > worker.Settings.Timeout / 2)
         {
-            _others.Excuse(now - _advancedAt);
+            _others.Excuse(now.Elapsed - _advancedAt.Elapsed);
             worker.Claims.Renew(_others.NextVersion);
             (_isChanged, _isUrgent) = (true, true);
         }

@@ -21,6 +21,10 @@ internal sealed class AbsenceWatch(TimeSpan idleTimeout)
     /// <summary>The time after the last step from which on this node counts as paused.</summary>
     private TimeSpan _pauseLength = PauseMin;
     private TimeSpan? _resumedAt;
+    private TimeSpan _startedAt;
+
+    /// <summary>The members that have not shared the topic yet; null if none are known.</summary>
+    public AwaitedMembers? Awaited { get; set; }
 
     /// <summary>A topic must be woken this often, or it would seem to have been paused.</summary>
     public TimeSpan StepInterval => new(Math.Min(_pauseLength.Ticks / 4, idleTimeout.Ticks / 2));
@@ -34,8 +38,14 @@ internal sealed class AbsenceWatch(TimeSpan idleTimeout)
         _pauseLength = keep > PauseMin ? keep : PauseMin;
         switch (signal)
         {
+            case Signal.Started:
+                _startedAt = now.Elapsed;
+                break;
             case Signal.Subscribed { IsSubscribed: true } peer:
-                return now.Elapsed - Add(peer) > keep || wasPaused;
+                var wasAbsentSinceStart = Awaited?.Keys.Remove(peer.Did) == true
+                    && (Awaited.FindFirstContact(peer.Did) ?? now.Elapsed) - _startedAt
+                        > _pauseLength;
+                return now.Elapsed - Add(peer) > keep || wasAbsentSinceStart || wasPaused;
             case Signal.Subscribed peer:
                 _present.Remove(peer.Link);
                 break;
@@ -75,10 +85,13 @@ internal sealed class AbsenceWatch(TimeSpan idleTimeout)
         _aloneSince = _present.Count == 0 ? since : null;
     }
 
-    /// <summary>The monotonic clock stands still while a machine is suspended.</summary>
-    private TimeSpan SinceLastStep(ClockReading now) => _lastStep is not { } last
-        ? TimeSpan.Zero
-        : TimeSpan.FromMilliseconds(Math.Max(
-            (now.Elapsed - last.Elapsed).TotalMilliseconds,
-            now.UnixMilliseconds - last.UnixMilliseconds));
+    private TimeSpan SinceLastStep(ClockReading now) =>
+        PauseHistory.MeasureGap(_lastStep ?? now, now);
 }
+
+/// <summary>The cluster members that a node remembered when a topic started.</summary>
+/// <param name="Keys">Their keys.</param>
+/// <param name="FindFirstContact">
+/// Returns when one first connected. A member that only joins the topic late was not absent.
+/// </param>
+internal sealed record AwaitedMembers(HashSet<Did> Keys, Func<Did, TimeSpan?> FindFirstContact);

@@ -24,7 +24,6 @@ internal sealed class MemoryUpkeep(
     private readonly MemoryWindow _window = new(topic, delivery);
     private readonly EmptyLogs _empty = new(topic);
     private readonly VanishedSlots _vanished = new(topic, delivery, sync);
-    private readonly AbsenceWatch _absence = new(options.Times.IdleTimeout);
     private TimeSpan _timerAt = TimeSpan.MaxValue;
     private TimeSpan _sweptAt;
     private TimeSpan _wroteAt;
@@ -33,6 +32,8 @@ internal sealed class MemoryUpkeep(
 
     /// <summary>The entries that the store holds at the start.</summary>
     public ImmutableArray<Entry> Stored { private get; set; } = [];
+
+    public AbsenceWatch Absence { get; } = new(options.Times.IdleTimeout);
 
     private MemoryLimits Limits => MemoryLimits.Of(topic, options);
 
@@ -43,12 +44,12 @@ internal sealed class MemoryUpkeep(
     /// Whether pushed entries may have expired on their way. A push tells no age, so they would
     /// spread as new ones, and could even be delivered again. They are fetched instead.
     /// </summary>
-    public bool DistrustsPushes(ClockReading now) => _absence.FollowsPause(now);
+    public bool DistrustsPushes(ClockReading now) => Absence.FollowsPause(now);
 
     /// <summary>Follows every signal of the topic, after its replica has handled it.</summary>
     public void Handle(Signal signal, ClockReading now, Outbox outbox)
     {
-        if (_absence.EndsAbsence(signal, Limits.Keep, now))
+        if (Absence.EndsAbsence(signal, Limits.Keep, now))
         {
             delivery.ReportMissed(1);
         }
@@ -98,10 +99,10 @@ internal sealed class MemoryUpkeep(
     }
 
     private TimeSpan SweepInterval =>
-        _window.Bytes == 0 ? _absence.StepInterval
+        _window.Bytes == 0 ? Absence.StepInterval
         : new(Math.Min(
             Math.Max(Limits.Keep.Ticks / Steps, SweepIntervalMin.Ticks),
-            _absence.StepInterval.Ticks));
+            Absence.StepInterval.Ticks));
 
     private void Start(ClockReading now, Outbox outbox)
     {

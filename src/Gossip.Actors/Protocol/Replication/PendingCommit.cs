@@ -185,6 +185,7 @@ internal sealed class PendingCommit
             Topic = topic.Id,
             Number = number,
             Arrived = now.UnixMilliseconds,
+            Elapsed = now.Elapsed,
             Entries = [.. Entries],
             Ages = AgesAt(now),
             Logs = Logs,

@@ -109,6 +109,20 @@ public sealed class TopicReplica : IStateMachine
         init => _missed.ArePossible = value;
     }
 
+    /// <inheritdoc cref="MissedEntryReports.WasJoinedEarlier"/>
+    internal bool WasJoinedEarlier
+    {
+        get => _missed.WasJoinedEarlier;
+        init => _missed.WasJoinedEarlier = value;
+    }
+
+    /// <inheritdoc cref="AbsenceWatch.Awaited"/>
+    internal AwaitedMembers? AwaitedMembers
+    {
+        get => _memory?.Absence.Awaited;
+        init => _memory?.Absence.Awaited = value;
+    }
+
     /// <summary>Null if the stored logs can be continued without asking a peer.</summary>
     internal RollbackRisk? RollbackRisk
     {

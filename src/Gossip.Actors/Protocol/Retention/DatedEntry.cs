@@ -12,6 +12,9 @@ internal readonly record struct DatedEntry(
 {
     /// <summary>Its place in this node's order of delivery; 0 if it has none.</summary>
     public long Position { get; init; }
+
+    /// <summary>The monotonic time of its arrival, which only a store in memory keeps.</summary>
+    public TimeSpan Elapsed { get; init; }
 }
 
 /// <summary>The part of a log that retention may delete.</summary>

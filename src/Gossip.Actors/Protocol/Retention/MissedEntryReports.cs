@@ -14,6 +14,9 @@ internal sealed class MissedEntryReports(TopicState topic, bool hadDelivered)
     /// </summary>
     public Func<bool> ArePossible { get; set; } = () => false;
 
+    /// <summary>Whether an earlier run has joined the topic, and so may have had readers.</summary>
+    public bool WasJoinedEarlier { get; set; }
+
     public void Start(ClockReading now) => _startedAt = now.Elapsed;
 
     /// <summary>Removes the report from the next commit, unless readers are to get it.</summary>
@@ -32,6 +35,7 @@ internal sealed class MissedEntryReports(TopicState topic, bool hadDelivered)
     private bool HasJustJoined(ClockReading now)
     {
         var keep = topic.AppliedLimits?.Effective.Keep ?? TimeSpan.Zero;
-        return !hadDelivered && (keep == TimeSpan.Zero || now.Elapsed - _startedAt < keep);
+        return !hadDelivered && !WasJoinedEarlier
+            && (keep == TimeSpan.Zero || now.Elapsed - _startedAt < keep);
     }
 }

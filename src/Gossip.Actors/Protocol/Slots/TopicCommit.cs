@@ -161,6 +161,9 @@ public sealed record TopicCommit
     /// </summary>
     internal string? NewSubscription { get; init; }
 
+    /// <summary>The monotonic time, by which the entries of a memory topic age.</summary>
+    internal TimeSpan Elapsed { get; init; }
+
     /// <summary>Positions to skip, because a peer has revealed lost commits.</summary>
     internal SeqRange? PositionGap { get; init; }
 

@@ -70,9 +70,15 @@ internal sealed class TopicReplicaActor(
 
             // A replay would take empty positions for entries that this node has deleted.
             ReportsMissed = () => !NeedsHistory(),
+            WasJoinedEarlier = !rollbacks.IsJoinedInThisRun(topic.Id),
+            AwaitedMembers =
+                topic.Name.IsInMemory ? new([.. facts.Members.Remembered], FindFirstContact) : null,
             DeclaredLimits = facts.DeclaredLimits.GetValueOrDefault(topic.Name),
             RollbackRisk = rollbacks.RiskOf(record),
         };
+
+        TimeSpan? FindFirstContact(Did member) =>
+            facts.Contact.Read(Node.Clock.Pauses).FindFirstContact(member);
 
         // An application's own store has floors only at the beginning of a segment.
         bool NeedsHistory() =>
@@ -179,7 +185,8 @@ internal sealed class TopicReplicaActor(
         try
         {
             await new PassedWithdrawals(storage, topic.Id)
-                .RecordAsync(withdrawn, new(storage, watermarks, facts, topic.Id), default)
+                .RecordAsync(
+                    withdrawn, new(storage, watermarks, facts, topic.Id, Node.Time), default)
                 .ConfigureAwait(false);
         }
         catch (GossipException)

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Threading;
 
 namespace Gossip.Actors.Runtime;
 
@@ -10,10 +11,9 @@ internal sealed class PendingCalls
     private long _last;
     private volatile GossipException? _closed;
 
-    /// <summary>Completes when every call to a topic is answered, or at the deadline.</summary>
-    public Task IdleAsync(CancellationToken deadline) => Task
-        .WhenAll(_calls.Values.Where(c => c.To is MachineId.Topic).Select(c => c.Ended))
-        .WaitAsync(deadline);
+    /// <summary>Completes when every call to a topic is answered.</summary>
+    public Task IdleAsync() =>
+        Task.WhenAll(_calls.Values.Where(c => c.To is MachineId.Topic).Select(c => c.Ended));
 
     /// <summary>Registers a call.</summary>
     /// <param name="to">Who answers.</param>
@@ -84,9 +84,7 @@ internal sealed class PendingCalls
         public override void Fail(Exception reason)
         {
             _answer.SetException(reason);
-
-            // Marks the exception as observed, because the caller may have stopped waiting.
-            _ = Ended.Exception;
+            _ = Ended.ObserveFailure();
             ended?.Invoke(Ended);
         }
     }

@@ -1,4 +1,5 @@
 using Gossip.Actors.Storage;
+using Gossip.Actors.Threading;
 
 namespace Gossip.Actors.Runtime;
 
@@ -61,7 +62,7 @@ internal sealed class StoreAccess(IEntryStore store)
         {
             return _testWrite is { IsCompleted: false }
                 ? _testWrite
-                : _testWrite = store.TryWriteAsync(CancellationToken.None);
+                : _testWrite = store.TryWriteAsync(CancellationToken.None).ObserveFailure();
         }
     }
 }

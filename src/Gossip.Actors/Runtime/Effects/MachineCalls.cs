@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Threading;
 
 namespace Gossip.Actors.Runtime;
 
@@ -22,11 +23,9 @@ internal sealed class MachineCalls(SignalRouter router, PendingCalls calls, Stor
             from topic in router.All.Select(route => route.Id).OfType<MachineId.Topic>()
             select CallAsync<ImmutableArray<Receipt>>(
                 topic, call => new Signal.FlushPushes(topic.Id, call)));
-        await Task.WhenAny(IgnoreFailureAsync(), actorsEnded).ConfigureAwait(false);
 
         // A topic that is restarting has nothing to push.
-        async Task IgnoreFailureAsync() =>
-            await answers.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.WhenAny(answers.IgnoreFailureAsync(), actorsEnded).ConfigureAwait(false);
     }
 
     /// <summary>Runs an anti-entropy round with one peer, or with all.</summary>

@@ -94,7 +94,8 @@ internal sealed class AgeReports(NodeContext node, IEntryAgeStore? store)
         }
 
         var outages = await pending.ConfigureAwait(false);
-        return await PageAges.AddAsync(store, page, outages, now.UnixMilliseconds, node.Stopping)
+        return await PageAges.AddAsync(
+                store, page, entry => outages.AgeOf(entry, now.UnixMilliseconds), node.Stopping)
             .ConfigureAwait(false);
     }
 

@@ -42,6 +42,8 @@ internal sealed partial class RollbackWatch(NodeContext node, NodeFacts facts, I
     public void NoteJoin(TopicId topic) =>
         _joinedTopics[topic] = _storedTopics.ContainsKey(topic) || _joinedTopics.ContainsKey(topic);
 
+    public bool IsJoinedInThisRun(TopicId topic) => _joinedTopics.ContainsKey(topic);
+
     public RollbackRisk? RiskOf(TopicRecord record)
     {
         // A disk that an earlier run has used can be an image from before this topic was joined.

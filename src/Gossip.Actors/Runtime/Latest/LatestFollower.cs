@@ -1,4 +1,5 @@
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Threading;
 
 namespace Gossip.Actors.Runtime;
 
@@ -69,7 +70,7 @@ internal sealed class LatestFollower(
             }
 
             ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
-            _read = ended.Task;
+            _read = ended.Task.ObserveFailure();
         }
 
         _ = ReadAsync().ContinueWith(

@@ -4,6 +4,7 @@ using Gossip.Actors.Platform;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Remoting;
 using Gossip.Actors.Storage;
+using Gossip.Actors.Threading;
 using Gossip.Actors.Transport;
 using Microsoft.Extensions.Logging;
 
@@ -65,7 +66,7 @@ internal sealed class NodeCore : IAsyncDisposable
         var node = Context = new(setup.Self, options, setup.Clock, logger, _stopping.Token);
         Store = new RoutedStore(
             ground.Store, () => SqlPositionGaps.HighAfter(0, node.Time.GetUtcNow()),
-            () => node.Now);
+            node.Clock.MeasureAge);
         Storage = new(Store);
         Problems = new(node, () => IsStopping);
         Jobs = new(node, Problems, () => IsStopping) { Decorate = setup.Parts.DecorateJob };
@@ -505,6 +506,7 @@ internal sealed class NodeCore : IAsyncDisposable
         Problems.AddSource(Withdrawals.FindProblems);
         Problems.AddSource(() => ClockProblems.Of(Context.Clock.Judge()));
         Problems.AddSource(Gates.FindProblems);
+        Problems.AddSource(new UnconfirmedPeers(Context, Topics, Outputs.Status).FindProblems);
         Problems.AddSource(_fleetProblems.FindProblems);
         Problems.AddSource(_forgotten.FindProblems);
         Problems.AddSource(_duplicates.FindProblems);
@@ -600,28 +602,28 @@ internal sealed class NodeCore : IAsyncDisposable
         var writes = FinishWritesAsync(deadline.Token);
         await writes.WaitAsync(ShutdownHandover.WaitForWrites(_stopTimeout), Time)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await HandOverAsync(handoverDeadline.Token).WaitAsync(deadline.Token)
-            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await HandOverAsync(handoverDeadline.Token).WaitOrAbandonAsync(deadline.Token)
+            .ConfigureAwait(false);
         await writes.ConfigureAwait(false);
 
         // A member that has just connected gets the progress of the groups before the goodbye.
         await Task.WhenAny(FlushGroupsAsync(handoverDeadline.Token), _actors.Ended)
             .ConfigureAwait(false);
         _router.TellSessions(new Signal.Stopping());
-        await _connectionTable.DrainAsync().WaitAsync(deadline.Token)
-            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await _connectionTable.DrainAsync().WaitOrAbandonAsync(deadline.Token)
+            .ConfigureAwait(false);
 
         // After the sessions: a worker that has just left relies on this node's acknowledgement.
-        await ((Task)Groups.Directory.FlushAsync().WaitAsync(deadline.Token))
-            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Groups.Directory.FlushAsync().WaitOrAbandonAsync(deadline.Token)
+            .ConfigureAwait(false);
         await _stopping.CancelAsync().ConfigureAwait(false);
-        await Task.WhenAll(Conditions.Ended, _clockUpkeep.Ended).WaitAsync(deadline.Token)
-            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.WhenAll(Conditions.Ended, _clockUpkeep.Ended).WaitOrAbandonAsync(deadline.Token)
+            .ConfigureAwait(false);
 
         // A topic actor that blocks its thread would hold up its parents and its system for ever.
         await EndAsync(_actors.StopAsync(_stopTimeout)).ConfigureAwait(false);
-        await Groups.Directory.WriteLastAsync().WaitAsync(deadline.Token)
-            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Groups.Directory.WriteLastAsync().WaitOrAbandonAsync(deadline.Token)
+            .ConfigureAwait(false);
         Outputs.Dismiss();
         await EndAsync(_system.DisposeAsync().AsTask()).ConfigureAwait(false);
         await _knownPeers.Saved.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -651,16 +653,14 @@ internal sealed class NodeCore : IAsyncDisposable
         var actor = _router.ActorOf(groups);
         var (call, answer) = Outputs.Calls.Begin<bool>(groups);
         actor.Tell(new MachineActor.Awaited(new Signal.Stopping(), call), ActorRefs.NoSender);
-        await ((Task)answer).WaitAsync(deadline)
-            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await answer.WaitOrAbandonAsync(deadline).ConfigureAwait(false);
     }
 
     private async Task FinishWritesAsync(CancellationToken deadline)
     {
-        await Outputs.Calls.IdleAsync(deadline)
-            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await Calls.FlushPushesAsync(_actors.Ended).WaitAsync(deadline)
-            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Outputs.Calls.IdleAsync().WaitOrAbandonAsync(deadline).ConfigureAwait(false);
+        await Calls.FlushPushesAsync(_actors.Ended).WaitOrAbandonAsync(deadline)
+            .ConfigureAwait(false);
     }
 
     /// <summary>
@@ -670,8 +670,8 @@ internal sealed class NodeCore : IAsyncDisposable
     {
         if (MayHavePeers() || Outputs.Facts.Members.All.Length > 0)
         {
-            await Task.WhenAny(_handover.RunAsync(LosesDataAtExit, deadline), _actors.Ended)
-                .ConfigureAwait(false);
+            var handover = _handover.RunAsync(LosesDataAtExit, deadline).IgnoreFailureAsync();
+            await Task.WhenAny(handover, _actors.Ended).ConfigureAwait(false);
         }
     }
 

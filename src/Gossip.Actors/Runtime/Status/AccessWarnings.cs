@@ -1,4 +1,3 @@
-using Gossip.Actors.Diagnostics;
 using Gossip.Actors.Protocol;
 
 namespace Gossip.Actors.Runtime;
@@ -7,30 +6,18 @@ namespace Gossip.Actors.Runtime;
 internal static class AccessWarnings
 {
     public static IEnumerable<string> Of(CarriedTopics topics, NodeReadModel shown) =>
+        UnconfirmedPeers.Find(topics, shown).Select(UnconfirmedPeers.Describe)
+            .Select(problem => $"{problem.Message} {problem.Remedy}")
+            .Concat(FindOutdatedPeers(topics, shown));
+
+    private static IEnumerable<string> FindOutdatedPeers(
+        CarriedTopics topics, NodeReadModel shown) =>
         from topic in topics.Carried
-        let policy = shown.Latest<StatusView.Policy>(topic.Topic)?.Said
-        where policy is not null && (topic.HasUnconfirmed || policy.IsAnyRevocationVoid)
+        where shown.Latest<StatusView.Policy>(topic.Topic)?.Said is { IsAnyRevocationVoid: true }
         from peer in shown.Peers
-        where peer is { State: "connected", Did: not null }
-        from warning in Of(topic, policy, Did.Parse(peer.Did!), peer.HasFinalRevocations)
-        select warning;
-
-    private static IEnumerable<string> Of(
-        Signal.TopicCarried topic, PolicyView policy, Did peer, bool hasFinalRevocations)
-    {
-        if (policy.Members.Any(member => member.IsUnconfirmed && member.Did.Equals(peer)))
-        {
-            yield return $"{peer} gets no entries of '{topic.Name}' until an invited node that "
-                + "this node knew before shows the same policy. If you know that it has not been "
-                + "revoked, run: " + ShellCommand.Format(
-                    "gossip topics confirm", [topic.Name.Value, $"{peer}"]);
-        }
-
-        if (policy.IsAnyRevocationVoid && !hasFinalRevocations
-            && (topic.Readers.Allow(peer) || topic.Notices?.ContainsKey(peer) == true))
-        {
-            yield return $"{peer} needs an upgrade: its release counts a revocation or take-over "
-                + $"in '{topic.Name}' that is void, so it computes other rights.";
-        }
-    }
+        where peer is { State: "connected", Did: not null, HasFinalRevocations: false }
+        let did = Did.Parse(peer.Did!)
+        where topic.Readers.Allow(did) || topic.Notices?.ContainsKey(did) == true
+        select $"{did} needs an upgrade: its release counts a revocation or take-over "
+            + $"in '{topic.Name}' that is void, so it computes other rights.";
 }

@@ -76,7 +76,7 @@ internal sealed class MemoryLog(LogId log, SegmentLength segmentLength)
         }
     }
 
-    public void Add(Entry entry, long arrived, EntryAge age)
+    public void Add(Entry entry, long arrived, TimeSpan elapsed, EntryAge age)
     {
         var seq = entry.Header.Seq;
         var number = segmentLength.NumberOf(seq);
@@ -89,7 +89,7 @@ internal sealed class MemoryLog(LogId log, SegmentLength segmentLength)
             Newest = Math.Max(segment.Newest, arrived),
         };
         _entries.Add(seq, entry);
-        _arrivals.Add(seq, new(seq, entry.Size, arrived, arrived, age));
+        _arrivals.Add(seq, new(seq, entry.Size, arrived, arrived, age) { Elapsed = elapsed });
         if (!IsDisputed(seq))
         {
             Tally = Tally.Add(entry);

@@ -97,7 +97,7 @@ internal sealed class MemoryTopic(TopicId id, TopicName name, SegmentLength segm
         foreach (var entry in commit.Entries)
         {
             var age = commit.Ages?.GetValueOrDefault(entry.Dot) ?? default;
-            LogOf(entry.Header.Log).Add(entry, commit.Arrived, age);
+            LogOf(entry.Header.Log).Add(entry, commit.Arrived, commit.Elapsed, age);
             _byId[entry.Id] = entry;
         }
 
@@ -213,7 +213,7 @@ internal sealed class MemoryTopic(TopicId id, TopicName name, SegmentLength segm
     private IEnumerable<Entry> ByArrival =>
         from log in _logs.Values
         from entry in log.From(1)
-        orderby log.PlaceOf(entry.Dot.Seq).ArrivedAt
+        orderby log.DateOf(entry).Elapsed
         select entry;
 
     /// <summary>Removes the entries below floors that rise with these records.</summary>

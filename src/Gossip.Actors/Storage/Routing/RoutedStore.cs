@@ -12,19 +12,20 @@ internal sealed class RoutedStore : DelegatingStore, StoreFeatures.ISource
 {
     private readonly ConcurrentDictionary<TopicId, MemoryStore> _memory = new();
     private readonly Func<long> _firstPosition;
-    private readonly ForwardClock _clock;
+    private readonly Func<TimeSpan, long> _measureAge;
     private readonly StoreFeatures _features;
 
     /// <param name="durable">The node's store, which its owner disposes of.</param>
     /// <param name="firstPosition">
     /// Returns a position above all that a memory topic can have given out in an earlier process.
     /// </param>
-    /// <param name="clock">Reads the node's clocks.</param>
-    public RoutedStore(IEntryStore durable, Func<long> firstPosition, Func<ClockReading> clock)
+    /// <param name="measureAge">Returns the milliseconds since a monotonic time.</param>
+    public RoutedStore(
+        IEntryStore durable, Func<long> firstPosition, Func<TimeSpan, long> measureAge)
         : base(durable)
     {
         _firstPosition = firstPosition;
-        _clock = new(clock);
+        _measureAge = measureAge;
         _features = RoutedFeatures.Of(this, StoreFeatures.Of(durable));
     }
 
@@ -47,7 +48,7 @@ internal sealed class RoutedStore : DelegatingStore, StoreFeatures.ISource
     public Task<GossipMessage.PullResponse> AddAgesAsync(
         GossipMessage.PullResponse page, CancellationToken stop) =>
         FindInMemory(page.Topic) is { } memory
-            ? PageAges.AddAsync(memory, page, Outages.None, _clock.Read(), stop)
+            ? PageAges.AddAsync(memory, page, AgeOf, stop)
             : Task.FromResult(page);
 
     /// <summary>Drops all that a memory topic holds.</summary>
@@ -91,8 +92,7 @@ internal sealed class RoutedStore : DelegatingStore, StoreFeatures.ISource
             await PolicyCopy.SaveAsync(Inner, policy, generation, stop).ConfigureAwait(false);
         }
 
-        var dated = memory is null ? commit : commit with { Arrived = _clock.Read() };
-        await (memory ?? Inner).CommitAsync(dated, generation, stop).ConfigureAwait(false);
+        await (memory ?? Inner).CommitAsync(commit, generation, stop).ConfigureAwait(false);
     }
 
     public override async Task<Entry?> FindAsync(EntryId id, CancellationToken stop)
@@ -181,6 +181,9 @@ internal sealed class RoutedStore : DelegatingStore, StoreFeatures.ISource
 
     public override Task RemoveReaderAsync(TopicId topic, string name, CancellationToken stop) =>
         Of(topic).RemoveReaderAsync(topic, name, stop);
+
+    private EntryAge AgeOf(DatedEntry entry) =>
+        entry.AgeAtArrival.After(_measureAge(entry.Elapsed), EntryAge.Max);
 
     private IEntryStore Of(TopicId topic) => FindInMemory(topic) ?? Inner;
 

@@ -57,11 +57,12 @@ internal static class ThreadHooks
     }
 
     /// <summary>Unlike the runtime's event, this does not depend on garbage collection.</summary>
-    public static IEnumerable<Exception> FindUnobserved(SimulatedProcess process) =>
+    public static IEnumerable<(Exception Error, Type Task)> FindUnobserved(
+        SimulatedProcess process) =>
         from failure in process.TaskFailures.Distinct().Select(Traverse.Create)
         where !failure.Field<bool>("m_isHandled").Value
         from thrown in failure.Field<List<ExceptionDispatchInfo>>("m_faultExceptions").Value
-        select thrown.SourceException;
+        select (thrown.SourceException, failure.Field<Task>("m_task").Value.GetType());
 
     private static bool Enqueue(object callback)
     {

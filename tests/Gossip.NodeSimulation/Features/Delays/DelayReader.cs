@@ -17,7 +17,7 @@ internal sealed class DelayReader(DelaysFeature delays)
     public async Task FollowAsync(ScheduleHolder holder)
     {
         var instance = holder.Instance;
-        HashSet<DelayedMessage> received = [];
+        Dictionary<DelayedMessage, DateTimeOffset> received = [];
         await foreach (var delivery in instance.Node.SubscribeAsync<string>(
             DelaysFeature.Topic, new(), instance.Stopping))
         {
@@ -33,24 +33,27 @@ internal sealed class DelayReader(DelaysFeature delays)
 
     public async Task<HashSet<DelayedMessage>> ReadAllAsync(Instance instance)
     {
-        HashSet<DelayedMessage> received = [];
+        Dictionary<DelayedMessage, DateTimeOffset> received = [];
         await foreach (var delivery in instance.Node.SubscribeAsync<string>(
             DelaysFeature.Topic, new() { StopAtEnd = true }, instance.Stopping))
         {
             Receive(instance, delivery, received);
         }
 
-        return received;
+        return [.. received.Keys];
     }
 
     private DelayedMessage Receive(
-        Instance instance, Message<string> delivery, HashSet<DelayedMessage> received)
+        Instance instance, Message<string> delivery,
+        Dictionary<DelayedMessage, DateTimeOffset> received)
     {
         var message = delays.Caller.Messages[delivery.Value];
         message.ReadAt ??= World.Now;
 
         // A node hides a second copy only if it knows both authors as members, which it can forget.
-        if (!received.Add(message) && !World.Accidents.Include(FaultKinds.DiskLoss))
+        if (!received.TryAdd(message, delivery.Time)
+            && !World.Accidents.Include(FaultKinds.DiskLoss)
+            && !World.Clocks.CanSeparate(received[message], delivery.Time))
         {
             delays.Fail("duplicate", $"A reader at {instance} got {message} twice.");
         }

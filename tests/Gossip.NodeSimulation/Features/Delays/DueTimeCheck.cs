@@ -9,6 +9,9 @@ internal sealed class DueTimeCheck(DelaysFeature delays)
     /// <summary>Due times and readings of the clock are rounded to milliseconds.</summary>
     private static readonly TimeSpan Rounding = TimeSpan.FromMilliseconds(2);
 
+    /// <summary>A node looks at its clock, and stores a doubt, once in this time.</summary>
+    private static readonly TimeSpan StoringTime = TimeSpan.FromSeconds(1);
+
     private Accidents Accidents => delays.World.Accidents;
 
     public void Check(DelayedPublication publication)
@@ -56,9 +59,18 @@ internal sealed class DueTimeCheck(DelaysFeature delays)
         return error > ClockBelief.Tolerance && delays.Holders
             .TakeWhile(holder => holder != publication.By)
             .Where(publication.By.SharesDiskWith)
-            .Any(earlier => earlier.History.Samples is [.., var previous, var last]
-                && last.Clock.RawError == error && earlier.History.KnewOfError(previous.Clock));
+            .Any(earlier => CouldStoreDoubt(earlier, error));
     }
+
+    private bool CouldStoreDoubt(ScheduleHolder node, TimeSpan error) =>
+        node.History.Samples is [.., var last]
+        && node.History.Since(last.At - StoringTime) is [var first, _, ..]
+        && first.Clock.RawError == error && last.Clock.RawError == error
+        && node.History.KnewOfError(first.Clock)
+        && !Accidents.All.Any(accident =>
+            accident.Kind is FaultKinds.FullDisk or FaultKinds.SlowDisk
+            && accident.Involves(node.Machine)
+            && accident.From <= last.At && !(accident.Until < first.At));
 
     /// <summary>A node is misled if it has seen no jump, or if other clocks are wrong too.
     /// </summary>

@@ -16,6 +16,10 @@ internal sealed class CursorReader(TopicFeature topic)
     private Instance? _instance;
     private int _moves;
 
+    /// <summary>After such an entry, a node that is behind looks like one that was rolled back.
+    /// </summary>
+    private bool _hasPassedFuture;
+
     public void MoveHereIfStopped(Instance instance)
     {
         if (_instance is not { IsServing: true })
@@ -46,9 +50,11 @@ internal sealed class CursorReader(TopicFeature topic)
 
             instance.Note($"cursor passed {delivery.Value}");
             _cursor = delivery.Cursor;
+            _hasPassedFuture |= topic.World.Clocks.IsAhead(delivery.Time);
 
             // A reader that moves before two copies have met gets both.
-            if (!_inbox.Add(delivery) && topic.Identify(delivery) is { WasRetried: false } message)
+            if (!_inbox.Add(delivery) && topic.Identify(delivery) is { WasRetried: false } message
+                && !_hasPassedFuture)
             {
                 topic.CheckRepeat(message, "The reader with a cursor");
             }

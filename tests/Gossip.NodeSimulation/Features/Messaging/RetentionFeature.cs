@@ -22,6 +22,10 @@ internal sealed class RetentionFeature : TopicFeature
             },
         };
 
+    /// <summary>Each log is trimmed by itself, so a new reader can find a gap.</summary>
+    public override bool ExpectsWarning(string name, string text) =>
+        text.StartsWith($"A reader of topic '{Topic}' missed", StringComparison.Ordinal);
+
     public override async Task AuditAsync(Instance instance)
     {
         var before = Owed.ToList();

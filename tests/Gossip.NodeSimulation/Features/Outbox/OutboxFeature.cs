@@ -39,6 +39,7 @@ internal sealed class OutboxFeature : Feature
     public override void AddServices(
         Instance instance, GossipBuilder gossip, IServiceCollection services)
     {
+        _rows.WatchClockAfterStart(instance);
         var waitsForPeer = Settings.Has("acks") && World.Story.Members.Count > 1;
         services.AddDbContext<SharedDatabase>(builder => SharedDatabase.Configure(builder, World));
         services.AddGossipOutbox<SharedDatabase>(
@@ -48,11 +49,8 @@ internal sealed class OutboxFeature : Feature
             .AddProvider(new HandoverWatch(_rows.RecordHandoverTimeout)));
     }
 
-    public override void OnStarted(Instance instance)
-    {
-        instance.Start(() => _rows.WatchClockAfterStartAsync(instance));
+    public override void OnStarted(Instance instance) =>
         instance.KeepRunning("outbox reader", () => HandleMessagesAsync(instance));
-    }
 
     public override void Execute(Command step) => StartAt(step, step.Verb switch
     {
@@ -66,7 +64,7 @@ internal sealed class OutboxFeature : Feature
         await foreach (var delivery in instance.Node.SubscribeAsync<string>(
             Topic, new() { StopAtEnd = true }, instance.Stopping))
         {
-            _rows.RecordDelivery(instance, delivery.Value, received);
+            _rows.RecordDelivery(instance, delivery, received);
         }
 
         _stored[instance.Machine] = received;
@@ -137,7 +135,7 @@ internal sealed class OutboxFeature : Feature
             Topic, new(), instance.Stopping))
         {
             instance.Note($"read {delivery.Value}");
-            _rows.RecordDelivery(instance, delivery.Value, received);
+            _rows.RecordDelivery(instance, delivery, received);
             await using var scope = instance.Services.CreateAsyncScope();
             var database = scope.ServiceProvider.GetRequiredService<SharedDatabase>();
             await database.HandleOnceAsync(

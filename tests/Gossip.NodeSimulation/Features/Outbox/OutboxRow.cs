@@ -17,6 +17,9 @@ internal sealed record OutboxRow(
     /// <summary>When a later transaction canceled or replaced it.</summary>
     public TimeSpan? CanceledAt { get; set; }
 
+    /// <summary>The times of the copies that readers have got first.</summary>
+    public HashSet<DateTimeOffset> Dates { get; } = [];
+
     public bool WasHandled { get; set; }
 
     public bool MustPrecede(OutboxRow other) => Place < other.Place

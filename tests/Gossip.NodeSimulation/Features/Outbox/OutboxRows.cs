@@ -1,3 +1,5 @@
+using Gossip.Actors;
+
 namespace Gossip.NodeSimulation;
 
 /// <summary>Remembers what was committed, and checks what readers get against it.</summary>
@@ -26,15 +28,18 @@ internal sealed class OutboxRows(OutboxFeature feature)
 
     /// <summary>A clock that is wrong from the start does not jump, so only a member reveals it.
     /// </summary>
-    public async Task WatchClockAfterStartAsync(Instance instance)
+    public void WatchClockAfterStart(Instance instance)
     {
         if (IsWrong())
         {
-            await instance.DelayAsync(WitnessWait);
-            _hasBelievedWrongClock |= IsWrong() && !instance.Node.Clock.IsInDoubt;
+            World.Loop.Schedule(WitnessWait, () => instance.Process.Post(
+                () => _hasBelievedWrongClock |= IsWrong() && !IsContradicted()));
         }
 
         bool IsWrong() => instance.Machine.Hardware.ClockError.Duration() > ClockTolerance;
+
+        bool IsContradicted() => instance.IsServing && ClockBelief.Read(instance) is var clock
+            && clock.Status.IsInDoubt && clock.EarliestTime <= clock.TrueTime + ClockTolerance;
     }
 
     public void RecordHandoverTimeout()
@@ -60,8 +65,10 @@ internal sealed class OutboxRows(OutboxFeature feature)
     }
 
     /// <summary>Checks a message, and adds it to those that one reader has received.</summary>
-    public void RecordDelivery(Instance instance, string marker, List<OutboxRow> received)
+    public void RecordDelivery(
+        Instance instance, Message<string> delivery, List<OutboxRow> received)
     {
+        var marker = delivery.Value;
         if (!_rows.TryGetValue(marker, out var row))
         {
             feature.Fail("rolled-back-published", $"{instance} delivers {marker}.");
@@ -71,8 +78,10 @@ internal sealed class OutboxRows(OutboxFeature feature)
             CheckTime(row);
             CheckOrder(instance, row, received);
             received.Add(row);
+            row.Dates.Add(delivery.Time);
         }
-        else if (!World.Accidents.Include(FaultKinds.Fork))
+        else if (!World.Accidents.Include(FaultKinds.Fork)
+            && !row.Dates.Any(date => World.Clocks.CanSeparate(date, delivery.Time)))
         {
             feature.Fail("duplicate", $"A reader at {instance} got {row} twice.");
         }
@@ -85,7 +94,7 @@ internal sealed class OutboxRows(OutboxFeature feature)
             return;
         }
 
-        if (row.WasHandled && !_hasBelievedWrongClock)
+        if (row.WasHandled && !_hasBelievedWrongClock && !World.Clocks.MayHaveAgreed)
         {
             feature.Fail("handled-twice", $"The inbox did not recognize {row}.");
         }

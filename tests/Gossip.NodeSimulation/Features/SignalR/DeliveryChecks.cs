@@ -52,7 +52,8 @@ internal sealed class DeliveryChecks(Feature feature)
     public void CheckClosingByHub(Connection connection)
     {
         World.Ledger.Count(Closed);
-        if (!World.Accidents.Disturb(~FaultKinds.Clock, connection.OpenedAt, World.Now - Keep))
+        if (!World.Accidents.Disturb(~FaultKinds.Clock, connection.OpenedAt, World.Now - Keep)
+            && !World.Clocks.MayLookLikeFreeze)
         {
             feature.Fail("closed-early", $"{connection} was closed before anything could expire.");
         }

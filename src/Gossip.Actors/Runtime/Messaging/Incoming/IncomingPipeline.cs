@@ -28,11 +28,12 @@ internal sealed class IncomingPipeline(
     public TopicReader ReaderOf(TopicId topic, int pageBytes = TopicReader.DefaultPageBytes) =>
         new(storage, watermarks, topic) { PageBytes = pageBytes };
 
-    public TopicFrontiers FrontiersOf(TopicId topic) => new(storage, watermarks, facts, topic)
-    {
-        Node = GroupStatus.TagOf(node.Self.Did),
-        AreAnchorsUnderstood = AreAnchorsUnderstood,
-    };
+    public TopicFrontiers FrontiersOf(TopicId topic) =>
+        new(storage, watermarks, facts, topic, node.Time)
+        {
+            Node = GroupStatus.TagOf(node.Self.Did),
+            AreAnchorsUnderstood = AreAnchorsUnderstood,
+        };
 
     public MessageSelection SelectionOf(
         TopicId topic, ReadPolicy policy, CursorReader? cursor = null) =>

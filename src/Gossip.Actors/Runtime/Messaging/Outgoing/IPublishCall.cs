@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Threading;
 
 namespace Gossip.Actors.Runtime;
 
@@ -69,6 +70,7 @@ internal interface IPublishCall
             else
             {
                 SetException(_failure);
+                _ = Task.ObserveFailure();
             }
         }
 

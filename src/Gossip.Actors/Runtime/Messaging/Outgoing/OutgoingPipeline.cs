@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Gossip.Actors.Diagnostics;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Threading;
 
 namespace Gossip.Actors.Runtime;
 
@@ -103,7 +104,7 @@ internal sealed class OutgoingPipeline(
             }
 
             var stored = batch.HasIds
-                ? IdentifyAndCommitAsync(topic, batch, stop).WaitAsync(stop)
+                ? IdentifyAndCommitAsync(topic, batch, stop).ObserveFailure().WaitAsync(stop)
                 : CommitAsync(topic.Id, batch.Messages, batch.Options, earlyCaller, stop, stop);
             var receipts = await stored.ConfigureAwait(false);
             batch.Options.OnStored?.Invoke(receipts);

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Gossip.Actors.Diagnostics;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Storage;
+using Gossip.Actors.Threading;
 
 namespace Gossip.Actors.Runtime;
 
@@ -91,8 +92,8 @@ internal sealed class PublishKeyRecovery(
     /// <summary>Completes when no more entries are expected to come back.</summary>
     /// <exception cref="GossipException">stopped.</exception>
     public Task WaitAsync(TopicId topic, Action throwIfClosed, CancellationToken stop) =>
-        _waits.GetOrAdd(topic, id => new(() => CatchUpAsync(id, throwIfClosed))).Value
-            .WaitAsync(stop);
+        _waits.GetOrAdd(topic, id => new(() => CatchUpAsync(id, throwIfClosed).ObserveFailure()))
+            .Value.WaitAsync(stop);
 
     /// <summary>Handles a loss that a peer has revealed like one that the store has found.
     /// </summary>

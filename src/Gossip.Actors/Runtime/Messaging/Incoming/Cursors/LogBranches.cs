@@ -4,7 +4,8 @@ namespace Gossip.Actors.Runtime;
 
 /// <summary>Compares the anchors of cursors with the entries that this node has.</summary>
 internal sealed class LogBranches(
-    StoreAccess storage, DeliveryWatermarks watermarks, NodeFacts facts, TopicId topic)
+    StoreAccess storage, DeliveryWatermarks watermarks, NodeFacts facts, TopicId topic,
+    TimeProvider time)
 {
     /// <summary>A folded cursor names only the newest logs, and fewer than these.</summary>
     private const int NewestLogs = 64;
@@ -107,9 +108,10 @@ internal sealed class LogBranches(
 
         // Another branch matters only if it is delivered. A withdrawn one comes again as copies.
         var last = delivered.Within(1, anchor.Seq).Last;
+        var now = time.GetUtcNow().ToUnixTimeMilliseconds();
         return last > 0
             && await ReadAnchorAsync(new(log, last), stop).ConfigureAwait(false) is { } newest
-            && anchor.IsContradictedBy(newest)
+            && (anchor.IsContradictedBy(newest) || anchor.MayBeOlderThan(newest, now))
             ? Branch.Other
             : Branch.Unknown;
     }

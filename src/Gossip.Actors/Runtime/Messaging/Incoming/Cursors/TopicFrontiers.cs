@@ -8,7 +8,8 @@ namespace Gossip.Actors.Runtime;
 /// delivery. Each translation takes a few reads for each log, however long the logs are.
 /// </summary>
 internal sealed class TopicFrontiers(
-    StoreAccess storage, DeliveryWatermarks watermarks, NodeFacts facts, TopicId topic)
+    StoreAccess storage, DeliveryWatermarks watermarks, NodeFacts facts, TopicId topic,
+    TimeProvider time)
 {
     /// <summary>With more late entries in a log, a scan of the topic is cheaper.</summary>
     private const int LateEntriesMax = 1024;
@@ -17,7 +18,7 @@ internal sealed class TopicFrontiers(
 
     public TopicLogs Logs { get; } = facts.LogsOf(topic);
 
-    public LogBranches Branches { get; } = new(storage, watermarks, facts, topic);
+    public LogBranches Branches { get; } = new(storage, watermarks, facts, topic, time);
 
     /// <summary>Tells whether all members that this node knows can read cursors with anchors.
     /// </summary>
