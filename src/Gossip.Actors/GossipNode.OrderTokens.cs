@@ -1,3 +1,4 @@
+using Gossip.Actors.Protocol;
 using Gossip.Actors.Runtime;
 
 namespace Gossip.Actors;
@@ -47,7 +48,7 @@ public sealed partial class GossipNode
             var moved = _node.Outputs.Watermarks.NextMove(id);
             _node.Storage.ThrowIfStopping();
             var delivered = _node.Incoming.FrontiersOf(id).Delivered;
-            if (awaited.IsCoveredBy(delivered, _node.Outputs.Facts.DeliveryOf(id)))
+            if (awaited.IsCoveredBy(delivered) || IsSettledByWithdrawal(awaited, id, delivered))
             {
                 return;
             }
@@ -58,4 +59,12 @@ public sealed partial class GossipNode
             cancellationToken.ThrowIfCancellationRequested();
         }
     }
+
+    /// <summary>What a withdrawn entry followed is unknown, so the node must have caught up.
+    /// </summary>
+    private bool IsSettledByWithdrawal(
+        OrderToken token, TopicId topic, MessageFrontier delivered) =>
+        _node.Outputs.Facts.DeliveryOf(topic) is { } delivery
+        && token.WithoutWithdrawn(delivery).IsCoveredBy(delivered)
+        && !_node.Conditions.Check(topic).IsSyncing;
 }

@@ -15,18 +15,26 @@ internal sealed class WrongClocks(World world)
 
     /// <summary>Whether the clocks of two machines have had the same large error together.
     /// </summary>
-    public bool MayHaveAgreed => Faults.Any(one => Faults.Any(other =>
+    private bool HaveAgreed => Faults.Any(one => Faults.Any(other =>
         one.Command.Text("at") != other.Command.Text("at") && ErrorOf(one) == ErrorOf(other)
         && one.At <= other.At && other.At <= one.At + one.Command.Duration("for") + NoticeTime));
 
-    /// <summary>Whether a node has started with a wrong clock, and so has seen no jump.</summary>
-    public bool HasStartedWrong => _wrongStarts.Count > 0;
+    /// <summary>Whether wrong clocks can have been most of those that some node was comparing.
+    /// </summary>
+    public bool MayHaveAgreed => HaveAgreed && (world.Story.Members.Count <= 3 || FaultCount > 2
+        || world.Accidents.Include(FaultKinds.Kill));
 
     /// <summary>
     /// Whether members may have confirmed a step forward, which then looks like a frozen machine.
     /// </summary>
-    public bool MayLookLikeFreeze => MayHaveAgreed || _wrongStarts.Exists(start =>
+    public bool MayLookLikeFreeze => MayHaveAgreed
+        || (HasCorrectedStart && (world.Story.Members.Count < 3 || FaultCount > 1));
+
+    private bool HasCorrectedStart => _wrongStarts.Exists(start =>
         start.Error < TimeSpan.Zero && start.Instance.Machine.Hardware.ClockError > start.Error);
+
+    private int FaultCount =>
+        world.Story.Steps.Count(step => step.Feature is null && step.At <= world.Now);
 
     private IEnumerable<Step> Faults => world.Story.Steps.Where(step =>
         step.Command.Name == "clock" && step.At <= world.Now
@@ -47,7 +55,8 @@ internal sealed class WrongClocks(World world)
     /// </summary>
     public bool CanSeparate(DateTimeOffset one, DateTimeOffset other) =>
         (one - other).Duration() >= IdWindow
-        && (IsAhead(one) || IsAhead(other) || HasStartedWrong || MayHaveAgreed);
+        && (IsAhead(one) || IsAhead(other) || MayHaveAgreed
+            || _wrongStarts.Exists(start => start.Error.Duration() >= IdWindow));
 
     public bool IsAhead(DateTimeOffset time) => time > world.Loop.TrueTime + ClockBelief.Tolerance;
 

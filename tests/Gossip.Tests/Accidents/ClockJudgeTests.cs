@@ -66,16 +66,21 @@ public sealed class ClockJudgeTests
         Assert.Equal(Hour, _judge.Judge(At(100_000)).Correction);
     }
 
-    [Fact]
-    public void The_members_that_connect_first_do_not_decide_a_later_tie()
+    [Theory]
+    [InlineData(Hour)]
+    [InlineData(-Hour)]
+    public void A_vote_is_repeated_when_a_member_connects_but_not_when_one_leaves(long offset)
     {
-        SetWitnesses(-Hour, -Hour);
-        Assert.Equal(-Hour, _judge.Judge(At(0)).Correction);
+        SetWitnesses(offset, offset);
+        Assert.Equal(offset, _judge.Judge(At(0)).Correction);
 
-        SetWitnesses(-Hour, -Hour, 0);
+        SetWitnesses(offset, offset, 0);
+        var tie = _judge.Judge(At(0));
+        Assert.Equal((Today, true), (tie.Now, tie.IsTimeUnknown));
 
-        var verdict = _judge.Judge(At(0));
-        Assert.Equal((Today - Hour, Today), (verdict.ExpiredBy, verdict.Latest));
+        SetWitnesses(offset, offset, 0, offset);
+        SetWitnesses(offset, offset, 0);
+        Assert.Equal(offset, _judge.Judge(At(0)).Correction);
     }
 
     [Fact]

@@ -78,6 +78,8 @@ public sealed class NodeClockTests
     {
         var before = _clock.Now.Elapsed;
 
+        _source.Shift = nights * Night / 4;
+        _clock.Judge();
         _source.Shift = nights * Night;
 
         Assert.Equal(hours, MeasureHours(before));

@@ -1,5 +1,4 @@
 using Gossip.Actors.Protocol;
-using Gossip.Actors.Storage;
 using Gossip.Simulation;
 using Gossip.Tests.Protocol;
 
@@ -108,6 +107,25 @@ public sealed class MemoryReplicaTests
 
         Assert.Equal([log[0].Dot, log[4].Dot], _node.Delivered);
         Assert.Equal([0, 3], _node.Missed);
+    }
+
+    [Theory]
+    [InlineData(1, 0)]
+    [InlineData(7, 1)]
+    public void A_gap_of_an_unreachable_author_waits_for_one_pull_timeout(int seconds, int missed)
+    {
+        Entry[] log = [.. Enumerable.Range(0, 3).Select(_ => Write(_author))];
+        _node.Tell(new Signal.Subscribed(new(2), log[0].Dot.Log.Author, Topic.Id, true));
+        _node.Tell(new Signal.PeerDown(new(2), "gone"));
+        _node.Announce(log[0], log[2]);
+        _node.Pass(TimeSpan.FromMilliseconds(100));
+        Answer([]);
+
+        Pass(_node, seconds);
+        _node.Announce(log[1]);
+
+        Assert.Contains(log[2].Dot, _node.Delivered);
+        Assert.Equal(missed, _node.Missed.Sum());
     }
 
     [Theory]

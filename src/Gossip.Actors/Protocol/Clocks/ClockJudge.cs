@@ -31,6 +31,10 @@ internal sealed class ClockJudge
     /// <summary>The last origin with which a majority has agreed.</summary>
     private long? _agreedOrigin;
 
+    /// <summary>The number of witnesses when that origin was adopted; null if it was its own.
+    /// </summary>
+    private int? _adoptedAmong;
+
     private TimeSpan _jumpedAt;
     private TimeSpan _judgedAt;
 
@@ -197,16 +201,19 @@ internal sealed class ClockJudge
             ];
         if (IsMajority(supporters + 1) || _isConfirmed)
         {
-            (_agreedOrigin, _originBeforeJump) = (origin, null);
+            (_agreedOrigin, _originBeforeJump, _adoptedAmong) = (origin, null, null);
             var isVouchedFor = _hasMetWitness && !WasNeverSet(now.UnixMilliseconds);
             return new(now) { IsVouchedFor = isVouchedFor, Dissenters = dissenters };
         }
 
-        var former = _agreedOrigin ?? _originBeforeJump;
+        // The members that connect first must not decide for those that follow.
+        if (_witnesses.Length > _adoptedAmong)
+        {
+            (_agreedOrigin, _adoptedAmong) = (null, null);
+        }
 
-        // A time that this node has only adopted is no vote against a clock that others share.
-        var ownVote = supporters > 0 && _originBeforeJump is null ? null : former;
-        var elected = FindMajority(origin, ownVote);
+        var former = _agreedOrigin ?? _originBeforeJump;
+        var elected = FindMajority(origin, former);
         var measured = (elected ?? FindHub(origin))?.Sample.Origin - origin;
         var toFormer = (former - origin) ?? 0;
         var correction = measured ?? Math.Max(0, toFormer);
@@ -222,6 +229,11 @@ internal sealed class ClockJudge
 
         // The result of a vote must outlast it, because its witnesses leave one at a time.
         _agreedOrigin = elected?.Sample.Origin ?? _agreedOrigin;
+        if (elected is not null && !Agree(elected.Sample.Origin, former))
+        {
+            _adoptedAmong = _witnesses.Length;
+        }
+
         return new(now)
         {
             IsInDoubt = true,

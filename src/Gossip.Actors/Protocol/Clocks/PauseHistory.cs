@@ -15,7 +15,10 @@ internal sealed record PauseHistory
     /// <summary>A shorter gap is only the time between two beats.</summary>
     public static readonly TimeSpan PauseMin = TimeSpan.FromSeconds(1.5);
 
-    /// <summary>Each is longer than all later ones, so the list stays short.</summary>
+    /// <summary>So many of the latest pauses are always kept, because ages add them up.</summary>
+    private const int RecentMax = 16;
+
+    /// <summary>An older one stays only while it is longer than those that are added.</summary>
     private ImmutableArray<Pause> _pauses = [];
 
     /// <summary>
@@ -65,7 +68,8 @@ internal sealed record PauseHistory
         {
             _pauses =
             [
-                .. _pauses.Where(earlier => earlier.Length > length),
+                .. _pauses.SkipLast(RecentMax).Where(earlier => earlier.Length > length),
+                .. _pauses.TakeLast(RecentMax),
                 new(last, now.Elapsed, length),
             ],
         };

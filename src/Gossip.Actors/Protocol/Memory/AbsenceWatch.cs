@@ -42,9 +42,8 @@ internal sealed class AbsenceWatch(TimeSpan idleTimeout)
                 _startedAt = now.Elapsed;
                 break;
             case Signal.Subscribed { IsSubscribed: true } peer:
-                var wasAbsentSinceStart = Awaited?.Keys.Remove(peer.Did) == true
-                    && (Awaited.FindFirstContact(peer.Did) ?? now.Elapsed) - _startedAt
-                        > _pauseLength;
+                var wasAbsentSinceStart =
+                    Awaited?.Keys.Remove(peer.Did) == true && HasConnectedLate(peer.Did, now);
                 return now.Elapsed - Add(peer) > keep || wasAbsentSinceStart || wasPaused;
             case Signal.Subscribed peer:
                 _present.Remove(peer.Link);
@@ -61,6 +60,9 @@ internal sealed class AbsenceWatch(TimeSpan idleTimeout)
         return wasPaused;
     }
 
+    /// <summary>Whether a peer has vanished without announcing its end, and is not back.</summary>
+    public bool IsAbsent(Did peer) => _absentSince.ContainsKey(peer);
+
     /// <summary>Whether a frame may have waited in a socket until its entries expired.</summary>
     public bool FollowsPause(ClockReading now) =>
         SinceLastStep(now) > _pauseLength || now.Elapsed - _resumedAt < idleTimeout;
@@ -72,6 +74,12 @@ internal sealed class AbsenceWatch(TimeSpan idleTimeout)
         _present[peer.Link] = peer.Did;
         _aloneSince = null;
         return since;
+    }
+
+    private bool HasConnectedLate(Did member, ClockReading now)
+    {
+        var waited = (Awaited!.FindFirstContact(member) ?? now.Elapsed) - _startedAt;
+        return waited > _pauseLength && waited > idleTimeout;
     }
 
     private void NoteAbsent(Did peer, TimeSpan since)

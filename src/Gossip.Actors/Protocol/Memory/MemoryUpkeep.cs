@@ -135,7 +135,7 @@ internal sealed class MemoryUpkeep(
         {
             // What waits must be delivered before it expires itself.
             var patience = Math.Min(options.Times.PullTimeout.Ticks, limits.Keep.Ticks / 2);
-            _vanished.Check(new(patience), now.Elapsed);
+            _vanished.Check(new(patience), now.Elapsed, Absence.IsAbsent);
         }
 
         if (now.Elapsed - _sweptAt >= SweepInterval)

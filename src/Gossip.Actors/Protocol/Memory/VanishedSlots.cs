@@ -2,8 +2,8 @@ namespace Gossip.Actors.Protocol;
 
 /// <summary>
 /// Gives up the gaps and dependencies of a memory topic that no connected peer can serve, so that
-/// no delivery waits for an entry that has expired everywhere. Each peer is asked once. An entry
-/// that arrives after all is delivered late.
+/// no delivery waits for an entry that has expired everywhere. Each peer is asked once, unless the
+/// author is unreachable. An entry that arrives after all is delivered late.
 /// </summary>
 internal sealed class VanishedSlots(TopicState topic, Delivery delivery, TopicSync sync)
 {
@@ -19,7 +19,8 @@ internal sealed class VanishedSlots(TopicState topic, Delivery delivery, TopicSy
     /// <summary>Asks peers for what is newly missing, and gives up what none has served.</summary>
     /// <param name="patience">How long a peer that offers a slot may take to serve it.</param>
     /// <param name="now">The monotonic time.</param>
-    public void Check(TimeSpan patience, TimeSpan now)
+    /// <param name="isUnreachable">Whether the connection with an author has broken.</param>
+    public void Check(TimeSpan patience, TimeSpan now, Predicate<Did> isUnreachable)
     {
         var earlier = _waits;
         _waits = [];
@@ -30,11 +31,14 @@ internal sealed class VanishedSlots(TopicState topic, Delivery delivery, TopicSy
                 : new(missing[0], now, IntervalSet.Empty);
             var unserved = IntervalSet.Of(missing.Intersect(wait.Asked)
                 .TakeWhile(slots => !IsAwaited(log, slots)));
+
+            // When a partition ends, new entries overtake those that peers are still fetching.
+            var mayBeOnItsWay = HasGap(log) && isUnreachable(log.Author);
             if (now - wait.Since >= patience)
             {
                 GiveUp(log, missing);
             }
-            else if (unserved.Contains(wait.First.First))
+            else if (unserved.Contains(wait.First.First) && !mayBeOnItsWay)
             {
                 GiveUp(log, unserved);
             }

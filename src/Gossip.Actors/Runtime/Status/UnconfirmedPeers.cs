@@ -30,16 +30,16 @@ internal sealed class UnconfirmedPeers(NodeContext node, CarriedTopics topics, N
     {
         Topic = found.Topic.Value,
         Subject = found.Peer.ToString(),
-        Area = ProblemArea.Topic,
     };
 
     /// <summary>The next round usually confirms a peer, so only a long wait is a problem.</summary>
     public IEnumerable<NodeProblem> FindProblems()
     {
-        var now = node.Now.Elapsed;
+        var (now, times) = (node.Now.Elapsed, node.Options.Times);
+        var patience = times.CatchUpTimeout + times.RoundInterval;
         _foundAt = Find(topics, shown).Distinct()
             .ToDictionary(found => found, found => _foundAt.GetValueOrDefault(found, now));
-        return _foundAt.Where(found => now - found.Value >= node.Options.Times.CatchUpTimeout)
+        return _foundAt.Where(found => now - found.Value >= patience)
             .Select(found => Describe(found.Key));
     }
 }

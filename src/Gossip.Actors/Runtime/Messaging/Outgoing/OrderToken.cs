@@ -19,14 +19,18 @@ internal sealed class OrderToken
     public static OrderToken Parse(string text) =>
         new([.. text.Split(',', StringSplitOptions.RemoveEmptyEntries).Select(ParseItem)]);
 
+    public bool IsCoveredBy(MessageFrontier delivered) =>
+        _items.All(item => delivered.Contains(item.Log, new MessageSlot(item.Seq, 0)));
+
     /// <summary>
-    /// Whether the entries are delivered. One that a fork or a revocation has withdrawn never will
-    /// be, so the last valid entry of its log stands for it.
+    /// Replaces each entry that a fork or a revocation has withdrawn, and that is therefore never
+    /// delivered, by the last valid slot of its log.
     /// </summary>
-    public bool IsCoveredBy(MessageFrontier delivered, StatusView.Delivery? delivery) =>
-        _items.All(item => IsDelivered(delivered, item.Log, item.Seq)
-            || (delivery is not null
-                && IsDelivered(delivered, item.Log, FindLastValid(item, delivery))));
+    public OrderToken WithoutWithdrawn(StatusView.Delivery delivery) => new(
+    [
+        .. _items.Select(item => item with { Seq = FindLastValid(item, delivery) })
+            .Where(item => item.Seq > 0),
+    ]);
 
     /// <summary>Returns the text of a token that also stands for some receipts.</summary>
     public async Task<string> ExtendAsync(
@@ -49,9 +53,6 @@ internal sealed class OrderToken
             needed.OrderByDescending(item => item.Seq).DistinctBy(item => item.Log)
                 .Select(item => $"{item.Entry}.{item.Log}.{item.Seq}"));
     }
-
-    private static bool IsDelivered(MessageFrontier delivered, LogKey log, long seq) =>
-        seq == 0 || delivered.Contains(log, new MessageSlot(seq, 0));
 
     private static long FindLastValid(Item item, StatusView.Delivery delivery) => delivery.Closures
         .Select(closure => new Dot(closure.Log, closure.Slot)).Concat(delivery.Revoked)
