@@ -35,6 +35,12 @@ public sealed partial class GossipNode
     /// <summary>All peers that this node knows, connected or not, with their reputation.</summary>
     public ImmutableArray<PeerView> Peers() => _node.PeerAdministration.Peers;
 
+    /// <inheritdoc cref="Packages.MetPeers.Of"/>
+    internal IEnumerable<string> ListMetPeers() =>
+        _node.Outputs.Status.Latest<StatusView.Peers>() is { } peers
+            ? peers.Connected.Concat(peers.Absent).Select(peer => $"{peer.Did}")
+            : [];
+
     /// <summary>Returns the DIDs of the connected peers that replicate a topic.</summary>
     /// <exception cref="GossipException">topic-unknown.</exception>
     public IReadOnlyList<string> ConnectedPeersOf(string topic) =>

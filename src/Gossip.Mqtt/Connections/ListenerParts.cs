@@ -66,7 +66,8 @@ internal sealed class ListenerParts
         _queueSaver = new(context, Messages, queues, Records, steps);
         Queues = new(context, topic.Values.Topic, Messages, queues, _queueSaver);
         Shared = SharedSubscriptions.Create(context, topic.Values.Topic, peers, memory);
-        Directory = new(context, Records, Clients, Roster, Quota, Silence, peers);
+        Salvaged = new(context, Records, Exchanges);
+        Directory = new(context, Records, Clients, Roster, Quota, Silence, peers, Salvaged);
         Settler = new(context, Records, Wills, Directory, Clients, Silence, Gate, steps);
         _undated = new(context, Records, Directory, steps);
         _upkeep = new(Clients, Records, Live, Pauses);
@@ -122,6 +123,8 @@ internal sealed class ListenerParts
     public SessionGate Gate { get; }
 
     public ExchangeStore Exchanges { get; }
+
+    public SalvagedRecords Salvaged { get; }
 
     public RecordQuota Quota { get; }
 
@@ -191,7 +194,7 @@ internal sealed class ListenerParts
             Repeat("follow the sessions", retry, Directory.RunAsync),
             Repeat("read replaced sessions", retry, Directory.FollowLosersAsync),
             Repeat("read earlier replaced sessions", retry, Directory.ReadLosersOnceAsync),
-            Repeat("save salvaged sessions", PauseWatch.TickInterval, Directory.SaveSalvagedAsync),
+            Repeat("save salvaged sessions", PauseWatch.TickInterval, Salvaged.SaveAsync),
             Repeat(
                 "delete replaced amendments", tick,
                 _ => Directory.DeleteReplacedAsync(Gate.Opened.IsCompleted, stop)),

@@ -49,10 +49,11 @@ internal sealed class SessionLifecycle(ListenerParts parts, SessionHandover.Tick
             await parts.Records.FindSalvagedAsync(terms.Client, stop).ConfigureAwait(false);
         if (_resumed is not null && salvaged is not null)
         {
-            _resumed = await MergeAsync(_resumed, salvaged, stop).ConfigureAwait(false);
+            _resumed = await MergeAsync(_resumed, salvaged, reach, stop).ConfigureAwait(false);
         }
 
         var session = await CreateAsync(terms, previous, reach, stop).ConfigureAwait(false);
+        session.MergedVersion = salvaged?.Version ?? 0;
         _claim.Session = session;
         parts.Handover.Establish(ticket, session.Record.Connection);
         try
@@ -130,9 +131,10 @@ internal sealed class SessionLifecycle(ListenerParts parts, SessionHandover.Tick
     }
 
     private async Task<SessionRecord> MergeAsync(
-        SessionRecord resumed, SessionRecord salvaged, CancellationToken stop)
+        SessionRecord resumed, SessionRecord salvaged, Reach reach, CancellationToken stop)
     {
-        var (merged, cursors) = SessionFork.Merge(resumed, salvaged);
+        var (merged, cursors) =
+            SessionFork.Merge(resumed, salvaged, awaitsOthers: reach != Reach.Complete);
         var empty = resumed with { Subscriptions = [], Exchanges = null };
         if (merged.Subscriptions.Length > resumed.Subscriptions.Length
             && !new RecordRoom(parts.Context.Node.PayloadLimit, empty).Fits(merged.Subscriptions))

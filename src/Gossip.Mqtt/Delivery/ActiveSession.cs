@@ -32,6 +32,9 @@ internal sealed class ActiveSession(
     /// <summary>Guards <see cref="State"/>. Take no other lock while holding it.</summary>
     public Lock Gate { get; } = new();
 
+    /// <summary>The version of the salvaged record that it has taken over, or 0.</summary>
+    public long MergedVersion { get; set; }
+
     public Session State => state;
 
     public ConnectionControl Control => control;
@@ -137,7 +140,7 @@ internal sealed class ActiveSession(
     /// <summary>Ends the connection if its next one would get further subscriptions.</summary>
     public void ReconnectIfItLacks(SessionRecord salvaged)
     {
-        if (first.IsPersistent
+        if (first.IsPersistent && salvaged.Version > MergedVersion
             && SessionFork.FindMissing(state.Subscriptions.All, _fork, salvaged) is [_, ..])
         {
             control.RequestReconnect("It has subscriptions at a node that was unreachable.");

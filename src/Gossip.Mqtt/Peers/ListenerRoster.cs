@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using Gossip.Actors;
+using Gossip.Actors.Packages;
 using Gossip.Mqtt.Storage;
 using Gossip.Mqtt.Telemetry;
 
@@ -265,7 +266,7 @@ internal sealed class ListenerRoster(ListenerContext context, ListenerTopic topi
         var entries = Select(entry => entry is not { Run: null, IsAnnounced: true, HasMet: true });
         var listed = entries.TrueForAll(entry => connected.Contains(entry.Node))
             ? connected
-            : [.. connected, .. context.Node.Peers().Select(peer => peer.Did).OfType<string>()];
+            : [.. connected, .. ListKnownPeers()];
         List<string> forgotten = [];
         using var scope = _gate.EnterScope();
         NoteReplicas(connected);
@@ -285,6 +286,9 @@ internal sealed class ListenerRoster(ListenerContext context, ListenerTopic topi
 
         return forgotten;
     }
+
+    private IEnumerable<string> ListKnownPeers() => context.Node.Peers()
+        .Select(peer => peer.Did).OfType<string>().Concat(MetPeers.Of(context.Node));
 
     private Task<PublishReceipt> WriteAsync(string node, long? run, CancellationToken stop)
     {

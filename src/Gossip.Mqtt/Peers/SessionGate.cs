@@ -28,8 +28,10 @@ internal sealed class SessionGate(ListenerContext context, PeerWatch peers, Irre
             && status?.Condition is TopicCondition.CatchingUp or TopicCondition.WaitingForPolicy;
 
         // Unlike the other listeners' announcements, their logs do not expire in an old backup.
-        _isRestoredAmongOthers = context.Node.IsRestored
-            && status?.Rows.Any(row => row.Log.Author != context.Node.Did) == true;
+        // The rows appear only a moment after the start.
+        var logs = status?.Rows.Select(row => row.Log).Concat(status.Clock.Components.Keys) ?? [];
+        _isRestoredAmongOthers =
+            context.Node.IsRestored && logs.Any(log => log.Author != context.Node.Did);
         if (hasCaughtUp || !(isFirstWait || _isRestoredAmongOthers))
         {
             _opened.SetResult();

@@ -64,22 +64,33 @@ internal sealed record SessionFork(long Version)
     }
 
     /// <summary>
-    /// Chooses the one salvaged record that a client keeps: the later one, unless only the earlier
-    /// one has subscriptions to add.
+    /// Combines two salvaged records, because a client keeps only one. Returns null if the later
+    /// one is enough. The cursor of the result must cover only what both of theirs cover.
     /// </summary>
-    public static SessionRecord Prefer(SessionRecord found, SessionRecord kept)
-    {
-        var (earlier, later) = kept.Version > found.Version ? (found, kept) : (kept, found);
-        var losesSubscriptions =
-            later.Fork is null && earlier.Fork is not null && !later.IsOfSameConnection(earlier);
-        return losesSubscriptions ? earlier : later;
-    }
+    public static SessionRecord? Unite(SessionRecord earlier, SessionRecord later) =>
+        earlier.Fork is null || later.IsOfSameConnection(earlier)
+            ? null
+            : DateAfter(later, later.Version) with
+            {
+                Fork = earlier.Fork,
+                HasUsedQos2 = earlier.HasUsedQos2 || later.HasUsedQos2,
+                Subscriptions = later.Fork is null
+                    ? earlier.Subscriptions
+                    : Combine(later.Subscriptions, [.. earlier.Subscriptions], start: null),
+            };
+
+    /// <summary>Lets a salvaged record replace a stored version, and also its deletion.</summary>
+    public static SessionRecord DateAfter(SessionRecord salvaged, long version) =>
+        salvaged with { Connection = version + 2, Writes = 0, IsSettled = false };
 
     /// <summary>Adds the subscriptions of a salvaged record to the record that is resumed.
     /// </summary>
+    /// <param name="resumed">The record that is resumed.</param>
+    /// <param name="salvaged">The salvaged record.</param>
+    /// <param name="awaitsOthers">Whether an unreachable listener may have a third record.</param>
     /// <returns>The record, and how the salvaged cursor counts for it.</returns>
     public static (SessionRecord Record, CursorMerge Cursors) Merge(
-        SessionRecord resumed, SessionRecord salvaged)
+        SessionRecord resumed, SessionRecord salvaged, bool awaitsOthers)
     {
         var exchanges = resumed.Exchanges;
         if (salvaged.Exchanges is { IsComplete: true } && exchanges is not null)
@@ -107,9 +118,11 @@ internal sealed record SessionFork(long Version)
             return (merged, servesAll ? CursorMerge.Union : CursorMerge.None);
         }
 
+        // A start that covers nothing still tells the next merge that the filter was made again.
+        var start = awaitsOthers ? new SubscriptionStart(Cursor: "") : null;
         merged = merged.WithoutOutbound() with
         {
-            Subscriptions = Combine(resumed.Subscriptions, missing),
+            Subscriptions = Combine(resumed.Subscriptions, missing, start),
             Cursor = servesAll ? salvaged.Cursor : resumed.Cursor,
         };
         return (merged, servesAll ? CursorMerge.None : CursorMerge.Intersection);
@@ -150,14 +163,15 @@ internal sealed record SessionFork(long Version)
         && start.Cursor != other.Start?.Cursor;
 
     /// <summary>
-    /// A filter that both sides have keeps the later options. It loses its start, because either
-    /// side's start can cover messages for which the other side was waiting.
+    /// A filter that both sides have keeps the later options. It gets the given start, because
+    /// either side's start can cover messages for which the other side was waiting.
     /// </summary>
     private static ImmutableArray<ClientSubscription> Combine(
-        ImmutableArray<ClientSubscription> own, ClientSubscription[] missing)
+        ImmutableArray<ClientSubscription> own, ClientSubscription[] missing,
+        SubscriptionStart? start)
     {
         var filters = missing.Select(s => s.Filter).ToHashSet();
-        var kept = own.Select(s => filters.Contains(s.Filter) ? s with { Start = null } : s);
+        var kept = own.Select(s => filters.Contains(s.Filter) ? s with { Start = start } : s);
 
         // The times of another listener mean nothing to the one that wrote this record.
         var added = missing.ExceptBy(own.Select(s => s.Filter), s => s.Filter)

@@ -58,6 +58,9 @@ internal sealed class SessionStore(ListenerContext context, ListenerTopic topic)
             ? SessionRecordFormat.TryDecode(value.Value[1..])
             : null;
 
+    public static bool IsRecordKey(string key) =>
+        key.StartsWith(RecordPrefix, StringComparison.Ordinal);
+
     /// <summary>Returns the key of the record that a key amends, or null.</summary>
     public static string? KeyAmendedBy(string key) =>
         key.StartsWith(AmendmentPrefix, StringComparison.Ordinal)
@@ -129,6 +132,10 @@ internal sealed class SessionStore(ListenerContext context, ListenerTopic topic)
     /// <summary>Returns what a record from an unreachable node has to add to a session.</summary>
     public async Task<SessionRecord?> FindSalvagedAsync(ClientKey client, CancellationToken stop) =>
         SalvagedIn(await topic.Values.GetAsync(SalvageKeyOf(client), stop).ConfigureAwait(false));
+
+    /// <summary>Returns the version of a client's salvaged record or of its deletion.</summary>
+    public ValueTask<long?> FindSalvagedVersionAsync(ClientKey client, CancellationToken stop) =>
+        topic.Values.GetVersionAsync(SalvageKeyOf(client), stop);
 
     /// <summary>Returns the node that wrote a client's record, and its listener's heartbeat.
     /// </summary>

@@ -11,7 +11,7 @@ namespace Gossip.Mqtt.Upkeep;
 /// <summary>Follows the records of all nodes, and closes the connections that they end.</summary>
 internal sealed class SessionDirectory(
     ListenerContext context, SessionStore store, ClientRegistry clients, ListenerRoster roster,
-    RecordQuota quota, ListenerSilence silence, PeerWatch peers)
+    RecordQuota quota, ListenerSilence silence, PeerWatch peers, SalvagedRecords salvagedRecords)
 {
     private readonly ConcurrentDictionary<string, Known> _records = new();
 
@@ -19,8 +19,11 @@ internal sealed class SessionDirectory(
     private readonly ConcurrentDictionary<string, SessionAmendment> _amendments = new();
     private readonly ClientIdIndex _ids = new();
 
-    /// <summary>What replaced records had to add to their sessions, until it is stored.</summary>
-    private readonly ConcurrentDictionary<string, SessionRecord> _salvaged = new();
+    /// <summary>
+    /// The forked records as of the write that <see cref="FollowLosersAsync"/> has reached. The
+    /// other records can be ahead of that write or behind it.
+    /// </summary>
+    private readonly ConcurrentDictionary<string, SessionRecord> _forks = new();
 
     private bool _hasReadLosers;
 
@@ -100,16 +103,22 @@ internal sealed class SessionDirectory(
         await foreach (var (key, value) in writes.ConfigureAwait(false))
         {
             var amended = SessionStore.KeyAmendedBy(key);
-            if (_records.GetValueOrDefault(amended ?? key) is not { Whole.Fork: not null } winner)
+            var winner = FindForked(amended ?? key);
+            var isNeeded = winner is not null || SessionStore.IsRecordKey(key);
+            if (!isNeeded || await DecodeWriteAsync(amended, value, stop).ConfigureAwait(false)
+                is not { } record)
             {
                 continue;
             }
 
-            var record = await DecodeWriteAsync(amended, value, stop).ConfigureAwait(false);
-            if (record is not null && record.Listener != context.Id
-                && record.Version < winner.Whole.Version)
+            if (record.Listener != context.Id && record.Version < winner?.Version)
             {
-                Salvage(amended ?? key, record, winner.Record);
+                salvagedRecords.Add(record, winner);
+            }
+
+            if (amended is null)
+            {
+                TrackFork(key, record);
             }
         }
     }
@@ -133,32 +142,6 @@ internal sealed class SessionDirectory(
         ? Task.CompletedTask
         : store.DeleteReplacedAsync(
             _amendments.Values, () => isGateOpen && peers.MayDeleteUnused(), stop);
-
-    /// <summary>Stores what the clients' next connections take over from replaced records.
-    /// </summary>
-    public async Task SaveSalvagedAsync(CancellationToken stop)
-    {
-        if (_salvaged.ToArray() is [_, ..] pending)
-        {
-            List<SessionRecord> needed = [];
-            foreach (var (_, record) in pending)
-            {
-                var stored =
-                    await store.FindSalvagedAsync(record.Client, stop).ConfigureAwait(false);
-                if (stored is null || ReferenceEquals(SessionFork.Prefer(record, stored), record))
-                {
-                    needed.Add(record);
-                }
-            }
-
-            if (needed.Count > 0)
-            {
-                await store.SaveSalvagedAsync(needed, stop).ConfigureAwait(false);
-            }
-
-            Array.ForEach(pending, pair => _salvaged.TryRemove(pair));
-        }
-    }
 
     private static void Reconcile(ActiveSession session, SessionRecord stored)
     {
@@ -198,33 +181,39 @@ internal sealed class SessionDirectory(
             }
             else if (decided.Contains(recordKey) && record.Version < winner.Version)
             {
-                Salvage(recordKey, record, winner);
+                salvagedRecords.Add(record, winner);
             }
         }
     }
 
     private async Task<SessionRecord?> DecodeWriteAsync(
-        string? amendedKey, byte[] bytes, CancellationToken stop) => amendedKey is null
-        ? SessionRecordFormat.TryDecode(bytes)
-        : await CompleteLoserAsync(amendedKey, bytes, stop).ConfigureAwait(false);
+        string? amendedKey, byte[] bytes, CancellationToken stop) =>
+        amendedKey is null ? SessionRecordFormat.TryDecode(bytes)
+        : SessionAmendment.TryDecode(bytes) is { } amendment
+            ? await salvagedRecords.CompleteAsync(amendment, stop).ConfigureAwait(false)
+        : null;
 
-    /// <summary>
-    /// Applies a late amendment to its salvaged record. If there is none, the winner already has
-    /// the subscriptions of that record.
-    /// </summary>
-    private async Task<SessionRecord?> CompleteLoserAsync(
-        string key, byte[] bytes, CancellationToken stop)
+    private SessionRecord? FindForked(string key) =>
+        _records.GetValueOrDefault(key) is { Whole.Fork: not null } known
+            ? known.Record
+            : _forks.GetValueOrDefault(key);
+
+    /// <summary>A record that loses when it arrives has never been the winner here.</summary>
+    private void TrackFork(string key, SessionRecord record)
     {
-        if (SessionAmendment.TryDecode(bytes) is not { } amendment)
+        if (record.Version < _forks.GetValueOrDefault(key)?.Version)
         {
-            return null;
+            return;
         }
 
-        var salvaged = _salvaged.GetValueOrDefault(key)
-            ?? await store.FindSalvagedAsync(amendment.Record.Client, stop).ConfigureAwait(false);
-        return salvaged?.IsOfSameConnection(amendment.Record) == true
-            ? (amendment with { Base = 0 }).ApplyTo(salvaged)
-            : amendment.Record;
+        if (record.Fork is null)
+        {
+            _forks.TryRemove(key, out _);
+        }
+        else if (!(record.Version < _records.GetValueOrDefault(key)?.Whole.Version))
+        {
+            _forks[key] = record;
+        }
     }
 
     /// <summary>A record keeps a deleted amendment, because its successor may come later.</summary>
@@ -255,17 +244,9 @@ internal sealed class SessionDirectory(
         }
     }
 
-    private void Salvage(string key, SessionRecord loser, SessionRecord winner)
-    {
-        if (SessionFork.Salvage(loser, winner) is { } salvaged
-            && loser.CanResumeAt(context.ExpiredBy))
-        {
-            _salvaged.AddOrUpdate(key, salvaged, (_, other) => SessionFork.Prefer(salvaged, other));
-        }
-    }
-
     private void RemoveRecord(string key)
     {
+        _forks.TryRemove(key, out _);
         if (Forget(key) is { } removed)
         {
             clients.Find(removed.Client)?.Session?.RequestSave();
@@ -291,7 +272,7 @@ internal sealed class SessionDirectory(
 
         if (_records.GetValueOrDefault(key) is { } replaced)
         {
-            Salvage(key, replaced.Record, record);
+            salvagedRecords.Add(replaced.Record, record);
         }
 
         if (record.IsOpen || record.IsPersistent)

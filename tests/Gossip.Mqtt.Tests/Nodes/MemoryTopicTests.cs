@@ -40,8 +40,8 @@ public sealed class MemoryTopicTests
     [Fact]
     public async Task A_flow_stores_nothing_for_persistent_sessions()
     {
-        // Heartbeats are written whether or not messages flow.
-        var options = All with { NodeTimeout = TimeSpan.FromHours(1) };
+        // Heartbeats, and the handover after a pause, are written whether or not messages flow.
+        var options = All with { NodeTimeout = TimeSpan.FromHours(1), FindLastPause = () => null };
         await using var brokers = await StartAsync(options);
         RawClient[] subscribers =
         [

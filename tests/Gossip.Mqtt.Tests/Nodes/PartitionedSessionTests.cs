@@ -1,3 +1,4 @@
+using Gossip.Mqtt.Sessions;
 using Gossip.Mqtt.Storage;
 using Gossip.Tests;
 using MQTTnet.Packets;
@@ -34,6 +35,49 @@ public sealed class PartitionedSessionTests
         }
 
         await resumed.ExpectTextsAsync("left", "right");
+    }
+
+    [Fact]
+    public async Task A_listener_that_only_dials_in_is_not_forgotten_in_a_partition()
+    {
+        await using var brokers = await Brokers.StartAsync(2);
+        var (node, roster) = (brokers.Cluster[0].Node, brokers[0].Parts.Roster);
+        await Brokers.UntilAsync(() => roster.RecentlyConnected is [_]);
+        await brokers.PartitionAsync();
+        await Brokers.UntilAsync(() => node.Peers().All(peer => peer.State != "connected"));
+
+        await roster.CheckAsync(default);
+
+        var records = await node.OpenLatestAsync("mqtt.clients");
+        var announcement = await records.GetAsync($"node/{brokers.Cluster[1].Node.Did}");
+        Assert.False(announcement!.Value.IsEmpty);
+    }
+
+    [Fact]
+    public async Task A_record_is_salvaged_although_the_directory_lacks_its_winner()
+    {
+        await using var brokers = await Brokers.StartAsync(1);
+        var parts = brokers[0].Parts;
+        await brokers[0].DisposeAsync();
+        using var stop = new CancellationTokenSource();
+        var following = parts.Directory.FollowLosersAsync(stop.Token);
+        var empty = new SessionRecord(new("", "s"), 1, 100_000) { Expiry = TimeSpan.FromHours(1) };
+        var loser = empty with { Subscriptions = [new("left", 1)] };
+        var winner = empty with { Listener = 2, Connection = 200_000, Fork = new(0) };
+        SessionRecord? salvaged = null;
+
+        await Brokers.UntilAsync(async () =>
+        {
+            await parts.Records.SaveAsync([winner], default);
+            await parts.Records.SaveAsync([loser], default);
+            await parts.Salvaged.SaveAsync(default);
+            salvaged = await parts.Records.FindSalvagedAsync(loser.Client, default);
+            return salvaged is not null;
+        });
+
+        Assert.Equal("left", Assert.Single(salvaged!.Subscriptions).Filter);
+        await stop.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => following);
     }
 
     [Fact]

@@ -22,13 +22,21 @@ public sealed class SalvageTests
         Assert.NotNull(SessionFork.Salvage(Loser, winner));
     }
 
-    [Fact]
-    public void A_record_with_subscriptions_to_add_is_kept_before_a_later_one_without()
+    [Theory]
+    [InlineData(false, "a")]
+    [InlineData(true, "a b")]
+    public void A_later_record_does_not_displace_the_subscriptions_that_an_earlier_one_adds(
+        bool addsOwn, string filters)
     {
-        var withSubscriptions = Loser with { Fork = new(Version: 1) };
+        var earlier = Loser with { Fork = new(Version: 1), Subscriptions = [new("a", 1)] };
+        var later = Parent with { Fork = addsOwn ? new(1) : null, Subscriptions = [new("b", 1)] };
 
-        Assert.Same(withSubscriptions, SessionFork.Prefer(Parent, withSubscriptions));
-        Assert.Same(Parent, SessionFork.Prefer(Parent, Loser));
+        var united = SessionFork.Unite(earlier, later)!;
+
+        var missing = SessionFork.FindMissing([], null, united);
+        Assert.Equal(filters.Split(' '), missing.Select(s => s.Filter).Order());
+        Assert.True(united.Version > later.Version + 1);
+        Assert.Null(SessionFork.Unite(Loser, later));
     }
 
     private static SessionRecord Record(long listener, long connection) =>

@@ -1,0 +1,9 @@
+namespace Gossip.Actors.Packages;
+
+/// <summary>Tells a package which peers may return. The list for people omits some of them.
+/// </summary>
+internal static class MetPeers
+{
+    /// <summary>Lists the peers of this run that have been neither removed nor replaced.</summary>
+    public static IEnumerable<string> Of(GossipNode node) => node.ListMetPeers();
+}
