@@ -49,7 +49,7 @@ internal sealed class SessionLifecycle(ListenerParts parts, SessionHandover.Tick
             await parts.Records.FindSalvagedAsync(terms.Client, stop).ConfigureAwait(false);
         if (_resumed is not null && salvaged is not null)
         {
-            _resumed = await MergeAsync(_resumed, salvaged, reach, stop).ConfigureAwait(false);
+            _resumed = await MergeAsync(_resumed, salvaged, stop).ConfigureAwait(false);
         }
 
         var session = await CreateAsync(terms, previous, reach, stop).ConfigureAwait(false);
@@ -131,10 +131,10 @@ internal sealed class SessionLifecycle(ListenerParts parts, SessionHandover.Tick
     }
 
     private async Task<SessionRecord> MergeAsync(
-        SessionRecord resumed, SessionRecord salvaged, Reach reach, CancellationToken stop)
+        SessionRecord resumed, SessionRecord salvaged, CancellationToken stop)
     {
-        var (merged, cursors) =
-            SessionFork.Merge(resumed, salvaged, awaitsOthers: reach != Reach.Complete);
+        var awaitsOthers = parts.Roster.Serving.Count > 1 || parts.Peers.Check();
+        var (merged, cursors) = SessionFork.Merge(resumed, salvaged, awaitsOthers);
         var empty = resumed with { Subscriptions = [], Exchanges = null };
         if (merged.Subscriptions.Length > resumed.Subscriptions.Length
             && !new RecordRoom(parts.Context.Node.PayloadLimit, empty).Fits(merged.Subscriptions))
@@ -215,9 +215,11 @@ internal sealed class SessionLifecycle(ListenerParts parts, SessionHandover.Tick
         ActiveSession session, SessionRecord? salvaged, CancellationToken stop)
     {
         var terms = session.Terms;
-        await parts.Records
-            .SaveForAnswerAsync(session.NextRecord(parts.Live.Place), salvaged, stop)
-            .ConfigureAwait(false);
+        var record = session.NextRecord(parts.Live.Place);
+
+        // A clean start also discards the records that other nodes are still salvaging.
+        var discarded = terms.IsCleanStart && salvaged is not null ? record : salvaged;
+        await parts.Records.SaveForAnswerAsync(record, discarded, stop).ConfigureAwait(false);
         MqttRefusalException.ThrowIf(
             await IsSupersededAsync(session, stop).ConfigureAwait(false),
             Reason.SessionTakenOver, "It has a later connection to another node.");

@@ -12,6 +12,10 @@ internal sealed record SessionFork(long Version)
     /// <summary>Keeps a record small if a client uses ever new filters.</summary>
     private const int RemovedCharactersMax = 2048;
 
+    /// <summary>The listener of a united record, which no connection continues as a whole.
+    /// </summary>
+    private const long SeveralListeners = 0;
+
     /// <summary>What a session's cursor must cover after a merge.</summary>
     public enum CursorMerge
     {
@@ -57,7 +61,9 @@ internal sealed record SessionFork(long Version)
             return null;
         }
 
-        var salvaged = loser with { Fork = new(fork.Version), Will = null };
+        // A clean start or a complete handover replaces all that came before it.
+        var parent = loser.Fork?.Parent ?? loser.Connection;
+        var salvaged = loser with { Fork = new(fork.Version) { Parent = parent }, Will = null };
         return FindMissing(winner.Subscriptions, fork, salvaged) is [_, ..]
             ? salvaged with { Subscriptions = [.. fork.Keep(loser.Subscriptions)] }
             : salvaged with { Fork = null };
@@ -68,11 +74,12 @@ internal sealed record SessionFork(long Version)
     /// one is enough. The cursor of the result must cover only what both of theirs cover.
     /// </summary>
     public static SessionRecord? Unite(SessionRecord earlier, SessionRecord later) =>
-        earlier.Fork is null || later.IsOfSameConnection(earlier)
+        earlier.Fork is null || Replaces(later, earlier)
             ? null
-            : DateAfter(later, later.Version) with
+            : DateAfter(later, Math.Max(earlier.Version, later.Version)) with
             {
-                Fork = earlier.Fork,
+                Listener = SeveralListeners,
+                Fork = new(earlier.Fork.Version),
                 HasUsedQos2 = earlier.HasUsedQos2 || later.HasUsedQos2,
                 Subscriptions = later.Fork is null
                     ? earlier.Subscriptions
@@ -87,7 +94,7 @@ internal sealed record SessionFork(long Version)
     /// </summary>
     /// <param name="resumed">The record that is resumed.</param>
     /// <param name="salvaged">The salvaged record.</param>
-    /// <param name="awaitsOthers">Whether an unreachable listener may have a third record.</param>
+    /// <param name="awaitsOthers">Whether another listener may have a third record.</param>
     /// <returns>The record, and how the salvaged cursor counts for it.</returns>
     public static (SessionRecord Record, CursorMerge Cursors) Merge(
         SessionRecord resumed, SessionRecord salvaged, bool awaitsOthers)
@@ -155,6 +162,19 @@ internal sealed record SessionFork(long Version)
 
     private IEnumerable<ClientSubscription> Keep(IEnumerable<ClientSubscription> subscriptions) =>
         subscriptions.Where(subscription => !Removed.Contains(subscription.Filter));
+
+    /// <summary>Whether a salvaged record was written in the knowledge of an earlier one.</summary>
+    private static bool Replaces(SessionRecord later, SessionRecord earlier)
+    {
+        if (later is not { Fork.Parent: var parent, Listener: not SeveralListeners })
+        {
+            return later.IsOfSameConnection(earlier);
+        }
+
+        var continuesSide = earlier.Listener != SeveralListeners
+            && (later.Listener == earlier.Listener || earlier.IsContinuedAt(parent));
+        return continuesSide || parent == later.Connection;
+    }
 
     /// <summary>Whether a subscription has skipped messages for which its twin was waiting.
     /// </summary>

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Gossip.Mqtt.Sessions;
 using Gossip.Mqtt.Storage;
 using Gossip.Mqtt.Topics;
+using Gossip.Mqtt.Wire;
 
 namespace Gossip.Mqtt.Upkeep;
 
@@ -12,17 +13,17 @@ namespace Gossip.Mqtt.Upkeep;
 internal sealed class SalvagedRecords(
     ListenerContext context, SessionStore store, ExchangeStore exchanges)
 {
-    private readonly ConcurrentDictionary<(ClientKey, long Connection), SessionRecord> _unsaved =
-        new();
+    private readonly ConcurrentDictionary<(ClientKey, long Connection), Unsaved> _unsaved = new();
 
     public void Add(SessionRecord loser, SessionRecord winner)
     {
         if (SessionFork.Salvage(loser, winner) is { } salvaged
             && loser.CanResumeAt(context.ExpiredBy))
         {
+            var found = new Unsaved(salvaged, winner.Version);
             _unsaved.AddOrUpdate(
-                (loser.Client, loser.Connection), salvaged,
-                (_, other) => other.Version > salvaged.Version ? other : salvaged);
+                (loser.Client, loser.Connection), found,
+                (_, other) => other.Record.Version > salvaged.Version ? other : found);
         }
     }
 
@@ -34,7 +35,7 @@ internal sealed class SalvagedRecords(
         SessionAmendment amendment, CancellationToken stop)
     {
         var record = amendment.Record;
-        var salvaged = _unsaved.GetValueOrDefault((record.Client, record.Connection))
+        var salvaged = _unsaved.GetValueOrDefault((record.Client, record.Connection))?.Record
             ?? await store.FindSalvagedAsync(record.Client, stop).ConfigureAwait(false);
         return salvaged?.IsOfSameConnection(record) == true
             ? (amendment with { Base = 0 }).ApplyTo(salvaged)
@@ -45,20 +46,26 @@ internal sealed class SalvagedRecords(
     {
         var pending = _unsaved.ToArray();
         List<SessionRecord> changed = [];
-        foreach (var records in pending.GroupBy(pair => pair.Value.Client, pair => pair.Value))
+        foreach (var found in pending.GroupBy(pair => pair.Value.Record.Client, pair => pair.Value))
         {
-            var stored = await store.FindSalvagedAsync(records.Key, stop).ConfigureAwait(false);
-            var united = stored;
-            foreach (var record in records.OrderBy(record => record.Version))
+            var stored = await store.FindSalvagedAsync(found.Key, stop).ConfigureAwait(false);
+            var records = found.Select(each => each.Record).Prepend(stored).OfType<SessionRecord>()
+                .OrderBy(record => record.Version).ToList();
+            var united = records[0];
+            foreach (var record in records.Skip(1))
             {
-                united = united is null
-                    ? await RaiseAboveDeletionAsync(record, stop).ConfigureAwait(false)
-                    : await UniteAsync(record, united, stop).ConfigureAwait(false);
+                united = await UniteAsync(united, record, stop).ConfigureAwait(false);
+            }
+
+            if (stored is null)
+            {
+                var winner = found.Max(each => each.WinnerVersion);
+                united = await RaiseAboveDeletionAsync(united, winner, stop).ConfigureAwait(false);
             }
 
             if (!ReferenceEquals(united, stored))
             {
-                changed.Add(united!);
+                changed.Add(united);
             }
         }
 
@@ -71,11 +78,18 @@ internal sealed class SalvagedRecords(
     }
 
     private async Task<SessionRecord> UniteAsync(
-        SessionRecord found, SessionRecord kept, CancellationToken stop)
+        SessionRecord earlier, SessionRecord later, CancellationToken stop)
     {
-        var (earlier, later) = kept.Version > found.Version ? (found, kept) : (kept, found);
         if (SessionFork.Unite(earlier, later) is not { } united)
         {
+            return later;
+        }
+
+        if (!store.Measure(united).Fits)
+        {
+            context.Reports.ReportRefusal(
+                later.Client, Reason.QuotaExceeded,
+                "Its subscriptions at several unreachable nodes do not fit into one record.");
             return later;
         }
 
@@ -85,22 +99,17 @@ internal sealed class SalvagedRecords(
     }
 
     /// <summary>
-    /// The session may have taken over a later record from another side of the partition. The
-    /// deletion of that one must not hide subscriptions that the session still lacks.
+    /// The session may have taken over a later record from another side of the partition, whose
+    /// deletion must not hide this one. A deletion above the winner has ended the whole session.
     /// </summary>
     private async Task<SessionRecord> RaiseAboveDeletionAsync(
-        SessionRecord record, CancellationToken stop)
-    {
-        var version =
-            await store.FindSalvagedVersionAsync(record.Client, stop).ConfigureAwait(false);
-        if (version is not { } deleted || deleted < record.Version || record.IsContinuedAt(deleted))
-        {
-            return record;
-        }
-
-        var current = await store.FindAsync(record.Client, stop).ConfigureAwait(false);
-        return current is not null && SessionFork.Salvage(record, current)?.Fork is not null
+        SessionRecord record, long winner, CancellationToken stop) =>
+        record.Fork is not null
+        && await store.FindSalvagedVersionAsync(record.Client, stop).ConfigureAwait(false)
+            is { } deleted
+        && deleted > record.Version && deleted < winner && !record.IsContinuedAt(deleted)
             ? SessionFork.DateAfter(record, deleted)
             : record;
-    }
+
+    private sealed record Unsaved(SessionRecord Record, long WinnerVersion);
 }

@@ -39,6 +39,22 @@ public sealed class SalvageTests
         Assert.Null(SessionFork.Unite(Loser, later));
     }
 
+    [Fact]
+    public void A_later_connection_on_the_same_side_replaces_an_earlier_one()
+    {
+        var winner = Record(listener: 9, connection: 900_000_000) with { Fork = new(Version: 1) };
+        var first = Loser with { Fork = new(Version: 1), Subscriptions = [new("a", 1)] };
+        var next = first with { Listener = 8, Connection = 800_000_000 };
+
+        Assert.NotNull(UniteWithFirst(next));
+        Assert.Null(UniteWithFirst(next with { Listener = first.Listener }));
+        Assert.Null(UniteWithFirst(next with { Fork = new(1) { Parent = first.Version } }));
+        Assert.Null(UniteWithFirst(next with { Fork = null }));
+
+        SessionRecord? UniteWithFirst(SessionRecord later) => SessionFork.Unite(
+            SessionFork.Salvage(first, winner)!, SessionFork.Salvage(later, winner)!);
+    }
+
     private static SessionRecord Record(long listener, long connection) =>
         new(new("", "device"), listener, connection) { Expiry = TimeSpan.FromHours(1) };
 }

@@ -129,6 +129,8 @@ internal sealed class ClockJudge
                let sample = new ClockSample(vote.Offset, origin + vote.Offset, now.Elapsed)
                select new ClockWitness(vote.Did, Name: null, sample, vote.IsHub),
         ];
+        var wasAdopted = doubt is { BeforeJump: null, Agreed: { } agreed } && !Agree(agreed, 0);
+        _adoptedAmong = wasAdopted ? _witnesses.Length : null;
         _isOutvoted = !_witnesses.IsEmpty
             && JudgeByVote(now, OriginOf(now)) is { IsInDoubt: true, IsTimeUnknown: false };
     }
