@@ -1,4 +1,5 @@
 using Gossip.Actors;
+using Gossip.Actors.Protocol;
 using Gossip.Tests.Nodes;
 using static Gossip.Tests.Fleets.SiteValuesChecks;
 using static Gossip.Tests.Nodes.HubAndSites;
@@ -128,8 +129,11 @@ public sealed class FleetAccidentTests : IAsyncLifetime
         await UntilAsync(() => site.Status().Problems.IsEmpty, "the site is healthy");
     }
 
-    [Fact]
-    public async Task A_topic_that_a_restored_hub_has_founded_again_is_merged_into_the_first()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_topic_that_a_restored_hub_has_founded_again_is_merged_into_the_first(
+        bool isConfigured)
     {
         await _cluster.StopAsync(await StartHubAsync());
         Copy("hub", "restored");
@@ -143,6 +147,8 @@ public sealed class FleetAccidentTests : IAsyncLifetime
         await hub.Fleet.AddAsync("oslo", [$"{site.Did}"]);
         await hub.PublishAsync(Oslo, "command");
         await hub.PublishAsync(FleetTopics.Common, "prices");
+        var second = hub.Find(TopicName.Of("site/oslo", hub.Did))!.Value;
+        await RestartIfConfiguredAsync();
 
         site = await _cluster.StartSiteAsync("oslo", hub);
 
@@ -154,6 +160,19 @@ public sealed class FleetAccidentTests : IAsyncLifetime
         await UntilAsync(
             () => hub.Status().Problems.IsEmpty && site.Status().Problems.IsEmpty,
             "no node has a problem");
+        await RestartIfConfiguredAsync();
+        Assert.NotEqual(second.Id, hub.Find(second.Name)!.Value.Id);
+
+        async Task RestartIfConfiguredAsync()
+        {
+            if (isConfigured)
+            {
+                await _cluster.StopAsync(hub);
+                hub = await _cluster.StartHubAsync(
+                    "restored",
+                    options => options with { Listen = _hubAddress, Topics = [second] });
+            }
+        }
     }
 
     [Fact]

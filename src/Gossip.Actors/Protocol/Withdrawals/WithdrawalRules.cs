@@ -21,13 +21,14 @@ internal static class WithdrawalRules
 
     /// <summary>
     /// Whether a message may be published again without an operator. An old write of a latest value
-    /// may not, because the deletion that replaced it can be forgotten by now.
+    /// may not, because the deletion that replaced it can be forgotten by now. An old deletion
+    /// may, because it keeps its version and so removes nothing newer.
     /// </summary>
     /// <param name="message">A message that a fork has withdrawn.</param>
     /// <param name="oldestWrite">The time in Unix milliseconds since which deletions are kept.
     /// </param>
     public static bool IsSafeToRepublish(Payload message, long oldestWrite) =>
-        message.HeaderOf(LatestHeaders.Key) is null
+        message.HeaderOf(LatestHeaders.Key) is null || KeyedWrite.IsDeletionIn(message)
         || (long.TryParse(
                 message.HeaderOf(LatestHeaders.Version), NumberStyles.None,
                 CultureInfo.InvariantCulture, out var version)

@@ -157,7 +157,11 @@ internal sealed class TopicAdministration(
         ImmutableArray<TopicRef> remembered, IEnumerable<TopicRef> builtIn, CancellationToken stop)
     {
         var known = remembered.ToHashSet();
-        var configured = _labels.ToJoin(remembered);
+
+        // The settings can still name a topic that has given its name to an earlier one.
+        var replaced = remembered.Where(topic => TopicAliases.IsReplaced(topic.Name))
+            .Select(topic => topic.Id).ToHashSet();
+        var configured = _labels.ToJoin(remembered).Where(topic => !replaced.Contains(topic.Id));
         TopicRef[] all = [.. remembered.Concat(configured).Concat(builtIn).Distinct()];
         var (carried, toldAt) = (0, node.Now.Elapsed);
         foreach (var some in all.Chunk(TopicsAtOnce))
@@ -256,9 +260,8 @@ internal sealed class TopicAdministration(
         var isFirst = report.Policy
             .Any(entry => entry.Header.IsFounding && entry.Header.Time > offered.FoundedAt);
         return isWanted && isFirst && storage.Features.TopicRemoval is not null
-            && !node.Options.Topics.Any(configured => configured.Id == second.Id)
-                ? TopicAliases.ForReturned(offered.Topic, second)
-                : null;
+            ? TopicAliases.ForReturned(offered.Topic, second)
+            : null;
     }
 
     private async Task TakeBackAsync(OfferedTopic former, PolicyTerms terms, CancellationToken stop)

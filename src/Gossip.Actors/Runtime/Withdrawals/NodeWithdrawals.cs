@@ -71,10 +71,12 @@ internal sealed class NodeWithdrawals(
     {
         var (topic, author, cause, messages) = withdrawal;
         var isFork = cause == WithdrawalCause.Fork;
+        var isOfSchedules = CompanionTopics.SourceOfSchedules(new(topic)) is not null;
         return new(
             NodeProblemCodes.MessagesWithdrawn,
             $"Topic '{topic}' has withdrawn messages of {author} that readers do not get "
             + $"({messages}). "
+            + (isOfSchedules ? "They schedule or cancel delayed messages. " : "")
             + (isFork
                 ? "That node signed two histories, as after the restore of a snapshot."
                 : "That node was revoked or replaced before the topic's owner had them."),
