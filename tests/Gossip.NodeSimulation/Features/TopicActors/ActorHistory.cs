@@ -94,13 +94,21 @@ internal sealed class ActorHistory(ActorsFeature feature, Machine machine, int d
         }
 
         // An entry counts as handled only once its output is stored.
-        if (!isReplaying && _handled.Contains(change)
+        if (!isReplaying && _handled.Contains(change) && !MayHaveLostOutput(change)
             && !World.Accidents.Include(FaultKinds.Kill | FaultKinds.Hindrance, machine)
             && !World.Accidents.Include(FaultKinds.Fork))
         {
             feature.Fail("replay-not-marked", $"{machine} handles {change.Marker} as new again.");
         }
     }
+
+    /// <summary>
+    /// A node whose key is older than its store holds output back until it has recovered its
+    /// publish keys from its peers. A shutdown cannot wait for a peer that does not answer.
+    /// </summary>
+    private bool MayHaveLostOutput(Change change) => change == _handled.Last()
+        && (disk > 0 || World.Story.Sites.Count > 0)
+        && World.Accidents.Include(FaultKinds.Stop, machine);
 
     /// <summary>Several nodes can publish a withdrawn message again, each with a new id.</summary>
     private void CheckRepeats(IReadOnlyList<Change> state)
