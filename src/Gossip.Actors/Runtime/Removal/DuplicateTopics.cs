@@ -139,8 +139,9 @@ internal sealed class DuplicateTopics(
         await AddMembersAsync(first, second, stop).ConfigureAwait(false);
         var hasCaughtUp = _inUse.ContainsKey(second.Id)
             || facts.HoldingsOf(first.Id)?.Copies.Any(copy => copy.FetchedAsOf is not null) == true;
-        if (!hasCaughtUp || !await TryRevokeOthersAsync(first, second, stop).ConfigureAwait(false)
-            || _inUse.ContainsKey(second.Id))
+        var hasRightMembers = hasCaughtUp && (HasOwnerMovedOn(first, second)
+            || await TryRevokeOthersAsync(first, second, stop).ConfigureAwait(false));
+        if (!hasRightMembers || _inUse.ContainsKey(second.Id))
         {
             return;
         }
@@ -234,8 +235,7 @@ internal sealed class DuplicateTopics(
             return false;
         }
 
-        var others = MembersOf(topic).ExceptBy(MembersOf(other).Select(RightOf), RightOf)
-            .Select(member => member.Did).Where(did => did != owner).Distinct().ToList();
+        var others = FindOthers(topic, other, owner);
         foreach (var did in facts.Policies.Of(topic.Id)?.Owner == node.Self.Did ? others : [])
         {
             await administration.GovernAsync(topic.Name, new PolicyCommand.Revoke(did), stop)
@@ -244,6 +244,37 @@ internal sealed class DuplicateTopics(
 
         return others.Count == 0;
     }
+
+    /// <summary>
+    /// After its own merge, the owner invites nodes only to the first topic. A node that merges
+    /// later must not wait for their revocation. If it is one of them, it cannot compare at all,
+    /// because it no longer gets the policy of the second topic.
+    /// </summary>
+    private bool HasOwnerMovedOn(TopicRef first, TopicRef second)
+    {
+        var self = node.Self.Did;
+        if (facts.Policies.Of(second.Id)?.Owner is not { } owner || owner == self
+            || facts.Policies.Of(first.Id)?.Owner == self)
+        {
+            return false;
+        }
+
+        var foundedAt = topics.ReportOf(second.Id).Policy
+            .FirstOrDefault(entry => entry.Header.IsFounding)?.Header.Time;
+        var invitedSince = topics.ReportOf(first.Id).Policy
+            .Where(entry => entry.Header.Statement is null && entry.Header.Time > foundedAt)
+            .Select(entry => PolicyEntry.Of(entry).Grantee).ToHashSet();
+        var others = FindOthers(first, second, owner);
+        return others.Contains(self)
+            ? invitedSince.Contains(self)
+            : others.TrueForAll(invitedSince.Contains);
+    }
+
+    private List<Did> FindOthers(TopicRef topic, TopicRef other, Did owner) =>
+    [
+        .. MembersOf(topic).ExceptBy(MembersOf(other).Select(RightOf), RightOf)
+            .Select(member => member.Did).Where(did => did != owner).Distinct(),
+    ];
 
     private List<MemberView> MembersOf(TopicRef topic) =>
         [.. facts.Policies.Of(topic.Id)?.Members ?? []];
