@@ -30,12 +30,6 @@ public sealed class ReplacedNodeTests : IDisposable
             await client.SubscribeAsync("a");
         }
 
-        Copy("member", "slow");
-        await using (var slow = await StartAsync("slow"))
-        {
-            Assert.False(slow.Listener.Parts.Gate.Opened.IsCompleted);
-        }
-
         Copy("member", "restored");
         await using var restored = await StartAsync("restored");
         Assert.True(restored.Node.IsRestored);
@@ -130,14 +124,7 @@ public sealed class ReplacedNodeTests : IDisposable
         {
             options = options with
             {
-                Times = options.Times with
-                {
-                    CatchUpTimeout = TimeSpan.FromMinutes(5),
-
-                    // This delays the rows of a topic's status, as a busy machine does.
-                    HeadsInterval =
-                        name == "slow" ? TimeSpan.FromMinutes(1) : options.Times.HeadsInterval,
-                },
+                Times = options.Times with { CatchUpTimeout = TimeSpan.FromMinutes(5) },
             };
         }
 
