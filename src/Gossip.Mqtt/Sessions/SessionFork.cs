@@ -12,9 +12,9 @@ internal sealed record SessionFork(long Version)
     /// <summary>Keeps a record small if a client uses ever new filters.</summary>
     private const int RemovedCharactersMax = 2048;
 
-    /// <summary>The listener of a united record, which no connection continues as a whole.
+    /// <summary>The listener of a united or raised record, whose version shows no order of writes.
     /// </summary>
-    private const long SeveralListeners = 0;
+    private const long NoListener = 0;
 
     /// <summary>What a session's cursor must cover after a merge.</summary>
     public enum CursorMerge
@@ -78,7 +78,6 @@ internal sealed record SessionFork(long Version)
             ? null
             : DateAfter(later, Math.Max(earlier.Version, later.Version)) with
             {
-                Listener = SeveralListeners,
                 Fork = new(earlier.Fork.Version),
                 HasUsedQos2 = earlier.HasUsedQos2 || later.HasUsedQos2,
                 Subscriptions = later.Fork is null
@@ -87,8 +86,13 @@ internal sealed record SessionFork(long Version)
             };
 
     /// <summary>Lets a salvaged record replace a stored version, and also its deletion.</summary>
-    public static SessionRecord DateAfter(SessionRecord salvaged, long version) =>
-        salvaged with { Connection = version + 2, Writes = 0, IsSettled = false };
+    public static SessionRecord DateAfter(SessionRecord salvaged, long version) => salvaged with
+    {
+        Listener = NoListener,
+        Connection = version + 2,
+        Writes = 0,
+        IsSettled = false,
+    };
 
     /// <summary>Adds the subscriptions of a salvaged record to the record that is resumed.
     /// </summary>
@@ -166,12 +170,12 @@ internal sealed record SessionFork(long Version)
     /// <summary>Whether a salvaged record was written in the knowledge of an earlier one.</summary>
     private static bool Replaces(SessionRecord later, SessionRecord earlier)
     {
-        if (later is not { Fork.Parent: var parent, Listener: not SeveralListeners })
+        if (later is not { Fork.Parent: var parent, Listener: not NoListener })
         {
             return later.IsOfSameConnection(earlier);
         }
 
-        var continuesSide = earlier.Listener != SeveralListeners
+        var continuesSide = earlier.Listener != NoListener
             && (later.Listener == earlier.Listener || earlier.IsContinuedAt(parent));
         return continuesSide || parent == later.Connection;
     }

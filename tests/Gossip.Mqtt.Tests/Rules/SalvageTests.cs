@@ -55,6 +55,18 @@ public sealed class SalvageTests
             SessionFork.Salvage(first, winner)!, SessionFork.Salvage(later, winner)!);
     }
 
+    [Fact]
+    public void A_raised_record_does_not_displace_a_later_write_of_its_connection()
+    {
+        var first = Loser with { Fork = new(Version: 1), Subscriptions = [new("a", 1)] };
+        var next = first with { Writes = 1, Subscriptions = [new("a", 1), new("b", 1)] };
+
+        var united = SessionFork.Unite(next, SessionFork.DateAfter(first, Parent.Version));
+
+        Assert.NotNull(united);
+        Assert.Equal(["a", "b"], united.Subscriptions.Select(s => s.Filter));
+    }
+
     private static SessionRecord Record(long listener, long connection) =>
         new(new("", "device"), listener, connection) { Expiry = TimeSpan.FromHours(1) };
 }
