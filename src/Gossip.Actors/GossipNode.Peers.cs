@@ -32,6 +32,8 @@ public sealed partial class GossipNode
 
     internal Transport.ITransport PeerTransport => _node.PeerTransport;
 
+    internal MemberContact Contact => _node.Outputs.Facts.Contact.Read(NodeClock.Pauses);
+
     /// <summary>All peers that this node knows, connected or not, with their reputation.</summary>
     public ImmutableArray<PeerView> Peers() => _node.PeerAdministration.Peers;
 

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Gossip.Actors.Packages;
 using Gossip.Mqtt.Telemetry;
 
 namespace Gossip.Mqtt.Storage;
@@ -21,6 +22,7 @@ internal sealed class PeerWatch(ListenerContext context, IrreversibleSteps steps
     private readonly ConcurrentDictionary<string, bool> _direct = new();
     private readonly long _startedAt = context.Time.GetTimestamp();
     private long _lastDoubt;
+    private long _lastLossTicks = MetPeers.FindLastLoss(context.Node).Ticks;
     private volatile bool _awaitsUnmetPeers;
 
     /// <summary>The number of checks that have found a peer absent.</summary>
@@ -142,6 +144,13 @@ internal sealed class PeerWatch(ListenerContext context, IrreversibleSteps steps
     /// <summary>Looks for absent peers, and returns whether there is one.</summary>
     public bool Check()
     {
+        var lastLoss = MetPeers.FindLastLoss(context.Node).Ticks;
+        if (lastLoss != Volatile.Read(ref _lastLossTicks))
+        {
+            NoteDoubt();
+            Volatile.Write(ref _lastLossTicks, lastLoss);
+        }
+
         var connected = context.Node.ConnectedPeersOf(context.Options.ClientsTopic).ToList();
         connected.ForEach(Expect);
         connected.ForEach(did => _direct.TryAdd(did, true));

@@ -1,6 +1,7 @@
 using Gossip.Actors;
 using Gossip.Mqtt.Delivery;
 using Gossip.Mqtt.Sessions;
+using Gossip.Mqtt.Storage;
 using Gossip.Mqtt.Upkeep;
 using Gossip.Tests;
 using MQTTnet.Packets;
@@ -91,6 +92,21 @@ public sealed class SharedEndTests
         await node.Groups.ResetAsync("mqtt", group, StartAt.Now);
 
         await (await brokers.ConnectAsync(0, "unknown")).ExpectTextsAsync("skipped");
+    }
+
+    [Fact]
+    public async Task A_partition_between_two_checks_postpones_the_deletion_of_gaps()
+    {
+        await using var brokers = await Brokers.StartAsync(2);
+        var parts = brokers[1].Parts;
+        var peers = new PeerWatch(parts.Context, parts.Steps);
+        await Brokers.UntilAsync(peers.MayDeleteUnused);
+
+        await brokers.PartitionAsync();
+        await brokers.HealAsync();
+        await Brokers.UntilAsync(parts.Steps.AreAllowedByClock);
+
+        Assert.False(peers.MayDeleteUnused());
     }
 
     [Fact]
