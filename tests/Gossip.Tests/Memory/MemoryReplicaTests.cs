@@ -129,6 +129,29 @@ public sealed class MemoryReplicaTests
     }
 
     [Theory]
+    [InlineData(20, 0)]
+    [InlineData(31, 1)]
+    public void A_gap_waits_for_an_answer_that_a_slow_link_delays(int seconds, int missed)
+    {
+        Entry[] log = [.. Enumerable.Range(0, 3).Select(_ => Write(_author))];
+        _node.Announce(log[0], log[2]);
+        _node.Pass(TimeSpan.FromMilliseconds(100));
+        var request = _node.Told.OfType<Signal.Send>().Select(sent => sent.Message)
+            .OfType<GossipMessage.PullRequest>().Single();
+
+        for (var i = 0; i < seconds; i++)
+        {
+            _node.Tell(new Signal.PullDelayed(Topic.Id, Peer, request.Request));
+            Pass(_node, seconds: 1);
+        }
+
+        Answer([log[1]]);
+
+        Assert.Contains(log[2].Dot, _node.Delivered);
+        Assert.Equal(missed, _node.Missed.Sum());
+    }
+
+    [Theory]
     [InlineData(true)]
     [InlineData(false)]
     public void A_dependency_that_is_gone_is_skipped_even_if_the_peer_never_answers(bool answers)

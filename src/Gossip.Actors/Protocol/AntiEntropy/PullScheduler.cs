@@ -204,6 +204,12 @@ internal sealed class PullScheduler(TopicState topic, GossipOptions options, Lan
         || (!IsPassedOver(s.Key) && s.Value.Offers.TryGetValue(log, out var offered)
             && !offered.Intersect(slots).IsEmpty));
 
+    /// <summary>Whether a request for any of these slots began before a time and is still running.
+    /// </summary>
+    public bool HasRequestFromBefore(TimeSpan time, LogId log, IntervalSet slots) => _offers
+        .SelectMany(offers => offers.Pipeline.Running)
+        .Any(pull => pull.Began < time && pull.Overlaps([WantedEntries.EntriesOf(log, slots)]));
+
     /// <summary>The highest slot of a log that peers offer, and where this one is requested.
     /// </summary>
     public (long Offered, Link? Asked) Trace(Dot dot) => (

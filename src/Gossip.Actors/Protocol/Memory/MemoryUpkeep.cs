@@ -134,8 +134,8 @@ internal sealed class MemoryUpkeep(
         if (_vanished.IsAnyMissing)
         {
             // What waits must be delivered before it expires itself.
-            var patience = Math.Min(options.Times.PullTimeout.Ticks, limits.Keep.Ticks / 2);
-            _vanished.Check(new(patience), now.Elapsed, Absence.IsAbsent);
+            var waitMax = limits.Keep / 2;
+            _vanished.Check(options.Times.PullTimeout, waitMax, now.Elapsed, Absence.IsAbsent);
         }
 
         if (now.Elapsed - _sweptAt >= SweepInterval)

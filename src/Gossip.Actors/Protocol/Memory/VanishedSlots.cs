@@ -17,10 +17,15 @@ internal sealed class VanishedSlots(TopicState topic, Delivery delivery, TopicSy
     public void Note(IEnumerable<LogId> changed) => _withGaps.UnionWith(changed.Where(HasGap));
 
     /// <summary>Asks peers for what is newly missing, and gives up what none has served.</summary>
-    /// <param name="patience">How long a peer that offers a slot may take to serve it.</param>
+    /// <param name="patience">
+    /// How long a peer that offers a slot may take to serve it. A request from that time is awaited
+    /// until its own deadline, which a slow link extends.
+    /// </param>
+    /// <param name="waitMax">How long a slot is awaited at most.</param>
     /// <param name="now">The monotonic time.</param>
     /// <param name="isUnreachable">Whether the connection with an author has broken.</param>
-    public void Check(TimeSpan patience, TimeSpan now, Predicate<Did> isUnreachable)
+    public void Check(
+        TimeSpan patience, TimeSpan waitMax, TimeSpan now, Predicate<Did> isUnreachable)
     {
         var earlier = _waits;
         _waits = [];
@@ -34,7 +39,10 @@ internal sealed class VanishedSlots(TopicState topic, Delivery delivery, TopicSy
 
             // When a partition ends, new entries overtake those that peers are still fetching.
             var mayBeOnItsWay = HasGap(log) && isUnreachable(log.Author);
-            if (now - wait.Since >= patience)
+            var deadline = wait.Since + patience;
+            var isOverdue = now >= deadline
+                && !sync.Pulls.HasRequestFromBefore(deadline, log, IntervalSet.Of(wait.First));
+            if (isOverdue || now - wait.Since >= waitMax)
             {
                 GiveUp(log, missing);
             }
