@@ -35,6 +35,9 @@ internal sealed class OutboxClock(Outbox outbox)
     /// </summary>
     public bool AwaitsWitness => _sample is null && Clocks.AwaitsWitness(outbox.Node);
 
+    /// <summary>Whether the database has shown its clock.</summary>
+    public bool IsFromDatabase => _sample is not null;
+
     /// <summary>The earliest time that any clock shows, by which old records are deleted.</summary>
     public long Earliest => Math.Min(DueBy, LocalNow);
 

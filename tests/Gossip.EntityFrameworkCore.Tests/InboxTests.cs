@@ -129,7 +129,8 @@ public sealed class InboxTests(PostgresServer server) : DatabaseTests(server)
     public async Task Only_old_records_are_deleted(Provider provider)
     {
         await using var shop = await CreateShopAsync(provider);
-        var app = shop.Add();
+        var clock = new ShiftedClock();
+        var app = shop.Add(services: provider == Provider.Sqlite ? clock.AddTo : null);
         await using var db = app.Open();
         foreach (var (consumer, days) in new[] { ("old", 31), ("recent", 29) })
         {
@@ -142,7 +143,13 @@ public sealed class InboxTests(PostgresServer server) : DatabaseTests(server)
 
         await app.StartAsync();
         await Cluster.UntilAsync(
-            async () => await db.Set<InboxRecord>().CountAsync() < 2, () => "Both are left.");
+            async () =>
+            {
+                // SQLite has no clock, so the instance first lets its own run for a minute.
+                clock.Skip(TimeSpan.FromSeconds(10));
+                return await db.Set<InboxRecord>().CountAsync() < 2;
+            },
+            () => "Both are left.");
         Assert.Equal("recent", (await db.Set<InboxRecord>().SingleAsync()).Consumer);
     }
 

@@ -10,8 +10,16 @@ internal sealed class InboxCleaner(Outbox outbox)
 
     private static readonly TimeSpan Interval = TimeSpan.FromMinutes(1);
 
+    /// <summary>A time server corrects a machine's clock within this time after a boot.</summary>
+    private static readonly TimeSpan SettlingTime = TimeSpan.FromMinutes(1);
+
+    private static readonly TimeSpan SettlingCheckInterval = TimeSpan.FromSeconds(1);
+
+    private long _startedAt;
+
     public async Task RunAsync(CancellationToken stop)
     {
+        _startedAt = outbox.Time.GetTimestamp();
         while (outbox.Options.InboxRetention != Timeout.InfiniteTimeSpan)
         {
             try
@@ -34,11 +42,7 @@ internal sealed class InboxCleaner(Outbox outbox)
     private async Task<bool> DeleteAsync(DbContext db, CancellationToken stop)
     {
         await outbox.Clock.CompareAsync(db, stop).ConfigureAwait(false);
-        if (outbox.Clock.AwaitsWitness)
-        {
-            return false;
-        }
-
+        await WaitForSettledClockAsync(stop).ConfigureAwait(false);
         var limit = outbox.Clock.Earliest - (long)outbox.Options.InboxRetention.TotalMilliseconds;
         var last = await db.Rows<InboxRecord>().Where(record => record.HandledAt < limit)
             .OrderBy(record => record.HandledAt).Take(RecordsPerStatement)
@@ -46,5 +50,17 @@ internal sealed class InboxCleaner(Outbox outbox)
         return last is { } time
             && await db.DeleteRecordsUpToAsync(time, stop).ConfigureAwait(false)
                 >= RecordsPerStatement;
+    }
+
+    /// <summary>Deleting can wait, so it does not rely on a clock that has only just started.
+    /// </summary>
+    private async Task WaitForSettledClockAsync(CancellationToken stop)
+    {
+        var (clock, time) = (outbox.Clock, outbox.Time);
+        while (!clock.IsFromDatabase
+            && (clock.AwaitsWitness || time.GetElapsedTime(_startedAt) < SettlingTime))
+        {
+            await Task.Delay(SettlingCheckInterval, time, stop).ConfigureAwait(false);
+        }
     }
 }
