@@ -83,7 +83,7 @@ public sealed class ActionGateTests
             }
         });
 
-        Assert.InRange(seconds ?? 0, 15, 31);
+        Assert.Equal(15, seconds);
     }
 
     [Fact]

@@ -28,8 +28,8 @@ internal sealed class ActionGate(TimeSpan patience)
     /// <summary>The time spent on waiting for comparisons, over all connections.</summary>
     private TimeSpan _comparedFor;
 
-    /// <summary>Since when the node has not been both connected and compared.</summary>
-    private TimeSpan? _unconfirmedSince;
+    /// <inheritdoc cref="ActionVerdict.FirstAloneSince"/>
+    private TimeSpan? _firstAloneSince;
 
     public ActionVerdict Judge(Situation situation)
     {
@@ -49,7 +49,7 @@ internal sealed class ActionGate(TimeSpan patience)
         {
             Uncompared = members,
             AloneSince = missesMembers ? aloneSince : null,
-            UnconfirmedSince = _unconfirmedSince ?? now,
+            FirstAloneSince = _firstAloneSince,
         };
     }
 
@@ -90,7 +90,7 @@ internal sealed class ActionGate(TimeSpan patience)
         var isConfirmed = aloneSince is null && !isComparing;
         if (isConfirmed || now - _askedAt > IdleTime || blindUntil >= _askedAt)
         {
-            (_comparedFor, _unconfirmedSince) = (TimeSpan.Zero, null);
+            (_comparedFor, _firstAloneSince) = (TimeSpan.Zero, null);
         }
         else if (now - aloneSince >= patience)
         {
@@ -101,7 +101,7 @@ internal sealed class ActionGate(TimeSpan patience)
             _comparedFor += now - _askedAt;
         }
 
-        _unconfirmedSince ??= isConfirmed ? null : now;
+        _firstAloneSince ??= aloneSince;
         (_askedAt, _wasComparing) = (now, isComparing);
     }
 

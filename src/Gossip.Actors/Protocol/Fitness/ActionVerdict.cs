@@ -15,8 +15,9 @@ internal sealed record ActionVerdict(
     /// <summary>Since when the node has been without members that it has to wait for.</summary>
     public TimeSpan? AloneSince { get; init; }
 
-    /// <summary>Since when no connection has lasted until the end of a comparison.</summary>
-    public TimeSpan UnconfirmedSince { get; init; }
+    /// <summary>The same, without the connections that have ended before their comparison.
+    /// </summary>
+    public TimeSpan? FirstAloneSince { get; init; }
 
     public bool Allows(ActionTerms terms) =>
         Hold == ActionHold.None && HasWaitedAlone(terms) && TrustsTime(terms);
@@ -32,7 +33,7 @@ internal sealed record ActionVerdict(
         var isFromBackup =
             Situation is { IsRestored: true, Contact.HasMetMember: false } && terms.MadeAt is null;
         var wait = isFromBackup ? terms.WaitIfRestored : terms.WaitAlone;
-        return Situation.Now - since >= wait || Situation.Now - UnconfirmedSince >= wait + Patience;
+        return Situation.Now - (FirstAloneSince ?? since) >= wait;
     }
 
     /// <summary>
