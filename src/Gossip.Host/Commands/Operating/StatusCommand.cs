@@ -81,6 +81,11 @@ internal static class StatusCommand
             ? ProblemText.Describe(problems.Select(problem => problem.ToProblem()))
             : (status.TopicWarnings ?? []).Prepend(status.ConsumerFault).OfType<string>();
 
+    /// <summary>A warning that lasts also becomes a problem, which is printed instead.</summary>
+    private static IEnumerable<string> ListAccessWarnings(StatusShape status) =>
+        (status.AccessWarnings ?? [])
+            .Except((status.Problems ?? []).Select(each => $"{each.Message} {each.Remedy}"));
+
     private static void Print(StatusShape status, VersionShape version, ClientCall call)
     {
         var (terminal, names) = (call.Terminal, call.Names);
@@ -114,7 +119,7 @@ internal static class StatusCommand
                 ? [$"warning  retention by age is suspended: {reason}"]
                 : Array.Empty<string>(),
             .. (status.PeerWarnings ?? []).Select(warning => $"warning  {warning}"),
-            .. (status.AccessWarnings ?? []).Select(warning => $"access   {warning}"),
+            .. ListAccessWarnings(status).Select(warning => $"access   {warning}"),
             .. (status.Actors ?? []).Select(actor =>
                 $"actor    {names.Topic(actor.Topic)}/{actor.Name} {actor.State}, lag {actor.Lag}"
                 + LagText.Suffix(actor)),
