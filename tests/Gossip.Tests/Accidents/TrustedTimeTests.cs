@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Gossip.Actors;
+using Gossip.Actors.Storage;
 using Gossip.Tests.Nodes;
 using static Gossip.Tests.Nodes.HubAndSites;
 
@@ -43,6 +44,21 @@ public sealed class TrustedTimeTests : IAsyncLifetime
         Assert.Equal(["soon", "later"], await node.ReadTextsAsync(Topic, 2));
         await _cluster.StopAsync(node);
         Assert.False((await _cluster.StartAsync("wrong", null)).Clock.IsInDoubt);
+    }
+
+    [Fact]
+    public async Task A_node_with_a_custom_store_keeps_its_doubt_in_the_data_directory()
+    {
+        await using var store = new MemoryStore();
+        var node = await _cluster.StartAsync("wrong", null, store);
+        _wrong.Shift = 2 * Day;
+        await _cluster.StopAsync(node);
+
+        node = await _cluster.StartAsync("wrong", null, store);
+
+        Assert.True(node.ConfirmClock());
+        await _cluster.StopAsync(node);
+        Assert.False((await _cluster.StartAsync("wrong", null, store)).Clock.IsInDoubt);
     }
 
     [Theory]

@@ -154,7 +154,7 @@ internal sealed class NodeCore : IAsyncDisposable
             node, Storage, Outputs.Calls, Outputs.Facts, Outputs.PeerHistory, Outputs.Status,
             _router, Topics, _system.Remove);
         _peerHistory = new(node, Outputs.PeerHistory, PeerAdministration.FindInvited);
-        _clockUpkeep = new(node, Storage.Features.Database);
+        _clockUpkeep = new(node, new(Storage.Features.Database, options.DataDirectory));
         _damaged = new(logger);
         var tracer = new EntryTracer(
             node, Storage, Outputs.Faults, Outputs.History, Outputs.Purges, Calls, _router,

@@ -4,11 +4,9 @@ using Gossip.Actors.Storage;
 namespace Gossip.Actors.Runtime;
 
 /// <summary>
-/// Reads the node's clock regularly, so that a gap means a pause, and keeps its doubt in the store.
+/// Reads the node's clock regularly, so that a gap means a pause, and stores its doubt.
 /// </summary>
-/// <param name="node">The node.</param>
-/// <param name="store">Null if the store keeps nothing across restarts, or is a custom one.</param>
-internal sealed class ClockUpkeep(NodeContext node, SqlStore? store)
+internal sealed class ClockUpkeep(NodeContext node, StoredClockDoubt stored)
 {
     /// <summary>The next run recognizes a corrected clock by the last stored reading.</summary>
     private static readonly TimeSpan RenewalInterval = TimeSpan.FromSeconds(30);
@@ -29,9 +27,7 @@ internal sealed class ClockUpkeep(NodeContext node, SqlStore? store)
         jobs.Start(Job.Every(
             PauseHistory.BeatInterval, "pause-watch", "The node cannot notice pauses",
             () => node.Clock.Judge()));
-        var text = store is null
-            ? null
-            : await store.ReadClockDoubtAsync(stop).ConfigureAwait(false);
+        var text = await stored.ReadAsync(stop).ConfigureAwait(false);
         _isStored = text is not null;
         if (ClockDoubt.Parse(text) is { } doubt)
         {
@@ -62,15 +58,14 @@ internal sealed class ClockUpkeep(NodeContext node, SqlStore? store)
     {
         var clock = node.Clock.Judge();
         var doubt = node.Clock.DescribeDoubt();
-        if (store is null || (doubt is null && !_isStored))
+        if (doubt is null && !_isStored)
         {
             return;
         }
 
         // A write that fails may still have been stored.
         _isStored = true;
-        await store.WriteClockDoubtAsync(doubt?.Format(), CancellationToken.None)
-            .ConfigureAwait(false);
+        await stored.WriteAsync(doubt?.Format()).ConfigureAwait(false);
         _isStored = doubt is not null;
         _saved = _isStored
             ? (clock.Origin, ClockJudge.OriginOf(clock.Reading), clock.Reading.Elapsed)
