@@ -58,7 +58,7 @@ internal sealed class SessionLifecycle(ListenerParts parts, SessionHandover.Tick
         parts.Handover.Establish(ticket, session.Record.Connection);
         try
         {
-            return await AcceptAsync(session, salvaged, stop).ConfigureAwait(false);
+            return await AcceptAsync(session, previous, salvaged, stop).ConfigureAwait(false);
         }
         catch when (!replacesWill)
         {
@@ -212,13 +212,15 @@ internal sealed class SessionLifecycle(ListenerParts parts, SessionHandover.Tick
     }
 
     private async Task<MqttPacket[]> AcceptAsync(
-        ActiveSession session, SessionRecord? salvaged, CancellationToken stop)
+        ActiveSession session, SessionRecord? previous, SessionRecord? salvaged,
+        CancellationToken stop)
     {
         var terms = session.Terms;
         var record = session.NextRecord(parts.Live.Place);
 
-        // A clean start also discards the records that other nodes are still salvaging.
-        var discarded = terms.IsCleanStart && salvaged is not null ? record : salvaged;
+        // A clean start also discards the records that nodes are still salvaging.
+        var mayHaveLosers = salvaged is not null || previous?.Fork is not null;
+        var discarded = terms.IsCleanStart && mayHaveLosers ? record : salvaged;
         await parts.Records.SaveForAnswerAsync(record, discarded, stop).ConfigureAwait(false);
         MqttRefusalException.ThrowIf(
             await IsSupersededAsync(session, stop).ConfigureAwait(false),

@@ -67,10 +67,9 @@ internal sealed record SessionAmendment(
 
         var changed = Record.Subscriptions.Select(s => s.Filter).Concat(Removed);
         var kept = whole.Subscriptions.ExceptBy(changed, s => s.Filter);
-        var starts = kept.Concat(Record.Subscriptions).Select(s => s.Start?.Cursor);
-        if (starts.OfType<string>().Distinct().Count() > SubscriptionSections.StartsMax)
+        if (!SubscriptionSections.HasRoomForStarts(kept.Concat(Record.Subscriptions)))
         {
-            // Stored starts have no order, so sharing one could skip messages. None skips nothing.
+            // A subscription without a start skips nothing.
             kept = kept.Select(s => s with { Start = null });
         }
 

@@ -79,17 +79,24 @@ internal sealed record SessionFork(long Version)
             : DateAfter(later, Math.Max(earlier.Version, later.Version)) with
             {
                 Fork = new(earlier.Fork.Version),
+                Expiry = earlier.Expiry > later.Expiry ? earlier.Expiry : later.Expiry,
                 HasUsedQos2 = earlier.HasUsedQos2 || later.HasUsedQos2,
+
+                // The later record does not know the earlier one's open packet ids.
+                Exchanges = earlier.HasUsedQos2 ? null : later.Exchanges,
                 Subscriptions = later.Fork is null
                     ? earlier.Subscriptions
                     : Combine(later.Subscriptions, [.. earlier.Subscriptions], start: null),
             };
 
-    /// <summary>Lets a salvaged record replace a stored version, and also its deletion.</summary>
+    /// <summary>
+    /// Lets a salvaged record replace a stored version, and also its deletion. The step is so large
+    /// that the result does not look like a later write of the same connection.
+    /// </summary>
     public static SessionRecord DateAfter(SessionRecord salvaged, long version) => salvaged with
     {
         Listener = NoListener,
-        Connection = version + 2,
+        Connection = version + (2 * SessionRecord.WritesGapMax),
         Writes = 0,
         IsSettled = false,
     };
@@ -188,7 +195,8 @@ internal sealed record SessionFork(long Version)
 
     /// <summary>
     /// A filter that both sides have keeps the later options. It gets the given start, because
-    /// either side's start can cover messages for which the other side was waiting.
+    /// either side's start can cover messages for which the other side was waiting. So do all
+    /// filters if a record has no room for their own starts.
     /// </summary>
     private static ImmutableArray<ClientSubscription> Combine(
         ImmutableArray<ClientSubscription> own, ClientSubscription[] missing,
@@ -200,7 +208,10 @@ internal sealed record SessionFork(long Version)
         // The times of another listener mean nothing to the one that wrote this record.
         var added = missing.ExceptBy(own.Select(s => s.Filter), s => s.Filter)
             .Select(s => s with { MadeAt = null });
-        return [.. kept, .. added];
+        ImmutableArray<ClientSubscription> all = [.. kept, .. added];
+        return SubscriptionSections.HasRoomForStarts(all)
+            ? all
+            : [.. all.Select(s => s.Start is null ? s : s with { Start = start })];
     }
 
     /// <summary>Only the last record of a connection says all that it has sent.</summary>

@@ -12,13 +12,13 @@ namespace Gossip.Mqtt.Sessions;
 /// <param name="Connection">The start of the connection, in Unix microseconds.</param>
 internal sealed record SessionRecord(ClientKey Client, long Listener, long Connection)
 {
-    /// <summary>Leaves room for what an earlier connection writes until it is closed.</summary>
-    private const long TakeoverMargin = 10_000;
-
     /// <summary>
     /// The versions of 500 writes. One client does not begin two connections within a millisecond.
     /// </summary>
-    private const long WritesGapMax = 1000;
+    public const long WritesGapMax = 1000;
+
+    /// <summary>Leaves room for what an earlier connection writes until it is closed.</summary>
+    private const long TakeoverMargin = 10_000;
 
     /// <summary>About the year 6400, which leaves room to add an expiry.</summary>
     private const long MillisecondsMax = 1L << 47;

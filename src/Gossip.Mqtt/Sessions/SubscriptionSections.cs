@@ -23,6 +23,13 @@ internal static class SubscriptionSections
     /// <summary>For each subscription, 0 or its time in milliseconds.</summary>
     public static RecordSection Times { get; } = new(4, WriteTimes, ReadTimes);
 
+    /// <summary>
+    /// Whether each start can be stored as it is. Starts that were read from records have no order,
+    /// so sharing one among them could skip messages.
+    /// </summary>
+    public static bool HasRoomForStarts(IEnumerable<ClientSubscription> subscriptions) =>
+        subscriptions.Select(s => s.Start?.Cursor).OfType<string>().Distinct().Count() <= StartsMax;
+
     private static void WriteStarts(BinaryWriter writer, SessionRecord record)
     {
         // An inherited start precedes one of this connection that has the same end.

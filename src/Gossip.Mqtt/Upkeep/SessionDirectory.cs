@@ -193,10 +193,15 @@ internal sealed class SessionDirectory(
             ? await salvagedRecords.CompleteAsync(amendment, stop).ConfigureAwait(false)
         : null;
 
-    private SessionRecord? FindForked(string key) =>
-        _records.GetValueOrDefault(key) is { Whole.Fork: not null } known
-            ? known.Record
-            : _forks.GetValueOrDefault(key);
+    /// <summary>Either of the two readers of the topic can be ahead of the other.</summary>
+    private SessionRecord? FindForked(string key)
+    {
+        var followed = _forks.GetValueOrDefault(key);
+        return _records.GetValueOrDefault(key) is { Whole.Fork: not null } known
+            && !(known.Record.Version < followed?.Version)
+                ? known.Record
+                : followed;
+    }
 
     /// <summary>A record that loses when it arrives has never been the winner here.</summary>
     private void TrackFork(string key, SessionRecord record)

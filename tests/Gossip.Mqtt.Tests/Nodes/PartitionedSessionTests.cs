@@ -81,6 +81,24 @@ public sealed class PartitionedSessionTests
     }
 
     [Fact]
+    public async Task A_clean_start_discards_a_record_that_is_still_being_salvaged()
+    {
+        await using var brokers = await Brokers.StartAsync(1);
+        var records = brokers[0].Parts.Records;
+        var loser = new SessionRecord(new("", "s"), 1, 100_000)
+        {
+            Expiry = TimeSpan.FromHours(1),
+            Fork = new(0),
+        };
+        await records.SaveAsync([loser with { Listener = 2, Connection = 200_000 }], default);
+        await brokers.ConnectAsync(0, "s", connect => connect.CleanSession = true);
+
+        await records.SaveSalvagedAsync([loser with { Subscriptions = [new("left", 1)] }], default);
+
+        Assert.Null(await records.FindSalvagedAsync(loser.Client, default));
+    }
+
+    [Fact]
     public async Task A_subscription_survives_although_its_node_restarts_after_the_other()
     {
         await using var brokers = await Brokers.StartAsync(2);

@@ -67,6 +67,53 @@ public sealed class SalvageTests
         Assert.Equal(["a", "b"], united.Subscriptions.Select(s => s.Filter));
     }
 
+    [Fact]
+    public void A_united_record_gives_no_subscription_the_start_of_another_side()
+    {
+        var earlier = Loser with { Fork = new(Version: 1), Subscriptions = [StartingAt("early")] };
+        var later = Parent with
+        {
+            Fork = new(Version: 1),
+            Subscriptions =
+            [
+                .. Enumerable.Range(0, SubscriptionSections.StartsMax)
+                    .Select(number => StartingAt($"late{number}")),
+            ],
+        };
+
+        var bytes = SessionRecordFormat.Encode(SessionFork.Unite(earlier, later)!);
+
+        var stored = SessionRecordFormat.TryDecode(bytes)!.Subscriptions;
+        Assert.Null(stored.Single(s => s.Filter == "early").Start);
+
+        static ClientSubscription StartingAt(string name) => new(name, 1) { Start = new(name) };
+    }
+
+    [Fact]
+    public void A_united_record_keeps_the_longer_expiry_and_avoids_the_ids_of_both_sides()
+    {
+        var earlier = Loser with { Fork = new(Version: 1), HasUsedQos2 = true };
+        var complete = new StoredExchanges(Salt: 7, Block: 1) { IsComplete = true };
+        var later = Parent with { Expiry = TimeSpan.FromMinutes(1), Exchanges = complete };
+        var resumed = Record(listener: 3, connection: 300_000) with { Exchanges = complete };
+
+        var united = SessionFork.Unite(earlier, later)!;
+
+        Assert.Equal(earlier.Expiry, united.Expiry);
+        var (merged, _) = SessionFork.Merge(resumed, united, awaitsOthers: false);
+        Assert.NotEqual(complete.Salt, merged.Exchanges!.Salt);
+    }
+
+    [Fact]
+    public void The_deletion_of_a_united_record_does_not_stand_for_a_later_write()
+    {
+        var united = SessionFork.Unite(Loser with { Fork = new(Version: 1) }, Parent)!;
+
+        var next = Parent with { Writes = 1 };
+
+        Assert.False(next.IsContinuedAt(united.Version + 1));
+    }
+
     private static SessionRecord Record(long listener, long connection) =>
         new(new("", "device"), listener, connection) { Expiry = TimeSpan.FromHours(1) };
 }
