@@ -87,6 +87,23 @@ public sealed class ActionGateTests
     }
 
     [Fact]
+    public void The_time_after_a_clean_shutdown_does_not_use_up_the_wait_for_a_partition()
+    {
+        AskAfterASecond();
+        _contact = _contact.After(new Signal.PeerDown(new(_links), "") { IsLeaving = true }, _now);
+        for (var second = 0; second < 100; second++)
+        {
+            Assert.True(AskAfterASecond());
+        }
+
+        Connect();
+        Assert.False(AskAfterASecond());
+        Disconnect();
+
+        Assert.Equal(15, CountSecondsUntilAllowed());
+    }
+
+    [Fact]
     public void A_member_that_is_slow_to_name_its_topics_is_waited_for()
     {
         _copy = null;

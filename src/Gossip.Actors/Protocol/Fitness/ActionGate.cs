@@ -45,6 +45,7 @@ internal sealed class ActionGate(TimeSpan patience)
         // A member that has shut down cleanly holds nothing that this node lacks.
         var missesMembers = (contact.HasMetMember || situation.RemembersMembers)
             && contact.StoppedAt <= aloneSince;
+        _firstAloneSince ??= missesMembers ? aloneSince : null;
         return new(situation, patience, FindHold(situation, members))
         {
             Uncompared = members,
@@ -101,7 +102,6 @@ internal sealed class ActionGate(TimeSpan patience)
             _comparedFor += now - _askedAt;
         }
 
-        _firstAloneSince ??= aloneSince;
         (_askedAt, _wasComparing) = (now, isComparing);
     }
 
