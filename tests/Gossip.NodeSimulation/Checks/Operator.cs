@@ -49,9 +49,6 @@ internal sealed class Operator(World world)
             NodeProblemCodes.TopicBlocked => SkipDestroyedAsync(instance.Node, problem.Topic!),
             NodeProblemCodes.TopicPeerUnconfirmed => instance.Node.Policies.ConfirmAsync(
                 new(problem.Topic!), Did.Parse(problem.Subject!)),
-            NodeProblemCodes.TopicNotInvited
-                when problem.Topic!.StartsWith("gossip-replaced/", StringComparison.Ordinal) =>
-                instance.Node.LeaveTopicAsync(problem.Topic, force: true),
             _ => null,
         };
 

@@ -290,8 +290,13 @@ internal sealed class TopicConditions(
             selected.ForEach(tracked => Judge(tracked, around));
         }
 
-        return [.. selected.Where(selects)];
+        return [.. selected.Where(selects).Where(tracked => !IsRetired(tracked))];
     }
+
+    /// <summary>A node needs no invitation to a topic that a merge has replaced.</summary>
+    private bool IsRetired(TrackedTopic tracked) =>
+        tracked.Report.Cause == FitnessCause.NotInvited
+        && TopicAliases.IsReplaced(topics.NameOf(tracked.Topic.Id));
 
     private void Track(
         TopicRef topic, TopicOrigin origin, CatchUpMark mark, TopicObserver.Surroundings around)
