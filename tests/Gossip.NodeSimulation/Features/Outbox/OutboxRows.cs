@@ -15,6 +15,9 @@ internal sealed class OutboxRows(OutboxFeature feature)
     /// </summary>
     private static readonly TimeSpan WitnessWait = TimeSpan.FromSeconds(14);
 
+    /// <summary>Just less than the time in which a new instance deletes no record.</summary>
+    private static readonly TimeSpan CleanerWait = TimeSpan.FromSeconds(59);
+
     private static readonly Situation Canceled = new("outbox: a waiting row was canceled");
     private static readonly Situation GaveUp = new("outbox: a relay gave up a handover");
     private static readonly Situation WrongClock =
@@ -23,6 +26,7 @@ internal sealed class OutboxRows(OutboxFeature feature)
     private readonly Dictionary<string, OutboxRow> _rows = [];
     private bool _hasGivenUpOrder;
     private bool _hasBelievedWrongClock;
+    private bool _mayHaveLostRecords;
 
     private World World => feature.World;
 
@@ -32,9 +36,20 @@ internal sealed class OutboxRows(OutboxFeature feature)
     {
         if (IsWrong())
         {
-            World.Loop.Schedule(WitnessWait, () => instance.Process.Post(
-                () => _hasBelievedWrongClock |= IsWrong() && !IsContradicted()));
+            // A clock that is behind dates new records too early. One that is ahead deletes them.
+            var isBehind = instance.Machine.Hardware.ClockError < TimeSpan.Zero;
+            RunIfBelieved(WitnessWait, () => _hasBelievedWrongClock = true);
+            RunIfBelieved(isBehind ? WitnessWait : CleanerWait, () => _mayHaveLostRecords = true);
         }
+
+        void RunIfBelieved(TimeSpan delay, Action action) =>
+            World.Loop.Schedule(delay, () => instance.Process.Post(() =>
+            {
+                if (IsWrong() && !IsContradicted())
+                {
+                    action();
+                }
+            }));
 
         bool IsWrong() => instance.Machine.Hardware.ClockError.Duration() > ClockTolerance;
 
@@ -94,7 +109,7 @@ internal sealed class OutboxRows(OutboxFeature feature)
             return;
         }
 
-        if (row.WasHandled && !_hasBelievedWrongClock && !World.Clocks.MayHaveAgreed)
+        if (row.WasHandled && !_mayHaveLostRecords && !World.Clocks.MayHaveAgreed)
         {
             feature.Fail("handled-twice", $"The inbox did not recognize {row}.");
         }
