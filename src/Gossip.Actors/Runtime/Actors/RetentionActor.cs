@@ -103,6 +103,7 @@ internal sealed class RetentionActor(
     private async Task TrimAsync(Signal.Trim trim)
     {
         await beforeTrim(trim.Topic).ConfigureAwait(false);
+        Node.Stopping.ThrowIfCancellationRequested();
         Effects.Router.Tell(trim);
     }
 

@@ -85,6 +85,34 @@ internal sealed class TopicActorProgress(
         ? SkippedMessages.Contains(new(position, message))
         : Skipped.Contains(position);
 
+    /// <summary>
+    /// Makes the actor save a snapshot, unless it is parked. One that is restarting must first
+    /// replay what it has handled before, or the snapshot would not cover those entries.
+    /// </summary>
+    public async Task SaveAsync(CancellationToken stop)
+    {
+        var handled = bookmark.Handled;
+        Task? saved = null;
+        while (saved is not { IsCompleted: true })
+        {
+            var changed = Changed;
+            switch (Now.State)
+            {
+                case TopicActorState.Running when Position >= handled:
+                    saved ??= RequestSnapshotAsync();
+                    break;
+                case TopicActorState.Running or TopicActorState.Restarting:
+                    // An instance that has failed does not answer, so the next one is asked.
+                    saved = null;
+                    break;
+                default:
+                    return;
+            }
+
+            await Task.WhenAny(changed, saved ?? changed).WaitAsync(stop).ConfigureAwait(false);
+        }
+    }
+
     public void RecallSkips(ActorSnapshot snapshot)
     {
         Skipped = [.. snapshot.Skipped.Select(position => (long)position)];
@@ -138,6 +166,13 @@ internal sealed class TopicActorProgress(
             Retries = isParked ? now.Retries : 0,
             NextRetry = isParked ? now.NextRetry : null,
         };
+    }
+
+    private Task RequestSnapshotAsync()
+    {
+        var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        Actor.Tell(new TopicActorMessage.SaveNow(done), ActorRefs.NoSender);
+        return done.Task;
     }
 
     /// <param name="State">What the actor does.</param>

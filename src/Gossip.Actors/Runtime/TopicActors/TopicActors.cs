@@ -182,17 +182,16 @@ internal sealed class TopicActors(TopicActorParts parts) : IDisposable
     /// </summary>
     public async Task SaveAsync(TopicId topic)
     {
-        Task saved = Task.WhenAll(_attached.Values
-            .Where(a => a.Topic == topic
-                && a.Now.State == TopicActorState.Running)
-            .Select(a =>
-            {
-                var done = new TaskCompletionSource(
-                    TaskCreationOptions.RunContinuationsAsynchronously);
-                a.Actor.Tell(new TopicActorMessage.SaveNow(done), ActorRefs.NoSender);
-                return done.Task;
-            }));
-        await saved.WaitAsync(parts.Node.Options.Retention.SweepInterval, parts.Node.Time)
+        var actors = _attached.Values.Where(actor => actor.Topic == topic).ToList();
+        if (actors.Count == 0)
+        {
+            return;
+        }
+
+        var (patience, stop) = (parts.Node.Options.Retention.SweepInterval, parts.Node.Stopping);
+        using var late = new CancellationTokenSource(patience, parts.Node.Time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(late.Token, stop);
+        await Task.WhenAll(actors.Select(actor => actor.SaveAsync(either.Token)))
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
