@@ -60,10 +60,10 @@ public sealed class WrongClockTests
         await OffsetAsync(wrong, days: 0);
         await Cluster.ConvergeAsync(2, peer, wrong);
         var now = TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds();
-        Assert.Equal(
-            [400, 0],
-            (await peer.ReadAsync(Cluster.Topic, 0, 9, default))
-                .Select(delivered => DaysIn(delivered.Entry.Header.Time - now)));
+        var headers = (await peer.ReadAsync(Cluster.Topic, 0, 9, default))
+            .Select(delivered => delivered.Entry.Header).ToList();
+        Assert.Equal([400, 0], headers.Select(header => DaysIn(header.Time - now)));
+        Assert.NotEqual(headers[0].Log, headers[1].Log);
     }
 
     private static int DaysIn(long milliseconds) =>

@@ -105,6 +105,17 @@ internal sealed class LocalLogs(
     }
 
     /// <summary>
+    /// Keeps the times in a log from falling, which a cursor would take for another branch.
+    /// </summary>
+    public void ChangeIncarnationIfTimeGoesBack(ClockReading now, Outbox outbox)
+    {
+        if (Content.WouldGoBackAt(now))
+        {
+            ChangeIncarnation(outbox);
+        }
+    }
+
+    /// <summary>
     /// Notes an entry from a peer that this node lacks, and stores its publish keys if this node
     /// wrote it.
     /// </summary>

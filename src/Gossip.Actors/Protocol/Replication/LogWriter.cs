@@ -41,6 +41,11 @@ internal sealed class LogWriter(TopicState topic, LocalAuthor author, bool isPol
             ? Math.Max(Time, now.UnixMilliseconds)
             : now.UnixMilliseconds;
 
+    /// <summary>Whether the next message would be dated before an earlier one of its log.</summary>
+    public bool WouldGoBackAt(ClockReading now) => TimeAt(now) < Time
+        && Log is not null && topic.Logs.ContainsKey(Log)
+        && _waiting.TryPeek(out var next) && !next.IsEnd;
+
     /// <summary>Switches to a log; its head, if any, is read back first.</summary>
     public void Open(LogId? log, Outbox outbox)
     {

@@ -194,6 +194,7 @@ public sealed class TopicReplica : IStateMachine
 
         if (_own.Content.HasWork && _guard.AllowsPublish(now, outbox))
         {
+            _own.ChangeIncarnationIfTimeGoesBack(now, outbox);
             Write(_own.Content, now, outbox);
         }
 
