@@ -50,10 +50,14 @@ internal sealed class NodeActors(ActorSystem system, ActorParts parts, Supervise
     }
 
     /// <summary>Completes when the first generation runs, or fails with the reason.</summary>
-    private Task StartAsync(MachineId id)
+    private async Task StartAsync(MachineId id)
     {
         var machine = machines.Add(id);
+
+        // An actor that is stopped while it starts never reports a result.
+        using var stopping = parts.Node.Stopping.Register(
+            () => machine.Started.TrySetException(CallErrors.Stopped));
         Supervisor.Tell(machine);
-        return machine.Started.Task;
+        await machine.Started.Task.ConfigureAwait(false);
     }
 }

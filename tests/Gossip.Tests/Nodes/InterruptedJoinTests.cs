@@ -1,0 +1,48 @@
+using Gossip.Actors;
+using Gossip.Actors.Protocol;
+using Gossip.Actors.Storage;
+
+namespace Gossip.Tests.Nodes;
+
+[Row("G42")]
+[Slow]
+public sealed class InterruptedJoinTests
+{
+    private const string Topic = "late";
+
+    private static readonly TimeSpan Deadline = TimeSpan.FromMinutes(2);
+
+    [Fact]
+    public async Task A_first_publish_ends_when_the_node_stops_during_its_join()
+    {
+        await using var store = new StalledStore();
+        await using var cluster = new Cluster();
+        var node = await cluster.StartAsync("node", null, store);
+        var publish = node.PublishAsync(Topic, "first");
+        await store.IsLoading.Task.WaitAsync(Deadline);
+
+        await cluster.StopAsync(node);
+
+        var error = await Assert.ThrowsAsync<GossipException>(() => publish.WaitAsync(Deadline));
+        Assert.Equal(GossipErrorCodes.Stopped, error.Code);
+    }
+
+    /// <summary>Never finishes loading the topic of the test.</summary>
+    private sealed class StalledStore() : DelegatingStore(new MemoryStore())
+    {
+        public TaskCompletionSource IsLoading { get; } =
+            new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public override Task<TopicRecord> LoadAsync(
+            TopicRef topic, long generation, CancellationToken stop)
+        {
+            if (topic.Name.Value != Topic)
+            {
+                return base.LoadAsync(topic, generation, stop);
+            }
+
+            IsLoading.TrySetResult();
+            return new TaskCompletionSource<TopicRecord>().Task.WaitAsync(stop);
+        }
+    }
+}
