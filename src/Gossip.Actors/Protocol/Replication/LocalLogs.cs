@@ -105,11 +105,12 @@ internal sealed class LocalLogs(
     }
 
     /// <summary>
-    /// Keeps the times in a log from falling, which a cursor would take for another branch.
+    /// Keeps the times in a log from falling, which a cursor would take for another branch. The
+    /// entries of one change of policy must stay in one log.
     /// </summary>
     public void ChangeIncarnationIfTimeGoesBack(ClockReading now, Outbox outbox)
     {
-        if (Content.WouldGoBackAt(now))
+        if (Content.WouldGoBackAt(now) && Policy.IsIdle)
         {
             ChangeIncarnation(outbox);
         }

@@ -32,6 +32,11 @@ internal sealed class TopicActorFeed : ReceivePersistentActor
     private readonly Queue<DeliveredEntry> _page = [];
     private readonly Dictionary<LogId, long> _closed = [];
     private readonly List<TaskCompletionSource> _awaiting = [];
+
+    /// <summary>The requests for a snapshot that wait for the replay; null once it has ended.
+    /// </summary>
+    private List<TopicActorMessage.SaveNow>? _afterReplay = [];
+
     private ImmutableArray<LogClosure> _closuresTold = [];
     private IActorRef _actor = ActorRefs.Nobody;
     private TopicActorMessage.Save _last = new(0, default);
@@ -289,6 +294,7 @@ internal sealed class TopicActorFeed : ReceivePersistentActor
             _isCaughtUp = true;
             EndRetry();
             Replay(long.MaxValue);
+            EndReplay();
             _actor.Tell(new TopicActorMessage.CaughtUp());
             Context.Parent.Tell(new TopicActorMessage.CaughtUp());
 
@@ -338,6 +344,11 @@ internal sealed class TopicActorFeed : ReceivePersistentActor
                 }
             }
 
+            if (next.Position > _progress.Bookmark.Handled)
+            {
+                EndReplay();
+            }
+
             _page.Dequeue();
             _last = new(next.Position, next.Entry.Id);
             if (!_progress.Skipped.Contains(next.Position))
@@ -364,6 +375,14 @@ internal sealed class TopicActorFeed : ReceivePersistentActor
         {
             _actor.Tell(new TopicActorMessage.Event(payload));
         }
+    }
+
+    /// <summary>From now on, a snapshot covers all that earlier instances have handled.</summary>
+    private void EndReplay()
+    {
+        var waiting = _afterReplay;
+        _afterReplay = null;
+        waiting?.ForEach(Save);
     }
 
     private void Advance(TopicActorMessage.Taken taken)
@@ -426,7 +445,11 @@ internal sealed class TopicActorFeed : ReceivePersistentActor
     /// <summary>Saves a snapshot before retention removes entries, unless it is new.</summary>
     private void Save(TopicActorMessage.SaveNow asked)
     {
-        if (_saving is not null || (_savedAt != _last.Position && Save()))
+        if (_afterReplay is { } waiting)
+        {
+            waiting.Add(asked);
+        }
+        else if (_saving is not null || (_savedAt != _last.Position && Save()))
         {
             _awaiting.Add(asked.Done);
         }

@@ -85,30 +85,21 @@ internal sealed class TopicActorProgress(
         ? SkippedMessages.Contains(new(position, message))
         : Skipped.Contains(position);
 
-    /// <summary>
-    /// Makes the actor save a snapshot, unless it is parked. One that is restarting must first
-    /// replay what it has handled before, or the snapshot would not cover those entries.
-    /// </summary>
+    /// <summary>Makes the actor save a snapshot once it runs, unless it is parked.</summary>
     public async Task SaveAsync(CancellationToken stop)
     {
-        var handled = bookmark.Handled;
         Task? saved = null;
         while (saved is not { IsCompleted: true })
         {
             var changed = Changed;
-            switch (Now.State)
+            var state = Now.State;
+            if (state == TopicActorState.Parked)
             {
-                case TopicActorState.Running when Position >= handled:
-                    saved ??= RequestSnapshotAsync();
-                    break;
-                case TopicActorState.Running or TopicActorState.Restarting:
-                    // An instance that has failed does not answer, so the next one is asked.
-                    saved = null;
-                    break;
-                default:
-                    return;
+                return;
             }
 
+            // An instance that has failed does not answer, so the next one is asked.
+            saved = state == TopicActorState.Running ? saved ?? RequestSnapshotAsync() : null;
             await Task.WhenAny(changed, saved ?? changed).WaitAsync(stop).ConfigureAwait(false);
         }
     }
