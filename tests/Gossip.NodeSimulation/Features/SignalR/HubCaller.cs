@@ -44,7 +44,8 @@ internal sealed class HubCaller(Feature feature)
 
             // The connection of an instance that nobody has heard of seems not to exist.
             var mayBeUnknown = step.Verb == "leave" && instance != connection.Instance
-                && World.Accidents.MayHaveHidden(connection.Instance, call.At);
+                && (World.Accidents.MayHaveHidden(connection.Instance, call.At)
+                    || MayBeForgotten(connection.Instance, call.At));
             call.SucceededAt = mayBeUnknown ? null : World.Now;
             instance.Note($"{step.Verb} of {connection}: ok");
         }
@@ -64,6 +65,16 @@ internal sealed class HubCaller(Feature feature)
 
     private static IHubContext<ChatHub> HubOf(Instance instance) =>
         instance.Services.GetRequiredService<IHubContext<ChatHub>>();
+
+    /// <summary>
+    /// Whether all that knew an instance have just lost their disks. Only a clone is affected,
+    /// because the others have a bootstrap address.
+    /// </summary>
+    private bool MayBeForgotten(Instance instance, TimeSpan at) =>
+        instance.Machine != instance.Machine.Original
+        && World.Accidents.Disturb(FaultKinds.DiskLoss, at, at)
+        && World.Story.Members.Select(World.GetMachine).All(
+            member => World.Accidents.Include(FaultKinds.DiskLoss, member, instance.CreatedAt));
 
     private Task StartCall(IHubContext<ChatHub> hub, Command step, string id) => step.Verb switch
     {
