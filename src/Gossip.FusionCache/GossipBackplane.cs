@@ -128,7 +128,7 @@ internal sealed class GossipBackplane : IFusionCacheBackplane
 
             var hasCaughtUp = !node.CanHaveMembers || await node
                 .WaitForCatchUpAsync(NotificationBatch.Topic, stop).ConfigureAwait(false);
-            var needsPeer = node.CanHaveMembers && node.Status().PeersConnected > 0;
+            var needsPeer = node.CanHaveMembers && OtherInstances.MayBeConnected(node);
             return await _sender.FlushAsync(needsPeer, stop).ConfigureAwait(false)
                 && (hasCaughtUp || needsPeer);
         }

@@ -1,5 +1,4 @@
 using Gossip.Actors;
-using Gossip.Actors.Packages;
 using Microsoft.Extensions.Logging;
 
 namespace Gossip.FusionCache;
@@ -31,11 +30,6 @@ internal sealed class NotificationReceiver(
     public bool HasHeardAny => _senders.HasHeardAny;
 
     private TimeSpan Age => host.Time.GetElapsedTime(_startedAt);
-
-    /// <summary>A hub and its sites are not instances of one application.</summary>
-    private bool MayHaveInstances => FleetNodes.HasGuests(node)
-        ? node.ConnectedPeersOf(NotificationBatch.Topic).Count > 0
-        : node.Status().PeersConnected > 0;
 
     /// <summary>Reads the topic until it is stopped, and begins again after a failure.</summary>
     public async Task ReadAsync(CancellationToken stop)
@@ -148,7 +142,8 @@ internal sealed class NotificationReceiver(
             _cutOffAt = null;
         }
 
-        if (!_senders.HasHeardAny && !_hasWarnedOfSolitude && Age > silenceMax && MayHaveInstances)
+        if (!_senders.HasHeardAny && !_hasWarnedOfSolitude && Age > silenceMax
+            && OtherInstances.MayBeConnected(node))
         {
             _hasWarnedOfSolitude = true;
             host.Logger.NoOtherInstance(cache.Name);
