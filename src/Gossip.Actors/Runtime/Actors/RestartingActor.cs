@@ -102,6 +102,10 @@ internal abstract class RestartingActor(
             var made = await CreateAsync().ConfigureAwait(false);
             Ref.Tell(new Loaded(this, made), ActorRefs.NoSender);
         }
+        catch (OperationCanceledException) when (Node.Stopping.IsCancellationRequested)
+        {
+            // A shutdown is no fault of the actor.
+        }
 #pragma warning disable CA1031 // Not swallowed: the supervisor decides about the actor.
         catch (Exception e)
 #pragma warning restore CA1031
