@@ -7,6 +7,7 @@ namespace Gossip.Simulation;
 public sealed class WallClock(Cluster cluster)
 {
     private TimeSpan _skew;
+    private bool _hasStarted;
 
     /// <summary>It showed a later time before.</summary>
     public bool HasGoneBack { get; private set; }
@@ -14,9 +15,16 @@ public sealed class WallClock(Cluster cluster)
     public long UnixMilliseconds =>
         cluster.Epoch + (long)(cluster.Time.Now + _skew).TotalMilliseconds;
 
-    /// <summary>Wrong by up to an hour, and differently after each start.</summary>
-    public void Skew() =>
-        _skew = TimeSpan.FromHours((2 * cluster.Draw.Random.NextDouble()) - 1);
+    /// <summary>
+    /// Makes the clock wrong by up to an hour. A restart never sets it back, because the node would
+    /// then begin a new log, and a restored one could not fork the old one.
+    /// </summary>
+    public void Skew()
+    {
+        var drawn = TimeSpan.FromHours((2 * cluster.Draw.Random.NextDouble()) - 1);
+        _skew = _hasStarted && _skew > drawn ? _skew : drawn;
+        _hasStarted = true;
+    }
 
     public void Jump(TimeSpan by)
     {

@@ -38,6 +38,9 @@ public sealed class Fork : Scenario
         cluster[1].Disk.Restore(cluster[0].Disk.Backup(), isNoticed: false);
         cluster.Network.Partition(n => n.Number % 2);
         cluster.Nodes.Where(n => !n.IsUp).ToList().ForEach(n => n.Start());
+
+        // If its clock were behind the shared history, the second face would begin a new log.
+        cluster[1].Clock.Jump(TimeSpan.FromHours(2));
         Publish(cluster[0], draw.Next(1, 12));
         Publish(cluster[1], draw.Next(1, 12));
         cluster.RunFor(TimeSpan.FromSeconds(2));
