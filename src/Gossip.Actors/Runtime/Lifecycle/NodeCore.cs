@@ -642,9 +642,13 @@ internal sealed class NodeCore : IAsyncDisposable
         TimeSpan TimeUntil(double share) =>
             (_stopTimeout * share) - (spent < _stopTimeout * 0.4 ? spent : _stopTimeout * 0.4);
 
-        Task EndAsync(Task end) => hasEnded
-            ? end
-            : Task.WhenAny(end, Task.Delay(_stopTimeout / 4, Time));
+        Task EndAsync(Task end) => hasEnded ? end : WaitBrieflyAsync(end);
+
+        async Task WaitBrieflyAsync(Task end)
+        {
+            using var late = new CancellationTokenSource(_stopTimeout / 4, Time);
+            await end.WaitOrAbandonAsync(late.Token).ConfigureAwait(false);
+        }
     }
 
     private async Task FlushGroupsAsync(CancellationToken deadline)
