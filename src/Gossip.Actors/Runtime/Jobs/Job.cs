@@ -38,6 +38,11 @@ internal sealed record Job(string Name, string Failure, Func<CancellationToken, 
     /// </summary>
     public Func<Task>? NextChange { get; init; }
 
+    /// <summary>
+    /// Whether a pass can last indefinitely. It then recovers like a function that runs once.
+    /// </summary>
+    public bool HasLongPasses { get; init; }
+
     /// <summary>Replaces the growing wait after a failure, where a fixed one is promised.</summary>
     public TimeSpan? RetryDelay { get; init; }
 
@@ -59,6 +64,9 @@ internal sealed record Job(string Name, string Failure, Func<CancellationToken, 
 
     /// <summary>Runs once after the last attempt, also when the node stops.</summary>
     public Func<Task>? Finish { get; init; }
+
+    /// <summary>Null for the library's own jobs.</summary>
+    public JobPackage? Package { get; init; }
 
     public bool IsRepeated => Interval is not null || NextChange is not null;
 

@@ -21,7 +21,7 @@ internal sealed class NodeJobs
     public NodeJobs(NodeContext node, NodeProblems problems, Func<bool> isNodeStopping)
     {
         (_node, _isNodeStopping) = (node, isNodeStopping);
-        _problems = problems.AddSource(() => All.Select(job => job.Problem).OfType<NodeProblem>());
+        _problems = problems.AddSource(() => FindProblems(job => job.Package is null));
     }
 
     /// <summary>Lets a test wrap the function of each job, for example to make it fail.</summary>
@@ -53,7 +53,10 @@ internal sealed class NodeJobs
     public void Remove(RunningJob job) => _running.TryRemove(job, out _);
 
     /// <summary>Logs a failure or a recovery now, however soon it is over.</summary>
-    public void RefreshProblems() => _problems.Refresh();
+    public void RefreshProblems(Job job) => (job.Package?.Source ?? _problems).Refresh();
+
+    public IEnumerable<NodeProblem> FindProblems(Func<Job, bool> selects) =>
+        All.Where(job => selects(job.Job)).Select(job => job.Problem).OfType<NodeProblem>();
 
     private RunningJob Add(Job job, ReadOnlySpan<CancellationToken> stops)
     {

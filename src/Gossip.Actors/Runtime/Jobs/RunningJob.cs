@@ -48,6 +48,8 @@ internal sealed partial class RunningJob(
         ? new(actor.Path.ToStringWithoutAddress(), 0, _problem?.Message)
         : null;
 
+    private TimeProvider Time => job.Package?.Time ?? node.Time;
+
     /// <summary>A token is marked as canceled before its callbacks have run.</summary>
     private bool IsStopRequested =>
         _stop.IsCancellationRequested || Array.Exists(stops, stop => stop.IsCancellationRequested);
@@ -124,11 +126,11 @@ internal sealed partial class RunningJob(
             return IsEnd(first) ? null : RecordFailure(first, TimeSpan.Zero);
         }
 
-        var (stop, began) = (_stop.Token, node.Time.GetTimestamp());
+        var (stop, began) = (_stop.Token, Time.GetTimestamp());
         try
         {
-            await Task.Delay(_wait, node.Time, stop).ConfigureAwait(false);
-            began = node.Time.GetTimestamp();
+            await Task.Delay(_wait, Time, stop).ConfigureAwait(false);
+            began = Time.GetTimestamp();
             var running = job.IsRepeated ? RunPassesAsync(stop) : RunOnceAsync(stop);
             await running.ConfigureAwait(false);
             return null;
@@ -141,7 +143,7 @@ internal sealed partial class RunningJob(
         catch (Exception e)
 #pragma warning restore CA1031
         {
-            return RecordFailure(e, node.Time.GetElapsedTime(began));
+            return RecordFailure(e, Time.GetElapsedTime(began));
         }
     }
 
@@ -151,10 +153,22 @@ internal sealed partial class RunningJob(
         _failedAfter = lived <= SlowFailureMax && job.HasRecovered is null ? lived : TimeSpan.Zero;
         if (job.IsExpected?.Invoke(error) != true)
         {
-            SetProblem(Describe(error));
+            ReportFailure(error);
         }
 
         return error;
+    }
+
+    private void ReportFailure(Exception error)
+    {
+        var problem = job.Package?.Describe(error) ?? Describe(error);
+        if (_problem is null && job.Package?.LogFailure is { } logFailure)
+        {
+            logFailure(error);
+            problem = problem with { StartLevel = LogLevel.None };
+        }
+
+        SetProblem(problem);
     }
 
     /// <summary>The application's code can throw the same exceptions while the node runs.</summary>
@@ -167,7 +181,7 @@ internal sealed partial class RunningJob(
         var running = job.Run(stop);
         while (_problem is not null && !running.IsCompleted)
         {
-            await running.WaitAsync(_failedAfter + RecoveryTime, node.Time, CancellationToken.None)
+            await running.WaitAsync(_failedAfter + RecoveryTime, Time, CancellationToken.None)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (!running.IsCompleted && job.HasRecovered?.Invoke() != false)
             {
@@ -183,11 +197,12 @@ internal sealed partial class RunningJob(
         while (!stop.IsCancellationRequested)
         {
             var changed = job.NextChange?.Invoke();
-            await job.Run(stop).ConfigureAwait(false);
+            var pass = job.HasLongPasses ? RunOnceAsync(stop) : job.Run(stop);
+            await pass.ConfigureAwait(false);
             SetProblem(null);
             var interval = job.Interval ?? Timeout.InfiniteTimeSpan;
-            var next = changed?.WaitAsync(interval, node.Time, stop)
-                ?? Task.Delay(interval, node.Time, stop);
+            var next = changed?.WaitAsync(interval, Time, stop)
+                ?? Task.Delay(interval, Time, stop);
             await next.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
@@ -223,7 +238,12 @@ internal sealed partial class RunningJob(
         finally
         {
             jobs.Remove(this);
-            SetProblem(null);
+
+            // A package that stops has solved nothing, as the removal of its source will log.
+            if (job.Package is null || !IsStopRequested)
+            {
+                SetProblem(null);
+            }
         }
     }
 
@@ -233,7 +253,7 @@ internal sealed partial class RunningJob(
         _problem = problem;
         if (hasChanged)
         {
-            jobs.RefreshProblems();
+            jobs.RefreshProblems(job);
         }
     }
 
