@@ -104,8 +104,9 @@ public sealed class AcknowledgementTests
         Assert.Equal("1.0", await FirstIdAsync(viewer, "/topics/news/stream"));
         Assert.Null(await FirstIdAsync(viewer, "/dashboard/stream"));
         Assert.Equal((403, "scope-missing"), await PutAsync(viewer, "2"));
-        Assert.Equal((403, "scope-missing"), await ApiRig.ReadAsync(await viewer.GetAsync(Stream)));
-        Assert.Equal((403, "scope-missing"), await ApiRig.ReadAsync(
+        Assert.Equal(
+            (403, "scope-missing"), await ApiAnswer.ReadAsync(await viewer.GetAsync(Stream)));
+        Assert.Equal((403, "scope-missing"), await ApiAnswer.ReadAsync(
             await viewer.PostAsync("/topics/news/entries", new StringContent("x"))));
         Assert.Empty(await rig.Node.SubscriptionsAsync(new("news"), default));
         Assert.Equal((200, ""), await PutAsync(rig.Client(tokens["read"]), "2"));
@@ -128,7 +129,7 @@ public sealed class AcknowledgementTests
     {
         using var body = new StringContent($"{{\"position\":{position}}}");
         using var response = await http.PutAsync(Subscription, body);
-        return await ApiRig.ReadAsync(response);
+        return await ApiAnswer.ReadAsync(response);
     }
 
     private static async Task<string?> FirstIdAsync(HttpClient http, string path)

@@ -112,15 +112,6 @@ internal sealed class ApiRig : IAsyncDisposable
             .GetInt64();
     }
 
-    /// <summary>The status, and the code of the error.</summary>
-    public static async Task<(int Status, string Code)> ReadAsync(HttpResponseMessage response)
-    {
-        var text = await response.Content.ReadAsStringAsync();
-        using var json = JsonDocument.Parse(text.Length > 0 ? text : "{}");
-        return ((int)response.StatusCode,
-            json.RootElement.TryGetProperty("error", out var code) ? code.GetString()! : "");
-    }
-
     /// <summary>
     /// A file of tokens with one of each scope; gives the tokens by their scopes.
     /// </summary>

@@ -1,3 +1,5 @@
+using Gossip.Tests;
+
 namespace Gossip.Host.Tests.Api;
 
 public sealed class BodyBudgetTests
@@ -13,6 +15,6 @@ public sealed class BodyBudgetTests
 
         using var response = await rig.Client().PostAsync(path, body);
 
-        Assert.Equal((status, code), await ApiRig.ReadAsync(response));
+        Assert.Equal((status, code), await ApiAnswer.ReadAsync(response));
     }
 }

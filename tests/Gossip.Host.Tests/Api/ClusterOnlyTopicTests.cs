@@ -31,7 +31,8 @@ public sealed class ClusterOnlyTopicTests
 
         foreach (var response in refused)
         {
-            Assert.Equal((400, GossipErrorCodes.TopicReserved), await ApiRig.ReadAsync(response));
+            Assert.Equal(
+                (400, GossipErrorCodes.TopicReserved), await ApiAnswer.ReadAsync(response));
         }
 
         using var status = await client.GetAsync(path);

@@ -153,7 +153,7 @@ public sealed class GroupRouteTests : IDisposable
         {
             using var content = new StringContent(body);
             using var response = await rig.Client(tokens[scope]).PostAsync(route, content);
-            var (_, error) = await ApiRig.ReadAsync(response);
+            var (_, error) = await ApiAnswer.ReadAsync(response);
             Assert.Equal((route, body, code), (route, body, error));
         }
 
@@ -161,14 +161,14 @@ public sealed class GroupRouteTests : IDisposable
 
         await using var own = await rig.Node.Groups.JoinAsync("news", "g");
         using var taken = await rig.Client(tokens["read"]).PostAsync($"{Group}/fetch", null);
-        Assert.Equal((409, "group-joined"), await ApiRig.ReadAsync(taken));
+        Assert.Equal((409, "group-joined"), await ApiAnswer.ReadAsync(taken));
         using var forbidden = await rig.Client(tokens["read"]).DeleteAsync(Group);
-        Assert.Equal((403, "scope-missing"), await ApiRig.ReadAsync(forbidden));
+        Assert.Equal((403, "scope-missing"), await ApiAnswer.ReadAsync(forbidden));
         using var inUse = await rig.Client(tokens["admin"]).DeleteAsync(Group);
-        Assert.Equal((409, "group-in-use"), await ApiRig.ReadAsync(inUse));
+        Assert.Equal((409, "group-in-use"), await ApiAnswer.ReadAsync(inUse));
         using var unknown =
             await rig.Client(tokens["admin"]).PostAsync($"{Group}/dead-letters/x/discard", null);
-        Assert.Equal((404, "dead-letter-unknown"), await ApiRig.ReadAsync(unknown));
+        Assert.Equal((404, "dead-letter-unknown"), await ApiAnswer.ReadAsync(unknown));
     }
 
     private static async Task<JsonNode> PostAsync(HttpClient http, string path, string body)

@@ -61,7 +61,7 @@ public sealed class OwaspTests(GuardedNode node) : IClassFixture<GuardedNode>
             .Replace("{hash}", Convert.ToHexStringLower(AccessToken.HashOf(token)),
                 StringComparison.Ordinal));
         using var answer = await node.Rig.Client().SendAsync(request);
-        Assert.Equal((status, code), await ApiRig.ReadAsync(answer));
+        Assert.Equal((status, code), await ApiAnswer.ReadAsync(answer));
         Assert.StartsWith("Bearer", $"{answer.Headers.WwwAuthenticate}", StringComparison.Ordinal);
     }
 
@@ -149,7 +149,7 @@ public sealed class OwaspTests(GuardedNode node) : IClassFixture<GuardedNode>
 
         var before = await node.Rig.RejectedAsync("body-bytes", node.Tokens[All]);
         using var answer = await node.Rig.Client(node.Tokens[All]).SendAsync(request);
-        Assert.Equal((status, code), await ApiRig.ReadAsync(answer));
+        Assert.Equal((status, code), await ApiAnswer.ReadAsync(answer));
         Assert.Equal(before + (status == 413 ? 1 : 0),
             await node.Rig.RejectedAsync("body-bytes", node.Tokens[All]));
     }
@@ -220,7 +220,7 @@ public sealed class OwaspTests(GuardedNode node) : IClassFixture<GuardedNode>
         using var request = new HttpRequestMessage(HttpMethod.Get, "/version");
         request.Headers.TryAddWithoutValidation(header, value);
         using var answer = await node.Rig.Client(node.Tokens[All]).SendAsync(request);
-        Assert.Equal((status, code), await ApiRig.ReadAsync(answer));
+        Assert.Equal((status, code), await ApiAnswer.ReadAsync(answer));
     }
 
     [Theory]
@@ -318,6 +318,6 @@ public sealed class OwaspTests(GuardedNode node) : IClassFixture<GuardedNode>
             : new StringContent(body, null, ApiNames.BatchType);
         var client = node.Rig.Client(token is null ? null : node.Tokens[token]);
         using var answer = await client.SendAsync(request);
-        Assert.Equal((status, code), await ApiRig.ReadAsync(answer));
+        Assert.Equal((status, code), await ApiAnswer.ReadAsync(answer));
     }
 }

@@ -1,5 +1,5 @@
+using Gossip.AspNetCore.Tests.Embedded;
 using Gossip.Host.Contracts;
-using Gossip.Host.Tests.Embedded;
 using Gossip.Tests;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
@@ -197,7 +197,7 @@ public sealed class PathParameterTests : IAsyncLifetime
     {
         using var response =
             await SendAsync(method, $"{_app.Address}{Prefix}{path}?unknown", clientResolves);
-        var (status, code) = await ApiRig.ReadAsync(response);
+        var (status, code) = await ApiAnswer.ReadAsync(response);
         return status is 404 or 405 || code == "path-invalid"
             ? null
             : response.Headers.GetValues(RouteHeader).Single();
@@ -207,7 +207,7 @@ public sealed class PathParameterTests : IAsyncLifetime
         string method, string url, bool clientResolves = false)
     {
         using var response = await SendAsync(method, url, clientResolves);
-        return await ApiRig.ReadAsync(response);
+        return await ApiAnswer.ReadAsync(response);
     }
 
     private Task<HttpResponseMessage> SendAsync(string method, string url, bool clientResolves)

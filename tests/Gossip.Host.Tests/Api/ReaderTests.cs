@@ -65,7 +65,7 @@ public sealed class ReaderTests
         var first = await OpenAsync(http, Stream + "first");
 
         using var refused = await OpenAsync(http, Stream + "second");
-        Assert.Equal((409, "subscription-taken"), await ApiRig.ReadAsync(refused));
+        Assert.Equal((409, "subscription-taken"), await ApiAnswer.ReadAsync(refused));
 
         first.Dispose();
         using var free = await OpenAsync(http, Stream + "second");

@@ -115,7 +115,7 @@ public sealed class RefusedRequestTests
         using var response = await rig.Client().SendAsync(request);
 
         Assert.Equal(
-            isAllowed ? (200, "") : (403, "origin-refused"), await ApiRig.ReadAsync(response));
+            isAllowed ? (200, "") : (403, "origin-refused"), await ApiAnswer.ReadAsync(response));
         Assert.Equal(isAllowed ? 1 : 0, (await Cluster.StatusAsync(rig.Node)).Statistics.Payloads);
     }
 }

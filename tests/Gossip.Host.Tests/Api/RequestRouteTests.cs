@@ -43,7 +43,7 @@ public sealed class RequestRouteTests(GuardedNode guarded) : IClassFixture<Guard
 
         using var response = await rig.Client().PostAsync(path, body);
 
-        Assert.Equal((status, code), await ApiRig.ReadAsync(response));
+        Assert.Equal((status, code), await ApiAnswer.ReadAsync(response));
     }
 
     [Theory]

@@ -1,5 +1,6 @@
 using Gossip.Actors;
 using Gossip.Host.Server;
+using Gossip.Tests;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Gossip.Host.Tests.Api;
@@ -29,7 +30,7 @@ public sealed class StartingTests
         async Task<(int Status, string Code)> AskAsync(string path)
         {
             using var response = await client.GetAsync(path);
-            return await ApiRig.ReadAsync(response);
+            return await ApiAnswer.ReadAsync(response);
         }
     }
 }

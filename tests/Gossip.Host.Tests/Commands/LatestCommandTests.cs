@@ -117,7 +117,7 @@ public sealed class LatestCommandTests : IAsyncLifetime
     private async Task<(int, string)> SendAsync(HttpMethod method, string path)
     {
         using var response = await _rig.Client().SendAsync(new(method, path));
-        return await ApiRig.ReadAsync(response);
+        return await ApiAnswer.ReadAsync(response);
     }
 
     private async Task<(int Code, string Output, string Error)> TryAsync(params string[] command) =>

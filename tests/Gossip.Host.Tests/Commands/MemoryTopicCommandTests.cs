@@ -78,7 +78,7 @@ public sealed class MemoryTopicCommandTests
         using var response =
             await rig.Client().SendAsync(new(new(method), $"/topics/memory:x/{route}"));
 
-        Assert.Equal((409, "topic-in-memory"), await ApiRig.ReadAsync(response));
+        Assert.Equal((409, "topic-in-memory"), await ApiAnswer.ReadAsync(response));
     }
 
     [Fact]

@@ -159,7 +159,7 @@ public sealed class SubjectCommandTests : IDisposable
     {
         using var content = new StringContent("");
         using var response = await rig.Client().PostAsync($"/topics/news/{route}", content);
-        return await ApiRig.ReadAsync(response);
+        return await ApiAnswer.ReadAsync(response);
     }
 
     private static async Task<string> RunAsync(ApiRig rig, params string[] command)

@@ -1,6 +1,5 @@
 using System.Net.ServerSentEvents;
 using System.Text.Json.Nodes;
-using Gossip.Host.Tests.Api;
 using Gossip.Tests;
 
 namespace Gossip.Host.Tests.Cursors;
@@ -87,7 +86,7 @@ public sealed class CursorRouteTests(TwoNodes nodes) : IClassFixture<TwoNodes>, 
     {
         using var response = await _http.GetAsync($"{nodes.ApiOfA}/topics/news/{query}");
 
-        Assert.Equal((status, code), await ApiRig.ReadAsync(response));
+        Assert.Equal((status, code), await ApiAnswer.ReadAsync(response));
     }
 
     [Fact]

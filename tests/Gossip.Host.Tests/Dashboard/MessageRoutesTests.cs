@@ -120,7 +120,7 @@ public sealed class MessageRoutesTests
         Assert.Equal(["h0", $"{new string('v', 1000)}…"], text.Headers[0]);
         Assert.Equal(4096, Convert.FromBase64String((await DetailAsync("2.0")).Base64!).Length);
         using var erased = await rig.Client().GetAsync($"{Path}/3.0");
-        Assert.Equal((404, "entry-unknown"), await ApiRig.ReadAsync(erased));
+        Assert.Equal((404, "entry-unknown"), await ApiAnswer.ReadAsync(erased));
 
         async Task<MessageDetailShape> DetailAsync(string at) => JsonSerializer.Deserialize(
             await rig.Client().GetStringAsync($"{Path}/{at}"),

@@ -55,7 +55,7 @@ public sealed partial class PageTests : IDisposable
         async Task<(int Status, string Code)> AskAsync(string asked)
         {
             using var answer = await client.GetAsync(asked);
-            return await ApiRig.ReadAsync(answer);
+            return await ApiAnswer.ReadAsync(answer);
         }
     }
 

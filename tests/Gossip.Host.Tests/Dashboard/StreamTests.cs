@@ -3,6 +3,7 @@ using System.Text.Json;
 using Gossip.Actors.Protocol;
 using Gossip.AspNetCore.Api;
 using Gossip.AspNetCore.Contracts;
+using Gossip.AspNetCore.Tests.Api;
 using Gossip.Host.Server;
 using Gossip.Host.Tests.Api;
 using Gossip.Samples.Actors;
@@ -149,8 +150,8 @@ public sealed class StreamTests : IDisposable
     public void Events_are_kept_up_to_a_number_and_entries_are_none_of_them()
     {
         var recent = new RecentEvents(TimeProvider.System);
-        var peer = Api.Samples.Log.Author;
-        recent.Add(new NodeEvent.Created(new("news"), new(Api.Samples.Log, 1), EntryId.None, 1));
+        var peer = Example.Log.Author;
+        recent.Add(new NodeEvent.Created(new("news"), new(Example.Log, 1), EntryId.None, 1));
         recent.Add(new NodeEvent.Exchanged(new($"{peer}", true, "equal", 0, 0, 0.1)));
         for (var i = 0; i < 60; i++)
         {

@@ -1,10 +1,10 @@
 using Gossip.Actors;
 using Gossip.AspNetCore.Api;
 using Gossip.AspNetCore.Contracts;
+using Gossip.AspNetCore.Tests.Embedded;
 using Gossip.Host.Client;
 using Gossip.Host.Contracts;
 using Gossip.Host.Doctor;
-using Gossip.Host.Tests.Embedded;
 using Gossip.Tests;
 using Gossip.Tests.Nodes;
 using Microsoft.AspNetCore.Builder;

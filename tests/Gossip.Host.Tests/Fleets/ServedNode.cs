@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 using Gossip.Actors;
-using Gossip.Host.Tests.Embedded;
+using Gossip.AspNetCore.Tests.Embedded;
 using Gossip.Tests.Nodes;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;

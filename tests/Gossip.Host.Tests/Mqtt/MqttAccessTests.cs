@@ -2,7 +2,6 @@ using System.Text.Json;
 using Gossip.AspNetCore.Contracts;
 using Gossip.Host.Configuration;
 using Gossip.Host.Server;
-using Gossip.Host.Tests.Api;
 using Gossip.Host.Tests.Configuration.Keys;
 using Gossip.Tests;
 
@@ -55,7 +54,7 @@ public sealed class MqttAccessTests : IDisposable
         foreach (var path in new[] { "/status", "/metrics", "/topics/mqtt/entries", "/unknown" })
         {
             using var response = await rig.Api.Client(device).GetAsync(path);
-            Assert.Equal((403, "scope-missing"), await ApiRig.ReadAsync(response));
+            Assert.Equal((403, "scope-missing"), await ApiAnswer.ReadAsync(response));
         }
 
         var metrics = await rig.Api.Client(viewer).GetStringAsync("/metrics");

@@ -1,6 +1,6 @@
 using Gossip.Actors.Hosting;
+using Gossip.AspNetCore.Tests.Embedded;
 using Gossip.Host.Tests.Dashboard;
-using Gossip.Host.Tests.Embedded;
 using Gossip.Mqtt;
 using Gossip.Tests;
 using Microsoft.AspNetCore.Builder;

@@ -84,7 +84,7 @@ public sealed class MqttClientsTests : IDisposable
         foreach (var path in new[] { "client", "client?id=a&id=b", "clients?state=asleep" })
         {
             using var response = await api.Client().GetAsync($"/mqtt/{path}");
-            Assert.Equal((400, "query-invalid"), await ApiRig.ReadAsync(response));
+            Assert.Equal((400, "query-invalid"), await ApiAnswer.ReadAsync(response));
         }
     }
 

@@ -1,7 +1,7 @@
 using System.Text;
 using Gossip.Actors.Hosting;
+using Gossip.AspNetCore.Tests.Embedded;
 using Gossip.Host.Tests.Dashboard;
-using Gossip.Host.Tests.Embedded;
 using Gossip.Mqtt;
 using Gossip.Samples.Manual;
 using Gossip.Tests;

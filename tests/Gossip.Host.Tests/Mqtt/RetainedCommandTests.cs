@@ -1,7 +1,6 @@
 using System.Net.Http.Json;
 using System.Text.Json;
 using Gossip.Host.Contracts;
-using Gossip.Host.Tests.Api;
 using Gossip.Tests;
 using MQTTnet.Protocol;
 
@@ -112,7 +111,7 @@ public sealed class RetainedCommandTests : IAsyncLifetime
         const string Older = """{"data":"2","headers":{"gossip-key":"a","gossip-version":"6"}}""";
 
         using var refused = await PostAsync(Put, """{"data":"no key"}""");
-        Assert.Equal((400, "body-invalid"), await ApiRig.ReadAsync(refused));
+        Assert.Equal((400, "body-invalid"), await ApiAnswer.ReadAsync(refused));
         Assert.Equal("", await RunAsync("mqtt", "retained", "list"));
 
         using var written = await PostAsync(Put, Older);

@@ -51,7 +51,7 @@ public sealed class NodeTests : IDisposable
         using var ready = await http.GetAsync("/readyz");
         var (verified, _, error) = await InProcess.RunAsync("verify", "--api", node.Api);
 
-        Assert.Equal((500, "store-io"), await Api.ApiRig.ReadAsync(published));
+        Assert.Equal((500, "store-io"), await ApiAnswer.ReadAsync(published));
         Assert.Equal(503, (int)ready.StatusCode);
         Assert.Matches("was removed", await ready.Content.ReadAsStringAsync());
         Assert.Equal(ExitCode.Refused, verified);

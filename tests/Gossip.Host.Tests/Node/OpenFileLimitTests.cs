@@ -50,7 +50,7 @@ public sealed class OpenFileLimitTests : IDisposable
         using var copied = await _http.PostAsync(
             $"{node.Api}/topics/news/entries?acks=peers(1)&acks-timeout=90s",
             new StringContent("copied"));
-        Assert.Equal((200, ""), await ApiRig.ReadAsync(copied));
+        Assert.Equal((200, ""), await ApiAnswer.ReadAsync(copied));
 
         await EndShortageAsync(node);
         Assert.True(await TryConnectClientAsync(node));
@@ -92,7 +92,7 @@ public sealed class OpenFileLimitTests : IDisposable
             await WaitForShortageAsync(node, new(address), subject);
             using var stored = await _http.PostAsync(
                 $"{node.Api}/topics/news/entries", new StringContent(subject));
-            Assert.Equal((200, ""), await ApiRig.ReadAsync(stored));
+            Assert.Equal((200, ""), await ApiAnswer.ReadAsync(stored));
             await EndShortageAsync(node);
         }
 

@@ -1,9 +1,9 @@
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using Gossip.AspNetCore.Api;
+using Gossip.AspNetCore.Tests.Embedded;
 using Gossip.Host.Tests.Api;
 using Gossip.Host.Tests.Compatibility;
-using Gossip.Host.Tests.Embedded;
 using Gossip.Tests;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;

@@ -1,7 +1,7 @@
 using Akka.Hosting;
 using Gossip.Actors;
 using Gossip.Actors.Hosting;
-using Gossip.Host.Tests.Embedded;
+using Gossip.AspNetCore.Tests.Embedded;
 using Gossip.Tests.Nodes;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;

@@ -1,5 +1,5 @@
 using Gossip.Actors;
-using Gossip.Host.Tests.SignalR;
+using Gossip.AspNetCore.Tests.SignalR;
 using Gossip.Tests;
 using Gossip.Tests.Nodes;
 using Gossip.Tests.Releases;

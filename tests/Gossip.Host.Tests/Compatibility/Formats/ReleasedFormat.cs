@@ -2,8 +2,8 @@ namespace Gossip.Tests.Releases;
 
 /// <summary>
 /// Compares a format with the bytes that each release wrote for the same samples. To cover a new
-/// field or kind, add a sample, and leave the existing ones as they are. The tests of the EF Core
-/// package compile this file too.
+/// field or kind, add a sample, and leave the existing ones as they are. The tests of the packages
+/// compile this file too.
 /// </summary>
 /// <param name="format">Names the recorded lists, which begin with "format-".</param>
 /// <param name="since">The first release that has recorded this format.</param>

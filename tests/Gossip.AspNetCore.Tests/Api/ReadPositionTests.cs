@@ -1,6 +1,6 @@
 using Gossip.AspNetCore.Contracts;
 
-namespace Gossip.Host.Tests.Api;
+namespace Gossip.AspNetCore.Tests.Api;
 
 public sealed class ReadPositionTests
 {

@@ -1,11 +1,10 @@
 using Gossip.Actors;
-using Gossip.AspNetCore;
 using Gossip.AspNetCore.SignalR.Messages;
 using Gossip.Tests;
 using Gossip.Tests.Nodes;
 using Microsoft.AspNetCore.SignalR;
 
-namespace Gossip.Host.Tests.SignalR;
+namespace Gossip.AspNetCore.Tests.SignalR;
 
 /// <summary>The backplane during partitions, restarts and pauses.</summary>
 [Row("G40")]

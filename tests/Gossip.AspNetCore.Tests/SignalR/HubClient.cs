@@ -3,7 +3,7 @@ using Microsoft.AspNetCore.SignalR;
 using Microsoft.AspNetCore.SignalR.Client;
 using Microsoft.Extensions.DependencyInjection;
 
-namespace Gossip.Host.Tests.SignalR;
+namespace Gossip.AspNetCore.Tests.SignalR;
 
 /// <summary>A real SignalR client that reconnects, and collects what it hears.</summary>
 internal sealed class HubClient(HubConnection connection) : IAsyncDisposable

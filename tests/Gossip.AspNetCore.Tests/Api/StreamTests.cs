@@ -5,14 +5,14 @@ using Gossip.Actors.Storage;
 using Gossip.AspNetCore.Api;
 using Gossip.AspNetCore.Contracts;
 
-namespace Gossip.Host.Tests.Api;
+namespace Gossip.AspNetCore.Tests.Api;
 
 public sealed class StreamTests
 {
     [Fact]
     public void Each_payload_is_one_event_whose_id_is_its_cursor()
     {
-        var entry = Samples.Delivered(7, "first", "second\nline", "");
+        var entry = Example.Delivered(7, "first", "second\nline", "");
 
         var events = Parse(StreamRoute.Events(Select(entry), ReadPosition.Start));
 
@@ -24,7 +24,7 @@ public sealed class StreamTests
     [Fact]
     public void A_cut_stream_resumes_inside_an_entry()
     {
-        var entry = Samples.Delivered(7, "first", "second", "third");
+        var entry = Example.Delivered(7, "first", "second", "third");
         Assert.True(ReadPosition.TryParse("7.1", out var after));
 
         var events = Parse(StreamRoute.Events(Select(entry), after.Value));

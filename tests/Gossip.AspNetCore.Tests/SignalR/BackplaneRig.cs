@@ -1,11 +1,10 @@
 using Gossip.Actors;
 using Gossip.Actors.Transport;
-using Gossip.AspNetCore;
 using Gossip.Tests;
 using Gossip.Tests.Nodes;
 using Microsoft.Extensions.Logging;
 
-namespace Gossip.Host.Tests.SignalR;
+namespace Gossip.AspNetCore.Tests.SignalR;
 
 /// <summary>Web applications with a backplane, on nodes whose network a test can cut.</summary>
 internal sealed class BackplaneRig : IAsyncDisposable

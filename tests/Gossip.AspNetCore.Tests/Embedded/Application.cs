@@ -2,7 +2,7 @@ using System.Security.Claims;
 using System.Text.Encodings.Web;
 using Gossip.Actors;
 using Gossip.Actors.Protocol;
-using Gossip.Host.Tests.Api;
+using Gossip.Tests;
 using Microsoft.AspNetCore.Authentication;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.DataProtection;
@@ -11,7 +11,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 
-namespace Gossip.Host.Tests.Embedded;
+namespace Gossip.AspNetCore.Tests.Embedded;
 
 /// <summary>
 /// An ASP.NET Core application on a free loopback port. A caller names its role in a bearer token,
@@ -20,6 +20,8 @@ namespace Gossip.Host.Tests.Embedded;
 internal sealed class Application : IAsyncDisposable
 {
     public const string Operators = "operators";
+
+    public static readonly TimeSpan Deadline = TimeSpan.FromMinutes(3);
 
     private readonly HttpClient _http =
         new(new SocketsHttpHandler { AllowAutoRedirect = false, UseCookies = false });
@@ -93,7 +95,7 @@ internal sealed class Application : IAsyncDisposable
     {
         using var response = await SendAsync(line, headers);
         var (status, code) = response.Content.Headers.ContentType?.MediaType == "application/json"
-            ? await ApiRig.ReadAsync(response)
+            ? await ApiAnswer.ReadAsync(response)
             : ((int)response.StatusCode, "");
         return $"{status} {code}".TrimEnd();
     }

@@ -9,13 +9,13 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
-namespace Gossip.Host.Tests.Embedded;
+namespace Gossip.AspNetCore.Tests.Embedded;
 
 /// <summary>A web application stops while its clients and services are reading.</summary>
 [Slow]
 public sealed class ShutdownTests
 {
-    private static readonly TimeSpan Deadline = GossipProcess.Deadline;
+    private static readonly TimeSpan Deadline = Application.Deadline;
 
     [Theory]
     [InlineData(false)]

@@ -2,7 +2,6 @@ using Gossip.Actors;
 using Gossip.Actors.Hosting;
 using Gossip.Actors.Keys;
 using Gossip.Actors.Transport;
-using Gossip.FusionCache;
 using Gossip.Tests;
 using Gossip.Tests.Nodes;
 using Microsoft.Extensions.DependencyInjection;
@@ -10,7 +9,7 @@ using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using ZiggyCreatures.Caching.Fusion;
 
-namespace Gossip.Host.Tests.Caching;
+namespace Gossip.FusionCache.Tests;
 
 /// <summary>Applications with a cache and a node, on a network that a test can cut.</summary>
 internal sealed class CacheRig : IAsyncDisposable

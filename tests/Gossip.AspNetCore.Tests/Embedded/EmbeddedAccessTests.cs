@@ -7,7 +7,7 @@ using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 
-namespace Gossip.Host.Tests.Embedded;
+namespace Gossip.AspNetCore.Tests.Embedded;
 
 /// <summary>Checks who may use the API that an application has mapped.</summary>
 [Slow]

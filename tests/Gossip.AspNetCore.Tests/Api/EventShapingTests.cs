@@ -3,15 +3,15 @@ using Gossip.Actors.Protocol;
 using Gossip.AspNetCore.Contracts;
 using Gossip.Tests;
 
-namespace Gossip.Host.Tests.Api;
+namespace Gossip.AspNetCore.Tests.Api;
 
 /// <summary>Names and fields that programs rely on.</summary>
 public sealed class EventShapingTests
 {
     private static readonly TopicName News = new("news");
-    private static readonly Entry Entry = Samples.Delivered(3, "a", "b").Entry;
-    private static readonly Did Peer = Samples.Log.Author;
-    private static readonly string Log = ResponseMapper.Name(Samples.Log);
+    private static readonly Entry Entry = Example.Delivered(3, "a", "b").Entry;
+    private static readonly Did Peer = Example.Log.Author;
+    private static readonly string Log = ResponseMapper.Name(Example.Log);
 
     private static readonly (NodeEvent Happened, string Json)[] Table =
     [
@@ -42,22 +42,22 @@ public sealed class EventShapingTests
         (new NodeEvent.PeerJudged(Peer, ReputationLevel.Quarantined, "a flood"),
             $$"""{"event":"peer-judged","time":7,"peer":"{{Peer}}","standing":"quarantined","""
             + "\"reason\":\"a flood\"}"),
-        (new NodeEvent.Rotated(News, Peer, Peer, new(Samples.Log, 3)),
+        (new NodeEvent.Rotated(News, Peer, Peer, new(Example.Log, 3)),
             $$"""{"event":"rotated","time":7,"topic":"news","log":"{{Log}}","seq":3,"""
             + $"\"successor\":\"{Peer}\",\"author\":\"{Peer}\"}}"),
-        (new NodeEvent.Erased(News, new(Samples.Log, 3), Entry.Id, Peer),
+        (new NodeEvent.Erased(News, new(Example.Log, 3), Entry.Id, Peer),
             $$"""{"event":"erased","time":7,"topic":"news","log":"{{Log}}","seq":3,"""
             + $"\"entry\":\"{Entry.Id}\",\"author\":\"{Peer}\"}}"),
         (new NodeEvent.KeyReplaced(Peer, Peer),
             $$"""{"event":"key-replaced","time":7,"successor":"{{Peer}}","author":"{{Peer}}"}"""),
-        (new NodeEvent.Revoked(News, Samples.Log, 3, 2),
+        (new NodeEvent.Revoked(News, Example.Log, 3, 2),
             $$"""{"event":"closed","time":7,"topic":"news","log":"{{Log}}","""
             + "\"kind\":\"revocation\",\"slot\":3,\"undelivered\":2}"),
-        (new NodeEvent.Reopened(News, Samples.Log, 3),
+        (new NodeEvent.Reopened(News, Example.Log, 3),
             $$"""{"event":"reopened","time":7,"topic":"news","log":"{{Log}}","slot":3}"""),
         (new NodeEvent.TwinSeen(new("h:1", null, 5, 6, true)),
             """{"event":"twin","time":7,"address":"h:1"}"""),
-        (new NodeEvent.TwinSeen(new("", Samples.Log, 5, 6, false)),
+        (new NodeEvent.TwinSeen(new("", Example.Log, 5, 6, false)),
             $$"""{"event":"twin","time":7,"log":"{{Log}}"}"""),
         (new NodeEvent.ForgettingSuspended("ahead"),
             """{"event":"forgetting-suspended","time":7,"reason":"ahead"}"""),

@@ -1,13 +1,12 @@
-using Gossip.FusionCache;
 using Gossip.Tests;
 using Microsoft.Extensions.Caching.Distributed;
 using Microsoft.Extensions.Caching.Memory;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 using ZiggyCreatures.Caching.Fusion;
-using static Gossip.Host.Tests.Caching.CacheRig;
+using static Gossip.FusionCache.Tests.CacheRig;
 
-namespace Gossip.Host.Tests.Caching;
+namespace Gossip.FusionCache.Tests;
 
 /// <summary>
 /// With a distributed cache, a removal covers what was written before it, whenever it arrives. The

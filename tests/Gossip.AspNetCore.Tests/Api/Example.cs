@@ -3,9 +3,9 @@ using System.Text;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Storage;
 
-namespace Gossip.Host.Tests.Api;
+namespace Gossip.AspNetCore.Tests.Api;
 
-internal static class Samples
+internal static class Example
 {
     public static readonly LogId Log = new(
         Did.FromKey([2, .. new byte[32]]), 7, InvitationId.None);

@@ -2,7 +2,7 @@ using Gossip.Actors;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
 
-namespace Gossip.Host.Tests.Embedded;
+namespace Gossip.AspNetCore.Tests.Embedded;
 
 /// <summary>One node for the applications of a test class, because a start is expensive.</summary>
 public sealed class SharedNode : IAsyncLifetime

@@ -1,5 +1,4 @@
 using System.Text.Json.Nodes;
-using Gossip.FusionCache;
 using Gossip.Samples.Caching;
 using Gossip.Tests;
 using Microsoft.Extensions.Caching.Distributed;
@@ -10,9 +9,9 @@ using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
 using ZiggyCreatures.Caching.Fusion;
 using ZiggyCreatures.Caching.Fusion.Backplane;
-using static Gossip.Host.Tests.Caching.CacheRig;
+using static Gossip.FusionCache.Tests.CacheRig;
 
-namespace Gossip.Host.Tests.Caching;
+namespace Gossip.FusionCache.Tests;
 
 /// <summary>
 /// The backplane between two applications. The entry "kept" shows that a notification has removed

@@ -1,13 +1,12 @@
 using Gossip.Actors;
 using Gossip.Actors.Hosting;
 using Gossip.Actors.Protocol;
-using Gossip.AspNetCore;
-using Gossip.Host.Tests.Embedded;
+using Gossip.AspNetCore.Tests.Embedded;
 using Gossip.Tests;
 using Gossip.Tests.Nodes;
 using Microsoft.Extensions.DependencyInjection;
 
-namespace Gossip.Host.Tests.SignalR;
+namespace Gossip.AspNetCore.Tests.SignalR;
 
 /// <summary>Who takes part in a backplane, and which settings it refuses.</summary>
 [Row("G40")]

@@ -5,7 +5,7 @@ using Gossip.AspNetCore.Api;
 using Gossip.Tests;
 using Gossip.Tests.Nodes;
 
-namespace Gossip.Host.Tests.Api;
+namespace Gossip.AspNetCore.Tests.Api;
 
 /// <summary>The classes of <c>gossip kv</c> in a topic that is trimmed.</summary>
 [Slow]

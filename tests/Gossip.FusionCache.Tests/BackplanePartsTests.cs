@@ -1,11 +1,10 @@
-using Gossip.FusionCache;
 using Gossip.Tests;
 using Gossip.Tests.Library;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Time.Testing;
 using ZiggyCreatures.Caching.Fusion;
 
-namespace Gossip.Host.Tests.Caching;
+namespace Gossip.FusionCache.Tests;
 
 /// <summary>The parts of the backplane that need no running node.</summary>
 [Row("G40")]
@@ -68,7 +67,7 @@ public sealed class BackplanePartsTests
     public void The_public_surface_is_the_approved_one()
     {
         var surface = PublicSurface.Of(typeof(GossipBackplaneExtensions).Assembly);
-        var file = "tests/Gossip.Host.Tests/Caching/Gossip.FusionCache.api.txt";
+        var file = "tests/Gossip.FusionCache.Tests/Gossip.FusionCache.api.txt";
 
         Assert.Equal(ApprovedFile.ReadOrApprove(file, surface), surface);
     }

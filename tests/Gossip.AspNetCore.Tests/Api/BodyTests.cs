@@ -5,7 +5,7 @@ using Gossip.AspNetCore.Contracts;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 
-namespace Gossip.Host.Tests.Api;
+namespace Gossip.AspNetCore.Tests.Api;
 
 /// <summary>What bytes does a request bring?</summary>
 public sealed class BodyTests

@@ -3,12 +3,13 @@ using Gossip.Actors;
 using Gossip.Actors.Protocol;
 using Gossip.AspNetCore.Api;
 using Gossip.AspNetCore.Contracts;
+using Gossip.AspNetCore.Tests.Embedded;
 using Gossip.Tests;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Logging.Abstractions;
 
-namespace Gossip.Host.Tests.Api;
+namespace Gossip.AspNetCore.Tests.Api;
 
 public sealed class EventPumpTests
 {
@@ -17,7 +18,7 @@ public sealed class EventPumpTests
     public async Task A_slow_reader_is_told_how_much_it_missed_and_nobody_waits_for_it()
     {
         const int published = 50;
-        using var stop = new CancellationTokenSource(GossipProcess.Deadline, TimeProvider.System);
+        using var stop = new CancellationTokenSource(Application.Deadline, TimeProvider.System);
         await using var node = await GossipNode.StartAsync(
             new()
             {

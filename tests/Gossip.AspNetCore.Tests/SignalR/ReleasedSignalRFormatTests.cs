@@ -1,8 +1,7 @@
-using Gossip.AspNetCore;
 using Gossip.AspNetCore.SignalR.Messages;
 using Gossip.Tests.Releases;
 
-namespace Gossip.Host.Tests.Compatibility.Formats;
+namespace Gossip.AspNetCore.Tests.SignalR;
 
 /// <summary>Pins the messages of the SignalR backplane.</summary>
 public sealed class ReleasedSignalRFormatTests() : ReleasedFormat("signalr")

@@ -4,7 +4,7 @@ using Gossip.AspNetCore.Api;
 using Gossip.AspNetCore.Contracts;
 using Gossip.Tests;
 
-namespace Gossip.Host.Tests.Api;
+namespace Gossip.AspNetCore.Tests.Api;
 
 public sealed class PublishBodyTests
 {

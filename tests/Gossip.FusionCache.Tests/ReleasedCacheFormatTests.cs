@@ -1,9 +1,8 @@
-using Gossip.FusionCache;
 using Gossip.Tests.Releases;
 using ZiggyCreatures.Caching.Fusion;
 using ZiggyCreatures.Caching.Fusion.Backplane;
 
-namespace Gossip.Host.Tests.Compatibility.Formats;
+namespace Gossip.FusionCache.Tests;
 
 /// <summary>Pins the messages of the FusionCache backplane.</summary>
 public sealed class ReleasedCacheFormatTests() : ReleasedFormat("fusioncache")

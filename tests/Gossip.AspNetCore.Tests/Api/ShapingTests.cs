@@ -5,7 +5,7 @@ using Gossip.Actors.Protocol;
 using Gossip.AspNetCore.Contracts;
 using Gossip.Tests;
 
-namespace Gossip.Host.Tests.Api;
+namespace Gossip.AspNetCore.Tests.Api;
 
 public sealed class ShapingTests
 {
@@ -32,13 +32,13 @@ public sealed class ShapingTests
     [Fact]
     public void A_receipt_names_entry_log_seq_index_and_position()
     {
-        var id = Samples.Delivered(3, "x").Entry.Id;
+        var id = Example.Delivered(3, "x").Entry.Id;
         var json = JsonSerializer.Serialize(
-            ResponseMapper.Shape(new Receipt(id, new(Samples.Log, 3), 1, 9), Acks.Local),
+            ResponseMapper.Shape(new Receipt(id, new(Example.Log, 3), 1, 9), Acks.Local),
             ApiJson.Shared.ReceiptShape);
         Assert.Equal(
             $"{{\"id\":\"{id}:1\",\"entry\":\"{id}\",\"log\":\"{ResponseMapper.Name(
-                Samples.Log)}\","
+                Example.Log)}\","
             + "\"seq\":3,\"index\":1,\"position\":9}",
             json);
     }
@@ -51,7 +51,7 @@ public sealed class ShapingTests
         Assert.Equal(Topic([.. rows]), Topic([.. rows.Reverse()]));
 
         static LogDigest Row(ulong incarnation) => new(
-            new(Samples.Log.Author, incarnation, InvitationId.None),
+            new(Example.Log.Author, incarnation, InvitationId.None),
             new Holdings(1, 5, IntervalSet.Empty), 0, null, incarnation);
     }
 

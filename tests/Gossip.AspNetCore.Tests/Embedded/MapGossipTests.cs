@@ -1,9 +1,6 @@
 using System.Text.Json;
 using Akka.Hosting;
-using Gossip.Actors.Entities;
 using Gossip.Actors.Hosting;
-using Gossip.Actors.Storage;
-using Gossip.Host.Contracts;
 using Gossip.Tests;
 using Gossip.Tests.Library;
 using Microsoft.AspNetCore.Builder;
@@ -12,49 +9,13 @@ using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
-namespace Gossip.Host.Tests.Embedded;
+namespace Gossip.AspNetCore.Tests.Embedded;
 
-/// <summary>Checks the API of a node inside an application, and the commands against it.</summary>
+/// <summary>Checks the API of a node inside an application.</summary>
 [Row("G21")]
 [Slow]
-public sealed class MapGossipTests(SharedNode shared) : IClassFixture<SharedNode>, IDisposable
+public sealed class MapGossipTests(SharedNode shared) : IClassFixture<SharedNode>
 {
-    private readonly string _folder = Directory.CreateTempSubdirectory("gossip-map-").FullName;
-
-    public void Dispose() => Directory.Delete(_folder, recursive: true);
-
-    [Fact]
-    [Quick]
-    public async Task Commands_work_below_a_prefix_with_a_bearer_token()
-    {
-        await using var app = await Application.StartAsync(
-            shared.AddTo,
-            a => a.MapGossip("/ops/gossip").RequireAuthorization(Application.Operators));
-        var (token, message) = (Path.Combine(_folder, "token"), Path.Combine(_folder, "message"));
-        PrivateFile.Write(token, "operator", replaces: true);
-        await File.WriteAllTextAsync(message, "hello\n");
-        var api = $"{app.Address}/ops/gossip";
-
-        await RunAsync(api, "publish", "eu/orders", message);
-        Assert.Equal("hello", (await RunAsync(api, "tail", "eu/orders", "--count", "1")).Trim());
-        Assert.Contains($"{shared.Node.Did}", await RunAsync($"{api}/", "status"));
-        Assert.Contains("eu/orders", await RunAsync($"{api}/dashboard/", "topics"));
-
-        var anonymous = await InProcess.RunAsync("status", "--api", api);
-        Assert.Equal(ExitCode.Refused, anonymous.Code);
-        Assert.Contains("--token-file", anonymous.Error);
-        var noPrefix = await InProcess.RunAsync("status", "--api", app.Address);
-        Assert.Contains("prefix of MapGossip", noPrefix.Error);
-
-        async Task<string> RunAsync(string url, params string[] command)
-        {
-            var (code, output, error) =
-                await InProcess.RunAsync([.. command, "--api", url, "--token-file", token]);
-            Assert.True(code == ExitCode.Done, error);
-            return output;
-        }
-    }
-
     [Fact]
     public async Task The_application_keeps_its_routes_JSON_errors_and_headers()
     {
@@ -116,7 +77,7 @@ public sealed class MapGossipTests(SharedNode shared) : IClassFixture<SharedNode
             services => services.AddHostedService(_ => gates).AddGossip(Application.Options),
             a => a.MapGossip());
         var starting = app.App.StartAsync();
-        await gates.Listening.Task.WaitAsync(GossipProcess.Deadline);
+        await gates.Listening.Task.WaitAsync(Application.Deadline);
         Assert.Equal("200", await app.AskAsync("GET /gossip/healthz"));
         Assert.Contains("starting", await app.TextAsync("GET /gossip/readyz"));
         Assert.Equal("503 not-started", await app.AskAsync("GET /gossip/status"));
@@ -130,26 +91,9 @@ public sealed class MapGossipTests(SharedNode shared) : IClassFixture<SharedNode
 
         // An open stream would delay the server's shutdown until its timeout.
         app.App.Lifetime.StopApplication();
-        await stream.Content.ReadAsStringAsync().WaitAsync(GossipProcess.Deadline);
+        await stream.Content.ReadAsStringAsync().WaitAsync(Application.Deadline);
         Assert.Contains("stopping", await app.TextAsync("GET /gossip/readyz"));
         Assert.Equal("503 stopped", await app.AskAsync("POST /gossip/topics/news/entries"));
-    }
-
-    [Fact]
-    public async Task With_WithGossip_it_shares_the_entities_that_the_application_runs()
-    {
-        await using var app = await Application.StartAsync(
-            services => services.AddAkka("shop", akka => akka
-                .ConfigureLoggers(logs => logs.ClearLoggers().AddLoggerFactory())
-                .WithGossip(Application.Options)
-                .WithReplicatedEntity<KeyValue>("settings")),
-            a => a.MapGossip());
-        var api = $"{app.Address}/gossip";
-        var put = await InProcess.RunAsync("kv", "put", "settings", "a/b%41", "on", "--api", api);
-        Assert.True(put.Code == ExitCode.Done, put.Error);
-        Assert.Contains(
-            "\"key\":\"a/b%41\",\"value\":\"on\"",
-            await app.TextAsync("GET /gossip/topics/settings/keys/a%2Fb%2541"));
     }
 
     [Fact]
@@ -176,7 +120,7 @@ public sealed class MapGossipTests(SharedNode shared) : IClassFixture<SharedNode
     public void The_public_surface_is_the_approved_one()
     {
         var surface = PublicSurface.Of(typeof(GossipEndpointRouteBuilderExtensions).Assembly);
-        var file = "tests/Gossip.Host.Tests/Embedded/Gossip.AspNetCore.api.txt";
+        var file = "tests/Gossip.AspNetCore.Tests/Gossip.AspNetCore.api.txt";
 
         Assert.Equal(ApprovedFile.ReadOrApprove(file, surface), surface);
     }

@@ -1,15 +1,14 @@
 using System.Collections.Concurrent;
 using Gossip.Actors;
-using Gossip.AspNetCore;
 using Gossip.AspNetCore.SignalR;
-using Gossip.Host.Tests.Embedded;
+using Gossip.AspNetCore.Tests.Embedded;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.SignalR;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 
-namespace Gossip.Host.Tests.SignalR;
+namespace Gossip.AspNetCore.Tests.SignalR;
 
 /// <summary>An application with two hubs, both protocols and the backplane.</summary>
 internal sealed class WebInstance(Application app, GossipNode node) : IAsyncDisposable

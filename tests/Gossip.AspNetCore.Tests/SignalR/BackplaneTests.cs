@@ -4,7 +4,7 @@ using Gossip.Tests;
 using Microsoft.AspNetCore.SignalR;
 using Microsoft.AspNetCore.SignalR.Client;
 
-namespace Gossip.Host.Tests.SignalR;
+namespace Gossip.AspNetCore.Tests.SignalR;
 
 /// <summary>The operations of a hub, on instances that can reach each other.</summary>
 [Row("G40")]
