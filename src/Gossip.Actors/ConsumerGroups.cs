@@ -1,5 +1,7 @@
+using System.ComponentModel;
 using System.Numerics;
 using System.Runtime.CompilerServices;
+using Gossip.Actors.Packages;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Runtime;
 
@@ -144,10 +146,9 @@ public sealed class ConsumerGroups
     /// </summary>
     /// <returns>A text without spaces that is equal on all nodes, or null without a group.
     /// </returns>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public string? GetResetToken(string topic, string group) =>
-        ViewOf(topic, group) is { State: { Exists: true, Epoch: var epoch } }
-            ? $"{epoch.Number:x}-{epoch.Id:x}"
-            : null;
+        GroupStates.GetResetToken(this, topic, group);
 
     /// <summary>
     /// Waits until a group has finished all messages that this node holds, on any of its workers.
@@ -338,7 +339,7 @@ public sealed class ConsumerGroups
 
     private static bool IsKnown(GroupView view) => view.State.Exists || !view.Workers.IsEmpty;
 
-    private GroupView? ViewOf(string topic, string group) =>
+    internal GroupView? ViewOf(string topic, string group) =>
         _topics.Find(_node.Resolve(topic).Name) is { } found
         && _groups.Directory.Find(new(found.Id, group))?.View is { } view && IsKnown(view)
             ? view
@@ -431,7 +432,7 @@ public sealed class ConsumerGroups
                     .Select(worker => new GroupWorkerStatus(
                         worker.WorkerName,
                         worker.Node.ToString(),
-                        worker.Role.ToString().ToLowerInvariant(),
+                        EnumText<WorkerRole>.Of(worker.Role),
                         BitOperations.PopCount(worker.Granted))),
             ],
             Lag = LagOf(view.Id, view.State),

@@ -1,3 +1,5 @@
+using System.ComponentModel;
+using Gossip.Actors.Packages;
 using Gossip.Actors.Runtime;
 using Gossip.Actors.Threading;
 
@@ -13,7 +15,8 @@ public sealed partial class GossipNode
     /// Whether this node knows that its store was restored from an older copy. Until it has met a
     /// peer, its data can then be much older than after a restart.
     /// </summary>
-    public bool IsRestored => _node.Rollbacks.IsRestored || _node.Rollbacks.IsRecovering;
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public bool IsRestored => NodeStore.IsRestored(this);
 
     /// <summary>Whether this node doubts its system clock, and how it corrects it.</summary>
     public ClockStatus Clock
@@ -28,6 +31,8 @@ public sealed partial class GossipNode
     }
 
     internal NodeClock NodeClock => _node.Context.Clock;
+
+    internal RollbackWatch Rollbacks => _node.Rollbacks;
 
     internal ActionGates Gates => _node.Gates;
 

@@ -1,3 +1,5 @@
+using System.ComponentModel;
+using Gossip.Actors.Packages;
 using Gossip.Actors.Runtime;
 
 namespace Gossip.Actors;
@@ -12,16 +14,19 @@ public sealed partial class GossipNode
     /// The bytes of memory that all latest values may take, as the setting
     /// <see cref="GossipLimitOptions.LatestMemoryMax"/> or its default gives them.
     /// </summary>
-    public long LatestMemoryLimit => _node.Latest.MemoryLimit;
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public long LatestMemoryLimit => NodeStore.LatestMemoryLimit(this);
 
     /// <summary>The part of <see cref="LatestMemoryLimit"/> that is in use.</summary>
-    public long LatestMemoryUsed => _node.Latest.MemoryUsed;
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public long LatestMemoryUsed => NodeStore.LatestMemoryUsed(this);
 
     /// <summary>
     /// How long a deleted or expired key still takes up memory, as the setting
     /// <see cref="GossipRetentionOptions.KeepDeletions"/> gives it.
     /// </summary>
-    public TimeSpan LatestDeletionsKeptFor => Options.Retention.KeepDeletions;
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public TimeSpan LatestDeletionsKeptFor => NodeStore.LatestDeletionsKeptFor(this);
 
     internal LatestTopics Latest => _node.Latest;
 

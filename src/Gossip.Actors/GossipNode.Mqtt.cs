@@ -1,25 +1,22 @@
-using System.Collections.Immutable;
 using System.ComponentModel;
+using Gossip.Actors.Packages;
 
 namespace Gossip.Actors;
 
 public sealed partial class GossipNode
 {
-    private ImmutableArray<IMqttClientAdministration> _mqttListeners = [];
+    internal MqttHooks Mqtt { get; }
 
-    internal ImmutableArray<IMqttClientAdministration> MqttListeners => _mqttListeners;
-
-    /// <summary>Makes a listener's clients available in the HTTP API. The MQTT listener calls it.
-    /// </summary>
+    /// <inheritdoc cref="MqttHooks.AddListener"/>
     [EditorBrowsable(EditorBrowsableState.Never)]
-    public void AddMqttListener(IMqttClientAdministration listener)
-    {
-        ArgumentNullException.ThrowIfNull(listener);
-        ImmutableInterlocked.Update(ref _mqttListeners, all => all.Add(listener));
-    }
+    public void AddMqttListener(IMqttClientAdministration listener) => Mqtt.AddListener(listener);
 
-    /// <summary>Undoes <see cref="AddMqttListener"/>.</summary>
+    /// <inheritdoc cref="MqttHooks.RemoveListener"/>
     [EditorBrowsable(EditorBrowsableState.Never)]
     public void RemoveMqttListener(IMqttClientAdministration listener) =>
-        ImmutableInterlocked.Update(ref _mqttListeners, all => all.Remove(listener));
+        Mqtt.RemoveListener(listener);
+
+    /// <inheritdoc cref="MqttHooks.NoteTopic"/>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public void NoteMqttTopic(string topic) => Mqtt.NoteTopic(topic);
 }

@@ -1,4 +1,6 @@
 using System.Collections.Immutable;
+using System.ComponentModel;
+using Gossip.Actors.Packages;
 using Gossip.Actors.Protocol;
 
 namespace Gossip.Actors;
@@ -10,24 +12,28 @@ public sealed partial class GossipNode
     /// Whether this node has had a peer, in this run or an earlier one, or is configured to have
     /// one: it has a bootstrap address, looks for peers, lists members, or has invited a node.
     /// </summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public bool ExpectsPeers => _node.ExpectsPeers;
 
     /// <summary>
     /// Whether the settings let any peer be a cluster member. If not, a topic with the scope
     /// cluster stays on this node.
     /// </summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public bool CanHaveMembers => Options.HasMembers;
 
     /// <summary>
     /// Whether this node expects peers that are neither its hub nor its sites, although none can be
     /// a cluster member. The instances of one application then probably lack a common secret.
     /// </summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public bool LacksMemberSettings => !CanHaveMembers && !Options.HasGuests && ExpectsPeers;
 
     /// <summary>
     /// Whether the settings let any peer replicate a public topic. They do not on a hub or a site
     /// that cannot have cluster members.
     /// </summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public bool CanSharePublicTopics => CanHaveMembers || !Options.HasGuests;
 
     internal Transport.ITransport PeerTransport => _node.PeerTransport;
@@ -37,7 +43,7 @@ public sealed partial class GossipNode
     /// <summary>All peers that this node knows, connected or not, with their reputation.</summary>
     public ImmutableArray<PeerView> Peers() => _node.PeerAdministration.Peers;
 
-    /// <inheritdoc cref="Packages.MetPeers.Of"/>
+    /// <inheritdoc cref="NodePeers.ListMet"/>
     internal IEnumerable<string> ListMetPeers() =>
         _node.Outputs.Status.Latest<StatusView.Peers>() is { } peers
             ? peers.Connected.Concat(peers.Absent).Select(peer => $"{peer.Did}")
@@ -69,16 +75,9 @@ public sealed partial class GossipNode
     /// </param>
     /// <param name="other">The topic that sets the limit.</param>
     /// <exception cref="ArgumentException">A text is not a topic name.</exception>
-    public string? FindWiderAccess(string topic, string other)
-    {
-        return ReachOf(Resolve(topic).Name).FindExcessOver(ReachOf(Resolve(other).Name));
-
-        TopicReach ReachOf(TopicName name)
-        {
-            var policy = name.IsPublic ? null : HubTopics.PolicyOf(name);
-            return new(name, policy?.Terms?.Scope ?? Options.ScopeOf(name), policy);
-        }
-    }
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public string? FindWiderAccess(string topic, string other) =>
+        NodePeers.FindWiderAccess(this, topic, other);
 
     /// <summary>
     /// Adds a peer's address (HOST:PORT) that was found by other means, such as a cluster or a name

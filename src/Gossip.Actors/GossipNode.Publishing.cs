@@ -1,5 +1,7 @@
 using System.Collections.Immutable;
+using System.ComponentModel;
 using System.Runtime.CompilerServices;
+using Gossip.Actors.Packages;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Runtime;
 
@@ -12,7 +14,8 @@ public sealed partial class GossipNode : IGossipPublisher
     /// The most bytes of a message that this node publishes, as the setting
     /// <see cref="GossipLimitOptions.PayloadBytesMax"/> gives them.
     /// </summary>
-    public int PayloadLimit => Options.Sizes.PayloadBytesMax;
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public int PayloadLimit => NodeStore.PayloadLimit(this);
 
     private BatchWriter Writer => _node.Outgoing.Writer;
 

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 using System.Runtime.CompilerServices;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Runtime;
@@ -62,13 +61,6 @@ public sealed partial class GossipNode : IGossipSubscriber
             await Incoming.FindStartAsync(name, start, cancellationToken).ConfigureAwait(false);
         return new(Incoming, GetTopic(name), found);
     }
-
-    /// <summary>
-    /// Tells the node that the subjects of a topic are those of MQTT names, so that it warns about
-    /// readers whose subject patterns contain a slash. The MQTT listener calls it.
-    /// </summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public void NoteMqttTopic(string topic) => Incoming.Patterns.AddMqttTopic(Resolve(topic).Name);
 
     /// <summary>
     /// Reads a page of a topic after a position, in this node's order of delivery. If retention

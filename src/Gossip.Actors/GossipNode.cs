@@ -36,6 +36,7 @@ public sealed partial class GossipNode : IAsyncDisposable
         Groups = new(this, node.Context, node.Storage, node.Topics, node.Groups);
         _groupMeter = new(this, _meter.Series);
         Checkpoints = new(this);
+        Mqtt = new(this);
         var facts = node.Outputs.Facts;
         DelayedMessages = new(
             this, node.Context, facts, node.Gates, node.Topics, node.TopicAdministration,
@@ -60,6 +61,8 @@ public sealed partial class GossipNode : IAsyncDisposable
     internal IActorRef Supervisor => _node.Supervisor;
 
     internal GossipOptions Options => _node.Options;
+
+    internal Storage.StoreFeatures StoreFeatures => _node.Storage.Features;
 
     internal TimeProvider Time => _node.Time;
 

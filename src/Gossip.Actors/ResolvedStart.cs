@@ -1,3 +1,5 @@
+using System.ComponentModel;
+using Gossip.Actors.Packages;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Runtime;
 
@@ -12,21 +14,24 @@ public sealed class ResolvedStart
     private readonly IncomingPipeline _incoming;
     private readonly TopicRef _topic;
     private readonly TopicFrontiers _frontiers;
-    private readonly ReadStart _start;
 
     internal ResolvedStart(IncomingPipeline incoming, TopicRef topic, ReadStart start)
     {
         _incoming = incoming;
         _topic = topic;
         _frontiers = incoming.FrontiersOf(topic.Id);
-        _start = start;
+        Start = start;
     }
 
     /// <summary>All messages before this position are covered. Some later ones may be.</summary>
-    public MessagePosition Position => new(_start.Offset.Position + 1, _start.Offset.Messages);
+    public MessagePosition Position => new(Start.Offset.Position + 1, Start.Offset.Messages);
 
     /// <summary>Reads all messages from <see cref="Position"/> on, covered or not.</summary>
-    public StartAt FromPosition => new StartAt.AtOffset(_start.Offset);
+    public StartAt FromPosition => new StartAt.AtOffset(Start.Offset);
+
+    internal ReadStart Start { get; }
+
+    internal MessageFrontier Missing => _frontiers.Missing;
 
     /// <summary>
     /// Returns whether this cursor is known to cover all that another one covers, including the
@@ -34,13 +39,8 @@ public sealed class ResolvedStart
     /// cursors, except that every start includes the beginning.
     /// </summary>
     /// <param name="other">A start in the same topic.</param>
-    public bool Includes(ResolvedStart other)
-    {
-        ArgumentNullException.ThrowIfNull(other);
-        return other._start is { Cursor: { } others, IsFromOffset: false }
-            ? _start.Cursor is { } own && others.Seen.Except(own.Seen).IsEmpty
-            : other._start is { Cursor: null } && other._start.Offset == default;
-    }
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public bool Includes(ResolvedStart other) => SharedReading.Includes(this, other);
 
     /// <summary>Returns whether a reader with this start would leave a message out.</summary>
     /// <param name="message">
@@ -53,8 +53,8 @@ public sealed class ResolvedStart
         ArgumentNullException.ThrowIfNull(message);
         var (position, index) = message.Position;
         var isCopy = position == 0 && message.Origin.Dot is not null;
-        return (!isCopy && new MessageOffset(position - 1, index).IsBefore(_start.Offset))
-            || (_start.Cursor is { } cursor && message.Origin.Dot is { } dot
+        return (!isCopy && new MessageOffset(position - 1, index).IsBefore(Start.Offset))
+            || (Start.Cursor is { } cursor && message.Origin.Dot is { } dot
                 && Covers(cursor, message.Origin, dot, index));
     }
 
@@ -66,31 +66,15 @@ public sealed class ResolvedStart
     /// on every node, the result can cover less, but it never covers more.
     /// </remarks>
     /// <exception cref="ArgumentException">The other start has another topic or node.</exception>
-    public ResolvedStart Union(ResolvedStart other)
-    {
-        ThrowIfForeign(other);
-        var later = _start.Offset.IsBefore(other._start.Offset) ? other._start : _start;
-        if ((_start.Cursor, other._start.Cursor) is ({ } own, { } others))
-        {
-            later = later with { Cursor = own.Union(others) };
-        }
-
-        return new(_incoming, _topic, later);
-    }
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public ResolvedStart Union(ResolvedStart other) => SharedReading.Union(this, other);
 
     /// <summary>Returns a start that leaves out only messages that both starts leave out.
     /// </summary>
     /// <param name="other">A start in the same topic of the same node.</param>
     /// <exception cref="ArgumentException">The other start has another topic or node.</exception>
-    public ResolvedStart Intersect(ResolvedStart other)
-    {
-        ThrowIfForeign(other);
-        var earlier = other._start.Offset.IsBefore(_start.Offset) ? other._start : _start;
-        var both = (_start.Cursor, other._start.Cursor) is ({ } own, { } others)
-            ? own.Intersect(others)
-            : null;
-        return new(_incoming, _topic, earlier with { Cursor = both });
-    }
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public ResolvedStart Intersect(ResolvedStart other) => SharedReading.Intersect(this, other);
 
     /// <summary>
     /// Returns whether a reader with this start would leave out every message that a reader with
@@ -99,21 +83,17 @@ public sealed class ResolvedStart
     /// <param name="other">A start that this node has resolved in the same topic.</param>
     /// <param name="cancellationToken">Cancels the call.</param>
     /// <exception cref="GossipException">store-…, stopped.</exception>
-    public async Task<bool> CoversAsync(
-        ResolvedStart other, CancellationToken cancellationToken = default)
-    {
-        ThrowIfForeign(other);
-        var own = await FindCoveredAsync(cancellationToken).ConfigureAwait(false);
-        var others = await other.FindCoveredAsync(cancellationToken).ConfigureAwait(false);
-        return others.Except(own).Except(_frontiers.Missing).IsEmpty;
-    }
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public Task<bool> CoversAsync(
+        ResolvedStart other, CancellationToken cancellationToken = default) =>
+        SharedReading.CoversAsync(this, other, cancellationToken);
 
     /// <summary>Returns a cursor for this start, which is valid on every node.</summary>
     /// <exception cref="GossipException">topic-unknown, store-…, stopped.</exception>
     public async Task<string> GetCursorAsync(CancellationToken cancellationToken = default)
     {
         var session = await _incoming
-            .OpenAsync(_topic.Name, _start, ReadPolicy.Messages, null, cancellationToken)
+            .OpenAsync(_topic.Name, Start, ReadPolicy.Messages, null, cancellationToken)
             .ConfigureAwait(false);
         return session.Cursor;
     }
@@ -125,8 +105,8 @@ public sealed class ResolvedStart
     /// <exception cref="GossipException">store-…, stopped.</exception>
     public async Task<long> CountMissedEntriesAsync(CancellationToken cancellationToken = default)
     {
-        var least = _start.MayHaveMissed ? 1 : 0;
-        if (_start is not { Cursor: { } cursor, IsFromOffset: false })
+        var least = Start.MayHaveMissed ? 1 : 0;
+        if (Start is not { Cursor: { } cursor, IsFromOffset: false })
         {
             return least;
         }
@@ -148,7 +128,9 @@ public sealed class ResolvedStart
         return !isOfOtherBranch && cursor.Seen.Contains(log, new(dot.Seq, index));
     }
 
-    private void ThrowIfForeign(ResolvedStart other)
+    internal ResolvedStart With(ReadStart start) => new(_incoming, _topic, start);
+
+    internal void ThrowIfForeign(ResolvedStart other)
     {
         ArgumentNullException.ThrowIfNull(other);
         if (other._incoming != _incoming || other._topic.Id != _topic.Id)
@@ -158,9 +140,9 @@ public sealed class ResolvedStart
         }
     }
 
-    private async Task<MessageFrontier> FindCoveredAsync(CancellationToken stop)
+    internal async Task<MessageFrontier> FindCoveredAsync(CancellationToken stop)
     {
-        var before = await _frontiers.BeforeAsync(_start.Offset, stop).ConfigureAwait(false);
-        return before.Union(_start.Cursor?.Seen ?? MessageFrontier.Empty);
+        var before = await _frontiers.BeforeAsync(Start.Offset, stop).ConfigureAwait(false);
+        return before.Union(Start.Cursor?.Seen ?? MessageFrontier.Empty);
     }
 }

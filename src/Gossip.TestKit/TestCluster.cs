@@ -167,7 +167,7 @@ public sealed class TestCluster : IAsyncDisposable
     private List<string> MissingConnections() =>
     [
         .. from node in Nodes
-           let peers = node.Node.Peers().Count(peer => peer.State == "connected")
+           let peers = node.Node.Peers().Count(peer => peer.IsConnected)
            where peers < Nodes.Count - 1
            select $"Node {node.Index} is connected to {peers} of {Nodes.Count - 1} peers.",
     ];

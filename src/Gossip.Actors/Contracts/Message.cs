@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.ComponentModel;
 using System.Diagnostics;
 using Gossip.Actors.Diagnostics;
 using Gossip.Actors.Protocol;
@@ -121,6 +122,7 @@ public sealed class Message<T>
     /// retention has deleted that.
     /// </summary>
     /// <exception cref="FormatException">The text is not the slot of a message.</exception>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public string Slot
     {
         get => _origin.Dot is { } dot ? SlotText.Format(dot, _index) : "";

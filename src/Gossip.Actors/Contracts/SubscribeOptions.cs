@@ -58,7 +58,7 @@ public sealed record SubscribeOptions
     /// <summary>The progress of a reader that retries, which outlasts each subscription.</summary>
     internal ReaderProgress? Progress { get; init; }
 
-    /// <inheritdoc cref="Packages.WithdrawalSupport.RepeatCopies"/>
+    /// <inheritdoc cref="Packages.SharedReading.RepeatCopies"/>
     internal bool RepeatsWithdrawn { get; init; }
 
     /// <summary>The bytes that the reader reads ahead; null for the default.</summary>

@@ -42,11 +42,12 @@ internal sealed record TopicReach(TopicName Name, TopicScope Scope, PolicyView? 
             return policy.Owner;
         }
 
-        var rights = limit.Members.ToLookup(member => member.Did, member => member.Right);
+        var rights = limit.Members.ToLookup(member => member.Did, member => member.Granted);
         return policy.Members.FirstOrDefault(member => member.Did != limit.Owner
-            && !rights[member.Did].Any(right => Includes(right, member.Right)))?.Did;
+            && !rights[member.Did].Any(right => Includes(right, member.Granted)))?.Did;
     }
 
-    private static bool Includes(string right, string other) => right == other
-        || (right, other) is ("writer", "reader") or ("checkpointer", "reader" or "writer");
+    private static bool Includes(MemberRight? right, MemberRight? other) => right == other
+        || (right, other) is (MemberRight.Writer, MemberRight.Reader)
+            or (MemberRight.Checkpointer, MemberRight.Reader or MemberRight.Writer);
 }

@@ -204,9 +204,11 @@ public sealed record PolicyView(
         [
             .. from i in permissions.Admitted
                orderby i.Said.Author
+               let right = i.Said.Checkpoints ? MemberRight.Checkpointer
+                   : i.Said.Writes ? MemberRight.Writer : MemberRight.Reader
                select new MemberView(
                    i.Said.Author,
-                   i.Said.Checkpoints ? "checkpointer" : i.Said.Writes ? "writer" : "reader",
+                   EnumText<MemberRight>.Of(right),
                    i.Said.EntriesMax,
                    i.Said.Address)
                {
@@ -216,12 +218,9 @@ public sealed record PolicyView(
                },
             .. from a in permissions.Appointed
                orderby a.Author
-               select new MemberView(
-                   a.Author,
-                   a.Role == PolicyRole.Delegate ? "delegate"
-                       : a.MayAct ? "owner-by-succession" : "successor",
-                   0,
-                   ""),
+               let right = a.Role == PolicyRole.Delegate ? MemberRight.Delegate
+                   : a.MayAct ? MemberRight.OwnerBySuccession : MemberRight.Successor
+               select new MemberView(a.Author, EnumText<MemberRight>.Of(right), 0, ""),
         ],
         permissions.WritesUnder(self) is not null,
         ours is not null && permissions.MayAct(ours),
@@ -268,6 +267,33 @@ public sealed record MemberView(Did Did, string Right, long EntriesMax, string A
     /// from a peer that it did not know. See <see cref="TopicPolicies.ConfirmAsync"/>.
     /// </summary>
     public bool IsUnconfirmed { get; init; }
+
+    internal MemberRight? Granted => EnumText<MemberRight>.Parse(Right);
+
+    /// <summary>Whether the owner has appointed the member, instead of inviting it.</summary>
+    internal bool IsAppointed =>
+        Granted is MemberRight.Delegate or MemberRight.Successor or MemberRight.OwnerBySuccession;
+}
+
+/// <summary>The values of <see cref="MemberView.Right"/>.</summary>
+internal enum MemberRight
+{
+    Reader,
+    Writer,
+    Checkpointer,
+    Delegate,
+    Successor,
+    OwnerBySuccession,
+}
+
+/// <summary>The values of <see cref="PeerView.State"/>.</summary>
+internal enum PeerPresence
+{
+    Dialing,
+    Connected,
+    Waiting,
+    Known,
+    Away,
 }
 
 /// <summary>
@@ -296,6 +322,10 @@ public sealed record PeerView(
     /// Null while the peer is not connected, and for a release that does not send its time.
     /// </summary>
     public long? ClockOffset { get; init; }
+
+    internal PeerPresence? Presence => EnumText<PeerPresence>.Parse(State);
+
+    internal bool IsConnected => Presence == PeerPresence.Connected;
 
     /// <summary>Whether this node dials the address; otherwise the peer only claims it.</summary>
     internal bool IsDialed { get; init; }

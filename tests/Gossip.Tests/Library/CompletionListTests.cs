@@ -36,6 +36,7 @@ public sealed class CompletionListTests
         from type in Exported
         where type.Namespace == typeof(GossipNode).Namespace && !IsHidden(type)
         from method in type.GetMethods()
+        where !IsHidden(method)
         from used in method.GetParameters().Append(method.ReturnParameter)
             .SelectMany(parameter => WithArguments(parameter.ParameterType))
         where IsHidden(used)

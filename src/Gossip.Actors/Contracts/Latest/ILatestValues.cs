@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace Gossip.Actors;
 
 /// <summary>
@@ -55,6 +57,7 @@ public interface ILatestValues<T>
     /// <summary>
     /// Describes the write whose version <see cref="GetVersionAsync"/> returns, or returns null.
     /// </summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     ValueTask<WinningWrite?> GetWinningWriteAsync(
         string key, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException(
@@ -128,6 +131,7 @@ public interface ILatestValues<T>
     /// Returns the write to which a reader's message loses, even if that write is a deletion or has
     /// expired. It is null if the message is current or has no key.
     /// </summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     ValueTask<WinningWrite?> GetSupersedingAsync<TBody>(
         Message<TBody> message, CancellationToken cancellationToken = default)
         where TBody : notnull =>

@@ -207,7 +207,7 @@ internal sealed class CheckpointCatalog(IEntryStore store)
     /// </summary>
     private PolicyCommand.Invite? GrantFor(Did self) =>
         Standing.Policy is { MayCheckpoint: false } policy && self.Equals(policy.Owner)
-        && !policy.Members.Any(member => member.Right == "checkpointer")
+        && !policy.Members.Any(member => member.Granted == MemberRight.Checkpointer)
         && Withdrawn.Any(one => Standing.IsValid(one.Source))
             ? new(self, true, 0, "") { Checkpoints = true }
             : null;

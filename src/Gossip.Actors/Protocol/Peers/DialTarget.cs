@@ -13,6 +13,13 @@ internal sealed class DialTarget(string address)
 {
     public string Address => address;
 
+    public PeerPresence Presence => State switch
+    {
+        TargetState.Dialing => PeerPresence.Dialing,
+        TargetState.Connected => PeerPresence.Connected,
+        _ => PeerPresence.Waiting,
+    };
+
     /// <summary>The only identity accepted at the address; null for any.</summary>
     public Did? Wanted { get; init; }
 

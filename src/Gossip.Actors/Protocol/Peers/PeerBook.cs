@@ -543,7 +543,7 @@ public sealed class PeerBook(
             let linked = _links.Values.FirstOrDefault(l => t.IsAt(l.Peer)).Peer
             let peer = linked ?? t.Peer
             select new PeerView(
-                t.Peer?.Did.ToString(), t.Address, t.State.ToString().ToLowerInvariant(),
+                t.Peer?.Did.ToString(), t.Address, EnumText<PeerPresence>.Of(t.Presence),
                 t.LastSeen, t.Attempts, t.Successes, t.LastError)
             {
                 Name = peer?.Name,
@@ -552,10 +552,11 @@ public sealed class PeerBook(
                 ClockOffset = linked?.Clock?.Offset,
                 IsDialed = true,
             };
+        var connected = EnumText<PeerPresence>.Of(PeerPresence.Connected);
         var accepted = _links.Values
             .Where(l => _targets.Count == 0 || !TargetsAt(l.Peer).Any())
             .Select(l => new PeerView(
-                l.Peer.Did.ToString(), l.Peer.ListenAddress, "connected", l.Since, 0, 1, null)
+                l.Peer.Did.ToString(), l.Peer.ListenAddress, connected, l.Since, 0, 1, null)
             {
                 Name = l.Peer.Name,
                 Region = l.Peer.Region,

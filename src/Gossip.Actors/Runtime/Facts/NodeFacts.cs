@@ -103,7 +103,7 @@ internal sealed class NodeFacts
             case StatusView.Peers(var all) peers:
                 (Peers, Connected) = (all, peers.Connected);
                 ConnectedAddresses =
-                    [.. all.Where(p => p.State == "connected").Select(p => p.Address)];
+                    [.. all.Where(p => p.IsConnected).Select(p => p.Address)];
                 break;
             case StatusView.Delivery delivery:
                 _deliveries[delivery.Id] = delivery;

@@ -17,7 +17,7 @@ internal sealed class ExpectedPeers(NodeContext node, MemberHistory members)
         IEnumerable<PeerView> peers, IEnumerable<PeerLink> trusted) =>
     [
         .. from peer in peers
-           where peer.State == "connected"
+           where peer.IsConnected
            where peer.IsDialed || trusted.Any(link => link.Peer.ToString() == peer.Did)
            select peer.Address,
     ];

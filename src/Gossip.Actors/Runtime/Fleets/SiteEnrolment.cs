@@ -323,7 +323,7 @@ internal sealed partial class SiteEnrolment(
         if (node.Options.Fleet.SecondHub is { } second && second != node.Self.Did)
         {
             // The appointment comes first, because a writer without one counts as a site's node.
-            if (!RightsOf(topic, second).Contains("successor"))
+            if (!RightsOf(topic, second).Contains(MemberRight.Successor))
             {
                 var appointment = new PolicyCommand.Appoint(second, PolicyRole.Successor);
                 await topics.GovernAsync(topic, appointment, stop).ConfigureAwait(false);
@@ -341,7 +341,8 @@ internal sealed partial class SiteEnrolment(
     private async Task<bool> InviteAsync(
         TopicName topic, Did did, bool writes, CancellationToken stop)
     {
-        if (RightsOf(topic, did).Any(right => !writes || right is "writer" or "checkpointer"))
+        if (RightsOf(topic, did)
+            .Any(right => !writes || right is MemberRight.Writer or MemberRight.Checkpointer))
         {
             return false;
         }
@@ -351,6 +352,6 @@ internal sealed partial class SiteEnrolment(
         return true;
     }
 
-    private IEnumerable<string> RightsOf(TopicName topic, Did did) =>
-        (hub.PolicyOf(topic)?.Members ?? []).Where(m => m.Did == did).Select(m => m.Right);
+    private IEnumerable<MemberRight?> RightsOf(TopicName topic, Did did) =>
+        (hub.PolicyOf(topic)?.Members ?? []).Where(m => m.Did == did).Select(m => m.Granted);
 }

@@ -22,14 +22,15 @@ internal sealed class SiteRoster(
         [
             owner, topic.Owner!,
             .. policy.Members
-                .Where(member => member.Right is "successor" or "owner-by-succession" or "delegate")
+                .Where(member => member.IsAppointed)
                 .Select(member => member.Did),
         ]
         : [];
 
     public Did[] SiteNodesOf(TopicName topic) =>
     [
-        .. (hub.PolicyOf(topic)?.Members ?? []).Where(member => member.Right != "reader")
+        .. (hub.PolicyOf(topic)?.Members ?? [])
+            .Where(member => member.Granted != MemberRight.Reader)
             .Select(member => member.Did).Except(HubNodesOf(topic)),
     ];
 

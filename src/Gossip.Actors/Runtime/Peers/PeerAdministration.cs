@@ -97,7 +97,7 @@ internal sealed class PeerAdministration(
                 + "--wide to list them.");
         }
 
-        if (named.Any(p => p.State == "connected"))
+        if (named.Any(p => p.IsConnected))
         {
             throw new GossipException(
                 "peer-alive",

@@ -7,8 +7,6 @@ namespace Gossip.Actors.Runtime;
 /// <summary>The list of peers that people see.</summary>
 internal static class PeerList
 {
-    private const string Connected = "connected";
-
     /// <summary>
     /// Adds names, cluster status and reputation to the peer book's peers. Others follow: peers and
     /// members that are away, so that they can be missed or removed, and then known identities.
@@ -45,7 +43,7 @@ internal static class PeerList
         [
             .. from peer in rows
                let did = peer.Did ?? ""
-               let past = peer.State == Connected ? null : history.GetValueOrDefault(did)
+               let past = peer.IsConnected ? null : history.GetValueOrDefault(did)
                select peer with
                {
                    Name = peer.Name ?? past?.Name,
@@ -61,7 +59,7 @@ internal static class PeerList
     }
 
     private static PeerView Away(string? did, string address) =>
-        new(did, address, "away", 0, 0, 0, null);
+        new(did, address, EnumText<PeerPresence>.Of(PeerPresence.Away), 0, 0, 0, null);
 
     /// <summary>
     /// Gives an address that has not answered since the start the DID of the node that was last
@@ -94,7 +92,7 @@ internal static class PeerList
     /// that only dials out, that is no fault.
     /// </summary>
     private static ClusterMemberView? AsSeenHere(ClusterMemberView? dialer, PeerView peer) =>
-        dialer is not null && peer.State == Connected ? dialer with { GoneSince = null } : dialer;
+        dialer is not null && peer.IsConnected ? dialer with { GoneSince = null } : dialer;
 
     /// <summary>Peers whose address is known, and that are neither connected nor dialled.</summary>
     private static IEnumerable<PeerView> Spare(
@@ -102,10 +100,11 @@ internal static class PeerList
     {
         var addresses = dialled.Select(p => p.Address).ToHashSet(StringComparer.Ordinal);
         var met = dialled.Select(p => p.Did).Append($"{self}").ToHashSet(StringComparer.Ordinal);
+        var state = EnumText<PeerPresence>.Of(PeerPresence.Known);
         return from record in known
                let did = $"{record.Did}"
                where !met.Contains(did) && !addresses.Contains(record.Address)
-               select new PeerView(did, record.Address, "known", 0, 0, 0, null)
+               select new PeerView(did, record.Address, state, 0, 0, 0, null)
                {
                    Region = record.Region,
                };

@@ -54,15 +54,12 @@ internal sealed class DuplicateTopics(
 
     /// <summary>What a member may do. An owner by succession has been appointed as a successor.
     /// </summary>
-    private static (Did, string, long) RightOf(MemberView member) => member.Right switch
+    private static (Did, MemberRight?, long) RightOf(MemberView member) => member.Granted switch
     {
-        "owner-by-succession" => (member.Did, "successor", 0),
-        "checkpointer" => (member.Did, "writer", member.EntriesMax),
+        MemberRight.OwnerBySuccession => (member.Did, MemberRight.Successor, 0),
+        MemberRight.Checkpointer => (member.Did, MemberRight.Writer, member.EntriesMax),
         var right => (member.Did, right, member.EntriesMax),
     };
-
-    private static bool IsAppointed(MemberView member) =>
-        member.Right is "successor" or "delegate" or "owner-by-succession";
 
     /// <summary>Finds the peers that still use the second topic, and so get no new messages.
     /// </summary>
@@ -208,12 +205,13 @@ internal sealed class DuplicateTopics(
             {
                 { IsUnconfirmed: true } => new PolicyCommand.Confirm(member.Did),
                 not null => null,
-                null when member.Right is "successor" =>
+                null when member.Granted is MemberRight.Successor =>
                     new PolicyCommand.Appoint(member.Did, PolicyRole.Successor),
-                null when member.Right is "delegate" =>
+                null when member.Granted is MemberRight.Delegate =>
                     new PolicyCommand.Appoint(member.Did, PolicyRole.Delegate),
                 null => new PolicyCommand.Invite(
-                    member.Did, member.Right != "reader", member.EntriesMax, member.Address),
+                    member.Did, member.Granted != MemberRight.Reader, member.EntriesMax,
+                    member.Address),
             };
             if (command is not null)
             {
@@ -223,7 +221,7 @@ internal sealed class DuplicateTopics(
 
         // An invitation with another right is revoked first.
         static bool Includes(MemberView held, MemberView wanted) => held.Did == wanted.Did
-            && (RightOf(held) == RightOf(wanted) || !(IsAppointed(held) || IsAppointed(wanted)));
+            && (RightOf(held) == RightOf(wanted) || !(held.IsAppointed || wanted.IsAppointed));
     }
 
     /// <summary>Returns whether the topic had no members or rights that the other lacks.</summary>

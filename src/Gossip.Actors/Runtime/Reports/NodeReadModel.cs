@@ -26,7 +26,7 @@ internal sealed class NodeReadModel
 
     public ImmutableArray<PeerView> Peers => Latest<StatusView.Peers>()?.All ?? [];
 
-    public int PeersConnected => Peers.Count(p => p.State == "connected");
+    public int PeersConnected => Peers.Count(p => p.IsConnected);
 
     /// <summary>The peers that are suspected of a partition, with their names and addresses.
     /// </summary>

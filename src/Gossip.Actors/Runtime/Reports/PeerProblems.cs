@@ -88,7 +88,7 @@ internal sealed class PeerProblems(GossipTimeoutOptions times, TimeProvider time
     /// <summary>The current problems: first those of dialled peers, then the newest.</summary>
     public ImmutableArray<PeerProblem> Current(ImmutableArray<PeerView> peers)
     {
-        var connected = peers.Where(p => p.State == "connected").Select(p => p.Did).ToHashSet();
+        var connected = peers.Where(p => p.IsConnected).Select(p => p.Did).ToHashSet();
         lock (_gate)
         {
             return

@@ -15,7 +15,7 @@ internal static class AccessWarnings
         from topic in topics.Carried
         where shown.Latest<StatusView.Policy>(topic.Topic)?.Said is { IsAnyRevocationVoid: true }
         from peer in shown.Peers
-        where peer is { State: "connected", Did: not null, HasFinalRevocations: false }
+        where peer is { IsConnected: true, Did: not null, HasFinalRevocations: false }
         let did = Did.Parse(peer.Did!)
         where topic.Readers.Allow(did) || topic.Notices?.ContainsKey(did) == true
         select $"{did} needs an upgrade: its release counts a revocation or take-over "

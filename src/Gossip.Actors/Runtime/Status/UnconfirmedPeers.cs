@@ -18,7 +18,7 @@ internal sealed class UnconfirmedPeers(NodeContext node, CarriedTopics topics, N
         from member in shown.Latest<StatusView.Policy>(topic.Topic)?.Said.Members ?? []
         where member.IsUnconfirmed
         let did = member.Did.ToString()
-        where shown.Peers.Any(peer => peer.State == "connected" && peer.Did == did)
+        where shown.Peers.Any(peer => peer.IsConnected && peer.Did == did)
         select (topic.Name, member.Did);
 
     public static NodeProblem Describe((TopicName Topic, Did Peer) found) => new(

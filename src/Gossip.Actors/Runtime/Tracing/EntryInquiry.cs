@@ -54,7 +54,7 @@ internal sealed class EntryInquiry(
     public async Task MendAsync(Did to, CancellationToken stop)
     {
         var peer = PeerOf(to);
-        if (peer is { State: "known" or "away", Address.Length: > 0 })
+        if (peer is { Presence: PeerPresence.Known or PeerPresence.Away, Address.Length: > 0 })
         {
             administration.Discover(peer.Address);
         }

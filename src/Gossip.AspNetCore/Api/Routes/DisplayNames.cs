@@ -20,7 +20,7 @@ internal sealed class DisplayNames(GossipNode node)
         { Condition: TopicCondition.Behind or TopicCondition.CannotStore } => false,
         _ when GroupId.OfDeadLetters(topic.Name) is not null => topic.Statistics.Payloads == 0,
         _ => topic.Name.IsInternal || topic.Name == SystemTopic.Trust
-            || node.MqttListeners.Any(listener => listener.ClientsTopic == topic.Name.Value),
+            || node.Mqtt.Listeners.Any(listener => listener.ClientsTopic == topic.Name.Value),
     };
 
     /// <summary>Lists the topics whose display names differ from their full names.</summary>

@@ -76,7 +76,7 @@ internal sealed class MqttClientRoutes(GossipNode node)
     /// <summary>The label of an owned topic is enough to name it.</summary>
     private IMqttClientAdministration FindListener(HttpContext context)
     {
-        var (all, topic) = (node.MqttListeners, Parameter(context, "topic"));
+        var (all, topic) = (node.Mqtt.Listeners, Parameter(context, "topic"));
         var found = all.Where(listener => topic is null || listener.Topic == topic).ToList();
         found = found.Count > 0 ? found : [.. all.Where(l => l.Topic.Split('@')[0] == topic)];
         var topics = string.Join(", ", all.Select(listener => listener.Topic));

@@ -1,0 +1,20 @@
+using Gossip.Actors.Protocol;
+
+namespace Gossip.Actors.Packages;
+
+/// <summary>Tells a package the state of a consumer group and of its workers.</summary>
+internal static class GroupStates
+{
+    public static bool IsJoining(GroupWorkerStatus worker) => RoleOf(worker) == WorkerRole.Joining;
+
+    public static bool IsLeaving(GroupWorkerStatus worker) => RoleOf(worker) == WorkerRole.Leaving;
+
+    /// <inheritdoc cref="ConsumerGroups.GetResetToken"/>
+    public static string? GetResetToken(ConsumerGroups groups, string topic, string group) =>
+        groups.ViewOf(topic, group) is { State: { Exists: true, Epoch: var epoch } }
+            ? $"{epoch.Number:x}-{epoch.Id:x}"
+            : null;
+
+    private static WorkerRole? RoleOf(GroupWorkerStatus worker) =>
+        EnumText<WorkerRole>.Parse(worker.State);
+}

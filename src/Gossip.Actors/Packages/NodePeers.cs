@@ -1,0 +1,50 @@
+using Gossip.Actors.Protocol;
+
+namespace Gossip.Actors.Packages;
+
+/// <summary>Tells a package which peers its node has, expects or can have.</summary>
+internal static class NodePeers
+{
+    public static bool AreExpected(GossipNode node) => node.ExpectsPeers;
+
+    public static bool CanBeMembers(GossipNode node) => node.CanHaveMembers;
+
+    public static bool LackMemberSettings(GossipNode node) => node.LacksMemberSettings;
+
+    public static bool CanSharePublicTopics(GossipNode node) => node.CanSharePublicTopics;
+
+    public static bool MayConnect(GossipNode node, bool isFirstStart) =>
+        node.Address is null ? !node.Peers().IsEmpty : isFirstStart || node.ExpectsPeers;
+
+    /// <summary>Whether the node is meant to have peers that are not cluster members.</summary>
+    public static bool CanBeGuests(GossipNode node) => node.Options.HasGuests;
+
+    public static bool IsConnected(PeerView peer) => peer.IsConnected;
+
+    /// <summary>Whether a connected peer counts toward <see cref="Acks.Peers"/>.</summary>
+    public static bool CanAcknowledge(GossipNode node, string topic) => node.HasCountedPeer(topic);
+
+    /// <summary>
+    /// Lists the peers of this run that have been neither removed nor replaced, and so may return.
+    /// <see cref="GossipNode.Peers"/> omits some of them.
+    /// </summary>
+    public static IEnumerable<string> ListMet(GossipNode node) => node.ListMetPeers();
+
+    /// <summary>
+    /// Returns when a cluster member last vanished, in the time since the node's start. A change
+    /// reveals even an absence that has begun and ended between two calls.
+    /// </summary>
+    public static TimeSpan FindLastLoss(GossipNode node) => node.Contact.LostAt;
+
+    /// <inheritdoc cref="GossipNode.FindWiderAccess"/>
+    public static string? FindWiderAccess(GossipNode node, string topic, string other)
+    {
+        return ReachOf(node.Resolve(topic).Name).FindExcessOver(ReachOf(node.Resolve(other).Name));
+
+        TopicReach ReachOf(TopicName name)
+        {
+            var policy = name.IsPublic ? null : node.HubTopics.PolicyOf(name);
+            return new(name, policy?.Terms?.Scope ?? node.Options.ScopeOf(name), policy);
+        }
+    }
+}

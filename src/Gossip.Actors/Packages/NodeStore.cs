@@ -1,0 +1,25 @@
+namespace Gossip.Actors.Packages;
+
+/// <summary>Tells a package how its node stores messages, and within which limits.</summary>
+internal static class NodeStore
+{
+    /// <summary>Whether the store has no disk, so that its entries end with the process.</summary>
+    public static bool IsInMemory(GossipNode node) => node.StoreFeatures.IsInMemory;
+
+    /// <inheritdoc cref="GossipNode.IsRestored"/>
+    public static bool IsRestored(GossipNode node) =>
+        node.Rollbacks.IsRestored || node.Rollbacks.IsRecovering;
+
+    /// <inheritdoc cref="GossipNode.PayloadLimit"/>
+    public static int PayloadLimit(GossipNode node) => node.Options.Sizes.PayloadBytesMax;
+
+    /// <inheritdoc cref="GossipNode.LatestMemoryLimit"/>
+    public static long LatestMemoryLimit(GossipNode node) => node.Latest.MemoryLimit;
+
+    /// <inheritdoc cref="GossipNode.LatestMemoryUsed"/>
+    public static long LatestMemoryUsed(GossipNode node) => node.Latest.MemoryUsed;
+
+    /// <inheritdoc cref="GossipNode.LatestDeletionsKeptFor"/>
+    public static TimeSpan LatestDeletionsKeptFor(GossipNode node) =>
+        node.Options.Retention.KeepDeletions;
+}
