@@ -207,7 +207,7 @@ public sealed record MqttOptions
     internal TimeSpan BridgeInterval { get; init; } = TimeSpan.FromSeconds(1);
 
     /// <summary>The pause between two looks at the files for access.</summary>
-    internal TimeSpan ReloadInterval { get; init; } = TimeSpan.FromSeconds(1);
+    internal TimeSpan ReloadInterval { get; init; } = WatchedFiles.Interval;
 
     /// <summary>
     /// Selects the passwords that go to <see cref="Authenticate"/> even if the password file has

@@ -45,7 +45,7 @@ public sealed partial class DomainTagTests
             1, "identifies a certificate authority in memory, and is never signed"),
         ["src/Gossip.Mqtt/Access/PasswordHash.cs"] = (
             2, "Mosquitto's format, and a digest that stays in memory; neither is signed"),
-        ["src/Gossip.Mqtt/Access/WatchedFiles.cs"] = (
+        ["Packages/Files/WatchedFiles.cs"] = (
             2, "notices that a local file has changed, and is never signed"),
         ["src/Gossip.Mqtt/Delivery/SharedGroup.cs"] = (
             1, "shortens a filter to the name of a group, and is never signed by itself"),

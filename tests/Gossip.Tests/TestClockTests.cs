@@ -12,9 +12,7 @@ public sealed partial class TestClockTests
     private static readonly string[] WithOwnClock =
     [
         "tests/Gossip.Host.Tests/Api/ManualTimestamps.cs",
-        "tests/Gossip.Host.Tests/Api/ReloadedFileTests.cs",
         "tests/Gossip.Host.Tests/Api/RevokedTokenTests.cs",
-        "tests/Gossip.Host.Tests/Api/TokenFileTests.cs",
         "tests/Gossip.Host.Tests/Configuration/Keys/ActorRows.cs",
         "tests/Gossip.Host.Tests/Configuration/Keys/Bench.cs",
         "tests/Gossip.Host.Tests/Cursors/FailoverCommandTests.cs",

@@ -42,34 +42,29 @@ public static class PrivateFile
     internal static string ReadVerbatim(string path, int bytesMax) =>
         Encoding.UTF8.GetString(ReadBytes(path, bytesMax));
 
-    /// <summary>
-    /// Compares a file with what was read earlier, without allocating memory for its content. It
-    /// checks the permissions as <see cref="Read"/> does.
-    /// </summary>
-    internal static bool HasContent(string path, ReadOnlySpan<byte> expected)
+    /// <summary>Opens a file for reading, and checks the permissions of the open file.</summary>
+    internal static FileStream Open(string path)
     {
-        using var file = File.OpenHandle(path);
-        using var stream = OpenIfPrivate(path, file);
-        Span<byte> buffer = stackalloc byte[16 * 1024];
-        while (stream.Read(buffer) is > 0 and var read)
+        var file = File.OpenHandle(path);
+        try
         {
-            if (!expected.StartsWith(buffer[..read]))
+            if (!OperatingSystem.IsWindows())
             {
-                return false;
+                RefuseExposed(path, File.GetUnixFileMode(file), FileOwner.Of(file));
             }
 
-            expected = expected[read..];
+            return new(file, FileAccess.Read, bufferSize: 0);
         }
-
-        return expected.IsEmpty;
+        catch
+        {
+            file.Dispose();
+            throw;
+        }
     }
 
-    internal static ReadOnlySpan<byte> ReadBytes(string path, int bytesMax)
+    private static ReadOnlySpan<byte> ReadBytes(string path, int bytesMax)
     {
-        using var file = File.OpenHandle(path);
-        using var stream = OpenIfPrivate(path, file);
-
-        // Some files are read every second, so the buffer is only as large as the content.
+        using var stream = Open(path);
         var bytes = new ArrayBufferWriter<byte>();
         while (bytes.WrittenCount <= bytesMax && stream.Read(bytes.GetSpan()) is > 0 and var read)
         {
@@ -136,16 +131,6 @@ public static class PrivateFile
             var groupRead = File.GetUnixFileMode(replaced) & UnixFileMode.GroupRead;
             File.SetUnixFileMode(file, File.GetUnixFileMode(file) | groupRead);
         }
-    }
-
-    private static FileStream OpenIfPrivate(string path, SafeFileHandle file)
-    {
-        if (!OperatingSystem.IsWindows())
-        {
-            RefuseExposed(path, File.GetUnixFileMode(file), FileOwner.Of(file));
-        }
-
-        return new(file, FileAccess.Read, bufferSize: 0);
     }
 
     private static void RefuseExposed(string path, UnixFileMode file, FileOwner? owner)

@@ -1,5 +1,6 @@
 using Gossip.Actors;
 using Gossip.Actors.Diagnostics;
+using Gossip.Actors.Packages;
 using Gossip.AspNetCore.Contracts;
 using Gossip.Host.Configuration;
 using Gossip.Host.Output;
@@ -22,7 +23,7 @@ internal static class MqttCheck
             yield break;
         }
 
-        yield return CheckFiles(settings, time);
+        yield return CheckFiles(settings);
         foreach (var finding in CheckAccessFiles(mqtt, time))
         {
             yield return finding;
@@ -89,14 +90,14 @@ internal static class MqttCheck
         }
     }
 
-    private static Finding CheckFiles(Settings settings, TimeProvider time)
+    private static Finding CheckFiles(Settings settings)
     {
         var mqtt = settings.Mqtt;
         try
         {
             _ = ApiCertificate.Load(
                 mqtt.Certificate ?? settings.Http.Certificate,
-                mqtt.CertificateKey ?? settings.Http.CertificateKey, time, NullLogger.Instance);
+                mqtt.CertificateKey ?? settings.Http.CertificateKey, NullLogger.Instance);
             var hasOtherWay = mqtt.Listen.Select(mqtt.AccessAt).Any(access =>
                 access.PasswordFile is not null || access.CertificateNamesUser)
                 || mqtt.Listen.Any(at => mqtt.AdmitsAnonymousAt(at, settings.Http.Tokens != null));

@@ -4,6 +4,7 @@ using System.Net.Sockets;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Gossip.Actors.Diagnostics;
+using Gossip.Actors.Packages;
 using Gossip.Actors.Storage;
 using Gossip.Host.Server;
 using Gossip.Mqtt.Access;

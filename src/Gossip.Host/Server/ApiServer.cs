@@ -29,8 +29,8 @@ internal sealed class ApiServer : IAsyncDisposable
     {
         var http = settings.Http;
         var logger = logs.CreateLogger("Gossip.Host.Api");
-        Certificate = ApiCertificate.Load(http.Certificate, http.CertificateKey, time, logger);
-        Tokens = http.Tokens is { } path ? new TokenRegistry(new(path), time, logger) : null;
+        Certificate = ApiCertificate.Load(http.Certificate, http.CertificateKey, logger);
+        Tokens = http.Tokens is { } path ? new TokenRegistry(new(path), logger) : null;
         if (Tokens is { IsEmpty: true })
         {
             throw CommandException.Failed("tokens-unusable",
@@ -119,6 +119,16 @@ internal sealed class ApiServer : IAsyncDisposable
 
     public void Serve(GossipNode node, GossipOptions options, TimeProvider time)
     {
+        if (Tokens is not null)
+        {
+            ReloadJob.Start(node, "api-tokens", Tokens.Reload, time);
+        }
+
+        if (Certificate is not null)
+        {
+            ReloadJob.Start(node, "api-certificate", Certificate.Reload, time);
+        }
+
         _authorization.Serve(node);
         _api.Serve(node, options, time, entitiesAfter: TimeSpan.Zero, _stopping.Token);
     }

@@ -30,11 +30,16 @@ internal sealed class MqttServer(MqttListener listener, MqttAuthentication authe
         }
 
         var certificate = ApiCertificate.Load(
-            mqtt.Certificate, mqtt.CertificateKey, time, logs.CreateLogger("Gossip.Host.Mqtt"));
+            mqtt.Certificate, mqtt.CertificateKey, logs.CreateLogger("Gossip.Host.Mqtt"));
+        if (certificate is not null)
+        {
+            ReloadJob.Start(node, "mqtt-certificate", certificate.Reload, time);
+        }
+
         var tls = (certificate ?? api.Certificate)?.OptionsFor(
             new(mqtt.TlsVersion),
             mqtt.Listen.Where(address => address.HasTls).All(address => address.IsLoopback));
-        var authentication = new MqttAuthentication(api.Tokens, mqtt, time);
+        var authentication = new MqttAuthentication(api.Tokens, mqtt);
         var options = mqtt.ToOptions() with
         {
             Tls = tls,

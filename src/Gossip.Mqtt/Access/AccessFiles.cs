@@ -1,4 +1,5 @@
 using Gossip.Actors;
+using Gossip.Actors.Packages;
 using Gossip.Mqtt.Transport;
 
 namespace Gossip.Mqtt.Access;
@@ -93,7 +94,8 @@ internal sealed class AccessFiles
         var key = (typeof(T), path, second);
         if (!_files.TryGetValue(key, out var files))
         {
-            files = new WatchedFiles<T>(second is null ? path : $"{path} or {second}", list, parse);
+            var name = second is null ? path : $"{path} or {second}";
+            files = new WatchedFiles<T>(new(name, list), parse);
             _files.Add(key, files);
         }
 

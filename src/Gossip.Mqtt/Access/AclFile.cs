@@ -1,3 +1,4 @@
+using Gossip.Actors.Packages;
 using Gossip.Mqtt.Topics;
 
 namespace Gossip.Mqtt.Access;

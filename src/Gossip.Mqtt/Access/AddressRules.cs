@@ -1,3 +1,5 @@
+using Gossip.Actors.Packages;
+
 namespace Gossip.Mqtt.Access;
 
 /// <summary>The options of one address, and the files that they name.</summary>

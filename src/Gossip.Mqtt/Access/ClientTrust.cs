@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Gossip.Actors.Packages;
 using Gossip.Mqtt.Transport;
 using Gossip.Mqtt.Wire;
 

@@ -1,3 +1,5 @@
+using Gossip.Actors.Packages;
+
 namespace Gossip.Mqtt.Access;
 
 /// <summary>The users of a password file of Mosquitto, whose lines are USER:HASH.</summary>

@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using Gossip.Actors.Packages;
 
 namespace Gossip.Mqtt.Access;
 

@@ -9,8 +9,10 @@ using Gossip.Actors.Storage;
 using Gossip.AspNetCore.Contracts;
 using Gossip.Host.Configuration;
 using Gossip.Host.Server;
+using Gossip.Host.Tests.Mqtt;
 using Gossip.Tests;
 using Gossip.Tests.Nodes;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Gossip.Host.Tests.Api;
 
@@ -23,7 +25,6 @@ public sealed class ReloadedFileTests : IDisposable
     private const UnixFileMode OwnerOnly = (UnixFileMode)0b111_000_000;
 
     private readonly string _folder = Directory.CreateTempSubdirectory("gossip-reload-").FullName;
-    private readonly SteppedTime _time = new();
     private readonly LoggedWarnings _log = new();
     private int _versions;
 
@@ -35,9 +36,10 @@ public sealed class ReloadedFileTests : IDisposable
     public void A_token_that_is_removed_from_a_Kubernetes_Secret_is_refused()
     {
         UpdateSecret(("api.tokens", LineOf("one")));
-        var registry = new TokenRegistry(new(Tokens), _time, _log);
+        var registry = new TokenRegistry(new(Tokens), _log);
 
         UpdateSecret(("api.tokens", LineOf("two")));
+        Repeat(2, registry.Reload);
 
         Assert.Null(registry.Find("one"));
         Assert.NotNull(registry.Find("two"));
@@ -59,18 +61,19 @@ public sealed class ReloadedFileTests : IDisposable
     public void A_failed_read_is_repeated_and_logged_once()
     {
         PrivateFile.Write(Tokens, LineOf("one"), replaces: true);
-        var registry = new TokenRegistry(new(Tokens), _time, _log);
+        var registry = new TokenRegistry(new(Tokens), _log);
 
         File.SetUnixFileMode(_folder, OwnerOnly | UnixFileMode.OtherWrite);
         File.AppendAllText(Tokens, "# changed");
+        Repeat(5, registry.Reload);
         for (var i = 0; i < 3; i++)
         {
-            _time.Step();
+            registry.Reload();
             Assert.Null(registry.Find("one"));
         }
 
         File.SetUnixFileMode(_folder, OwnerOnly);
-        _time.Step();
+        Repeat(2, registry.Reload);
         Assert.NotNull(registry.Find("one"));
         Assert.Single(_log.With("refuses all tokens"));
     }
@@ -80,13 +83,12 @@ public sealed class ReloadedFileTests : IDisposable
     {
         await RunAsync("mkfifo", "-m", "600", Tokens);
         var writing = RunAsync("sh", "-c", "printf %s \"$0\" > \"$1\"", LineOf("one"), Tokens);
-        var registry = new TokenRegistry(new(Tokens), _time, _log);
+        var registry = new TokenRegistry(new(Tokens), _log);
         await writing;
 
-        _time.Step();
+        await Task.Run(() => Repeat(6, registry.Reload)).WaitAsync(GossipProcess.Deadline);
 
-        var finding = Task.Run(() => registry.Find("one"));
-        Assert.NotNull(await finding.WaitAsync(GossipProcess.Deadline));
+        Assert.NotNull(registry.Find("one"));
     }
 
     [ShellFact(IsRootOnLinux)]
@@ -117,7 +119,8 @@ public sealed class ReloadedFileTests : IDisposable
             TlsTimeout = GossipProcess.Deadline,
         };
         await using var server = await new ApiServer(
-            new(options, "127.0.0.1:0") { Http = http }, _log, _time).ListenAsync(default);
+            new(options, "127.0.0.1:0") { Http = http }, _log, TimeProvider.System)
+            .ListenAsync(default);
         (string Certificate, string Key)[] unusable =
         [
             (renewed.Certificate, old.Key),
@@ -130,13 +133,117 @@ public sealed class ReloadedFileTests : IDisposable
         foreach (var (certificate, key) in unusable)
         {
             UpdateSecret(("api.crt", certificate), ("api.key", key));
+            Repeat(6, server.Certificate!.Reload);
             Assert.True(await IsServedAsync(server, "old.example", old.Certificate));
         }
 
         Assert.NotEmpty(_log.With("keeps its previous certificate"));
         UpdateSecret(("api.crt", renewed.Certificate), ("api.key", renewed.Key));
+        Repeat(2, server.Certificate!.Reload);
         Assert.True(await IsServedAsync(server, "new.example", renewed.Certificate));
         Assert.False(await IsServedAsync(server, "old.example", renewed.Certificate));
+    }
+
+    [ShellFact("true")]
+    public async Task A_slow_copy_of_the_token_file_disconnects_no_device()
+    {
+        var line = LineOf("one").Replace(" read ", " mqtt ", StringComparison.Ordinal).TrimEnd()
+            + " mqtt-publish=#\n";
+        PrivateFile.Write(Tokens, line, replaces: true);
+
+        // The API's clock stands still, so only this test reloads the file.
+        await using var rig = await MqttRig.StartAsync(
+            new(new(), "127.0.0.1:0") { Http = new() { Tokens = Tokens } },
+            apiTime: new FakeTimeProvider());
+        var registry = rig.Api.Server.Tokens!;
+        var device = await rig.ConnectAsync("one");
+        var first = LineOf("two");
+        (string Text, int Seconds)[] steps =
+            [("", 5), (first, 1), (first + line[..20], 5), (first + line, 2)];
+
+        foreach (var (text, seconds) in steps)
+        {
+            await File.WriteAllTextAsync(Tokens, text);
+            Repeat(seconds, registry.Reload);
+            Assert.NotNull(registry.Find("one"));
+            Assert.Equal("Success", await device.PublishAsync("a"));
+        }
+
+        Assert.NotNull(registry.Find("two"));
+        File.Delete(Tokens);
+        Repeat(6, registry.Reload);
+        Assert.Equal("NotAuthorized", await device.NextAsync());
+    }
+
+    [Theory]
+    [InlineData(null)]
+    [InlineData("")]
+    [InlineData("invalid")]
+    public void A_file_that_stays_unusable_refuses_tokens_and_its_repair_revives_none(string? text)
+    {
+        PrivateFile.Write(Tokens, LineOf("one"), replaces: true);
+        var registry = new TokenRegistry(new(Tokens), _log);
+        File.Delete(Tokens);
+        if (text is not null)
+        {
+            PrivateFile.Write(Tokens, text, replaces: true);
+        }
+
+        Repeat(5, registry.Reload);
+        Assert.NotNull(registry.Find("one"));
+        registry.Reload();
+        Assert.Null(registry.Find("one"));
+
+        PrivateFile.Write(Tokens, LineOf("two"), replaces: true);
+        registry.Reload();
+        Assert.Null(registry.Find("one"));
+        registry.Reload();
+        Assert.NotNull(registry.Find("two"));
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("invalid")]
+    public void A_file_that_keeps_changing_delays_a_revocation_by_30_seconds_at_most(string end)
+    {
+        PrivateFile.Write(Tokens, LineOf("one"), replaces: true);
+        var registry = new TokenRegistry(new(Tokens), _log);
+
+        for (var second = 0; second < 30; second++)
+        {
+            Assert.NotNull(registry.Find("one"));
+            File.WriteAllText(Tokens, LineOf($"new-{second}") + end);
+            registry.Reload();
+        }
+
+        Assert.Null(registry.Find("one"));
+    }
+
+    [ShellFact("test $(uname) = Linux")]
+    public async Task A_running_node_reloads_its_certificate_by_itself()
+    {
+        var (old, renewed) = (PairFor("old.example"), PairFor("new.example"));
+        UpdateSecret(("api.crt", old.Certificate), ("api.key", old.Key));
+        await using var rig = await ApiRig.StartAsync(new()
+        {
+            Certificate = Path.Combine(_folder, "api.crt"),
+            CertificateKey = Path.Combine(_folder, "api.key"),
+        });
+
+        UpdateSecret(("api.crt", renewed.Certificate), ("api.key", renewed.Key));
+
+        await Cluster.UntilAsync(
+            () => Task.FromResult(rig.Server.Certificate!.Names.Contains("new.example")),
+            () => "The node still uses the old certificate.");
+    }
+
+    /// <summary>Reloads as often as a node does in this time.</summary>
+    private static void Repeat(int seconds, Action reload)
+    {
+        for (var i = 0; i < seconds; i++)
+        {
+            reload();
+        }
     }
 
     private static string LineOf(string token) =>
@@ -185,8 +292,7 @@ public sealed class ReloadedFileTests : IDisposable
         return output;
     }
 
-    /// <summary>As the kubelet does it: only the link ..data changes. Then a second passes.
-    /// </summary>
+    /// <summary>As the kubelet does it: only the link ..data changes.</summary>
     private void UpdateSecret(params (string Name, string Text)[] files)
     {
         var (version, data) = ($"..{++_versions}", Path.Combine(_folder, "..data"));
@@ -201,17 +307,5 @@ public sealed class ReloadedFileTests : IDisposable
 
         File.Delete(data);
         Directory.CreateSymbolicLink(data, version);
-        _time.Step();
-    }
-
-    private sealed class SteppedTime : TimeProvider
-    {
-        private long _now;
-
-        public override long TimestampFrequency => TimeSpan.TicksPerSecond;
-
-        public void Step() => Interlocked.Add(ref _now, TimeSpan.TicksPerSecond);
-
-        public override long GetTimestamp() => Interlocked.Read(ref _now);
     }
 }

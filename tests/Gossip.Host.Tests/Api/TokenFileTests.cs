@@ -58,26 +58,29 @@ public sealed class TokenFileTests : IDisposable
     }
 
     [Fact]
-    public void What_is_revoked_or_exposed_opens_nothing_within_a_second()
+    public void What_is_revoked_or_exposed_opens_nothing_once_the_file_is_stable()
     {
         var (first, second) = (AccessToken.Draw(), AccessToken.Draw());
         Tokens.Add(new("one", Scope.Read, AccessToken.HashOf(first)));
         Tokens.Add(new("two", Scope.Read, AccessToken.HashOf(second)));
-        var time = new SteppedTime();
-        var book = new TokenRegistry(Tokens, time, NullLogger.Instance);
+        var book = new TokenRegistry(Tokens, NullLogger.Instance);
         Assert.Equal("one", book.Find(first)?.Name);
 
         Tokens.Remove("one");
-        time.Step(TimeSpan.FromMilliseconds(999));
+        book.Reload();
         Assert.Equal("one", book.Find(first)?.Name);
-        time.Step(TimeSpan.FromMilliseconds(1));
+        book.Reload();
         Assert.Null(book.Find(first));
         Assert.Equal("two", book.Find(second)?.Name);
 
         if (!OperatingSystem.IsWindows())
         {
             File.SetUnixFileMode(FilePath, UnixFileMode.UserRead | UnixFileMode.OtherRead);
-            time.Step(TimeSpan.FromSeconds(1));
+            for (var i = 0; i < 6; i++)
+            {
+                book.Reload();
+            }
+
             Assert.Null(book.Find(second));
         }
     }
@@ -89,19 +92,8 @@ public sealed class TokenFileTests : IDisposable
     public void What_is_no_token_opens_nothing(string given)
     {
         Tokens.Add(new("one", Scope.Read, AccessToken.HashOf(AccessToken.Draw())));
-        var book = new TokenRegistry(Tokens, TimeProvider.System, NullLogger.Instance);
+        var book = new TokenRegistry(Tokens, NullLogger.Instance);
         Assert.Null(book.Find(given));
         Assert.Null(book.Find(File.ReadAllText(FilePath).Split(' ')[^1].Trim()));
-    }
-
-    private sealed class SteppedTime : TimeProvider
-    {
-        private long _now;
-
-        public override long TimestampFrequency => TimeSpan.TicksPerSecond;
-
-        public void Step(TimeSpan time) => _now += time.Ticks;
-
-        public override long GetTimestamp() => _now;
     }
 }

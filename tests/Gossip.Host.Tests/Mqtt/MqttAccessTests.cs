@@ -4,6 +4,7 @@ using Gossip.Host.Configuration;
 using Gossip.Host.Server;
 using Gossip.Host.Tests.Configuration.Keys;
 using Gossip.Tests;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Gossip.Host.Tests.Mqtt;
 
@@ -129,8 +130,15 @@ public sealed class MqttAccessTests : IDisposable
     {
         var file = new TokenFile(Tokens);
         file.Add(new("one", Scope.Read, AccessToken.HashOf("a")));
+        const int Padding = 4 << 20;
+        File.AppendAllText(Tokens, new string('#', Padding));
+        var registry = new TokenRegistry(file, NullLogger.Instance);
+        var before = GC.GetAllocatedBytesForCurrentThread();
 
-        Assert.Same(file.ReadText(), file.ReadText());
+        registry.Reload();
+        registry.Reload();
+
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, Padding / 4);
     }
 
     [Theory]

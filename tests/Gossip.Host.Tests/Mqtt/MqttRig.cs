@@ -21,9 +21,10 @@ internal sealed class MqttRig(ApiRig api, MqttServer server) : IAsyncDisposable
 
     public Uri Address => new(server.Addresses[0]);
 
-    public static async Task<MqttRig> StartAsync(Settings settings, string scheme = "mqtt")
+    public static async Task<MqttRig> StartAsync(
+        Settings settings, string scheme = "mqtt", TimeProvider? apiTime = null)
     {
-        var api = await ApiRig.StartAsync(settings.Http);
+        var api = await ApiRig.StartAsync(settings.Http, apiTime: apiTime);
         var mqtt = settings.Mqtt with { Listen = [new(scheme, new(IPAddress.Loopback, 0))] };
         var server = await MqttServer.StartAsync(
             api.Node, settings with { Mqtt = mqtt }, api.Server, NullLoggerFactory.Instance,

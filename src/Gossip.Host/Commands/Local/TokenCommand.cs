@@ -20,7 +20,7 @@ internal static class TokenCommand
             "Manages tokens for the HTTP API and for MQTT clients.",
             "The token file contains names, token scopes and hashes, but never a token. A node "
             + "that is started with it (--tokens) requires a token from every client, also on "
-            + "loopback, and notices changes to it within a second.",
+            + "loopback, and notices changes to it within two seconds.",
             "gossip token create --scope read,publish"))
     {
         New(), List(), Revoke(),
@@ -171,7 +171,7 @@ internal static class TokenCommand
         var tokens = Tokens();
         var name = Argument("NAME", "The token's name.");
         return new Command("revoke", CommandHelp.Of(
-            "Revokes a token. Nodes notice this within a second.",
+            "Revokes a token. Nodes notice this within two seconds.",
             "gossip token revoke billing"))
         {
             name, tokens,

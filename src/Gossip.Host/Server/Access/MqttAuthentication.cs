@@ -10,19 +10,13 @@ namespace Gossip.Host.Server;
 /// </summary>
 internal sealed class MqttAuthentication : IDisposable
 {
-    /// <summary>The registry reads its file at most once a second, however often it is asked.
-    /// </summary>
-    private static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(250);
-
     private readonly Lock _gate = new();
     private readonly Dictionary<string, Grant> _grants = new(StringComparer.Ordinal);
     private readonly TokenRegistry? _registry;
     private readonly MqttSettings _settings;
     private readonly MqttAccess? _anonymous;
-    private readonly ITimer? _timer;
-    private IReadOnlyDictionary<string, AccessToken>? _checked;
 
-    public MqttAuthentication(TokenRegistry? registry, MqttSettings settings, TimeProvider time)
+    public MqttAuthentication(TokenRegistry? registry, MqttSettings settings)
     {
         _registry = registry;
         _settings = settings;
@@ -32,10 +26,7 @@ internal sealed class MqttAuthentication : IDisposable
             _anonymous = settings.Anonymous.ToAccess("");
         }
 
-        if (registry is not null)
-        {
-            _timer = time.CreateTimer(_ => Refresh(registry), null, CheckInterval, CheckInterval);
-        }
+        registry?.Changed += RevokeOutdatedGrants;
     }
 
     /// <summary>A token that is limited to topics must include the listener's topic.</summary>
@@ -61,7 +52,7 @@ internal sealed class MqttAuthentication : IDisposable
         var key = TokenRegistry.KeyOf(text);
         lock (_gate)
         {
-            if (!Refresh(_registry).TryGetValue(key, out var token))
+            if (_registry.FindByKey(key) is not { } token)
             {
                 var isToken = text.StartsWith(AccessToken.Prefix, StringComparison.Ordinal);
                 return isToken ? null : _anonymous;
@@ -82,22 +73,15 @@ internal sealed class MqttAuthentication : IDisposable
         }
     }
 
-    public void Dispose() => _timer?.Dispose();
+    public void Dispose() => _registry?.Changed -= RevokeOutdatedGrants;
 
-    /// <summary>Returns the current tokens, after revoking the grants that they outdate.</summary>
-    private IReadOnlyDictionary<string, AccessToken> Refresh(TokenRegistry registry)
+    private void RevokeOutdatedGrants()
     {
         lock (_gate)
         {
-            var tokens = registry.GetCurrent();
-            if (ReferenceEquals(tokens, _checked))
-            {
-                return tokens;
-            }
-
             foreach (var (key, grant) in _grants)
             {
-                if (grant.Line != $"{tokens.GetValueOrDefault(key)}")
+                if (grant.Line != $"{_registry!.FindByKey(key)}")
                 {
                     _grants.Remove(key);
 
@@ -105,9 +89,6 @@ internal sealed class MqttAuthentication : IDisposable
                     _ = grant.Revocation.CancelAsync();
                 }
             }
-
-            _checked = tokens;
-            return tokens;
         }
     }
 

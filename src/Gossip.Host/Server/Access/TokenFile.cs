@@ -15,12 +15,10 @@ internal sealed class TokenFile(string path)
     public const string DefaultPath = "./gossip-data/api.tokens";
 
     /// <summary>Bytes of the largest file: 20,000 tokens with 700 bytes of filters each.</summary>
-    private const int BytesMax = 16 * 1024 * 1024;
+    public const int BytesMax = 16 * 1024 * 1024;
 
     private const string Head =
         "# Who may use the API: name scope[,scope] sha256-of-the-token. See: gossip token --help\n";
-
-    private (byte[] Bytes, string Text)? _lastRead;
 
     public string Path => path;
 
@@ -28,22 +26,6 @@ internal sealed class TokenFile(string path)
 
     /// <exception cref="CommandException">tokens-unusable: with what to do.</exception>
     public ImmutableArray<AccessToken> Read() => Parse(ReadText());
-
-    /// <summary>
-    /// Returns the same string while the file is unchanged. A node calls this every second, and
-    /// each copy of a large file would cause a full garbage collection.
-    /// </summary>
-    /// <exception cref="CommandException">tokens-unusable: with what to do.</exception>
-    public string ReadText() => Try(() =>
-    {
-        if (_lastRead is null || !PrivateFile.HasContent(path, _lastRead.Value.Bytes))
-        {
-            var bytes = PrivateFile.ReadBytes(path, BytesMax);
-            _lastRead = (bytes.ToArray(), SavedText.Decode(bytes, isStrict: false));
-        }
-
-        return _lastRead.Value.Text;
-    });
 
     /// <exception cref="CommandException">tokens-unusable: with what to do.</exception>
     public ImmutableArray<AccessToken> Parse(string text)
@@ -104,8 +86,14 @@ internal sealed class TokenFile(string path)
         return isThere;
     }
 
+    public CommandException Unusable(string why) => CommandException.Failed("tokens-unusable",
+        $"The token file {path} cannot be used: {why}"
+        + (File.Exists(path) ? "" : $" Create it with: gossip token create{Option}"));
+
     private static bool IsToken(string line) => line.Trim() is { Length: > 0 } text
         && text[0] != '#';
+
+    private string ReadText() => Try(() => PrivateFile.Read(path, BytesMax));
 
     private string[] Lines() => ReadText().Split('\n');
 
@@ -141,8 +129,4 @@ internal sealed class TokenFile(string path)
             throw Unusable(e.Message);
         }
     }
-
-    private CommandException Unusable(string why) => CommandException.Failed("tokens-unusable",
-        $"The token file {path} cannot be used: {why}"
-        + (File.Exists(path) ? "" : $" Create it with: gossip token create{Option}"));
 }

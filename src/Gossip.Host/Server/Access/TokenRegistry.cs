@@ -1,65 +1,102 @@
+using Gossip.Actors.Packages;
+using Gossip.Actors.Storage;
+using Gossip.Host.Output;
+
 namespace Gossip.Host.Server;
 
 /// <summary>
-/// Looks up tokens. The file is read again when it has changed, so that a revocation takes effect
-/// within a second; while it is unusable, no token is accepted.
+/// Looks up tokens, and follows the changes of their file. If the file stays unusable, no token is
+/// accepted, because it may have been revoked. Only one thread may reload it.
 /// </summary>
 internal sealed partial class TokenRegistry
 {
+    /// <summary>A script that keeps changing the file must not hold back a revocation.</summary>
+    private const int LooksMax = 30;
+
     private readonly TokenFile _file;
     private readonly ILogger _logger;
-    private readonly FilePoller<string> _poller;
+    private readonly WatchedFiles<Dictionary<string, AccessToken>> _watched;
     private volatile Dictionary<string, AccessToken> _tokens;
+    private string? _refusal;
 
-    /// <exception cref="Output.CommandException">tokens-unusable: with what to do.</exception>
-    public TokenRegistry(TokenFile file, TimeProvider time, ILogger logger)
+    /// <exception cref="CommandException">tokens-unusable: with what to do.</exception>
+    public TokenRegistry(TokenFile file, ILogger logger)
     {
-        var text = file.ReadText();
         _file = file;
         _logger = logger;
-        _tokens = Parse(text);
-        _poller = new([file.Path], text, file.ReadText, Replace, RefuseAll, time);
+        var source = new FileSet(file.Path, () => [file.Path])
+        {
+            BytesMax = TokenFile.BytesMax,
+            PrivatePath = file.Path,
+            LooksMax = LooksMax,
+            DescribeUnreadable = reason => file.Unusable(reason).Message,
+        };
+        try
+        {
+            _watched = new(source, (files, _) => Parse(files[0]));
+        }
+        catch (AccessFileException e)
+        {
+            throw CommandException.Failed("tokens-unusable", e.Message);
+        }
+
+        _tokens = _watched.Current;
     }
+
+    /// <summary>Occurs after the accepted tokens have changed.</summary>
+    public event Action? Changed;
 
     public bool IsEmpty => _tokens.Count == 0;
 
     /// <summary>
-    /// Returns the key of a token in <see cref="GetCurrent"/>. The duration of a lookup can reveal
+    /// Returns the key of a token for <see cref="FindByKey"/>. The duration of a lookup can reveal
     /// only parts of stored hashes, from which nobody can compute a token.
     /// </summary>
     public static string KeyOf(string token) => Convert.ToHexString(AccessToken.HashOf(token));
 
-    /// <summary>Returns all tokens, as the same object until the file changes.</summary>
-    public IReadOnlyDictionary<string, AccessToken> GetCurrent()
-    {
-        _poller.Poll();
-        return _tokens;
-    }
-
     /// <summary>Finds a token; null when it is unknown.</summary>
-    public AccessToken? Find(string token) => GetCurrent().GetValueOrDefault(KeyOf(token));
+    public AccessToken? Find(string token) => FindByKey(KeyOf(token));
 
-    private Dictionary<string, AccessToken> Parse(string text)
+    public AccessToken? FindByKey(string key) => _tokens.GetValueOrDefault(key);
+
+    public void Reload()
     {
-        var tokens = new Dictionary<string, AccessToken>(StringComparer.Ordinal);
-        foreach (var token in _file.Parse(text))
+        _watched.Reload();
+        if (_watched.IsCurrent && _tokens != _watched.Current)
         {
-            tokens[Convert.ToHexString(token.Hash)] = token;
+            Replace(_watched.Current, refusal: null);
+            Log.TokensRead(_logger, _file.Path, _tokens.Count);
         }
-
-        return tokens;
+        else if (_watched is { StaysUnusable: true, Error: { } error } && error != _refusal)
+        {
+            Replace([], error);
+            Log.TokensUnusable(_logger, error);
+        }
     }
 
-    private void Replace(string text)
+    private Dictionary<string, AccessToken> Parse(FileContent content)
     {
-        _tokens = Parse(text);
-        Log.TokensRead(_logger, _file.Path, _tokens.Count);
+        try
+        {
+            var tokens = new Dictionary<string, AccessToken>(StringComparer.Ordinal);
+            foreach (var token in _file.Parse(SavedText.Decode(content.Bytes, isStrict: false)))
+            {
+                tokens[Convert.ToHexString(token.Hash)] = token;
+            }
+
+            return tokens;
+        }
+        catch (CommandException e)
+        {
+            throw new AccessFileException(e.Message, e);
+        }
     }
 
-    private void RefuseAll(string reason)
+    private void Replace(Dictionary<string, AccessToken> tokens, string? refusal)
     {
-        _tokens = [];
-        Log.TokensUnusable(_logger, reason);
+        _tokens = tokens;
+        _refusal = refusal;
+        Changed?.Invoke();
     }
 
     private static partial class Log

@@ -2,6 +2,7 @@ using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Gossip.Actors.Diagnostics;
+using Gossip.Actors.Packages;
 using Gossip.Actors.Platform;
 using Gossip.Actors.Storage;
 using Gossip.Actors.Transport;
@@ -10,37 +11,43 @@ using Gossip.Host.Output;
 namespace Gossip.Host.Server;
 
 /// <summary>
-/// A listener's TLS certificate, with those of its issuers. New files replace it within a second.
+/// A listener's TLS certificate, with those of its issuers. New files replace it when reloaded.
 /// While they are unusable, as in the middle of a renewal, the previous certificate stays in use.
 /// </summary>
 internal sealed partial class ApiCertificate
 {
-    private const int BytesMax = 256 * 1024;
     private const string ServerAuthentication = "1.3.6.1.5.5.7.3.1";
 
     private readonly string _path;
     private readonly string _keyPath;
     private readonly ILogger _logger;
-    private readonly FilePoller<PemPair> _poller;
-    private volatile Loaded _loaded;
+    private readonly WatchedFiles<Loaded> _watched;
 
-    private ApiCertificate(string path, string keyPath, TimeProvider time, ILogger logger)
+    private ApiCertificate(string path, string keyPath, ILogger logger)
     {
         (_path, _keyPath, _logger) = (path, keyPath, logger);
-        var pair = Read();
-        _loaded = Parse(pair);
-        _poller = new(
-            [path, keyPath], pair, Read, Replace, reason => Log.Kept(logger, reason), time);
+        var source = new FileSet(path, () => [path, keyPath])
+        {
+            PrivatePath = keyPath,
+            DescribeUnreadable = reason => Unusable(reason).Message,
+        };
+        try
+        {
+            _watched = new(source, Parse);
+        }
+        catch (AccessFileException e)
+        {
+            throw CommandException.Failed("tls-unusable", e.Message);
+        }
     }
 
     /// <summary>The host names and addresses that the certificate in use is valid for.</summary>
-    public IReadOnlySet<string> Names => _loaded.Names;
+    public IReadOnlySet<string> Names => _watched.Current.Names;
 
     /// <summary>Reads the configured PEM files. Returns null without TLS.</summary>
     /// <exception cref="CommandException">tls-unusable: with what to do.</exception>
-    public static ApiCertificate? Load(
-        string? path, string? keyPath, TimeProvider time, ILogger logger) =>
-        path is null || keyPath is null ? null : new(path, keyPath, time, logger);
+    public static ApiCertificate? Load(string? path, string? keyPath, ILogger logger) =>
+        path is null || keyPath is null ? null : new(path, keyPath, logger);
 
     /// <summary>Returns a function that makes the TLS options for each new connection.</summary>
     /// <exception cref="CommandException">tls-unusable: the system lacks the version.</exception>
@@ -49,16 +56,30 @@ internal sealed partial class ApiCertificate
         var protocols = isLoopback || tls.Limitation is null
             ? tls.ProtocolsFor(isLoopback)
             : throw CommandException.Failed("tls-unusable", tls.Limitation);
-        return () =>
+        return () => new()
         {
-            _poller.Poll();
-            return new()
-            {
-                ServerCertificateContext = _loaded.Context,
-                EnabledSslProtocols = protocols,
-                CipherSuitesPolicy = TlsPolicy.SuitesFor(protocols),
-            };
+            ServerCertificateContext = _watched.Current.Context,
+            EnabledSslProtocols = protocols,
+            CipherSuitesPolicy = TlsPolicy.SuitesFor(protocols),
         };
+    }
+
+    /// <summary>
+    /// Uses the files if they have changed. The previous certificate is not disposed, because
+    /// handshakes may still use it.
+    /// </summary>
+    public void Reload()
+    {
+        var previousError = _watched.Error;
+        if (_watched.Reload())
+        {
+            var expiry = _watched.Current.Context.TargetCertificate.NotAfter.ToUniversalTime();
+            Log.Replaced(_logger, _path, expiry);
+        }
+        else if (_watched.Error is { } error && error != previousError)
+        {
+            Log.Kept(_logger, error);
+        }
     }
 
     private static HashSet<string> NamesOf(X509Certificate2 certificate) => certificate.Extensions
@@ -71,41 +92,26 @@ internal sealed partial class ApiCertificate
         .OfType<X509EnhancedKeyUsageExtension>()
         .All(usage => usage.EnhancedKeyUsages[ServerAuthentication] is not null);
 
-    private PemPair Read() =>
-        Try(() => new PemPair(File.ReadAllText(_path), PrivateFile.Read(_keyPath, BytesMax)));
-
-    /// <summary>The previous certificate is not disposed, because handshakes may still use it.
-    /// </summary>
-    private void Replace(PemPair pair)
+    private Loaded Parse(IReadOnlyList<FileContent> files, Loaded? previous)
     {
+        var text = files[0].ReadText();
+        var key = SavedText.Decode(files[1].Bytes, isStrict: false);
+
         // .NET ignores an issuer's certificate that is cut off, and clients would then miss it.
-        var text = pair.Certificates.AsSpan();
-        if (text.Count("-----BEGIN") != text.Count("-----END"))
+        var isCutOff = text.AsSpan().Count("-----BEGIN") != text.AsSpan().Count("-----END");
+        if (isCutOff && previous is not null)
         {
             throw Unusable("The certificate file is incomplete.");
         }
 
-        _loaded = Parse(pair);
-        var certificate = _loaded.Context.TargetCertificate;
-        var expiry = certificate.NotAfter.ToUniversalTime();
-        Log.Replaced(_logger, _path, expiry);
-    }
-
-    private Loaded Parse(PemPair pair) => Try(() =>
-    {
-        var all = new X509Certificate2Collection();
-        all.ImportFromPem(pair.Certificates);
-        var own = KeyStore.ForTls(X509Certificate2.CreateFromPem(pair.Certificates, pair.Key));
-        return IsForServers(own)
-            ? new Loaded(SslStreamCertificateContext.Create(own, [.. all.Skip(1)]), NamesOf(own))
-            : throw Unusable("Its extended key usage does not include server authentication.");
-    });
-
-    private T Try<T>(Func<T> action)
-    {
         try
         {
-            return action();
+            var all = new X509Certificate2Collection();
+            all.ImportFromPem(text);
+            var own = KeyStore.ForTls(X509Certificate2.CreateFromPem(text, key));
+            return IsForServers(own)
+                ? new(SslStreamCertificateContext.Create(own, [.. all.Skip(1)]), NamesOf(own))
+                : throw Unusable("Its extended key usage does not include server authentication.");
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException
             or CryptographicException or ArgumentException or NotSupportedException)
@@ -114,15 +120,13 @@ internal sealed partial class ApiCertificate
         }
     }
 
-    private CommandException Unusable(string reason) => CommandException.Failed("tls-unusable",
+    private AccessFileException Unusable(string reason) => new(
         $"The node cannot use the certificate {_path} with the private key {_keyPath}: "
         + $"{reason} Both must be PEM files, and the private key must be unencrypted "
         + "and readable only by you (0600). To create them, run: openssl req -x509 -newkey "
         + "ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 825 -subj /CN=gossip -addext "
         + "subjectAltName=DNS:NAME,IP:ADDRESS"
         + ShellCommand.Option("-keyout", _keyPath) + ShellCommand.Option("-out", _path));
-
-    private sealed record PemPair(string Certificates, string Key);
 
     private sealed record Loaded(SslStreamCertificateContext Context, HashSet<string> Names);
 

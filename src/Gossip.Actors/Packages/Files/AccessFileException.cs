@@ -1,4 +1,4 @@
-namespace Gossip.Mqtt.Access;
+namespace Gossip.Actors.Packages;
 
 /// <summary>Says why a file is unusable. The message never quotes the file's content.</summary>
 internal sealed class AccessFileException(string message, Exception? cause = null)

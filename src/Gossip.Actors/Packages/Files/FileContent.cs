@@ -1,6 +1,6 @@
 using System.Text;
 
-namespace Gossip.Mqtt.Access;
+namespace Gossip.Actors.Packages;
 
 /// <summary>The bytes of a file, and its path for error messages.</summary>
 internal sealed record FileContent(string Path, byte[] Bytes)

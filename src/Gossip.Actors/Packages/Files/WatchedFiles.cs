@@ -1,52 +1,73 @@
 using System.Buffers;
 using System.Security.Cryptography;
+using Gossip.Actors.Storage;
 
-namespace Gossip.Mqtt.Access;
+namespace Gossip.Actors.Packages;
 
 /// <summary>Notices when a set of files has changed. Only one thread may reload it.</summary>
-/// <param name="name">The path that the settings give.</param>
-/// <param name="list">Returns the paths of the files, which can vary for a directory.</param>
-internal abstract class WatchedFiles(string name, Func<IEnumerable<string>> list)
+internal abstract class WatchedFiles(FileSet source)
 {
-    /// <summary>It holds some 400,000 users, and keeps a wrong path from filling the memory.
-    /// </summary>
-    private const int BytesMax = 64 << 20;
+    /// <summary>The time between two calls of <see cref="Reload"/>.</summary>
+    public static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
     /// <summary>Programs rewrite files in place, so a version counts once it has stayed.</summary>
     private const int LooksMin = 2;
 
-    /// <summary>A file is empty for longer while a slow program produces its content.</summary>
-    private const int LooksMinIfEmpty = 6;
+    /// <summary>A file can be empty or cut off for longer while a slow copy runs.</summary>
+    private const int LooksMinIfIncomplete = 6;
 
     private string? _parsed;
     private (string? Fingerprint, int Looks) _seen;
+    private long _outdatedLooks;
+    private bool _hasPipe;
     private string? _mistake;
     private volatile string? _error;
 
-    public string Name => name;
+    public string Name => source.Name;
 
     /// <summary>Why the present files are not in use, or null if they are.</summary>
     public string? Error => _error;
+
+    /// <summary>Whether the version in use is the one that the last look found.</summary>
+    public bool IsCurrent => _outdatedLooks == 0;
+
+    /// <summary>Whether the error has lasted for longer than a slow copy explains.</summary>
+    public bool StaysUnusable =>
+        _error is not null && (_seen.Looks >= LooksMinIfIncomplete || IsOverdue);
+
+    private bool IsOverdue => _outdatedLooks >= source.LooksMax;
 
     /// <summary>Returns whether a new version is in use. After an error, the last one stays.
     /// </summary>
     public bool Reload()
     {
+        // A pipe can be read only once.
+        if (_hasPipe)
+        {
+            return false;
+        }
+
+        _outdatedLooks++;
         try
         {
             var (fingerprint, hasEmpty) = Look();
             _seen = (fingerprint, _seen.Fingerprint == fingerprint ? _seen.Looks + 1 : 1);
-            var isDue = fingerprint != _parsed
-                && _seen.Looks >= (hasEmpty ? LooksMinIfEmpty : LooksMin);
+            var isStable = _seen.Looks >= (hasEmpty ? LooksMinIfIncomplete : LooksMin);
+            var isDue = fingerprint != _parsed && (isStable || IsOverdue);
             var isReplaced = isDue && TryReplace(fingerprint);
             _error = _mistake;
+            if (fingerprint == _parsed && _mistake is null)
+            {
+                _outdatedLooks = 0;
+            }
+
             return isReplaced;
         }
         catch (Exception e) when (IsUnreadable(e))
         {
             // An editor can remove a file for a moment while it saves it.
             _seen = (null, _seen.Fingerprint is null ? _seen.Looks + 1 : 1);
-            _error = _seen.Looks >= LooksMin ? DescribeUnreadable(e) : _error;
+            _error = _seen.Looks >= LooksMin ? source.DescribeUnreadable(e.Message) : _error;
             return false;
         }
     }
@@ -60,10 +81,11 @@ internal abstract class WatchedFiles(string name, Func<IEnumerable<string>> list
             var files = ReadAll();
             Replace(files);
             _parsed = FingerprintOf(files);
+            _hasPipe = files.Exists(file => FileIdentity.IsPipe(file.Path));
         }
         catch (Exception e) when (IsUnreadable(e))
         {
-            throw new AccessFileException(DescribeUnreadable(e), e);
+            throw new AccessFileException(source.DescribeUnreadable(e.Message), e);
         }
     }
 
@@ -76,11 +98,12 @@ internal abstract class WatchedFiles(string name, Func<IEnumerable<string>> list
     private static string FingerprintOf(IEnumerable<FileContent> files) =>
         string.Concat(files.Select(file => Convert.ToHexString(SHA512.HashData(file.Bytes))));
 
-    private static FileStream Open(string path) =>
-        new(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
+    private FileStream Open(string path) => path == source.PrivatePath
+        ? PrivateFile.Open(path)
+        : new(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
 
     /// <summary>Passes on a file's bytes in pieces, and returns their number.</summary>
-    private static long Scan(string path, Action<ReadOnlySpan<byte>> take)
+    private long Scan(string path, Action<ReadOnlySpan<byte>> take)
     {
         using var file = Open(path);
         using var buffer = MemoryPool<byte>.Shared.Rent(64 * 1024);
@@ -88,15 +111,13 @@ internal abstract class WatchedFiles(string name, Func<IEnumerable<string>> list
         for (int count; (count = file.Read(buffer.Memory.Span)) > 0;)
         {
             total += count;
-            take(total <= BytesMax
+            take(total <= source.BytesMax
                 ? buffer.Memory.Span[..count]
-                : throw new IOException($"The file is larger than {BytesMax >> 20} MiB."));
+                : throw new IOException($"The file is larger than {source.BytesMax >> 20} MiB."));
         }
 
         return total;
     }
-
-    private string DescribeUnreadable(Exception error) => $"{name} cannot be read. {error.Message}";
 
     /// <summary>The content is compared, because copies and mounts can keep a file's time.
     /// </summary>
@@ -105,7 +126,7 @@ internal abstract class WatchedFiles(string name, Func<IEnumerable<string>> list
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA512);
         List<string> hashes = [];
         var hasEmpty = false;
-        foreach (var path in list())
+        foreach (var path in source.List())
         {
             hasEmpty |= Scan(path, hash.AppendData) == 0;
             hashes.Add(Convert.ToHexString(hash.GetHashAndReset()));
@@ -114,7 +135,7 @@ internal abstract class WatchedFiles(string name, Func<IEnumerable<string>> list
         return (string.Concat(hashes), hasEmpty);
     }
 
-    private List<FileContent> ReadAll() => [.. list().Select(path =>
+    private List<FileContent> ReadAll() => [.. source.List().Select(path =>
     {
         using var bytes = new MemoryStream();
         Scan(path, bytes.Write);
@@ -151,13 +172,11 @@ internal sealed class WatchedFiles<T> : WatchedFiles
     private readonly Func<IReadOnlyList<FileContent>, T?, T> _parse;
     private volatile T? _current;
 
-    /// <param name="name">The path that the settings give.</param>
-    /// <param name="list">Returns the paths of the files.</param>
+    /// <param name="source">The files.</param>
     /// <param name="parse">It also gets the previous version, if there is one.</param>
     /// <exception cref="AccessFileException">A file is unreadable or invalid.</exception>
-    public WatchedFiles(
-        string name, Func<IEnumerable<string>> list, Func<IReadOnlyList<FileContent>, T?, T> parse)
-        : base(name, list)
+    public WatchedFiles(FileSet source, Func<IReadOnlyList<FileContent>, T?, T> parse)
+        : base(source)
     {
         _parse = parse;
         Load();
