@@ -54,7 +54,7 @@ internal sealed class NodeApi(
         CancellationToken stopping)
     {
         var histograms = _histograms = new(node);
-        var pump = new ServerSentEventWriter(time, Caller.IsStillAdmitted, stopping);
+        var pump = new ServerSentEventWriter(time, ApiCaller.IsStillAdmitted, stopping);
         var entities = new BuiltInEntities(node);
         _ = Task.Run(
             () => entities.KeepResumingAsync(options, entitiesAfter, time, stopping), stopping);

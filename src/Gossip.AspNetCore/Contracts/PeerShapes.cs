@@ -15,6 +15,9 @@ internal sealed record PeerShape(
     string? LastError, ReputationShape Reputation, ClusterMemberView? Member,
     string? Region, long? ClockOffset = null, string? Name = null)
 {
+    /// <summary>It is internal so that it does not become a JSON field.</summary>
+    internal bool IsConnected => State == "connected";
+
     public static PeerShape Of(PeerView peer) => new(
         peer.Did, peer.Address, peer.State, peer.LastSeen, peer.Attempts, peer.Successes,
         peer.LastError, Of(peer.Reputation), peer.Member,

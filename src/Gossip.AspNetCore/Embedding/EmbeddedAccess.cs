@@ -28,7 +28,7 @@ internal sealed class EmbeddedAccess(RouteOptions routing, ApiRefusals refusals)
         metadata.Any(item => item is IAuthorizeData)
         && !metadata.Any(item => item is IAllowAnonymous);
 
-    /// <summary>Gives the request a <see cref="Caller"/> with all scopes.</summary>
+    /// <summary>Gives the request an <see cref="ApiCaller"/> with all scopes.</summary>
     /// <exception cref="Contracts.ApiException">loopback-only, origin-refused.</exception>
     public void Admit(HttpContext context)
     {
@@ -48,7 +48,7 @@ internal sealed class EmbeddedAccess(RouteOptions routing, ApiRefusals refusals)
                 "Web pages of other origins may not use this API.");
         }
 
-        context.Features.Set(new Caller(() => Caller.Everything)
+        context.Features.Set(new ApiCaller(() => ApiCaller.Everything)
         {
             HasAmbientCredentials = HasAmbientCredentials(context),
         });

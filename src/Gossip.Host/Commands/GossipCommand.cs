@@ -109,9 +109,9 @@ internal static class GossipCommand
                 DelayedCommand.Create(),
                 EraseCommand.Create(),
                 LatestCommand.Create(time),
-                KeyValueCommand.Create(time),
+                KvCommand.Create(time),
                 ActorCommand.Create(),
-                EntityCommand.Create(),
+                EntityCliCommand.Create(),
             ]),
             ("Monitor",
             [

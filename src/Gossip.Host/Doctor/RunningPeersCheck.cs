@@ -47,7 +47,7 @@ internal static class RunningPeersCheck
     private static string? DescribeIsolation(
         StatusShape status, PeerShape[] peers, HashSet<string> hubs)
     {
-        var connected = peers.Where(peer => peer.State == "connected").Select(peer => peer.Did!);
+        var connected = peers.Where(peer => peer.IsConnected).Select(peer => peer.Did!);
         if (hubs.Count > 0 && !hubs.Overlaps(connected))
         {
             return "This site is not connected to its hub, and keeps "

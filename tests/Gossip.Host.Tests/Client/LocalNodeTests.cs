@@ -80,6 +80,6 @@ public sealed class LocalNodeTests : IDisposable
     private void Store(string address) => ApiAddressFile.Write(_data, address);
 
     private string Find(bool hasToken = false) =>
-        new LocalNode(UrlOf(_seed), [Path.Combine(_data, "none"), _data], UrlOf(_member))
+        new LocalNodeFinder(UrlOf(_seed), [Path.Combine(_data, "none"), _data], UrlOf(_member))
             .Find(hasToken, _notes.Add);
 }

@@ -20,7 +20,7 @@ internal static class RequestOrigin
 
         // Over plain HTTP, browsers do not name the site, and an application's own pages may show
         // addresses that its users chose. But no image, frame or link asks for events.
-        if (request.HttpContext.Features.Get<Caller>() is { HasAmbientCredentials: true }
+        if (request.HttpContext.Features.Get<ApiCaller>() is { HasAmbientCredentials: true }
             && request.Headers.Accept != "text/event-stream")
         {
             throw new ApiException(StatusCodes.Status403Forbidden, "origin-refused",

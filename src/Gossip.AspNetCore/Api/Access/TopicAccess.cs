@@ -10,7 +10,7 @@ internal sealed class TopicAccess(GossipNode node, ApiRefusals refusals)
 {
     public async Task Guard(HttpContext context, RequestDelegate next)
     {
-        if (Caller.TopicsOf(context) is not { } topics
+        if (ApiCaller.TopicsOf(context) is not { } topics
             || context.GetEndpoint() is not RouteEndpoint route || Scopes.Of(route) == Scope.Open)
         {
             await next(context);

@@ -15,18 +15,18 @@ internal sealed class ViewAccess(GossipNode node)
 
     public async Task Guard(HttpContext context, RequestDelegate next)
     {
-        var (scopes, method) = (Caller.ScopesOf(context), context.Request.Method);
+        var (scopes, method) = (ApiCaller.ScopesOf(context), context.Request.Method);
         if (!scopes.HasFlag(Scope.Read) && context.GetEndpoint() is RouteEndpoint route
             && Scopes.Of(route) == Scope.Read)
         {
             if (!HttpMethods.IsGet(method) && !HttpMethods.IsHead(method))
             {
-                Caller.CheckConsumer(context, "change a subscription or a consumer group");
+                ApiCaller.CheckConsumer(context, "change a subscription or a consumer group");
             }
 
             if (await StartsHoldAsync(context, route))
             {
-                Caller.CheckConsumer(context, "start keys in an owned topic that has none yet");
+                ApiCaller.CheckConsumer(context, "start keys in an owned topic that has none yet");
             }
         }
 

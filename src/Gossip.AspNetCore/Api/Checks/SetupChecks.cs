@@ -13,7 +13,7 @@ internal static class SetupChecks
         .. MembershipCheck.Run(options),
         .. FleetCheck.Run(options),
         .. StorageCheck.Run(options.DataDirectory),
-        .. ClockCheck.Run(time),
+        .. ClockSyncCheck.Run(time),
     ];
 
     /// <summary>Also greets the bootstrap peers, with the node's own key and transport.</summary>

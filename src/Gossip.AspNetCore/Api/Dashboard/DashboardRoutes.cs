@@ -39,7 +39,7 @@ internal sealed class DashboardRoutes(
             var view = TopicLimit.Of(context) is null
                 ? whole
                 : whole.Of(topic => TopicLimit.Allows(context, topic));
-            var scopes = Caller.ScopesOf(context);
+            var scopes = ApiCaller.ScopesOf(context);
             var access = new AccessShape(
                 scopes.HasFlag(Scope.Publish), scopes.HasFlag(Scope.Admin));
             if (access != before)

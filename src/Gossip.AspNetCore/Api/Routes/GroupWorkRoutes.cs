@@ -78,7 +78,7 @@ internal sealed class GroupWorkRoutes(
 
     private (string Topic, string Group) ConsumedBy(HttpContext context)
     {
-        Caller.CheckConsumer(context, "take or settle the work of a consumer group");
+        ApiCaller.CheckConsumer(context, "take or settle the work of a consumer group");
         return GroupRoutes.NameOf(context, node);
     }
 

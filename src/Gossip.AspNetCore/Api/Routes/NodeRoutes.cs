@@ -117,7 +117,7 @@ internal sealed class NodeRoutes(
             : problems.Length > 0 ? (StatusCodes.Status200OK, "degraded", problems)
             : (StatusCodes.Status200OK, "ready", reasons);
         await WriteAsync(
-            context, code, new HealthShape(state, Caller.IsKnown(context) ? why : []));
+            context, code, new HealthShape(state, ApiCaller.IsKnown(context) ? why : []));
     }
 
     /// <summary>Compares with one peer, or with all when none is given.</summary>

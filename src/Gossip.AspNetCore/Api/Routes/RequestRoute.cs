@@ -19,7 +19,7 @@ internal sealed class RequestRoute(GossipNode node, GossipOptions options)
     private async Task<ReplyShape> RequestAsync(HttpContext context)
     {
         // A token that may only publish must not learn what a topic's responders know.
-        if (!Caller.ScopesOf(context).HasFlag(Scope.Read))
+        if (!ApiCaller.ScopesOf(context).HasFlag(Scope.Read))
         {
             throw new ApiException(StatusCodes.Status403Forbidden, "scope-missing",
                 "A request needs a token with both scopes publish and read.");

@@ -106,7 +106,7 @@ internal sealed class StreamRoute(GossipNode node, ServerSentEventWriter pump, T
             ? ReadPosition.AfterEntry(node.NewestOf(topic))
             : RequestParameters.After(asked);
         await node.CheckAsync(topic, after?.After ?? 0, context.RequestAborted);
-        Caller.CheckConsumer(context);
+        ApiCaller.CheckConsumer(context);
         RequestOrigin.RefuseEmbedded(context.Request);
         var reader = (string?)context.Request.Query["reader"] ?? ClientOf(context);
         var subscription = await node.SubscribeAsync(topic, name, reader, context.RequestAborted);

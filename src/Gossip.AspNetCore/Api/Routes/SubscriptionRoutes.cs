@@ -34,7 +34,7 @@ internal sealed class SubscriptionRoutes(GossipNode node)
     private async Task<SubscriptionShape> PutAsync(HttpContext context)
     {
         var (topic, stop) = (RequestParameters.Topic(context), context.RequestAborted);
-        Caller.CheckConsumer(context);
+        ApiCaller.CheckConsumer(context);
         var asked = await RequestAsync(context);
         var subscription = await node.SubscribeAsync(
             topic, RequestParameters.LastSegment(context), asked?.Reader, stop);

@@ -64,7 +64,7 @@ internal sealed class ClientOptions
         var authority =
             result.GetValue(_authority) ?? EnvironmentNames.Read(EnvironmentNames.Authority);
         var addresses = Addresses(result, api ?? Given(result))
-            ?? [_local ??= LocalNode.OfThisMachine.Find(token is not null, terminal.Note)];
+            ?? [_local ??= LocalNodeFinder.OfThisMachine.Find(token is not null, terminal.Note)];
         ApiEndpoint[] doors =
             [.. addresses.Select(each => new ApiEndpoint(each, token, authority))];
         var several = doors.Length == 1 ? null

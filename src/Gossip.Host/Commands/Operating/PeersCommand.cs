@@ -53,7 +53,7 @@ internal static class PeersCommand
             (Wide("SCORE"), p => $"{p.Reputation.Score:0.#}"), ("NAME", p => NameOf(p, call)),
             (Wide("DID"), p => p.Did ?? "not known yet"), (Wide("LAST ERROR"), p => p.LastError));
         foreach (var peer in answer.Peers.Where(
-            p => !call.Terminal.IsWide && p is { State: not "connected", LastError.Length: > 0 }))
+            p => !call.Terminal.IsWide && p is { IsConnected: false, LastError.Length: > 0 }))
         {
             var name = peer.Did is null ? peer.Address : NameOf(peer, call);
             call.Terminal.PrintItem($"last error of {name}: {peer.LastError}");
@@ -71,8 +71,7 @@ internal static class PeersCommand
                 + "that. If it stays so, run gossip doctor to check the member secret.");
         }
 
-        foreach (var peer in answer.Peers.Where(
-            p => p.State != "connected" && ClusterOf(p) == "unreachable"))
+        foreach (var peer in answer.Peers.Where(p => !p.IsConnected && IsUnreachable(p)))
         {
             var id = peer.Address.Length > 0 ? peer.Address : peer.Did ?? "";
             var name = NodeName.Describe(peer.Name, id);
@@ -90,12 +89,11 @@ internal static class PeersCommand
     private static string SinceOf(PeerShape peer) => Terminal.Time(
         peer.LastSeen != 0 ? peer.LastSeen : peer.Member?.GoneSince ?? 0);
 
-    private static string ClusterOf(PeerShape peer) => peer.Member switch
-    {
-        null => "-",
-        { GoneSince: not null, Status: not "down" } => "unreachable",
-        var member => member.Status,
-    };
+    private static bool IsUnreachable(PeerShape peer) =>
+        peer.Member is { GoneSince: not null, Status: not "down" };
+
+    private static string ClusterOf(PeerShape peer) =>
+        IsUnreachable(peer) ? "unreachable" : peer.Member?.Status ?? "-";
 
     private static Command Remove()
     {

@@ -28,14 +28,14 @@ internal abstract class LazyValue
         public LiteralKind Kind => kind;
     }
 
-    public sealed class List(IReadOnlyList<Slot> elements) : LazyValue
+    public sealed class List(IReadOnlyList<HoconSlot> elements) : LazyValue
     {
-        public IReadOnlyList<Slot> Elements => elements;
+        public IReadOnlyList<HoconSlot> Elements => elements;
     }
 
-    public sealed class Object(OrderedDictionary<string, Slot> fields) : LazyValue
+    public sealed class Object(OrderedDictionary<string, HoconSlot> fields) : LazyValue
     {
-        public OrderedDictionary<string, Slot> Fields => fields;
+        public OrderedDictionary<string, HoconSlot> Fields => fields;
     }
 
     private sealed class Failure : LazyValue;
@@ -46,7 +46,7 @@ internal abstract class LazyValue
 /// substitution, the slot of that object.
 /// </summary>
 internal readonly record struct FieldAssignment(
-    Assignment? Assignment, Slot? Other, SourceLocation KeyPlace)
+    Assignment? Assignment, HoconSlot? Other, SourceLocation KeyPlace)
 {
     /// <summary>Location of the value.</summary>
     public SourceLocation Location => Assignment?.Value.Location ?? KeyPlace;
@@ -56,7 +56,7 @@ internal readonly record struct FieldAssignment(
 internal readonly record struct ResolvedField(LazyValue? Value, FieldAssignment By);
 
 /// <summary>Field or list element, with all assignments to it, oldest first.</summary>
-internal sealed class Slot
+internal sealed class HoconSlot
 {
     public List<FieldAssignment> Said { get; } = [];
 
@@ -73,9 +73,9 @@ internal sealed class Slot
         ? resolvedField.By
         : Said[^1];
 
-    public static Slot Of(HoconNode node)
+    public static HoconSlot Of(HoconNode node)
     {
-        var slot = new Slot();
+        var slot = new HoconSlot();
         slot.Said.Add(new(new(node.Location, node, false), null, node.Location));
         return slot;
     }

@@ -8,7 +8,7 @@ internal sealed class Resolver(
     SubstitutionResolver substitutions, ResolutionLimits limits, Action<HoconException> report)
 {
     private readonly HashSet<LazyValue> _open = [];
-    private readonly Dictionary<Slot, HoconValue?> _known = [];
+    private readonly Dictionary<HoconSlot, HoconValue?> _known = [];
 
     /// <param name="root">All files, merged.</param>
     /// <param name="path">Path of the part to resolve; empty for everything.</param>
@@ -36,7 +36,7 @@ internal sealed class Resolver(
         }
     }
 
-    private HoconValue? Finish(Slot slot)
+    private HoconValue? Finish(HoconSlot slot)
     {
         if (_known.TryGetValue(slot, out var known))
         {
@@ -49,7 +49,7 @@ internal sealed class Resolver(
         return _known[slot] = finished;
     }
 
-    private HoconValue? Finish(Slot slot, LazyValue? value)
+    private HoconValue? Finish(HoconSlot slot, LazyValue? value)
     {
         var location = Origin(slot).Location;
         if (value is null or LazyValue.Text)
@@ -95,11 +95,11 @@ internal sealed class Resolver(
         return new(fields, location);
     }
 
-    private HoconValue.Field? FinishField(Slot slot) =>
+    private HoconValue.Field? FinishField(HoconSlot slot) =>
         Finish(slot) is { } value ? new(Origin(slot).KeyPlace, value) : null;
 
     /// <summary>Assignment that decided a slot, also inside a substituted object.</summary>
-    private FieldAssignment Origin(Slot slot)
+    private FieldAssignment Origin(HoconSlot slot)
     {
         while (slot.DecidedBy.Other is { } other)
         {

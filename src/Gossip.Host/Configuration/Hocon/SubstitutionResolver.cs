@@ -11,13 +11,13 @@ internal sealed class SubstitutionResolver(
     Action<HoconException> report,
     ResolutionLimits limits)
 {
-    private readonly Slot _root = Slot.Of(root);
+    private readonly HoconSlot _root = HoconSlot.Of(root);
     private readonly ValueConcatenation _values = new(limits);
     private readonly Stack<HoconNode.Substitution> _trail = new();
     private bool _isCircle;
 
     /// <summary>Finds the slot at a path; null when there is none.</summary>
-    public Slot? Find(IEnumerable<string> path)
+    public HoconSlot? Find(IEnumerable<string> path)
     {
         var slot = _root;
         foreach (var name in path)
@@ -32,10 +32,10 @@ internal sealed class SubstitutionResolver(
         return slot;
     }
 
-    public LazyValue? Evaluate(Slot slot) => Evaluate(slot, slot.Said.Count);
+    public LazyValue? Evaluate(HoconSlot slot) => Evaluate(slot, slot.Said.Count);
 
     /// <summary>The value of the oldest <paramref name="count"/> assignments.</summary>
-    private LazyValue? Evaluate(Slot slot, int count)
+    private LazyValue? Evaluate(HoconSlot slot, int count)
     {
         if (slot.Evaluating is { } at && at < count)
         {
@@ -69,7 +69,7 @@ internal sealed class SubstitutionResolver(
     }
 
     /// <summary>Merges objects from the newest back, until a value of another kind.</summary>
-    private ResolvedField Merge(Slot slot, int count)
+    private ResolvedField Merge(HoconSlot slot, int count)
     {
         var layers = new List<ConcatenationPart>();
         var by = slot.Said[count - 1];
@@ -107,7 +107,7 @@ internal sealed class SubstitutionResolver(
     }
 
     /// <summary>Joins consecutive <c>+=</c> at once: one by one, recursion would be deep.</summary>
-    private LazyValue? Append(Slot slot, int newest)
+    private LazyValue? Append(HoconSlot slot, int newest)
     {
         var first = newest;
         while (first > 0 && slot.Said[first - 1].Assignment is { IsAppend: true })
@@ -117,7 +117,7 @@ internal sealed class SubstitutionResolver(
 
         var location = slot.Said[first].Location;
         var list = new LazyValue.List([.. slot.Said[first..(newest + 1)].Select(
-            fieldAssignment => Slot.Of(fieldAssignment.Assignment!.Value))]);
+            fieldAssignment => HoconSlot.Of(fieldAssignment.Assignment!.Value))]);
         slot.Evaluating = first;
         return Guarded(location, () => Evaluate(slot, first) is { } below
             ? _values.Join([new(below, location, false), new(list, location, true)])
@@ -127,7 +127,7 @@ internal sealed class SubstitutionResolver(
     private LazyValue? Evaluate(HoconNode node) => node switch
     {
         HoconNode.Literal literal => new LazyValue.Text(literal.Text, literal.Kind),
-        HoconNode.List list => new LazyValue.List([.. list.Elements.Select(Slot.Of)]),
+        HoconNode.List list => new LazyValue.List([.. list.Elements.Select(HoconSlot.Of)]),
         HoconNode.Object fields => Open(fields),
         HoconNode.Substitution substitution => Substitute(substitution),
         HoconNode.Concatenation parts => Concatenate(parts),
@@ -136,11 +136,11 @@ internal sealed class SubstitutionResolver(
 
     private static LazyValue.Object Open(HoconNode.Object node)
     {
-        var fields = new OrderedDictionary<string, Slot>(
+        var fields = new OrderedDictionary<string, HoconSlot>(
             node.Fields.Count, StringComparer.Ordinal);
         foreach (var (name, assignments) in node.Fields)
         {
-            var slot = new Slot();
+            var slot = new HoconSlot();
             slot.Said.AddRange(assignments.Select(a => new FieldAssignment(a, null, a.KeyPlace)));
             fields.Add(name, slot);
         }

@@ -20,7 +20,7 @@ internal sealed class ValueConcatenation(ResolutionLimits resolutionLimits)
     /// <param name="layers">Objects, the newest last.</param>
     private LazyValue.Object Overlay(IEnumerable<ConcatenationPart> layers)
     {
-        var fields = new OrderedDictionary<string, Slot>(StringComparer.Ordinal);
+        var fields = new OrderedDictionary<string, HoconSlot>(StringComparer.Ordinal);
         foreach (var (level, _, isOwn) in layers)
         {
             foreach (var (name, slot) in ((LazyValue.Object)level).Fields)
@@ -99,7 +99,7 @@ internal sealed class ValueConcatenation(ResolutionLimits resolutionLimits)
 
     private LazyValue.List JoinLists(IReadOnlyList<ConcatenationPart> parts)
     {
-        var elements = new List<Slot>();
+        var elements = new List<HoconSlot>();
         foreach (var (value, location, _) in parts)
         {
             var more = value switch

@@ -101,8 +101,8 @@ internal sealed class ApiAuthorization(
 
     /// <summary>A token whose topics have changed loses the requests that it began before.
     /// </summary>
-    private Caller CallerOf(string? given, AccessToken? token) => new(() =>
-        tokens is null ? Caller.Everything
+    private ApiCaller CallerOf(string? given, AccessToken? token) => new(() =>
+        tokens is null ? ApiCaller.Everything
         : given is not null && tokens.Find(given) is { } now
             && (now.Topics ?? []).SequenceEqual(token?.Topics ?? []) ? now.Scopes
         : Scope.Open)

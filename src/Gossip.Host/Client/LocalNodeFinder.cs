@@ -14,12 +14,12 @@ namespace Gossip.Host.Client;
 /// <param name="Default">The API of a seed. It is used whenever something listens there.</param>
 /// <param name="Directories">Data directories in which a node may have left its address.</param>
 /// <param name="Member">The API of a member.</param>
-internal sealed record LocalNode(string Default, string[] Directories, string Member)
+internal sealed record LocalNodeFinder(string Default, string[] Directories, string Member)
 {
     /// <summary>Bounds the wait for a node whose queue of connections is full.</summary>
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(5);
 
-    public static LocalNode OfThisMachine => new(
+    public static LocalNodeFinder OfThisMachine => new(
         $"http://{NodeRole.Seed.Api}",
         [
             .. new[]

@@ -9,7 +9,7 @@ using static Gossip.Host.Commands.Inputs;
 namespace Gossip.Host.Commands;
 
 /// <summary><c>gossip kv</c>: values under keys, which every node may change.</summary>
-internal static class KeyValueCommand
+internal static class KvCommand
 {
     public static Command Create(TimeProvider time) => new("kv",
         CommandHelp.Of(

@@ -8,7 +8,7 @@ using static Gossip.Host.Commands.Inputs;
 namespace Gossip.Host.Commands;
 
 /// <summary><c>gossip entity</c>: shows a replicated entity, and how it came about.</summary>
-internal static class EntityCommand
+internal static class EntityCliCommand
 {
     public static Command Create()
     {

@@ -4,7 +4,7 @@ using Gossip.AspNetCore.Contracts;
 namespace Gossip.AspNetCore.Api;
 
 /// <summary>Asks the kernel whether something keeps the system's clock right. Linux only.</summary>
-internal static class ClockCheck
+internal static class ClockSyncCheck
 {
     private const string Name = "clock";
 

@@ -7,7 +7,7 @@ namespace Gossip.AspNetCore.Api;
 /// it what the caller may do.
 /// </summary>
 /// <param name="scopes">Returns the caller's current scopes.</param>
-internal sealed class Caller(Func<Scope> scopes)
+internal sealed class ApiCaller(Func<Scope> scopes)
 {
     public const Scope Everything = Scope.Read | Scope.Publish | Scope.Admin;
 
@@ -23,13 +23,14 @@ internal sealed class Caller(Func<Scope> scopes)
     private Scope Scopes => scopes();
 
     /// <summary>Whether the caller may see details in the answer of an open route.</summary>
-    public static bool IsKnown(HttpContext context) => context.Features.Get<Caller>() is not null;
+    public static bool IsKnown(HttpContext context) =>
+        context.Features.Get<ApiCaller>() is not null;
 
     /// <summary>
     /// Scopes that the caller has now. During a long answer they may change: tokens are revoked.
     /// </summary>
     public static Scope ScopesOf(HttpContext context) =>
-        context.Features.Get<Caller>()?.Scopes ?? Scope.Open;
+        context.Features.Get<ApiCaller>()?.Scopes ?? Scope.Open;
 
     /// <summary>Whether the caller still has the scope that its route needs.</summary>
     public static bool IsStillAdmitted(HttpContext context) =>
@@ -38,7 +39,7 @@ internal sealed class Caller(Func<Scope> scopes)
 
     /// <inheritdoc cref="Topics"/>
     public static IReadOnlyList<string>? TopicsOf(HttpContext context) =>
-        context.Features.Get<Caller>()?.Topics;
+        context.Features.Get<ApiCaller>()?.Topics;
 
     /// <summary>Refuses a caller that may only view: subscriptions belong to consumers.</summary>
     public static void CheckConsumer(
