@@ -7,43 +7,16 @@ using Gossip.Tests;
 namespace Gossip.Host.Tests;
 
 /// <summary>
-/// Checks the direction of the folders of the command and of Gossip.AspNetCore. A folder may use
-/// only those in later layers. Constants leave no trace in compiled code, so they do not count.
+/// Checks the folders of the command and of Gossip.AspNetCore against the layers in the
+/// architecture page. Constants leave no trace in compiled code, so they do not count.
 /// </summary>
 [Slow]
 public sealed partial class HostLayerTests
 {
-    /// <summary>The folders of one layer are separated by spaces; "." is the root.</summary>
-    private static readonly string[] Command =
-    [
-        ".",
-        "Commands",
-        "Commands/Messaging Commands/Topics Commands/Operating Commands/Diagnosing Commands/Local"
-            + " Commands/Mqtt",
-        "Commands/Common",
-        "Demo Doctor Import Node",
-        "Server Client",
-        "Server/Listening Server/Access",
-        "Server/Reloading",
-        "Configuration",
-        "Configuration/Hocon",
-        "Output",
-        "Contracts Platform",
-    ];
+    private const string Page = "docs/internals/architecture.md";
 
-    private static readonly string[] Package =
-    [
-        ".",
-        "Embedding SignalR",
-        "SignalR/Instances SignalR/Clients",
-        "SignalR/Messages SignalR/Reports",
-        "Api",
-        "Api/Dashboard",
-        "Api/Routes",
-        "Api/Metrics Api/Access Api/Checks",
-        "Api/Requests",
-        "Contracts",
-    ];
+    private static readonly string[] Command = ReadLayers("Gossip.Host");
+    private static readonly string[] Package = ReadLayers("Gossip.AspNetCore");
 
     [Fact]
     public void The_folders_of_the_command_use_only_lower_ones() =>
@@ -58,6 +31,13 @@ public sealed partial class HostLayerTests
         UpwardUses(typeof(NodeApi).Assembly, "Gossip.AspNetCore", [.. Enumerable.Reverse(Package)]),
         use => use.StartsWith("Api/Routes uses Contracts: ", StringComparison.Ordinal));
 
+    /// <summary>Returns the indented lines below the project's path.</summary>
+    private static string[] ReadLayers(string project) =>
+    [
+        .. SourceTree.Read(Page).Split('\n').SkipWhile(line => line != $"src/{project}").Skip(1)
+            .TakeWhile(line => line.StartsWith(' ')).Select(line => line.Trim()),
+    ];
+
     private static void AssertNone(string[] uses) =>
         Assert.True(uses.Length == 0, string.Join('\n', uses));
 
@@ -65,7 +45,7 @@ public sealed partial class HostLayerTests
     {
         var root = $"src/{project}/";
         var ranks = layers
-            .SelectMany((layer, rank) => layer.Split(' ').Select(folder => (folder, rank)))
+            .SelectMany((layer, rank) => layer.Split("  ").Select(folder => (folder, rank)))
             .ToDictionary();
         var folders = (
             from file in SourceTree.CSharp
@@ -74,8 +54,10 @@ public sealed partial class HostLayerTests
             let folder = Path.GetDirectoryName(file[root.Length..])!.Replace('\\', '/')
             from type in SourceTree.TypesIn(text)
             select ($"{NamespaceLine().Match(text).Groups[1].Value}.{type}",
-                folder is "" ? "." : folder)).Distinct().ToDictionary();
-        Assert.Empty(folders.Values.Except(ranks.Keys));
+                folder is "" ? "(root)" : folder)).Distinct().ToDictionary();
+        Assert.Equal(
+            folders.Values.Distinct().Order(StringComparer.Ordinal),
+            ranks.Keys.Order(StringComparer.Ordinal));
 
         return
         [
