@@ -374,7 +374,7 @@ public sealed class ConsumerGroups
 
     /// <summary>A node that can have no peers need not wait for word from other workers.</summary>
     private ConsumerGroupOptions ForThisNode(ConsumerGroupOptions options) =>
-        options.JoinTimeout == Defaults.JoinTimeout && _node.IsStandalone
+        options.JoinTimeout == Defaults.JoinTimeout && _node.PeerExpectations.IsStandalone
             ? options with { JoinTimeout = TimeSpan.Zero }
             : options;
 

@@ -13,28 +13,30 @@ public sealed partial class GossipNode
     /// one: it has a bootstrap address, looks for peers, lists members, or has invited a node.
     /// </summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
-    public bool ExpectsPeers => _node.ExpectsPeers;
+    public bool ExpectsPeers => NodePeers.AreExpected(this);
 
     /// <summary>
     /// Whether the settings let any peer be a cluster member. If not, a topic with the scope
     /// cluster stays on this node.
     /// </summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
-    public bool CanHaveMembers => Options.HasMembers;
+    public bool CanHaveMembers => NodePeers.CanBeMembers(this);
 
     /// <summary>
     /// Whether this node expects peers that are neither its hub nor its sites, although none can be
     /// a cluster member. The instances of one application then probably lack a common secret.
     /// </summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
-    public bool LacksMemberSettings => !CanHaveMembers && !Options.HasGuests && ExpectsPeers;
+    public bool LacksMemberSettings => NodePeers.LackMemberSettings(this);
 
     /// <summary>
     /// Whether the settings let any peer replicate a public topic. They do not on a hub or a site
     /// that cannot have cluster members.
     /// </summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
-    public bool CanSharePublicTopics => CanHaveMembers || !Options.HasGuests;
+    public bool CanSharePublicTopics => NodePeers.CanSharePublicTopics(this);
+
+    internal Runtime.PeerExpectations PeerExpectations => _node.PeerExpectations;
 
     internal Transport.ITransport PeerTransport => _node.PeerTransport;
 

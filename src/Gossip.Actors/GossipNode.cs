@@ -64,6 +64,8 @@ public sealed partial class GossipNode : IAsyncDisposable
 
     internal Storage.StoreFeatures StoreFeatures => _node.Storage.Features;
 
+    internal HandlerTimeLimits HandlerTimeLimits => _node.HandlerTimeLimits;
+
     internal TimeProvider Time => _node.Time;
 
     /// <summary>Identity of this node.</summary>

@@ -1,20 +1,28 @@
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Runtime;
 
 namespace Gossip.Actors.Packages;
 
 /// <summary>Tells a package which peers its node has, expects or can have.</summary>
 internal static class NodePeers
 {
-    public static bool AreExpected(GossipNode node) => node.ExpectsPeers;
+    /// <inheritdoc cref="PeerExpectations.ExpectsPeers"/>
+    public static bool AreExpected(GossipNode node) => node.PeerExpectations.ExpectsPeers;
 
-    public static bool CanBeMembers(GossipNode node) => node.CanHaveMembers;
+    /// <inheritdoc cref="PeerExpectations.CanHaveMembers"/>
+    public static bool CanBeMembers(GossipNode node) => node.PeerExpectations.CanHaveMembers;
 
-    public static bool LackMemberSettings(GossipNode node) => node.LacksMemberSettings;
+    /// <inheritdoc cref="PeerExpectations.LacksMemberSettings"/>
+    public static bool LackMemberSettings(GossipNode node) =>
+        node.PeerExpectations.LacksMemberSettings;
 
-    public static bool CanSharePublicTopics(GossipNode node) => node.CanSharePublicTopics;
+    /// <inheritdoc cref="PeerExpectations.CanSharePublicTopics"/>
+    public static bool CanSharePublicTopics(GossipNode node) =>
+        node.PeerExpectations.CanSharePublicTopics;
 
+    /// <inheritdoc cref="PeerExpectations.MayConnect"/>
     public static bool MayConnect(GossipNode node, bool isFirstStart) =>
-        node.Address is null ? !node.Peers().IsEmpty : isFirstStart || node.ExpectsPeers;
+        node.PeerExpectations.MayConnect(isFirstStart);
 
     /// <summary>Whether the node is meant to have peers that are not cluster members.</summary>
     public static bool CanBeGuests(GossipNode node) => node.Options.HasGuests;

@@ -292,7 +292,7 @@ public sealed class ConsumerGroupTests
 
         var restarted = await cluster.StartAsync("b", o => o with { Listen = null });
 
-        Assert.False(restarted.IsStandalone);
+        Assert.False(restarted.PeerExpectations.IsStandalone);
     }
 
     [Theory]
@@ -307,7 +307,8 @@ public sealed class ConsumerGroupTests
         var alone = await cluster.StartAsync("c", o => o with { Listen = null });
 
         Assert.Equal(
-            [false, false, true], new[] { listening, dialing, alone }.Select(n => n.IsStandalone));
+            [false, false, true],
+            new[] { listening, dialing, alone }.Select(n => n.PeerExpectations.IsStandalone));
         await using var worker = await alone.Groups.JoinAsync("news", "invoicing");
         Assert.Equal("working", await FirstStateAsync());
 

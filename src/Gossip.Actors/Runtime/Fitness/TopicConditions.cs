@@ -11,7 +11,7 @@ namespace Gossip.Actors.Runtime;
 /// </summary>
 internal sealed class TopicConditions(
     NodeContext node, CarriedTopics topics, NodeFacts facts, SignalRouter router,
-    TopicObserver observer, CatchUpMarks marks)
+    TopicObserver observer, CatchUpMarks marks, IPeerExpectations peers)
 {
     /// <summary>
     /// How long to wait for messages, so that a member that never sends what it has shown cannot
@@ -76,7 +76,7 @@ internal sealed class TopicConditions(
         TopicRef topic, TopicCommit? first, TopicOrigin origin, CancellationToken stop)
     {
         var mustCatchUp = origin == TopicOrigin.Joined && !topics.Has(topic.Id)
-            && (observer.AwaitsMembers || observer.SeeksPeers());
+            && (peers.AwaitsMembers || peers.KnowsOrSeeksPeers);
         await marks.JoinAsync(topic, first, mustCatchUp, stop).ConfigureAwait(false);
         if (mustCatchUp)
         {

@@ -8,23 +8,9 @@ namespace Gossip.Actors.Runtime;
 /// <summary>Gathers the facts by which <see cref="TopicFitness"/> judges a topic.</summary>
 internal sealed class TopicObserver(
     NodeContext node, IEntryStore store, NodeFacts facts, TopicFaults faults, CarriedTopics topics,
-    ConnectionTable connections, SignalRouter router)
+    ConnectionTable connections, SignalRouter router, IPeerExpectations peers)
 {
-    private readonly bool _isKnownToMembers = node.Options.IsKnownToMembers;
     private readonly ExpectedPeers _expected = new(node, facts.Members);
-
-    /// <summary>Whether the node knows a peer, or has a way to find one.</summary>
-    public required Func<bool> SeeksPeers { get; init; }
-
-    /// <summary>Whether it looks for peers on the LAN or in sources of the application.</summary>
-    public required bool DiscoversPeers { get; init; }
-
-    /// <summary>Whether another node can have been a cluster member before this one started.
-    /// </summary>
-    public required bool CanHaveMembers { get; init; }
-
-    /// <summary>Whether a member can connect without having heard from this node.</summary>
-    public bool AwaitsMembers => CanHaveMembers && _isKnownToMembers;
 
     /// <summary>The addresses that were found by other means than the options.</summary>
     public required Func<IEnumerable<string>> Discovered { get; init; }
@@ -52,15 +38,15 @@ internal sealed class TopicObserver(
         var silent = dialed.FindAll(peer => peer.IsDialed && !answered.Contains(peer.Address));
 
         // Members that dial this node try again within redial-max.
-        var hasJustStarted = AwaitsMembers && uptime < times.RedialMax * 1.2;
+        var hasJustStarted = peers.AwaitsMembers && uptime < times.RedialMax * 1.2;
         var mayBeDialed =
-            hasJustStarted && (DiscoversPeers || !_expected.AreAllConnected(byTrust[true]));
+            hasJustStarted && (peers.DiscoversPeers || !_expected.AreAllConnected(byTrust[true]));
         return new(
             [.. byTrust[true]],
             byTrust[false].ToLookup(link => link.Peer),
             new()
             {
-                MayHaveMembers = SeeksPeers(),
+                MayHaveMembers = peers.KnowsOrSeeksPeers,
                 HasSilentAddress = silent.Count > 0,
                 IsDialing = isStarting && silent.Exists(peer => peer.Attempts == 0),
                 HasJustStarted = hasJustStarted,
@@ -81,8 +67,8 @@ internal sealed class TopicObserver(
         return new()
         {
             Members = [.. MembersOf(tracked, around).Select(link => CopyAt(link, id, copies))],
-            Search = IsKeptFromGuests(name) && !CanHaveMembers ? new()
-                : isNew && AwaitsMembers ? around.Search with { MayHaveMembers = true }
+            Search = IsKeptFromGuests(name) && !peers.CanHaveOlderMembers ? new()
+                : isNew && peers.AwaitsMembers ? around.Search with { MayHaveMembers = true }
                 : around.Search,
             CannotStore = store.Fault is not null || faults.Of(id) is not null,
             IsOwned = !name.IsPublic,

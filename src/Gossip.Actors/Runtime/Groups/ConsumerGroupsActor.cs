@@ -74,7 +74,7 @@ internal sealed class ConsumerGroupsActor(
                 Run(FlushAsync(id, version));
                 break;
             case GroupEffect.FindStart(var id, var hasPeers):
-                FindStart(id, hasPeers || Node.Options.Bootstrap.Any());
+                FindStart(id, hasPeers || groups.Expectations.HasBootstrap);
                 break;
             case GroupEffect.Forget(var id):
                 groups.Directory.Forget(id);

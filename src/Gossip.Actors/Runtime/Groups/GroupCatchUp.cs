@@ -10,9 +10,9 @@ namespace Gossip.Actors.Runtime;
 /// <param name="node">The node.</param>
 /// <param name="topics">Names the topic in a warning.</param>
 /// <param name="conditions">Tells whether a topic has caught up.</param>
-/// <param name="mayHavePeers">Whether a peer is connected or may yet connect.</param>
+/// <param name="peers">Says whether a peer is connected or may yet connect.</param>
 internal sealed partial class GroupCatchUp(
-    NodeContext node, CarriedTopics topics, TopicConditions conditions, Func<bool> mayHavePeers)
+    NodeContext node, CarriedTopics topics, TopicConditions conditions, IPeerExpectations peers)
 {
     /// <summary>
     /// Fails if the node is known to lack messages. If no member answers, it only logs a warning,
@@ -30,7 +30,7 @@ internal sealed partial class GroupCatchUp(
             throw Refuse(group);
         }
 
-        if (!report.IsConfirmed && mayHavePeers())
+        if (!report.IsConfirmed && peers.KnowsOrSeeksPeers)
         {
             LogBehind(node.Logger, group.Name, topics.NameOf(group.Topic));
         }

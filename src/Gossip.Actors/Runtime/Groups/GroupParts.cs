@@ -11,12 +11,13 @@ internal sealed class GroupParts
         NodeContext node, NodeJobs jobs, StoreAccess storage, DeliveryWatermarks watermarks,
         CarriedTopics topics, TopicAdministration administration, Publisher publisher,
         MachineCalls calls, IncomingPipeline incoming, TopicConditions conditions,
-        Func<bool> mayHavePeers)
+        IPeerExpectations expectations)
     {
         Jobs = jobs;
+        Expectations = expectations;
         Reader = new(incoming, watermarks);
         Conditions = conditions;
-        CatchUp = new(node, topics, conditions, mayHavePeers);
+        CatchUp = new(node, topics, conditions, expectations);
         DeadLetters = new(
             node, jobs, storage, topics, administration, publisher, Reader, watermarks, CatchUp);
         Directory = new(node, jobs, storage.Store, topics, DeadLetters);
@@ -24,6 +25,8 @@ internal sealed class GroupParts
     }
 
     public NodeJobs Jobs { get; }
+
+    public IPeerExpectations Expectations { get; }
 
     public GroupTopicReader Reader { get; }
 

@@ -91,12 +91,23 @@ internal sealed class NodeCore : IAsyncDisposable
         _knownPeers = new(options.DataDirectory);
         Calls = new(_router, Outputs.Calls, Storage);
         Machines = new(_router);
-        Conditions = new(node, Topics, Outputs.Facts, _router, CreateObserver(), new(Store));
+
+        // Peers, and whether the topics have caught up with them.
+        PeerAdministration = new(
+            node, Storage, Outputs.Calls, Outputs.Facts, Outputs.PeerHistory, Outputs.Status,
+            _router, Topics, _system.Remove);
+        PeerExpectations = new(
+            node, PeerAdministration, Outputs.Facts.Members, Outputs.PeerHistory, _knownPeers,
+            setup.Parts.PeerSources.Any(), _connections.IsSecretNew);
+        Conditions = new(
+            node, Topics, Outputs.Facts, _router, CreateObserver(), new CatchUpMarks(Store),
+            PeerExpectations);
 
         // Publishing.
         Rollbacks = new(node, Outputs.Facts, Store);
-        _keyRecovery =
-            new(node, Storage, Outputs.Watermarks, Outputs.Facts, Topics, Calls, Rollbacks);
+        _keyRecovery = new(
+            node, Storage, Outputs.Watermarks, Outputs.Facts, Topics, Calls, Rollbacks,
+            PeerExpectations);
         Publisher = new(
             _router, Outputs.Calls, Outputs.Status, _keyRecovery, options.Sizes.PublishesMax, node);
         MessageIds = new(node, Storage, Outputs.Watermarks, Outputs.Facts, Topics);
@@ -150,9 +161,6 @@ internal sealed class NodeCore : IAsyncDisposable
         Trust = new(
             node, Storage, Outputs.Events, Outputs.Facts, Outputs.Status, Outputs.Watermarks,
             Topics, Publisher, TopicAdministration, setup.Parts.Trust);
-        PeerAdministration = new(
-            node, Storage, Outputs.Calls, Outputs.Facts, Outputs.PeerHistory, Outputs.Status,
-            _router, Topics, _system.Remove);
         _peerHistory = new(node, Outputs.PeerHistory, PeerAdministration.FindInvited);
         _clockUpkeep = new(node, new(Storage.Features.Database, options.DataDirectory));
         _damaged = new(logger);
@@ -162,7 +170,7 @@ internal sealed class NodeCore : IAsyncDisposable
         var copies = new PeerCopies(node, Outputs.Facts, Topics, tracer, Calls);
         Groups = new(
             node, Jobs, Storage, Outputs.Watermarks, Topics, TopicAdministration, Publisher, Calls,
-            Incoming, Conditions, MayHavePeers)
+            Incoming, Conditions, PeerExpectations)
         {
             Peers = copies,
         };
@@ -304,15 +312,7 @@ internal sealed class NodeCore : IAsyncDisposable
 
     public HandlerTimeLimits HandlerTimeLimits { get; }
 
-    /// <summary>
-    /// Whether the node accepts no connections, has no way to find a peer, and remembers none from
-    /// an earlier run.
-    /// </summary>
-    public bool IsStandalone => Options.Listen is null && !SeeksOrRemembersPeers();
-
-    /// <inheritdoc cref="GossipNode.ExpectsPeers"/>
-    public bool ExpectsPeers => SeeksOrRemembersPeers() || !Outputs.PeerHistory.IsEmpty
-        || !PeerAdministration.Peers.IsEmpty || Options.Members.Any(key => key != Self.Did);
+    public PeerExpectations PeerExpectations { get; }
 
     public PeerAdministration PeerAdministration { get; }
 
@@ -408,18 +408,13 @@ internal sealed class NodeCore : IAsyncDisposable
         await _stopped.Task.ConfigureAwait(false);
     }
 
-    private TopicObserver CreateObserver() =>
-        new(Context, Store, Outputs.Facts, Outputs.Faults, Topics, _connectionTable, _router)
-        {
-            SeeksPeers = MayHavePeers,
-            DiscoversPeers = DiscoversPeers(),
-
-            // No other node can have a secret that this one has just created.
-            CanHaveMembers = Options.HasMembers
-                && (!_connections.IsSecretNew || Options.Members.Count > 0),
-            Discovered = () => PeerAdministration.Discovered,
-            Actors = () => Actors.All,
-        };
+    private TopicObserver CreateObserver() => new(
+        Context, Store, Outputs.Facts, Outputs.Faults, Topics, _connectionTable, _router,
+        PeerExpectations)
+    {
+        Discovered = () => PeerAdministration.Discovered,
+        Actors = () => Actors.All,
+    };
 
     private async Task BeginAsync(CancellationToken stop)
     {
@@ -487,9 +482,7 @@ internal sealed class NodeCore : IAsyncDisposable
 
     private void AwaitClockWitness()
     {
-        var seeksMembers = Options.HasMembers && (Options.Bootstrap.Count > 0 || DiscoversPeers());
-        if (Options.IsSite || seeksMembers
-            || Outputs.Facts.Members.Remembered.Any(key => key != Self.Did))
+        if (PeerExpectations.ExpectsClockWitness)
         {
             Context.Clock.AwaitWitness(Options.Times.CatchUpTimeout);
         }
@@ -531,7 +524,7 @@ internal sealed class NodeCore : IAsyncDisposable
             _ => Self.ListenAddress,
         };
         _logger.NodeStarted(Self.Did.ToString(), address, Store.Description);
-        if (LosesDataAtExit && !IsStandalone)
+        if (LosesDataAtExit && !PeerExpectations.IsStandalone)
         {
             _logger.NothingIsKept();
         }
@@ -541,7 +534,7 @@ internal sealed class NodeCore : IAsyncDisposable
     {
         await _duplicates.RenameStoredAsync(stop).ConfigureAwait(false);
         var remembered = await Store.TopicsAsync(stop).ConfigureAwait(false);
-        Rollbacks.AddStored(IsStandalone ? [] : remembered);
+        Rollbacks.AddStored(PeerExpectations.IsStandalone ? [] : remembered);
         await _keyRecovery.BeginAsync(_ground.HasNewKey, remembered.IsEmpty, Context.Stopping)
             .ConfigureAwait(false);
         await Removal.Leaving.BeginAsync(stop).ConfigureAwait(false);
@@ -578,17 +571,6 @@ internal sealed class NodeCore : IAsyncDisposable
             };
         }
     }
-
-    /// <summary>Whether the node knows a peer, or has a way to find one.</summary>
-    private bool MayHavePeers() => Options.Bootstrap.Count > 0 || DiscoversPeers()
-        || PeerAdministration.Discovered.Any() || PeerAdministration.HasPeers;
-
-    private bool DiscoversPeers() =>
-        Options.Discovery.Multicast == MulticastMode.On || _setup.Parts.PeerSources.Any();
-
-    /// <summary>The file of known peers also has the address of this node.</summary>
-    private bool SeeksOrRemembersPeers() => MayHavePeers() || Outputs.Facts.Members.All.Length > 0
-        || _knownPeers.Load().Any(peer => peer.Did != Self.Did);
 
     private async Task StopPartsAsync(TimeSpan spent)
     {
@@ -667,12 +649,9 @@ internal sealed class NodeCore : IAsyncDisposable
             .ConfigureAwait(false);
     }
 
-    /// <summary>
-    /// A node that never had or sought a peer, as in a test, is meant to hold the only copy.
-    /// </summary>
     private async Task HandOverAsync(CancellationToken deadline)
     {
-        if (MayHavePeers() || Outputs.Facts.Members.All.Length > 0)
+        if (PeerExpectations.NeedsHandover)
         {
             var handover = _handover.RunAsync(LosesDataAtExit, deadline).IgnoreFailureAsync();
             await Task.WhenAny(handover, _actors.Ended).ConfigureAwait(false);

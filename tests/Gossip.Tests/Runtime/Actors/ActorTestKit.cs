@@ -50,21 +50,19 @@ public abstract class ActorTestKit : Akka.TestKit.Xunit2.TestKit
         Machines = new(effects.Router);
         Calls = new(effects.Router, Outputs.Calls, Storage);
         var rollbacks = new RollbackWatch(Node, Outputs.Facts, Store);
+        var peers = new NoPeers();
         var keys = new PublishKeyRecovery(
-            Node, Storage, Outputs.Watermarks, Outputs.Facts, Topics, Calls, rollbacks);
+            Node, Storage, Outputs.Watermarks, Outputs.Facts, Topics, Calls, rollbacks, peers);
         Publisher = new(effects.Router, Outputs.Calls, Outputs.Status, keys, callsMax: 16, Node);
         var outside = new Outside(TestActor);
         var observer = new TopicObserver(
-            Node, Store, Outputs.Facts, Outputs.Faults, Topics, connections, effects.Router)
+            Node, Store, Outputs.Facts, Outputs.Faults, Topics, connections, effects.Router, peers)
         {
-            SeeksPeers = () => false,
-            DiscoversPeers = false,
-            CanHaveMembers = false,
             Discovered = () => [],
             Actors = () => [],
         };
-        var conditions =
-            new TopicConditions(Node, Topics, Outputs.Facts, effects.Router, observer, new(Store));
+        var conditions = new TopicConditions(
+            Node, Topics, Outputs.Facts, effects.Router, observer, new(Store), peers);
         var incoming = new IncomingPipeline(
             Node, Storage, Topics, Outputs.Watermarks, Outputs.Facts,
             new(Node, Storage, Outputs.Watermarks, Outputs.Facts, Topics), Outputs.ReaderWatch,
@@ -92,7 +90,7 @@ public abstract class ActorTestKit : Akka.TestKit.Xunit2.TestKit
             Damaged = new(Warnings),
             Groups = new(
                 Node, jobs, Storage, Outputs.Watermarks, Topics, null!, Publisher, Calls, incoming,
-                conditions, mayHavePeers: () => false)
+                conditions, peers)
             {
                 Peers = null!,
             },
@@ -231,5 +229,20 @@ public abstract class ActorTestKit : Akka.TestKit.Xunit2.TestKit
         }
 
         public void Take(Link link, long request, EntryTrace trace) => test.Tell(trace);
+    }
+
+    private sealed class NoPeers : IPeerExpectations
+    {
+        public bool HasBootstrap => false;
+
+        public bool DiscoversPeers => false;
+
+        public bool KnowsOrSeeksPeers => false;
+
+        public bool CanHaveOlderMembers => false;
+
+        public bool AwaitsMembers => false;
+
+        public bool ExpectsOwnEntries(bool isRestored, bool isInDoubt) => false;
     }
 }

@@ -14,7 +14,7 @@ namespace Gossip.Actors.Runtime;
 /// </summary>
 internal sealed class PublishKeyRecovery(
     NodeContext node, StoreAccess storage, DeliveryWatermarks watermarks, NodeFacts facts,
-    CarriedTopics topics, MachineCalls calls, RollbackWatch rollbacks)
+    CarriedTopics topics, MachineCalls calls, RollbackWatch rollbacks, IPeerExpectations peers)
 {
     /// <summary>
     /// Arriving entries extend the wait to at most this many timeouts (ten minutes by default), so
@@ -58,15 +58,10 @@ internal sealed class PublishKeyRecovery(
         rollbacks.IsRecovering = isRestored;
 
         var isInDoubt = !isRestored && storage.Features.Database is { MovedReason: not null };
-
-        // A first start with a prepared identity looks like a replaced store, and must not be slow.
-        var dials = node.Options.Bootstrap.Count > 0;
-        var expectsPeers = isRestored
-            ? dials || node.Options.Listen is not null
-            : dials && isInDoubt;
         var now = node.Now.Elapsed;
         _mayLackEntries = isRestored || isInDoubt || isEmpty;
-        _peersExpectedUntil = expectsPeers ? now + _timeout : null;
+        _peersExpectedUntil =
+            peers.ExpectsOwnEntries(isRestored, isInDoubt) ? now + _timeout : null;
         _endsAt = isInDoubt ? now + (DoubtWait < _timeout ? DoubtWait : _timeout) : null;
     }
 
