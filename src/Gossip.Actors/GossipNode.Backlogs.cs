@@ -21,8 +21,8 @@ public sealed partial class GossipNode
         .. await Task.WhenAll(Actors().Select(async actor => actor with
         {
             Backlog = await MeasureAsync(
-                actor.Topic, $"actor {actor.Name}", _node.Actors.OffsetOf(actor), cancellationToken)
-                .ConfigureAwait(false),
+                actor.Topic, $"actor {actor.Name}", _node.TopicActors.OffsetOf(actor),
+                cancellationToken).ConfigureAwait(false),
         })).ConfigureAwait(false),
     ];
 

@@ -28,7 +28,7 @@ public sealed partial class GossipNode
     /// <inheritdoc cref="Runtime.GrowthWarnings"/>
     internal Task<List<(TopicName? Topic, string Text)>> GrowthWarningsAsync(
         CancellationToken stop) => Runtime.GrowthWarnings.ReadAsync(
-        DeletesFrom, _node.Storage, _node.Outputs.Status, _node.Outputs.Watermarks,
+        DeletesFrom, _node.StoreAccess, _node.Outputs.Status, _node.Outputs.Watermarks,
         _node.Topics, stop);
 
     /// <summary>The one owned topic that a name can mean; null if it is public or unclear.
@@ -37,10 +37,11 @@ public sealed partial class GossipNode
         _node.Topics.IsOnlyLabel(label) ? _node.Topics.Labels.OnlyTopicWith(label) : null;
 
     /// <inheritdoc cref="Runtime.TopicActors.ThrowIfStarting"/>
-    internal void ThrowIfActorsAreStarting(TopicName topic) => _node.Actors.ThrowIfStarting(topic);
+    internal void ThrowIfActorsAreStarting(TopicName topic) =>
+        _node.TopicActors.ThrowIfStarting(topic);
 
     /// <exception cref="GossipException">topic-unknown.</exception>
     internal EntityTopic EntityTopicOf(TopicName topic) => new(
-        GetTopic(topic), Did, _node.Storage, _node.Outputs, _node.Publisher, _node.PeerWait,
+        GetTopic(topic), Did, _node.StoreAccess, _node.Outputs, _node.Publisher, _node.PeerWait,
         _node.TopicAdministration, _node.Conditions);
 }

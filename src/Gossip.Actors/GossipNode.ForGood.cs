@@ -113,7 +113,7 @@ public sealed partial class GossipNode
 
         ThrowIfLatestValue(entry, force);
         var policy = _node.Outputs.Facts.Policies.Of(topic);
-        if (await _node.Storage
+        if (await _node.StoreAccess
             .AskAsync(store => _node.Outputs.Holds.IsNeededAsync(entry, policy, store, stop))
             .ConfigureAwait(false))
         {
@@ -165,7 +165,7 @@ public sealed partial class GossipNode
     /// key-given, key-unwritable, store-…, topic-…, stopped.
     /// </exception>
     public Task<KeyRotation> RotateKeyAsync(CancellationToken stop = default) =>
-        _node.Replacement.RunAsync(stop);
+        _node.KeyRotation.RunAsync(stop);
 
     /// <summary>
     /// Erasing a write brings the value before it back. A node that has not opted in cannot tell a

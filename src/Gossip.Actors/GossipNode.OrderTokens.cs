@@ -23,7 +23,7 @@ public sealed partial class GossipNode
     {
         ArgumentNullException.ThrowIfNull(receipts);
         var token = OrderToken.Parse(previous ?? "");
-        return _node.Storage.AskAsync(
+        return _node.StoreAccess.AskAsync(
             store => token.ExtendAsync(receipts, store, Did, cancellationToken));
     }
 
@@ -46,7 +46,7 @@ public sealed partial class GossipNode
         while (true)
         {
             var moved = _node.Outputs.Watermarks.NextMove(id);
-            _node.Storage.ThrowIfStopping();
+            _node.StoreAccess.ThrowIfStopping();
             var delivered = _node.Incoming.FrontiersOf(id).Delivered;
             if (awaited.IsCoveredBy(delivered) || IsSettledByWithdrawal(awaited, id, delivered))
             {

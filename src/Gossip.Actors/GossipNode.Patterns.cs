@@ -55,7 +55,8 @@ public sealed partial class GossipNode
     {
         foreach (var topic in topics)
         {
-            if (await _node.Storage.AskAsync(store => store.FindReaderAsync(topic.Id, name, stop))
+            if (await _node.StoreAccess
+                .AskAsync(store => store.FindReaderAsync(topic.Id, name, stop))
                 .ConfigureAwait(false) is not null)
             {
                 return true;

@@ -13,7 +13,7 @@ public sealed partial class GossipNode
         TopicName topic, long after, CancellationToken stop = default)
     {
         var id = IdOf(topic);
-        return Math.Max(0, await _node.Storage
+        return Math.Max(0, await _node.StoreAccess
             .AskAsync(store => store.CountAfterAsync(id, after, stop))
             .ConfigureAwait(false));
     }
@@ -38,14 +38,14 @@ public sealed partial class GossipNode
     public Task<Subscription> SubscribeAsync(
         TopicName topic, string name, string? reader, CancellationToken stop = default) =>
         Subscription.OpenAsync(
-            this, _node.Storage, _node.Outputs.Readers, IdOf(topic), topic, name, reader, null,
+            this, _node.StoreAccess, _node.Outputs.Readers, IdOf(topic), topic, name, reader, null,
             stop);
 
     /// <summary>Opens a named subscription. A new one begins at <paramref name="start"/>.</summary>
     internal Task<Subscription> OpenSubscriptionAsync(
         TopicName topic, string name, StartAt start, CancellationToken stop) =>
         Subscription.OpenAsync(
-            this, _node.Storage, _node.Outputs.Readers, IdOf(topic), topic, name,
+            this, _node.StoreAccess, _node.Outputs.Readers, IdOf(topic), topic, name,
             Subscription.NewReader(), () => FindFirstOffsetAsync(topic, start, stop), stop);
 
     /// <summary>
@@ -72,7 +72,7 @@ public sealed partial class GossipNode
     {
         var id = IdOf(topic);
         var all = ImmutableArray.CreateBuilder<SubscriptionStatus>();
-        foreach (var offset in await _node.Storage
+        foreach (var offset in await _node.StoreAccess
             .AskAsync(store => store.ReadersAsync(id, stop))
             .ConfigureAwait(false))
         {
@@ -123,7 +123,7 @@ public sealed partial class GossipNode
         var id = IdOf(topic);
         return name == LatestHolds.Name
             ? Latest.OptOutAsync(id, stop)
-            : _node.Storage.DoAsync(
+            : _node.StoreAccess.DoAsync(
                 store => _node.Outputs.Holds.RemoveAsync(id, name, store, stop));
     }
 }

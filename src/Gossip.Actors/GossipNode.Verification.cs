@@ -9,7 +9,7 @@ namespace Gossip.Actors;
 public sealed partial class GossipNode
 {
     /// <summary>Unlike the store that the node was given, it also has the memory topics.</summary>
-    internal Storage.IEntryStore RoutedStore => _node.Storage.Store;
+    internal Storage.IEntryStore RoutedStore => _node.StoreAccess.Store;
 
     /// <summary>One verification runs at a time, since it takes all cores.</summary>
     private readonly SemaphoreSlim _verifying = new(1);
@@ -41,7 +41,7 @@ public sealed partial class GossipNode
             {
                 var peers = PeersOf(one.Id, rounds);
                 var verifier = new TopicVerifier(
-                    _node.Context, _node.Storage, _node.Outputs.Facts, _node.Signer, one);
+                    _node.Context, _node.StoreAccess, _node.Outputs.Facts, _node.Signer, one);
                 await foreach (var found in verifier.RunAsync(stop).ConfigureAwait(false))
                 {
                     yield return found with { Peers = peers };

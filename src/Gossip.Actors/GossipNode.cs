@@ -33,7 +33,7 @@ public sealed partial class GossipNode : IAsyncDisposable
     {
         _node = node;
         _meter = new(this, node.Status.CounterNames, node.Outputs, node.Store, node.Time);
-        Groups = new(this, node.Context, node.Storage, node.Topics, node.Groups);
+        Groups = new(this, node.Context, node.StoreAccess, node.Topics, node.Groups);
         _groupMeter = new(this, _meter.Series);
         Checkpoints = new(this);
         Mqtt = new(this);
@@ -62,7 +62,7 @@ public sealed partial class GossipNode : IAsyncDisposable
 
     internal GossipOptions Options => _node.Options;
 
-    internal Storage.StoreFeatures StoreFeatures => _node.Storage.Features;
+    internal Storage.StoreFeatures StoreFeatures => _node.StoreAccess.Features;
 
     internal HandlerTimeLimits HandlerTimeLimits => _node.HandlerTimeLimits;
 
@@ -129,8 +129,8 @@ public sealed partial class GossipNode : IAsyncDisposable
         var setup = GossipSetup.Take(system);
         try
         {
-            await ((setup.Ground.Transport as Transport.TcpTransport)?.Ready ?? Task.CompletedTask)
-                .ConfigureAwait(false);
+            var tcp = setup.Resources.Transport as Transport.TcpTransport;
+            await (tcp?.Ready ?? Task.CompletedTask).ConfigureAwait(false);
             var running = await NodeCore
                 .StartAsync(system, setup, logs.CreateLogger(LogName), stop)
                 .ConfigureAwait(false);
@@ -217,7 +217,7 @@ public sealed partial class GossipNode : IAsyncDisposable
         DurableFeature.TopicActors.ThrowIfInMemory(actor.Topic.Value);
         Replayed.Add(actor.Topic.Value);
         await JoinByNameAsync(actor.Topic, stop).ConfigureAwait(false);
-        return await _node.Actors.AttachAsync(actor, stop).ConfigureAwait(false);
+        return await _node.TopicActors.AttachAsync(actor, stop).ConfigureAwait(false);
     }
 
     /// <summary>
@@ -243,7 +243,7 @@ public sealed partial class GossipNode : IAsyncDisposable
         DurableFeature.TopicActors.ThrowIfInMemory(topic);
         Replayed.Add(topic);
         var joined = await UseAsync(topic, cancellationToken).ConfigureAwait(false);
-        return await _node.Actors
+        return await _node.TopicActors
             .AttachAsync(
                 new(joined, name, create) { Options = options ?? new() }, cancellationToken)
             .ConfigureAwait(false);
@@ -259,17 +259,17 @@ public sealed partial class GossipNode : IAsyncDisposable
     /// <exception cref="GossipException">actor-unknown, actor-parked, store-…, stopped.</exception>
     public Task WaitForActorAsync(
         string name, PublishReceipt receipt, CancellationToken cancellationToken = default) =>
-        _node.Actors.WaitAsync(name, receipt, cancellationToken);
+        _node.TopicActors.WaitAsync(name, receipt, cancellationToken);
 
     /// <summary>
     /// Logs a warning for each topic actor that stored something in an earlier run and has not been
     /// attached in this one, for example because it was renamed. The node does this by itself a
     /// minute after its start; call this method to do it as soon as all actors are attached.
     /// </summary>
-    public void ReportAbsentActors() => _node.Actors.Stored.ReportAbsent();
+    public void ReportAbsentActors() => _node.TopicActors.Stored.ReportAbsent();
 
     /// <summary>The topic actors that run here, by topic and name.</summary>
-    public ImmutableArray<TopicActorStatus> Actors() => _node.Actors.All;
+    public ImmutableArray<TopicActorStatus> Actors() => _node.TopicActors.All;
 
     /// <summary>
     /// Resumes a parked topic actor, which tries its entry again or skips it for good. A
@@ -281,7 +281,7 @@ public sealed partial class GossipNode : IAsyncDisposable
     /// </exception>
     public Task ResumeActorAsync(
         TopicName topic, string name, bool skip, CancellationToken stop = default) =>
-        _node.Actors.ResumeAsync(topic, name, skip, stop);
+        _node.TopicActors.ResumeAsync(topic, name, skip, stop);
 
     /// <summary>
     /// Returns this node's events from the first read on: entries created and received, peers added
@@ -293,7 +293,7 @@ public sealed partial class GossipNode : IAsyncDisposable
 
     /// <summary>An entry by its id; null when this node does not hold it.</summary>
     public Task<Entry?> FindAsync(EntryId id, CancellationToken stop = default) =>
-        _node.Storage.AskAsync(store => store.FindAsync(id, stop));
+        _node.StoreAccess.AskAsync(store => store.FindAsync(id, stop));
 
     /// <summary>
     /// Runs an anti-entropy round with one peer, or with all, now. Empty when no peer is connected.
@@ -368,7 +368,7 @@ public sealed partial class GossipNode : IAsyncDisposable
             foreach (var (log, slot, proof) in ends)
             {
                 var slots = new SeqRange(slot, Dot.SeqMax);
-                var disputed = await _node.Storage
+                var disputed = await _node.StoreAccess
                     .AskAsync(store => store.CountAsync(id, log, slots, stop))
                     .ConfigureAwait(false);
                 closed.Add(new(name, log, slot, proof, disputed));

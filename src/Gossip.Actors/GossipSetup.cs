@@ -29,28 +29,28 @@ public sealed class GossipSetup : Setup, IAsyncDisposable
     private int _isAttached;
 
     private GossipSetup(
-        NodeResources ground,
+        NodeResources resources,
         GossipOptions options,
         GossipDependencies parts,
         bool isOwn,
         NodeClock clock)
     {
-        (Ground, Options, Parts, IsOwn, Clock) = (ground, options, parts, isOwn, clock);
-        _end = new(() => ground.DisposeAsync().AsTask());
+        (Resources, Options, Parts, IsOwn, Clock) = (resources, options, parts, isOwn, clock);
+        _end = new(() => resources.DisposeAsync().AsTask());
         Self = new(
-            ground.Signer.Self,
+            resources.Signer.Self,
             RandomSource.NextNumber(),
             options.Network,
-            ground.Listener is { } listener
+            resources.Listener is { } listener
                 ? options.Advertise ?? LanSegment.Dialable(listener.Address)
                 : "")
         {
             Region = options.Region ?? "",
-            HasNoDisk = StoreFeatures.Of(ground.Store).IsInMemory,
+            HasNoDisk = StoreFeatures.Of(resources.Store).IsInMemory,
         };
         Connections = new(
-            ground.Transport,
-            ground.Listener,
+            resources.Transport,
+            resources.Listener,
             new(Self.Did, Self.ListenAddress, RandomSource.NextInRange(1, ushort.MaxValue))
             {
                 Network = options.Network,
@@ -72,7 +72,7 @@ public sealed class GossipSetup : Setup, IAsyncDisposable
         .ParseString($"akka.actor.provider = \"{GossipActorRefProvider.TypeName}\"")
         .WithFallback(NodeSystem.RemotingOf(Options));
 
-    internal NodeResources Ground { get; }
+    internal NodeResources Resources { get; }
 
     internal GossipOptions Options { get; }
 
@@ -131,15 +131,15 @@ public sealed class GossipSetup : Setup, IAsyncDisposable
             throw new GossipException("options-invalid", string.Join("; ", refusals));
         }
 
-        var ground = await NodeResources.PrepareAsync(options, parts, isOwn, time, stop)
+        var resources = await NodeResources.PrepareAsync(options, parts, isOwn, time, stop)
             .ConfigureAwait(false);
         try
         {
-            return new(ground, options, parts, isOwn, new(time));
+            return new(resources, options, parts, isOwn, new(time));
         }
         catch (GossipException)
         {
-            await ground.DisposeAsync().ConfigureAwait(false);
+            await resources.DisposeAsync().ConfigureAwait(false);
             throw;
         }
     }

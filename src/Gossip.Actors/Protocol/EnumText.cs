@@ -1,9 +1,10 @@
 using System.Collections.Immutable;
+using System.Text.Json;
 
 namespace Gossip.Actors.Protocol;
 
 /// <summary>
-/// Converts between an internal enum and the text that a public record has for it, such as
+/// Converts between an enum and the text that a public record has for it, such as
 /// <c>owner-by-succession</c>. The record stores only the text, so that it equals one that an
 /// application has constructed.
 /// </summary>
@@ -11,13 +12,10 @@ internal static class EnumText<T>
     where T : struct, Enum
 {
     private static readonly ImmutableArray<T> Values = [.. Enum.GetValues<T>()];
-    private static readonly ImmutableArray<string> Texts = [.. Enum.GetNames<T>().Select(Spell)];
+    private static readonly ImmutableArray<string> Texts =
+        [.. Enum.GetNames<T>().Select(JsonNamingPolicy.KebabCaseLower.ConvertName)];
 
     public static string Of(T value) => Texts[Values.IndexOf(value)];
 
     public static T? Parse(string text) => Texts.IndexOf(text) is >= 0 and var i ? Values[i] : null;
-
-    private static string Spell(string name) =>
-        string.Concat(name.Select((c, i) => i > 0 && char.IsUpper(c) ? $"-{c}" : $"{c}"))
-            .ToLowerInvariant();
 }

@@ -21,7 +21,8 @@ internal sealed class RequestService
         SiteRoster sites, TopicAdministration administration, Publisher publisher)
     {
         var access = new RequestAccess(
-            context, topics, facts, node.HubTopics, sites, () => node.PeerExpectations.ExpectsPeers);
+            context, topics, facts, node.HubTopics, sites,
+            () => node.PeerExpectations.ExpectsPeers);
         _node = node;
         _parts = new(
             context, node.Jobs, topics, administration, publisher, node.Incoming, node.Messages,

@@ -18,7 +18,7 @@ internal static class RetainedPersistence
         {ActorPersistence.Snapshots}.class = "{typeof(Snapshots).FullName}, Gossip.TestKit"
         """;
 
-    private static object StoreOf(ActorSystem system) => GossipSetup.Get(system).Ground.Store;
+    private static object StoreOf(ActorSystem system) => GossipSetup.Get(system).Resources.Store;
 
     internal sealed class Journal : MemoryJournal
     {

@@ -52,7 +52,7 @@ public sealed class MemoryReaderTests : IAsyncLifetime
 
         var letters = new TopicRef(_group.StatusOf(a)!.DeadLetterTopic);
         Assert.Equal($"memory:dead-letters/invoicing/{new TopicRef(Topic).Id}", letters.Name.Value);
-        foreach (var disk in new[] { a, b }.Select(n => GossipSetup.Of(n.System)!.Ground.Store))
+        foreach (var disk in new[] { a, b }.Select(n => GossipSetup.Of(n.System)!.Resources.Store))
         {
             Assert.Equal(0, (await disk.StatisticsAsync(letters.Id, default)).Entries);
             Assert.Empty(await ((IGroupStore)disk).ReadGroupsAsync(default));

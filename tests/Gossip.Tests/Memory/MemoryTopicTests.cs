@@ -242,7 +242,8 @@ public sealed class MemoryTopicTests : IAsyncLifetime
         Assert.Equal(["again"], await ReadAllAsync(node));
     }
 
-    private static IEntryStore DiskOf(GossipNode node) => GossipSetup.Of(node.System)!.Ground.Store;
+    private static IEntryStore DiskOf(GossipNode node) =>
+        GossipSetup.Of(node.System)!.Resources.Store;
 
     private static async Task<TopicStatus> StatusAsync(GossipNode node, string topic) =>
         (await node.TopicsAsync()).Single(status => status.Name.Value == topic);

@@ -48,7 +48,7 @@ public sealed class MemberExpiryTests
 
     private static Task WaitForRowsAsync(GossipNode node, params Did[] members) =>
         Cluster.UntilAsync(
-            async () => (await ((IMessageIdStore)GossipSetup.Of(node.System)!.Ground.Store)
+            async () => (await ((IMessageIdStore)GossipSetup.Of(node.System)!.Resources.Store)
                 .ReadMembersAsync(default)).Select(row => row.Key).ToHashSet().SetEquals(members),
             () => "the node has stored other members");
 

@@ -42,7 +42,10 @@ internal sealed class InterruptedLogs
         }
     }
 
-    /// <summary>Whether only the stored number tells of an interruption.</summary>
+    /// <summary>
+    /// Whether an interruption would be forgotten if the stored incarnation or mark were replaced.
+    /// That is so until a log with its tag has been written.
+    /// </summary>
     public bool DependsOnStoredNumber => _unwrittenTag is not null;
 
     /// <summary>Whether an early push to this slot may have been lost here.</summary>

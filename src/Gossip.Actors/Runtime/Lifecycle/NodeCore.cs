@@ -1,6 +1,5 @@
 using Akka.Actor;
 using Gossip.Actors.Diagnostics;
-using Gossip.Actors.Platform;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Remoting;
 using Gossip.Actors.Storage;
@@ -17,10 +16,10 @@ namespace Gossip.Actors.Runtime;
 internal sealed class NodeCore : IAsyncDisposable
 {
     private readonly GossipSetup _setup;
-    private readonly NodeResources _ground;
+    private readonly NodeResources _resources;
     private readonly NodeSystem _system;
     private readonly SignalRouter _router;
-    private readonly NodeActors _actors;
+    private readonly NodeActors _nodeActors;
     private readonly ConnectionTable _connectionTable;
     private readonly PeerConnections _connections;
     private readonly PublishKeyRecovery _keyRecovery;
@@ -45,12 +44,13 @@ internal sealed class NodeCore : IAsyncDisposable
     /// </summary>
     private NodeCore(ActorSystem system, GossipSetup setup, ILogger logger)
     {
-        var (options, ground) = (setup.Options, setup.Ground);
-        (_setup, _ground, _connections, _logger) = (setup, ground, setup.Connections, logger);
+        var options = setup.Options;
+        (_setup, _logger) = (setup, logger);
+        (_resources, _connections) = (setup.Resources, setup.Connections);
         _stopTimeout = setup.IsOwn
             ? options.Times.StopTimeout
             : ApplicationShutdown.Limit(options.Times.StopTimeout, system);
-        HandlerTimeLimits = new(logger);
+        HandlerTimeLimits = new HandlerTimeLimits(logger);
         HandlerTimeLimits.Add(
             "times.stop-timeout", options.Times.StopTimeout, HandlerTimeLimits.StopTimeoutDivisor);
         if (_stopTimeout < options.Times.StopTimeout)
@@ -60,20 +60,25 @@ internal sealed class NodeCore : IAsyncDisposable
                 HandlerTimeLimits.StopTimeoutDivisor);
         }
 
-        _system = new(system, setup);
+        _system = new NodeSystem(system, setup);
 
         // Outputs and effects.
-        var node = Context = new(setup.Self, options, setup.Clock, logger, _stopping.Token);
+        var node = Context = new NodeContext(
+            setup.Self, options, setup.Clock, logger, _stopping.Token);
         Store = new RoutedStore(
-            ground.Store, () => SqlPositionGaps.HighAfter(0, node.Time.GetUtcNow()),
+            _resources.Store, () => SqlPositionGaps.HighAfter(0, node.Time.GetUtcNow()),
             node.Clock.MeasureAge);
-        Storage = new(Store);
-        Problems = new(node, () => IsStopping);
-        Jobs = new(node, Problems, () => IsStopping) { Decorate = setup.Parts.DecorateJob };
-        Outputs = new(options, new(node.Self.Did, node.Now.UnixMilliseconds), node.Time);
-        _connectionTable = new(node, Outputs.Facts)
+        StoreAccess = new StoreAccess(Store);
+        Problems = new NodeProblems(node, () => IsStopping);
+        Jobs = new NodeJobs(node, Problems, () => IsStopping)
         {
-            Ages = new(node, Storage.Features.EntryAges),
+            Decorate = setup.Parts.DecorateJob,
+        };
+        var foreign = new DuplicateIdentityWrites(node.Self.Did, node.Now.UnixMilliseconds);
+        Outputs = new NodeOutputs(options, foreign, node.Time);
+        _connectionTable = new ConnectionTable(node, Outputs.Facts)
+        {
+            Ages = new AgeReports(node, StoreAccess.Features.EntryAges),
         };
         var effects = new EffectRunner(node, Store, Outputs, Topics, _connectionTable);
         _router = effects.Router;
@@ -88,45 +93,48 @@ internal sealed class NodeCore : IAsyncDisposable
                 peer => options.JoinOffersFrom.Contains(peer) || Topics.Invites(peer));
         }
 
-        _knownPeers = new(options.DataDirectory);
-        Calls = new(_router, Outputs.Calls, Storage);
-        Machines = new(_router);
+        _knownPeers = new KnownPeersFile(options.DataDirectory);
+        Calls = new MachineCalls(_router, Outputs.Calls, StoreAccess);
+        Machines = new SupervisedMachines(_router);
 
         // Peers, and whether the topics have caught up with them.
-        PeerAdministration = new(
-            node, Storage, Outputs.Calls, Outputs.Facts, Outputs.PeerHistory, Outputs.Status,
+        PeerAdministration = new PeerAdministration(
+            node, StoreAccess, Outputs.Calls, Outputs.Facts, Outputs.PeerHistory, Outputs.Status,
             _router, Topics, _system.Remove);
-        PeerExpectations = new(
+        PeerExpectations = new PeerExpectations(
             node, PeerAdministration, Outputs.Facts.Members, Outputs.PeerHistory, _knownPeers,
             setup.Parts.PeerSources.Any(), _connections.IsSecretNew);
-        Conditions = new(
+        Conditions = new TopicConditions(
             node, Topics, Outputs.Facts, _router, CreateObserver(), new CatchUpMarks(Store),
             PeerExpectations);
 
         // Publishing.
-        Rollbacks = new(node, Outputs.Facts, Store);
-        _keyRecovery = new(
-            node, Storage, Outputs.Watermarks, Outputs.Facts, Topics, Calls, Rollbacks,
+        Rollbacks = new RollbackWatch(node, Outputs.Facts, Store);
+        _keyRecovery = new PublishKeyRecovery(
+            node, StoreAccess, Outputs.Watermarks, Outputs.Facts, Topics, Calls, Rollbacks,
             PeerExpectations);
-        Publisher = new(
+        Publisher = new Publisher(
             _router, Outputs.Calls, Outputs.Status, _keyRecovery, options.Sizes.PublishesMax, node);
-        MessageIds = new(node, Storage, Outputs.Watermarks, Outputs.Facts, Topics);
+        MessageIds = new MessageIdIndex(
+            node, StoreAccess, Outputs.Watermarks, Outputs.Facts, Topics);
         var missingAcks = new MissingAcksReport(Outputs.Status);
-        PeerWait = new(node, Storage, Outputs.ReplicationAcks, Calls, missingAcks.Explain);
+        PeerWait = new PeerWait(
+            node, StoreAccess, Outputs.ReplicationAcks, Calls, missingAcks.Explain);
         var writer = new BatchWriter(setup.Parts.Messages, options.Sizes, node.Clock);
         var repeats = new RepeatFinder(node, MessageIds, _keyRecovery, Publisher.ThrowIfClosed);
-        Outgoing = new(writer, new HeaderReview(logger), repeats, Publisher, PeerWait);
-        _forgotten = new(node, Topics, Outputs.Facts);
-        TopicAdministration = new(
-            node, Jobs, Storage, Topics, Conditions, Publisher, Signer, _forgotten,
+        Outgoing = new OutgoingPipeline(
+            writer, new HeaderReview(logger), repeats, Publisher, PeerWait);
+        _forgotten = new ForgottenTopics(node, Topics, Outputs.Facts);
+        TopicAdministration = new TopicAdministration(
+            node, Jobs, StoreAccess, Topics, Conditions, Publisher, Signer, _forgotten,
             StartTopicAsync);
-        Replacement = new(
-            node, ground.PendingKey, Files, Topics, Publisher, Calls, effects.Reports,
+        KeyRotation = new KeyRotationProcess(
+            node, _resources.PendingKey, Files, Topics, Publisher, Calls, effects.Reports,
             Outputs.Status);
 
         // Reading.
-        Incoming = new(
-            node, Storage, Topics, Outputs.Watermarks, Outputs.Facts, MessageIds,
+        Incoming = new IncomingPipeline(
+            node, StoreAccess, Topics, Outputs.Watermarks, Outputs.Facts, MessageIds,
             Outputs.ReaderWatch, topic => new CursorCatchUp(node, Conditions, topic))
         {
             AreAnchorsUnderstood = () => !Outputs.PeerHistory.HasEarlierMember(
@@ -139,80 +147,91 @@ internal sealed class NodeCore : IAsyncDisposable
         Outputs.ReplayHolds.Exceeded = logger.HoldExceeded;
         var host = new TopicActorHost(
             Topics, TopicAdministration, Outgoing, Outputs.Facts.Policies, _router);
-        Actors = new(new(
-            node, Storage, Outputs.Watermarks, Outputs.Facts, Outputs.ReaderWatch,
-            Outputs.ReplayHolds, Outputs.Events, host, Messages, new(node, Store),
-            new(options, system, Files)));
-        Gates = new(
+        var actorParts = new TopicActorParts(
+            node, StoreAccess, Outputs.Watermarks, Outputs.Facts, Outputs.ReaderWatch,
+            Outputs.ReplayHolds, Outputs.Events, host, Messages, new StoredActorNames(node, Store),
+            new ActorPersistence(options, system, Files));
+        TopicActors = new TopicActors(actorParts);
+        Gates = new ActionGates(
             node, Topics, Outputs.Facts, Outputs.Faults, Conditions, Rollbacks, _connectionTable,
             _router, Calls)
         {
             AwaitsCopies = topic => Withdrawals!.AwaitsCopies(topic),
         };
         var latestParts = new LatestParts(
-            node, Jobs, Storage, Topics, Outputs.Facts, Outputs.Watermarks, Outputs.Holds.Latest,
-            Conditions, Gates, Publisher, _router);
-        Latest = new(latestParts, Actors.AreIn);
+            node, Jobs, StoreAccess, Topics, Outputs.Facts, Outputs.Watermarks,
+            Outputs.Holds.Latest, Conditions, Gates, Publisher, _router);
+        Latest = new LatestTopics(latestParts, TopicActors.AreIn);
         var withdrawalHost = new WithdrawalHost(
             node, Outputs.Facts, MessageIds, Publisher, _router,
             topic => Latest.Find(topic)?.Compactor.Options.KeepDeletions);
-        Withdrawals = new(node, Jobs, Storage, Topics, Outputs.Facts, withdrawalHost);
-        EntityFaults = new(topic => Topics.Find(topic) is not null);
-        Trust = new(
-            node, Storage, Outputs.Events, Outputs.Facts, Outputs.Status, Outputs.Watermarks,
+        Withdrawals = new NodeWithdrawals(
+            node, Jobs, StoreAccess, Topics, Outputs.Facts, withdrawalHost);
+        EntityFaults = new EntityFaults(topic => Topics.Find(topic) is not null);
+        Trust = new TrustService(
+            node, StoreAccess, Outputs.Events, Outputs.Facts, Outputs.Status, Outputs.Watermarks,
             Topics, Publisher, TopicAdministration, setup.Parts.Trust);
-        _peerHistory = new(node, Outputs.PeerHistory, PeerAdministration.FindInvited);
-        _clockUpkeep = new(node, new(Storage.Features.Database, options.DataDirectory));
-        _damaged = new(logger);
+        _peerHistory = new PeerHistoryUpkeep(
+            node, Outputs.PeerHistory, PeerAdministration.FindInvited);
+        _clockUpkeep = new ClockUpkeep(
+            node, new StoredClockDoubt(StoreAccess.Features.Database, options.DataDirectory));
+        _damaged = new DamagedEntries(logger);
         var tracer = new EntryTracer(
-            node, Storage, Outputs.Faults, Outputs.History, Outputs.Purges, Calls, _router,
+            node, StoreAccess, Outputs.Faults, Outputs.History, Outputs.Purges, Calls, _router,
             effects.Reports, _connectionTable);
         var copies = new PeerCopies(node, Outputs.Facts, Topics, tracer, Calls);
-        Groups = new(
-            node, Jobs, Storage, Outputs.Watermarks, Topics, TopicAdministration, Publisher, Calls,
-            Incoming, Conditions, PeerExpectations)
+        Groups = new GroupParts(
+            node, Jobs, StoreAccess, Outputs.Watermarks, Topics, TopicAdministration, Publisher,
+            Calls, Incoming, Conditions, PeerExpectations)
         {
             Peers = copies,
         };
 
         // Fleets.
-        HubTopics = new(node, Topics, Outputs.Facts);
-        var roster = SiteRoster = new(node, HubTopics, Outputs.PeerHistory, _connectionTable);
-        SiteEnrolment = new(node, HubTopics, roster, TopicAdministration, _forgotten);
+        HubTopics = new HubTopics(node, Topics, Outputs.Facts);
+        var roster = SiteRoster = new SiteRoster(
+            node, HubTopics, Outputs.PeerHistory, _connectionTable);
+        SiteEnrolment = new SiteEnrolment(node, HubTopics, roster, TopicAdministration, _forgotten);
         effects.Reports.PeerEvents.NameInFleet = roster.DescribeRole;
-        SiteValueSets = new(node, Topics, HubTopics, roster, SiteEnrolment, Latest);
-        _sharedKeys = new(node, Outputs.Facts, Topics);
-        SiteFigures = new(HubTopics, roster, Topics, Outputs.Facts, Storage, _sharedKeys);
-        _fleetProblems = new(node, Topics, HubTopics, roster, Outputs.Facts, Outputs.PeerProblems);
-        Backlogs = new(Storage, Outputs.Watermarks, Outputs.Facts, node.Time);
-        _unsent = new(
-            node, Storage, Topics, HubTopics, roster, Outputs.Watermarks, Calls,
-            (topic, sent, stop) => Backlogs.MeasureAsync(topic, "hub", new(sent, 0), stop));
+        SiteValueSets = new SiteValueSets(node, Topics, HubTopics, roster, SiteEnrolment, Latest);
+        _sharedKeys = new SharedKeys(node, Outputs.Facts, Topics);
+        SiteFigures = new SiteFigures(
+            HubTopics, roster, Topics, Outputs.Facts, StoreAccess, _sharedKeys);
+        _fleetProblems = new FleetProblems(
+            node, Topics, HubTopics, roster, Outputs.Facts, Outputs.PeerProblems);
+        Backlogs = new BacklogCounter(StoreAccess, Outputs.Watermarks, Outputs.Facts, node.Time);
+        _unsent = new UnsentMessages(
+            node, StoreAccess, Topics, HubTopics, roster, Outputs.Watermarks, Calls,
+            (topic, sent, stop) =>
+                Backlogs.MeasureAsync(topic, "hub", new MessageOffset(sent, 0), stop));
         _connections.Evidence = options.HasGuests
             ? new RefusalEvidence(node, Topics, _router, TopicAdministration)
             : null;
 
         // Tracing and status.
-        Inquiry = new(
-            node, new(Storage, Topics, Outputs.Status), tracer, Topics, Outputs.Status, Calls,
-            PeerAdministration, Actors, Outputs.PeerProblems);
-        Limits = new(
+        Inquiry = new EntryInquiry(
+            node, new EntrySearch(StoreAccess, Topics, Outputs.Status), tracer, Topics,
+            Outputs.Status, Calls, PeerAdministration, TopicActors, Outputs.PeerProblems);
+        Limits = new LimitReport(
             options, Outputs.Events, Outputs.Status, _connectionTable, _connections, Publisher,
-            _router, Topics, ground.Listener);
-        Lanes = new(Calls, node.Time);
-        Readiness = new(Storage, Machines, Files, _damaged, Replacement, Publisher, Conditions);
-        TopicStatus = new(Storage, Outputs.Status, Outputs.Watermarks, Topics, Conditions);
-        Status = new(
+            _router, Topics, _resources.Listener);
+        Lanes = new LaneReports(Calls, node.Time);
+        Readiness = new NodeReadiness(
+            StoreAccess, Machines, Files, _damaged, KeyRotation, Publisher, Conditions);
+        TopicStatus = new TopicStatusReader(
+            StoreAccess, Outputs.Status, Outputs.Watermarks, Topics, Conditions);
+        Status = new NodeStatusReader(
             node, Store, Outputs.Foreign, Outputs.PeerProblems, Problems, Outputs.Status, Topics,
-            Readiness, ground.Listener, () => _system.IsMember, CountersOfParts, Actors, _unsent);
+            Readiness, _resources.Listener, () => _system.IsMember, CountersOfParts, TopicActors,
+            _unsent);
 
-        _handover = new(node, Topics, Calls, tracer, copies);
-        Removal = new(
-            node, Storage, Outputs, Topics, _router, Machines, TopicAdministration, Publisher,
-            Actors, Groups, copies, Latest);
-        _duplicates = new(
-            node, Storage, Topics, Outputs.Facts, TopicAdministration, Removal.Leaving, Latest,
-            new(node, Storage, Outputs.Watermarks, withdrawalHost), HubTopics);
+        _handover = new ShutdownHandover(node, Topics, Calls, tracer, copies);
+        Removal = new RemovalParts(
+            node, StoreAccess, Outputs, Topics, _router, Machines, TopicAdministration, Publisher,
+            TopicActors, Groups, copies, Latest);
+        _duplicates = new DuplicateTopics(
+            node, StoreAccess, Topics, Outputs.Facts, TopicAdministration, Removal.Leaving, Latest,
+            new MessageForwarder(node, StoreAccess, Outputs.Watermarks, withdrawalHost), HubTopics);
 
         var parts = new ActorParts
         {
@@ -231,18 +250,19 @@ internal sealed class NodeCore : IAsyncDisposable
             Damaged = _damaged,
             Groups = Groups,
             Rollbacks = Rollbacks,
-            Replays = new(node, Storage, Outputs.Watermarks, Replayed, Actors.AreIn),
+            Replays = new ReplayCheck(
+                node, StoreAccess, Outputs.Watermarks, Replayed, TopicActors.AreIn),
             Discovered = () => PeerAdministration.Discovered,
             JoinOffered = TopicAdministration.JoinOfferedAsync,
-            BeforeTrim = Actors.SaveAsync,
-            ActorPosition = Actors.LowestPositionIn,
+            BeforeTrim = TopicActors.SaveAsync,
+            ActorPosition = TopicActors.LowestPositionIn,
         };
-        _actors = new(system, parts, Machines);
+        _nodeActors = new NodeActors(system, parts, Machines);
     }
 
     public ActorSystem System => _system.System;
 
-    public IActorRef Supervisor => _actors.Supervisor;
+    public IActorRef Supervisor => _nodeActors.Supervisor;
 
     public NodeContext Context { get; }
 
@@ -254,13 +274,13 @@ internal sealed class NodeCore : IAsyncDisposable
 
     public IEntryStore Store { get; }
 
-    public FileWatch Files => _ground.Files;
+    public FileWatch Files => _resources.Files;
 
-    public ISigner Signer => _ground.Signer;
+    public ISigner Signer => _resources.Signer;
 
-    public ITransport PeerTransport => _ground.Transport;
+    public ITransport PeerTransport => _resources.Transport;
 
-    public StoreAccess Storage { get; }
+    public StoreAccess StoreAccess { get; }
 
     public NodeProblems Problems { get; }
 
@@ -292,13 +312,13 @@ internal sealed class NodeCore : IAsyncDisposable
 
     public TopicAdministration TopicAdministration { get; }
 
-    public KeyRotationProcess Replacement { get; }
+    public KeyRotationProcess KeyRotation { get; }
 
     public IncomingPipeline Incoming { get; }
 
     public MessageTypes Messages { get; }
 
-    public TopicActors Actors { get; }
+    public TopicActors TopicActors { get; }
 
     public LatestTopics Latest { get; }
 
@@ -342,10 +362,11 @@ internal sealed class NodeCore : IAsyncDisposable
 
     public NodeStatusReader Status { get; }
 
-    private bool IsStopping => Storage.IsStopping || Publisher.IsStopping;
+    private bool IsStopping => StoreAccess.IsStopping || Publisher.IsStopping;
 
     /// <summary>A store that the application has passed in outlives the node.</summary>
-    private bool LosesDataAtExit => Storage.Features.Database is null && _setup.Parts.Store is null;
+    private bool LosesDataAtExit =>
+        StoreAccess.Features.Database is null && _setup.Parts.Store is null;
 
     public static async Task<NodeCore> StartAsync(
         ActorSystem system, GossipSetup setup, ILogger logger, CancellationToken stop)
@@ -355,9 +376,9 @@ internal sealed class NodeCore : IAsyncDisposable
         {
             node = new NodeCore(system, setup, logger);
             await node.BeginAsync(stop).ConfigureAwait(false);
-            if (node.Replacement.IsUnfinished)
+            if (node.KeyRotation.IsUnfinished)
             {
-                await node.Replacement.RunAsync(stop).ConfigureAwait(false);
+                await node.KeyRotation.RunAsync(stop).ConfigureAwait(false);
             }
 
             return node;
@@ -400,7 +421,7 @@ internal sealed class NodeCore : IAsyncDisposable
     /// <param name="spent">The part of the stop timeout that the host has used already.</param>
     public async ValueTask StopAsync(TimeSpan spent)
     {
-        if (Storage.BeginStop())
+        if (StoreAccess.BeginStop())
         {
             _ = StopPartsAsync(spent).ContinueWith(_stopped.SetFromTask, TaskScheduler.Default);
         }
@@ -413,25 +434,25 @@ internal sealed class NodeCore : IAsyncDisposable
         PeerExpectations)
     {
         Discovered = () => PeerAdministration.Discovered,
-        Actors = () => Actors.All,
+        Actors = () => TopicActors.All,
     };
 
     private async Task BeginAsync(CancellationToken stop)
     {
-        _ground.Report(_logger, Time);
+        _resources.Report(_logger, Time);
         AccessLog.Report(_logger, Options, _connections.IsSecretNew);
         FleetSetupLog.ReportOptions(_logger, Options);
         PostgresLog.ReportTls(_logger, Options);
-        if (Storage.Features.Database is SqliteStore && Options.DataDirectory is { } directory
-            && NetworkFileSystem.WarningFor(directory) is { } warning)
+        if (Options.DataDirectory is { } directory
+            && StoreAccess.Features.Database?.WarningFor(directory) is { } warning)
         {
             _logger.OnNetworkFileSystem(warning);
         }
 
         PassiveConnections.ReportIfOff(System, _connections, _logger);
-        Storage.Features.Database?.Damaged = _damaged.Add;
-        Storage.Features.Reopen?.Invoke();
-        if (_ground.Listener is LateListener late)
+        StoreAccess.Features.Database?.Damaged = _damaged.Add;
+        StoreAccess.Features.Reopen?.Invoke();
+        if (_resources.Listener is LateListener late)
         {
             Problems.AddSource(() => FindProblemsOf(late)).Refresh();
         }
@@ -453,7 +474,7 @@ internal sealed class NodeCore : IAsyncDisposable
         Options.LatestTopics.Select(topic => topic.Name.Value).Concat(_setup.Parts.ActorTopics)
             .ToList().ForEach(Replayed.Add);
         await _connectionTable.Ages.StartAsync().ConfigureAwait(false);
-        await _actors.StartAsync(() => StartTopicsAsync(stop)).ConfigureAwait(false);
+        await _nodeActors.StartAsync(() => StartTopicsAsync(stop)).ConfigureAwait(false);
         await Latest.BeginAsync(stop).ConfigureAwait(false);
 
         _peerHistory.Start(Jobs);
@@ -492,7 +513,7 @@ internal sealed class NodeCore : IAsyncDisposable
     {
         Problems.AddSource(Conditions.FindProblems);
         Problems.AddSource(Outputs.ReaderWatch.FindProblems);
-        Problems.AddSource(Actors.FindProblems);
+        Problems.AddSource(TopicActors.FindProblems);
         Problems.AddSource(Groups.Directory.FindProblems);
         Problems.AddSource(Latest.FindProblems);
         Problems.AddSource(EntityFaults.FindProblems);
@@ -516,7 +537,7 @@ internal sealed class NodeCore : IAsyncDisposable
 
     private void LogStart()
     {
-        var address = _ground.Listener switch
+        var address = _resources.Listener switch
         {
             null or LateListener => "no port",
             { Address: var bound } when bound != Self.ListenAddress =>
@@ -535,12 +556,12 @@ internal sealed class NodeCore : IAsyncDisposable
         await _duplicates.RenameStoredAsync(stop).ConfigureAwait(false);
         var remembered = await Store.TopicsAsync(stop).ConfigureAwait(false);
         Rollbacks.AddStored(PeerExpectations.IsStandalone ? [] : remembered);
-        await _keyRecovery.BeginAsync(_ground.HasNewKey, remembered.IsEmpty, Context.Stopping)
+        await _keyRecovery.BeginAsync(_resources.HasNewKey, remembered.IsEmpty, Context.Stopping)
             .ConfigureAwait(false);
         await Removal.Leaving.BeginAsync(stop).ConfigureAwait(false);
         await TopicAdministration.CarryAllAsync(remembered, Trust.Topics, stop)
             .ConfigureAwait(false);
-        await Actors.Stored.BeginAsync(Context.Stopping).ConfigureAwait(false);
+        await TopicActors.Stored.BeginAsync(Context.Stopping).ConfigureAwait(false);
         Jobs.Start(new(
             "left-topics", "The node cannot delete the topics that it has left",
             Removal.Leaving.DeleteLeftAsync));
@@ -553,7 +574,7 @@ internal sealed class NodeCore : IAsyncDisposable
             Rollbacks.NoteJoin(topic.Id);
         }
 
-        await Conditions.AddAsync(topic, origin, () => _actors.StartTopicAsync(topic.Id))
+        await Conditions.AddAsync(topic, origin, () => _nodeActors.StartTopicAsync(topic.Id))
             .ConfigureAwait(false);
         Trust.Notice(topic.Name);
     }
@@ -577,7 +598,7 @@ internal sealed class NodeCore : IAsyncDisposable
         using var deadline = new CancellationTokenSource(TimeUntil(0.75), Time);
         using var handoverDeadline = new CancellationTokenSource(TimeUntil(0.65), Time);
         var workers = Groups.Directory.LeaveAllAsync(HandlerStopTime);
-        var hasEnded = await Actors.StopAsync(TimeUntil(0.5)).ConfigureAwait(false);
+        var hasEnded = await TopicActors.StopAsync(TimeUntil(0.5)).ConfigureAwait(false);
         await workers.ConfigureAwait(false);
         await Trust.StopAsync().ConfigureAwait(false);
         Publisher.Close();
@@ -589,7 +610,7 @@ internal sealed class NodeCore : IAsyncDisposable
         await writes.ConfigureAwait(false);
 
         // A member that has just connected gets the progress of the groups before the goodbye.
-        await Task.WhenAny(FlushGroupsAsync(handoverDeadline.Token), _actors.Ended)
+        await Task.WhenAny(FlushGroupsAsync(handoverDeadline.Token), _nodeActors.Ended)
             .ConfigureAwait(false);
         _router.TellSessions(new Signal.Stopping());
         await _connectionTable.DrainAsync().WaitOrAbandonAsync(deadline.Token)
@@ -603,7 +624,7 @@ internal sealed class NodeCore : IAsyncDisposable
             .ConfigureAwait(false);
 
         // A topic actor that blocks its thread would hold up its parents and its system for ever.
-        await EndAsync(_actors.StopAsync(_stopTimeout)).ConfigureAwait(false);
+        await EndAsync(_nodeActors.StopAsync(_stopTimeout)).ConfigureAwait(false);
         await Groups.Directory.WriteLastAsync().WaitOrAbandonAsync(deadline.Token)
             .ConfigureAwait(false);
         Outputs.Dismiss();
@@ -611,7 +632,7 @@ internal sealed class NodeCore : IAsyncDisposable
         await _knownPeers.Saved.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await _peerHistory.Ended.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         Files.CheckAll();
-        Actors.Dispose();
+        TopicActors.Dispose();
         await _setup.DisposeAsync().ConfigureAwait(false);
         var abandoned = string.Join(", ", Groups.Directory.Handlers.MessageIds);
         _logger.NodeStopped(Files.Fault is not null ? "with files missing or replaced"
@@ -645,7 +666,7 @@ internal sealed class NodeCore : IAsyncDisposable
     private async Task FinishWritesAsync(CancellationToken deadline)
     {
         await Outputs.Calls.IdleAsync().WaitOrAbandonAsync(deadline).ConfigureAwait(false);
-        await Calls.FlushPushesAsync(_actors.Ended).WaitOrAbandonAsync(deadline)
+        await Calls.FlushPushesAsync(_nodeActors.Ended).WaitOrAbandonAsync(deadline)
             .ConfigureAwait(false);
     }
 
@@ -654,7 +675,7 @@ internal sealed class NodeCore : IAsyncDisposable
         if (PeerExpectations.NeedsHandover)
         {
             var handover = _handover.RunAsync(LosesDataAtExit, deadline).IgnoreFailureAsync();
-            await Task.WhenAny(handover, _actors.Ended).ConfigureAwait(false);
+            await Task.WhenAny(handover, _nodeActors.Ended).ConfigureAwait(false);
         }
     }
 
@@ -666,6 +687,6 @@ internal sealed class NodeCore : IAsyncDisposable
         new("messages-expired", Incoming.Expiry.Passed),
         .. Trust.Counters,
         .. Limits.Counters,
-        .. _ground.Transport.Counters,
+        .. _resources.Transport.Counters,
     ];
 }

@@ -353,7 +353,7 @@ internal sealed class ClusterMembership : ReceiveActor, IWithTimers
     {
         var address = AddressOf(member.Address);
         var goneSince = isGone ? GoneSince(member) ?? _node.Now.UnixMilliseconds : (long?)null;
-        _members[member.Address] = new(address, NodeReadModel.Kebab(member.Status), goneSince)
+        _members[member.Address] = new(address, EnumText<MemberStatus>.Of(member.Status), goneSince)
         {
             DialerLabel = RemoteAddress.DialerLabelOf(member.Address),
         };

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Akka.Cluster;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Remoting;
 
@@ -29,7 +30,8 @@ internal static class PeerList
         AddMissing(
             from peer in remembered
             let did = $"{peer.Did}"
-            let isMissed = dialers.GetValueOrDefault(did) is { GoneSince: > 0, Status: not "down" }
+            let isMissed = dialers.GetValueOrDefault(did) is { GoneSince: > 0 } member
+                && !IsDown(member)
             where isExpected(peer) || (isMissed && !peer.IsRemoved)
             orderby peer.Did
             select Away(did, peer.IsReplaced ? "" : peer.Address));
@@ -58,6 +60,9 @@ internal static class PeerList
             rows.AddRange(peers.Where(peer => listed.Add(peer.Did)));
     }
 
+    private static bool IsDown(ClusterMemberView member) =>
+        EnumText<MemberStatus>.Parse(member.Status) == MemberStatus.Down;
+
     private static PeerView Away(string? did, string address) =>
         new(did, address, EnumText<PeerPresence>.Of(PeerPresence.Away), 0, 0, 0, null);
 
@@ -83,7 +88,7 @@ internal static class PeerList
             from member in members
             where member.DialerLabel is not null
             join peer in remembered on member.DialerLabel equals RemoteAddress.LabelOf(peer.Did)
-            orderby member.Status == "down", member.GoneSince is not null
+            orderby IsDown(member), member.GoneSince is not null
             group member by $"{peer.Did}")
         .ToDictionary(processes => processes.Key, processes => processes.First());
 

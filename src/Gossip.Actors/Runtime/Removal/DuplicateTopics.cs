@@ -128,6 +128,7 @@ internal sealed class DuplicateTopics(
     }
 
     /// <summary>
+    /// Gives the first topic the members of the second, and its name back unless that is in use.
     /// A member of only the first topic may have been removed after the backup, so it must not get
     /// new messages. It is revoked after the catch-up, so that its earlier messages stay.
     /// </summary>

@@ -100,6 +100,9 @@ public abstract class SqlStore
     public Task CommitAsync(TopicCommit commit, long generation, CancellationToken stop) =>
         CommitAsync(commit, generation, continuesInline: false, stop);
 
+    /// <summary>Says why a data directory is unsafe for this store; null if it is safe.</summary>
+    internal virtual string? WarningFor(string directory) => null;
+
     /// <inheritdoc cref="SqlWriter.CommitAsync"/>
     internal async Task CommitAsync(
         TopicCommit commit, long generation, bool continuesInline, CancellationToken stop)

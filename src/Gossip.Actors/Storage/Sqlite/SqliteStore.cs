@@ -1,3 +1,4 @@
+using Gossip.Actors.Platform;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Threading;
 
@@ -32,6 +33,9 @@ public sealed class SqliteStore : SqlStore
         var file = Path.Combine(Path.GetFullPath(dataDirectory), FileName);
         return Task.Run(() => Open(file, SqliteSchema.Migrations, time, hasRunBefore), stop);
     }
+
+    internal override string? WarningFor(string directory) =>
+        NetworkFileSystem.WarningFor(directory);
 
     /// <inheritdoc cref="SqliteFormerActors.Find"/>
     internal Task<FormerActor?> FindFormerActorAsync(

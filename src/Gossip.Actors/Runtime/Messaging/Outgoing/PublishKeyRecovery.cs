@@ -14,7 +14,8 @@ namespace Gossip.Actors.Runtime;
 /// </summary>
 internal sealed class PublishKeyRecovery(
     NodeContext node, StoreAccess storage, DeliveryWatermarks watermarks, NodeFacts facts,
-    CarriedTopics topics, MachineCalls calls, RollbackWatch rollbacks, IPeerExpectations peers)
+    CarriedTopics topics, MachineCalls calls, RollbackWatch rollbacks,
+    IPeerExpectations expectations)
 {
     /// <summary>
     /// Arriving entries extend the wait to at most this many timeouts (ten minutes by default), so
@@ -61,7 +62,7 @@ internal sealed class PublishKeyRecovery(
         var now = node.Now.Elapsed;
         _mayLackEntries = isRestored || isInDoubt || isEmpty;
         _peersExpectedUntil =
-            peers.ExpectsOwnEntries(isRestored, isInDoubt) ? now + _timeout : null;
+            expectations.ExpectsOwnEntries(isRestored, isInDoubt) ? now + _timeout : null;
         _endsAt = isInDoubt ? now + (DoubtWait < _timeout ? DoubtWait : _timeout) : null;
     }
 
