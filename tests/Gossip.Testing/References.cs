@@ -21,9 +21,10 @@ internal static class References
     private static readonly ConcurrentDictionary<string, string[]> Cache = new();
 
     /// <summary>
-    /// Lines such as <c>Type.Method -> System.IO.File.ReadAllText</c>, each once.
+    /// Lines such as <c>Type.Method -> System.IO.File.ReadAllText</c>, each once. Without a
+    /// namespace, they cover the whole assembly.
     /// </summary>
-    public static string[] Of(Assembly assembly, string ns) =>
+    public static string[] Of(Assembly assembly, string? ns) =>
         Cache.GetOrAdd($"{assembly.FullName}|{ns}", _ =>
         [
             .. assembly.GetTypes().Where(t => IsIn(t, ns)).SelectMany(OfType).Distinct(),
@@ -36,11 +37,22 @@ internal static class References
             || Target(r).StartsWith(n + ".", StringComparison.Ordinal))),
     ];
 
+    /// <summary>The methods and constructors in a namespace, or in the whole assembly.</summary>
+    public static IEnumerable<MethodBase> MethodsIn(Assembly assembly, string? ns) =>
+        assembly.GetTypes().Where(t => IsIn(t, ns)).SelectMany(MethodsOf);
+
+    /// <summary>The types, methods and fields that a method's body names, in order.</summary>
+    public static IEnumerable<MemberInfo> UsedBy(MethodBase method) =>
+        Tokens(method.GetMethodBody()?.GetILAsByteArray() ?? []).Select(t => Resolve(method, t));
+
+    private static MethodBase[] MethodsOf(Type type) =>
+        [.. type.GetMethods(Declared), .. type.GetConstructors(Declared)];
+
     private static string Target(string reference) => reference[(reference.IndexOf("-> ",
         StringComparison.Ordinal) + 3)..];
 
     // A nested type has its outermost type's namespace: closures and iterators are covered.
-    private static bool IsIn(Type type, string ns) => type.Namespace == ns
+    private static bool IsIn(Type type, string? ns) => ns is null || type.Namespace == ns
         || type.Namespace?.StartsWith(ns + ".", StringComparison.Ordinal) == true;
 
     private static IEnumerable<string> OfType(Type type)
@@ -50,8 +62,7 @@ internal static class References
         Array.ForEach(type.GetInterfaces(), i => AddType(targets, i));
         Array.ForEach(type.GetFields(Declared), f => AddType(targets, f.FieldType));
         var own = targets.Select(t => $"{type.FullName} -> {t}");
-        MethodBase[] methods = [.. type.GetMethods(Declared), .. type.GetConstructors(Declared)];
-        return own.Concat(methods.SelectMany(m =>
+        return own.Concat(MethodsOf(type).SelectMany(m =>
             OfMethod(m).Select(t => $"{type.FullName}.{m.Name} -> {t}")));
     }
 
@@ -75,7 +86,7 @@ internal static class References
             AddType(targets, clause.CatchType);
         }
 
-        foreach (var member in Tokens(body.GetILAsByteArray()!).Select(t => Resolve(method, t)))
+        foreach (var member in UsedBy(method))
         {
             AddMember(targets, member, method);
         }
