@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Gossip.Actors.Entities.Runtime;
 using Gossip.Actors.Protocol;
 
@@ -8,6 +9,7 @@ public sealed partial class GossipNode
 {
     /// <summary>The last fault of an entity's class since the start; health is degraded then.
     /// </summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public string? EntityFault => EntityFaults.Last;
 
     internal Runtime.EntityFaults EntityFaults => _node.EntityFaults;

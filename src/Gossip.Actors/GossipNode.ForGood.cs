@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Runtime.CompilerServices;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Runtime;
@@ -164,6 +165,7 @@ public sealed partial class GossipNode
     /// <exception cref="GossipException">
     /// key-given, key-unwritable, store-…, topic-…, stopped.
     /// </exception>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public Task<KeyRotation> RotateKeyAsync(CancellationToken stop = default) =>
         _node.KeyRotation.RunAsync(stop);
 

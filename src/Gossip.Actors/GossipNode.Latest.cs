@@ -8,6 +8,7 @@ namespace Gossip.Actors;
 public sealed partial class GossipNode
 {
     /// <summary>The latest-value topics of this node, by name.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public IReadOnlyList<LatestStatus> LatestTopics => _node.Latest.Statuses;
 
     /// <summary>

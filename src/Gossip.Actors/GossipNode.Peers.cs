@@ -53,6 +53,7 @@ public sealed partial class GossipNode
 
     /// <summary>Returns the DIDs of the connected peers that replicate a topic.</summary>
     /// <exception cref="GossipException">topic-unknown.</exception>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public IReadOnlyList<string> ConnectedPeersOf(string topic) =>
     [
         .. _node.Outputs.Facts.ComparisonsOf(IdOf(Resolve(topic).Name))
@@ -64,6 +65,7 @@ public sealed partial class GossipNode
     /// connect to this one and replicate a topic. The topic need not be joined.
     /// </summary>
     /// <exception cref="ArgumentException">The text is not a topic name.</exception>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public bool IsOpenToStrangers(string topic) =>
         FleetTopics.LabelOf(topic) is null && AccessSettings.IsOpen(Options, Resolve(topic).Name);
 
@@ -88,6 +90,7 @@ public sealed partial class GossipNode
     /// often are dropped.
     /// </summary>
     /// <exception cref="GossipException">address-unusable: it is no address.</exception>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public void Discover(string address) => _node.PeerAdministration.Discover(address);
 
     /// <summary>
@@ -95,6 +98,7 @@ public sealed partial class GossipNode
     /// connection stays.
     /// </summary>
     /// <exception cref="GossipException">address-unusable: it is no address.</exception>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public void Vanish(string address) => _node.PeerAdministration.Vanish(address);
 
     /// <summary>
@@ -105,6 +109,7 @@ public sealed partial class GossipNode
     /// <param name="address">Its DID or its address, as <see cref="Peers"/> shows them.</param>
     /// <exception cref="GossipException">peer-unknown, peer-self; peer-alive: it is connected.
     /// </exception>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public void RemovePeer(string address) => _node.PeerAdministration.Remove(address);
 
     /// <summary>
@@ -112,6 +117,7 @@ public sealed partial class GossipNode
     /// reputation before the call.
     /// </summary>
     /// <exception cref="GossipException">store-…, topic-busy, stopped.</exception>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public Task<PeerReputation> PardonAsync(Did peer, CancellationToken stop = default) =>
         _node.PeerAdministration.PardonAsync(peer, stop);
 
@@ -121,12 +127,14 @@ public sealed partial class GossipNode
     /// </summary>
     /// <exception cref="GossipException">peer-self, block-reason, store-…, topic-busy, stopped.
     /// </exception>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public Task<PeerReputation> BlockAsync(
         Did peer, string reason, CancellationToken stop = default) =>
         _node.PeerAdministration.BlockAsync(peer, reason, stop);
 
     /// <summary>Lifts a block; proven misconduct still counts. Returns as above.</summary>
     /// <exception cref="GossipException">store-…, topic-busy, stopped.</exception>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public Task<PeerReputation> UnblockAsync(Did peer, CancellationToken stop = default) =>
         _node.PeerAdministration.UnblockAsync(peer, stop);
 

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.ComponentModel;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Runtime;
 
@@ -9,6 +10,7 @@ public sealed partial class GossipNode
 {
     /// <summary>Counts the entries of a topic that can be read after a position.</summary>
     /// <exception cref="GossipException">topic-unknown, store-…, stopped.</exception>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public async Task<long> CountAsync(
         TopicName topic, long after, CancellationToken stop = default)
     {
@@ -100,6 +102,7 @@ public sealed partial class GossipNode
     /// their lag then has these values.
     /// </summary>
     /// <exception cref="GossipException">store-…, stopped.</exception>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public async Task<ImmutableArray<SubscriptionStatus>> AllSubscriptionsAsync(
         CancellationToken cancellationToken = default)
     {

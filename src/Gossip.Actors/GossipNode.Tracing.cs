@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.ComponentModel;
 using Gossip.Actors.Diagnosis;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Runtime;
@@ -19,6 +20,7 @@ public sealed partial class GossipNode
     /// entry-invalid, entry-ambiguous, entry-unknown, topic-missing, topic-unknown, store-…,
     /// stopped.
     /// </exception>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public Task<EntryRoute> TraceAsync(
         string entry, TopicName? topic, CancellationToken stop = default) =>
         _node.Inquiry.TraceAsync(entry, RefOf(topic), stop);
@@ -38,6 +40,7 @@ public sealed partial class GossipNode
     /// of each; empty if it lacks none. Asks for 1,000 logs, and lists 100, at most.
     /// </summary>
     /// <exception cref="GossipException">topic-unknown, store-…, stopped.</exception>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public Task<ImmutableArray<MissingEntries>> DiagnoseMissingAsync(
         Did node, TopicName? topic, CancellationToken stop = default) =>
         new MissingEntrySearch(_node.Inquiry, _node.Topics, _node.Outputs.Status)
@@ -48,6 +51,7 @@ public sealed partial class GossipNode
     /// with it now.
     /// </summary>
     /// <exception cref="GossipException">stopped.</exception>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public Task MendAsync(
         Did node, CancellationToken stop = default) => _node.Inquiry.MendAsync(node, stop);
 

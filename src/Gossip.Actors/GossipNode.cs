@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.ComponentModel;
 using System.Runtime.CompilerServices;
 using Akka.Actor;
 using Gossip.Actors.Protocol;
@@ -76,12 +77,14 @@ public sealed partial class GossipNode : IAsyncDisposable
         _node.Self.ListenAddress.Length > 0 ? _node.Self.ListenAddress : null;
 
     /// <summary>Description of the store that holds the entries.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public string StoreDescription => _node.Store.Description;
 
     /// <summary>
     /// Says which file of the data directory was removed or replaced while the node ran, so that
     /// writes are refused; null when all are in place. It can also be read after the node stops.
     /// </summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public string? FileFault => _node.Files.Fault;
 
     /// <exception cref="GossipException">
@@ -183,13 +186,16 @@ public sealed partial class GossipNode : IAsyncDisposable
     /// Returns a warning for users if this is the name of a public topic on this node and also the
     /// label of an owned one; otherwise null.
     /// </summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public string? AmbiguityOf(TopicName topic) => _node.Topics.WarningFor(topic);
 
     /// <summary>Returns the joined topic with this name.</summary>
     /// <exception cref="GossipException">topic-unknown: with what to do.</exception>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public TopicRef GetTopic(TopicName topic) => new(IdOf(topic), topic);
 
     /// <summary>The carried topic with this name; null when there is none.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public TopicRef? Find(TopicName topic) => _node.Topics.Find(topic);
 
     /// <summary>Commands for topics with an owner: create, invite, revoke.</summary>
@@ -266,6 +272,7 @@ public sealed partial class GossipNode : IAsyncDisposable
     /// attached in this one, for example because it was renamed. The node does this by itself a
     /// minute after its start; call this method to do it as soon as all actors are attached.
     /// </summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public void ReportAbsentActors() => _node.TopicActors.Stored.ReportAbsent();
 
     /// <summary>The topic actors that run here, by topic and name.</summary>
@@ -292,6 +299,7 @@ public sealed partial class GossipNode : IAsyncDisposable
         _node.Outputs.Events.WatchAsync(stop);
 
     /// <summary>An entry by its id; null when this node does not hold it.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public Task<Entry?> FindAsync(EntryId id, CancellationToken stop = default) =>
         _node.StoreAccess.AskAsync(store => store.FindAsync(id, stop));
 
@@ -348,12 +356,14 @@ public sealed partial class GossipNode : IAsyncDisposable
     /// old.
     /// </summary>
     /// <exception cref="GossipException">topic-unknown, stopped.</exception>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public Task<ImmutableArray<LaneView>> LanesAsync(
         TopicName topic, CancellationToken stop = default) =>
         _node.Lanes.OfAsync(IdOf(topic)).WaitAsync(stop);
 
     /// <summary>Every closed log of every topic: forked, ended, rotated or revoked.</summary>
     /// <exception cref="GossipException">store-…, stopped.</exception>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public async Task<ImmutableArray<ClosedLog>> ClosedLogsAsync(CancellationToken stop = default)
     {
         var closed = ImmutableArray.CreateBuilder<ClosedLog>();
@@ -384,10 +394,12 @@ public sealed partial class GossipNode : IAsyncDisposable
     /// Lists why the node is not ready, as text for people: a publish would fail, or its first
     /// catch-up has not ended. Empty when it is ready. Writes to the store to test it.
     /// </summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public Task<ImmutableArray<string>> CheckAsync(CancellationToken stop = default) =>
         _node.Readiness.CheckAsync(stop);
 
     /// <summary>The actors that run the node's state machines and jobs, by path.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public ImmutableArray<ActorStatus> ActorTree() =>
     [
         .. _node.Machines.All.Concat(Jobs.All.Select(job => job.Status).OfType<ActorStatus>())
@@ -395,6 +407,7 @@ public sealed partial class GossipNode : IAsyncDisposable
     ];
 
     /// <summary>Current use of every limit, and how often each was reached.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public ImmutableArray<LimitStatus> Limits() => _node.Limits.All;
 
     /// <summary>
@@ -402,6 +415,7 @@ public sealed partial class GossipNode : IAsyncDisposable
     /// ends waits for peers with the acknowledgements so far. All else runs until
     /// <see cref="DisposeAsync"/>.
     /// </summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public void BeginStop()
     {
         _node.Publisher.Close();

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Gossip.Actors.Protocol;
 
 namespace Gossip.Actors;
@@ -13,6 +14,7 @@ namespace Gossip.Actors;
 /// <param name="Use">Amount in use; null for limits that keep no count.</param>
 /// <param name="Max">Highest allowed amount, per second for a rate; 0 is no limit.</param>
 /// <param name="Rejected">How often it was reached: dropped, turned away or made to wait.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record LimitStatus(
     LimitKind Limit, string Option, long? Use, long Max, long Rejected)
 {

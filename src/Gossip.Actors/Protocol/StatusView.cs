@@ -366,6 +366,7 @@ public sealed record LagView(string Did, long Behind, bool IsEqual, long Compare
 /// entries it brought first, those whose entries it is sent, and those of which it hears only that
 /// there is something new. Outside the mesh it gets none; comparisons tell it all.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record LaneView(string Did, bool IsInMesh, int First, int Entries, int Heads);
 
 /// <summary>

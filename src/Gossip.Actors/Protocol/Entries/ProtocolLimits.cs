@@ -1,9 +1,12 @@
+using System.ComponentModel;
+
 namespace Gossip.Actors.Protocol;
 
 /// <summary>
 /// Limits that all nodes must share, because they decide what a valid entry is: constants, never
 /// options. All other limits are options.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class ProtocolLimits
 {
     /// <summary>

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.ComponentModel;
 
 namespace Gossip.Actors.Protocol;
 
@@ -93,5 +94,6 @@ public sealed class VectorClock : IEquatable<VectorClock>
 }
 
 /// <summary>A clock component outside 0 … 2^53. Nothing changed.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ClockBoundsException(string message)
     : ArgumentOutOfRangeException(null, message);

@@ -1,9 +1,12 @@
+using System.ComponentModel;
+
 namespace Gossip.Actors.Protocol;
 
 /// <summary>
 /// Resources that are limited. Each has an option, a counter <c>limit-rejected.…</c> that says how
 /// often it was reached, and a line in <c>gossip limits</c>.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum LimitKind
 {
     /// <summary>Links in all, dialled and accepted.</summary>
