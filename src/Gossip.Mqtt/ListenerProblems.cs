@@ -1,30 +1,38 @@
 using Gossip.Actors;
-using Gossip.Mqtt.Connections;
+using Gossip.Mqtt.Access;
+using Gossip.Mqtt.Context;
+using Gossip.Mqtt.Delivery;
+using Gossip.Mqtt.Peers;
+using Gossip.Mqtt.Storage;
 
 namespace Gossip.Mqtt;
 
 /// <summary>Finds what needs attention in a listener, for the node's list of problems.</summary>
-internal sealed class ListenerProblems(ListenerParts parts)
+internal sealed class ListenerProblems(
+    ListenerContext context, AccessControl access, ListenerTopic topic, ClientRegistry clients,
+    SessionGate gate)
 {
+    public static NodeProblem DescribeFailure(string work, Exception error) => new(
+        MqttProblemCodes.Failed,
+        $"The MQTT listener failed to {work}: {error.Message}",
+        "The listener keeps trying. If this lasts, check the node's store and its topics.")
+    {
+        Subject = work,
+        Error = error,
+    };
+
+    /// <summary>Leaves out the failing jobs, which the node lists itself.</summary>
     public IEnumerable<NodeProblem> FindAll() => FindFailures().Concat(FindLimits())
-        .Concat(parts.Access.FindProblems())
-        .Select(problem => problem with { Topic = parts.Topic.Values.Topic });
+        .Concat(access.FindProblems())
+        .Select(problem => problem with { Topic = topic.Values.Topic });
 
     private IEnumerable<NodeProblem> FindFailures() =>
-        from failure in parts.Context.Reports.Failures
-        select new NodeProblem(
-            MqttProblemCodes.Failed,
-            $"The MQTT listener failed to {failure.Work}: {failure.Error.Message}",
-            "The listener keeps trying. If this lasts, check the node's store and its topics.")
-        {
-            Subject = failure.Work,
-            Error = failure.Error,
-        };
+        context.Reports.Failures.Select(failure => DescribeFailure(failure.Work, failure.Error));
 
     private IEnumerable<NodeProblem> FindLimits()
     {
-        var options = parts.Context.Options;
-        if (parts.Clients.Count >= options.MaxConnections)
+        var options = context.Options;
+        if (clients.Count >= options.MaxConnections)
         {
             yield return new(
                 MqttProblemCodes.Full,
@@ -32,7 +40,7 @@ internal sealed class ListenerProblems(ListenerParts parts)
                 "Raise mqtt.connections-max, or connect clients to other nodes.");
         }
 
-        if (!parts.Gate.Opened.IsCompleted)
+        if (!gate.Opened.IsCompleted)
         {
             yield return new(
                 MqttProblemCodes.NoSessions,
@@ -41,7 +49,7 @@ internal sealed class ListenerProblems(ListenerParts parts)
                 "Start the other nodes, and check the connections with: gossip peers");
         }
 
-        if (options.Acks == MqttAcks.Always && !parts.Topic.CanGetCopy)
+        if (options.Acks == MqttAcks.Always && !topic.CanGetCopy)
         {
             yield return new(
                 MqttProblemCodes.NoPeer,

@@ -1,10 +1,10 @@
 using System.IO.Pipelines;
 using Gossip.Actors;
 using Gossip.Actors.Packages;
+using Gossip.Mqtt.Access;
 using Gossip.Mqtt.Administration;
-using Gossip.Mqtt.Connections;
-using Gossip.Mqtt.Hosting;
-using Gossip.Mqtt.Storage;
+using Gossip.Mqtt.Context;
+using Gossip.Mqtt.Delivery;
 using Gossip.Mqtt.Telemetry;
 using Gossip.Mqtt.Transport;
 using Microsoft.Extensions.Logging;
@@ -32,15 +32,15 @@ public sealed class MqttListener : IMqttClientAdministration, IAsyncDisposable
     {
         var (node, options, time, reports) = parts.Context;
         _parts = parts;
-        _endpoints = options.CreateEndpoints?.Invoke(ServeAsync)
-            ?? new KestrelEndpoints(options, time, new(options, time, reports), ServeAsync);
+        _endpoints = options.CreateEndpoints?.Invoke(ServeAsync) ?? new KestrelEndpoints(
+            options, time, new PendingConnections(options, time, reports),
+            address => AddressAccess.Of(address, options).NeedsCertificate, ServeAsync);
         _meter = new(node, parts.Topic.Values.Topic, Status);
-        _problems = new(parts);
+        _problems = parts.CreateProblems();
         _problemSource = node.AddProblemSource(_problems.FindAll, hasOwnHealthCheck);
-        _running = Task.WhenAll(
-            parts.RunAsync(_stopping.Token), parts.RunQueuesAsync(_stoppingQueues.Token));
+        _running = parts.RunJobsAsync(_stoppingQueues.Token, _stopping.Token);
         _stopped = new(StopAsync);
-        node.AddMqttListener(this);
+        MqttHooks.Of(node).AddListener(this);
     }
 
     /// <summary>The bound addresses, in the order of <see cref="MqttOptions.Listen"/>.</summary>
@@ -54,9 +54,11 @@ public sealed class MqttListener : IMqttClientAdministration, IAsyncDisposable
 
     internal ListenerParts Parts => _parts;
 
+    internal TimeProvider Time => _parts.Context.Time;
+
     private ClientList Clients => _stopped.IsValueCreated
         ? throw new GossipException(GossipErrorCodes.Stopped, "The MQTT listener has stopped.")
-        : new(_parts);
+        : _parts.CreateClientList();
 
     /// <summary>
     /// Starts a listener. It first catches up with the node's peers, or waits for one for
@@ -86,17 +88,25 @@ public sealed class MqttListener : IMqttClientAdministration, IAsyncDisposable
         time = Clocks.Of(node, time);
         ThrowIfUnsafe(node, options);
         var logger = (logs ?? NullLoggerFactory.Instance).CreateLogger(MqttLog.Category);
-        NodeLimits.WarnOfDefeated(options, node.PayloadLimit, logger);
-        options = NodeLimits.Apply(options, node.PayloadLimit);
+        NodeLimits.WarnOfDefeated(options, NodeStore.PayloadLimit(node), logger);
+        options = NodeLimits.Apply(options, NodeStore.PayloadLimit(node));
         var reports = new ListenerReports(logger, time)
         {
             LogsConnections = options.LogConnections,
         };
         var context = new ListenerContext(node, options, time, reports);
-        var parts = await ListenerParts.OpenAsync(context, cancellationToken).ConfigureAwait(false);
-        var listener = new MqttListener(parts, hasOwnHealthCheck);
+        var jobs = new PackageJobs(node, hasOwnHealthCheck)
+        {
+            Time = time,
+            DescribeFailure = (job, error) =>
+                ListenerProblems.DescribeFailure(job.Work, error) with { Topic = job.Topic },
+        };
+        MqttListener? listener = null;
         try
         {
+            var parts = await ListenerParts.OpenAsync(context, jobs, cancellationToken)
+                .ConfigureAwait(false);
+            listener = new(parts, hasOwnHealthCheck);
             var bound =
                 await listener._endpoints.StartAsync(cancellationToken).ConfigureAwait(false);
             listener.Addresses = [.. bound.Select(address => new Uri(address))];
@@ -105,7 +115,8 @@ public sealed class MqttListener : IMqttClientAdministration, IAsyncDisposable
         }
         catch (Exception)
         {
-            await listener.DisposeAsync().ConfigureAwait(false);
+            await (listener?.DisposeAsync() ?? default).ConfigureAwait(false);
+            jobs.Dispose();
             throw;
         }
     }
@@ -114,6 +125,8 @@ public sealed class MqttListener : IMqttClientAdministration, IAsyncDisposable
     public MqttStatus Status()
     {
         var reports = _parts.Context.Reports;
+        var problems = _parts.Jobs.FindFailures().DistinctBy(problem => problem.Subject)
+            .Concat(_problems.FindAll());
         return new()
         {
             Addresses = [.. Addresses.Select(address => address.OriginalString)],
@@ -134,7 +147,7 @@ public sealed class MqttListener : IMqttClientAdministration, IAsyncDisposable
             WillsPublished = reports.Wills.Value,
             IncompleteHandovers = reports.IncompleteHandovers.Value,
             Refusals = reports.Refusals.ToDictionary(),
-            Problems = [.. _problems.FindAll().Select(problem => $"{problem}")],
+            Problems = [.. problems.Select(problem => $"{problem}")],
         };
     }
 
@@ -148,13 +161,13 @@ public sealed class MqttListener : IMqttClientAdministration, IAsyncDisposable
     /// <inheritdoc/>
     public async Task<MqttClientResult> DisconnectClientAsync(
         string id, string? user = null, CancellationToken cancellationToken = default) =>
-        await new ClientActions(_parts, Clients).DisconnectAsync(id, user, cancellationToken)
+        await _parts.CreateActions(Clients).DisconnectAsync(id, user, cancellationToken)
             .ConfigureAwait(false);
 
     /// <inheritdoc/>
     public async Task<MqttClientResult> DeleteSessionAsync(
         string id, string? user = null, CancellationToken cancellationToken = default) =>
-        await new ClientActions(_parts, Clients).DeleteSessionAsync(id, user, cancellationToken)
+        await _parts.CreateActions(Clients).DeleteSessionAsync(id, user, cancellationToken)
             .ConfigureAwait(false);
 
     /// <summary>Disconnects all clients, saves their sessions and publishes their wills.</summary>
@@ -186,14 +199,13 @@ public sealed class MqttListener : IMqttClientAdministration, IAsyncDisposable
 
     private async Task ServeAsync(ClientLink link)
     {
-        using var connection = new ClientConnection(_parts, link);
+        using var connection = _parts.CreateConnection(link);
         await connection.RunAsync().ConfigureAwait(false);
     }
 
     private async Task StopAsync()
     {
-        _parts.Context.Node.RemoveMqttListener(this);
-        _parts.Context.Reports.NoteStopping();
+        MqttHooks.Of(_parts.Context.Node).RemoveListener(this);
         _meter.Dispose();
 
         // The queues are saved first, because the node may not wait for slow connections to end.
@@ -214,5 +226,6 @@ public sealed class MqttListener : IMqttClientAdministration, IAsyncDisposable
         // A session that could not be saved during the stop must still be logged.
         _problemSource.Refresh();
         _problemSource.Dispose();
+        _parts.Jobs.Dispose();
     }
 }

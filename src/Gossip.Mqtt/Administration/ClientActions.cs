@@ -1,10 +1,12 @@
 using Gossip.Actors;
-using Gossip.Mqtt.Connections;
+using Gossip.Mqtt.Context;
 using Gossip.Mqtt.Delivery;
 using Gossip.Mqtt.Peers;
 using Gossip.Mqtt.Sessions;
 using Gossip.Mqtt.Sessions.Handover;
+using Gossip.Mqtt.Storage;
 using Gossip.Mqtt.Telemetry;
+using Gossip.Mqtt.Upkeep;
 using Gossip.Mqtt.Wire;
 
 namespace Gossip.Mqtt.Administration;
@@ -14,7 +16,10 @@ namespace Gossip.Mqtt.Administration;
 /// An action takes the client id as a new connection does. The earlier connection has therefore
 /// stored everything before the action writes, and a client that reconnects waits for its end.
 /// </remarks>
-internal sealed class ClientActions(ListenerParts parts, ClientList clients)
+internal sealed class ClientActions(
+    ListenerContext context, WillPublisher wills, SessionStore records, ListenerRoster roster,
+    SessionHandover handover, PauseWatch pauses, SessionGate gate, SessionDirectory directory,
+    ClientList clients)
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(5);
 
@@ -57,7 +62,7 @@ internal sealed class ClientActions(ListenerParts parts, ClientList clients)
         MqttClientResult result;
         try
         {
-            var reach = await parts.Handover.WaitAsync(ticket, stop).ConfigureAwait(false);
+            var reach = await handover.WaitAsync(ticket, stop).ConfigureAwait(false);
             await WaitUntilCaughtUpAsync(stop).ConfigureAwait(false);
             after = await FindNewestAsync(before, stop).ConfigureAwait(false);
             if (!IsClosedByItsListener(before, after, ticket.Attempt))
@@ -75,16 +80,16 @@ internal sealed class ClientActions(ListenerParts parts, ClientList clients)
             if (deletesSession)
             {
                 after = await DeleteAsync(after, reach, stop).ConfigureAwait(false);
-                parts.Context.Reports.Logger.DeletedByOperator(client);
+                context.Reports.Logger.DeletedByOperator(client);
             }
             else if (wasConnected)
             {
-                parts.Context.Reports.Logger.DisconnectedByOperator(client);
+                context.Reports.Logger.DisconnectedByOperator(client);
             }
         }
         finally
         {
-            await parts.Handover.EndAsync(ticket).ConfigureAwait(false);
+            await handover.EndAsync(ticket).ConfigureAwait(false);
         }
 
         await WaitUntilListedAsync(after, stop).ConfigureAwait(false);
@@ -94,12 +99,11 @@ internal sealed class ClientActions(ListenerParts parts, ClientList clients)
     /// <summary>With outdated records, an action would undo what clients have done since.</summary>
     private async Task WaitUntilCaughtUpAsync(CancellationToken stop)
     {
-        var (_, options, time, _) = parts.Context;
+        var (_, options, time, _) = context;
         try
         {
-            await parts.Gate.Opened.WaitAsync(options.HandoverTimeout, time, stop)
-                .ConfigureAwait(false);
-            if (parts.Pauses.Check() is { } pause)
+            await gate.Opened.WaitAsync(options.HandoverTimeout, time, stop).ConfigureAwait(false);
+            if (pauses.Check() is { } pause)
             {
                 await pause.WaitAsync(stop).WaitAsync(PauseTimeout, time, stop)
                     .ConfigureAwait(false);
@@ -118,7 +122,7 @@ internal sealed class ClientActions(ListenerParts parts, ClientList clients)
     {
         try
         {
-            return await parts.Records.FindAsync(known.Client, stop).ConfigureAwait(false) ?? known;
+            return await records.FindAsync(known.Client, stop).ConfigureAwait(false) ?? known;
         }
         catch (MqttRefusalException e)
         {
@@ -131,13 +135,13 @@ internal sealed class ClientActions(ListenerParts parts, ClientList clients)
     private void ThrowIfUnreachable(SessionRecord record, string? node)
     {
         var holder = record.Listener;
-        if (record.DisconnectedAt is not null || holder == parts.Context.Id
-            || parts.Roster.FindConnected(holder).Contains(holder))
+        if (record.DisconnectedAt is not null || holder == context.Id
+            || roster.FindConnected(holder).Contains(holder))
         {
             return;
         }
 
-        var cause = record.IsOfOlderRelease || parts.Roster.RunsOlderRelease(node)
+        var cause = record.IsOfOlderRelease || roster.RunsOlderRelease(node)
             ? "runs release 0.3.0 and cannot be asked to close a connection. Upgrade that node."
             : "is unreachable or has restarted. Try again when the node is back, or when the "
                 + "client counts as absent after mqtt.node-timeout.";
@@ -150,11 +154,11 @@ internal sealed class ClientActions(ListenerParts parts, ClientList clients)
     private SessionHandover.Ticket TakeClientId(SessionRecord record)
     {
         // It is closed from the start, so that a later connection need not wait for its input.
-        var control = new ConnectionControl(parts.Context, record.Client);
+        var control = new ConnectionControl(context, record.Client);
         control.Close(Reason.AdministrativeAction);
         try
         {
-            return parts.Handover.Begin(record.Client, control, record, isByOperator: true);
+            return handover.Begin(record.Client, control, record, isByOperator: true);
         }
         catch (MqttRefusalException e)
         {
@@ -167,10 +171,10 @@ internal sealed class ClientActions(ListenerParts parts, ClientList clients)
     {
         if (SessionRules.EndsWillDelay(record, resumed: null))
         {
-            await parts.Wills.PublishAsync(record, wasPaused: false, stop).ConfigureAwait(false);
+            await wills.PublishAsync(record, wasPaused: false, stop).ConfigureAwait(false);
         }
 
-        return await parts.Records.DeleteSessionAsync(record, reach == Reach.Complete, stop)
+        return await records.DeleteSessionAsync(record, reach == Reach.Complete, stop)
             .ConfigureAwait(false);
     }
 
@@ -178,7 +182,7 @@ internal sealed class ClientActions(ListenerParts parts, ClientList clients)
     /// </summary>
     private async Task WaitUntilListedAsync(SessionRecord record, CancellationToken stop)
     {
-        var (_, options, time, _) = parts.Context;
+        var (_, options, time, _) = context;
         var start = time.GetTimestamp();
         while (IsDirectoryBehind() && time.GetElapsedTime(start) < options.HandoverTimeout)
         {
@@ -186,8 +190,8 @@ internal sealed class ClientActions(ListenerParts parts, ClientList clients)
         }
 
         // The directory may not even have the first record of a client that has just connected.
-        bool IsDirectoryBehind() => parts.Directory.Find(record.Client) is { } listed
+        bool IsDirectoryBehind() => directory.Find(record.Client) is { } listed
             ? listed.Version < record.Version
-            : record.IsOpen || record.CanResumeAt(parts.Context.ExpiredBy);
+            : record.IsOpen || record.CanResumeAt(context.ExpiredBy);
     }
 }

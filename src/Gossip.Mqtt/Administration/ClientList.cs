@@ -1,13 +1,16 @@
 using Gossip.Actors;
-using Gossip.Mqtt.Connections;
+using Gossip.Mqtt.Context;
 using Gossip.Mqtt.Delivery;
 using Gossip.Mqtt.Sessions;
 using Gossip.Mqtt.Topics;
+using Gossip.Mqtt.Upkeep;
 
 namespace Gossip.Mqtt.Administration;
 
 /// <summary>Finds clients among the records of all nodes and the connections of this one.</summary>
-internal sealed class ClientList(ListenerParts parts)
+internal sealed class ClientList(
+    ListenerContext context, SessionDirectory directory, ClientRegistry registry,
+    Func<ClientView> createView)
 {
     /// <summary>Thousands of users can have the same client id.</summary>
     private const int NamedUsersMax = 20;
@@ -20,7 +23,7 @@ internal sealed class ClientList(ListenerParts parts)
     public MqttClientPage List(MqttClientQuery query)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(query.Limit, 1);
-        var view = new ClientView(parts);
+        var view = createView();
         var matching = FindAll().Where(client => Matches(client, query, view)).ToList();
         var after = query.After is { Length: > 0 } text ? ClientKey.Parse(text) : null;
         var rest = after is null
@@ -33,14 +36,14 @@ internal sealed class ClientList(ListenerParts parts)
     }
 
     public MqttClientInfo Describe(string id, string? user) =>
-        new ClientView(parts).Describe(Find(id, user), withSubscriptions: true);
+        createView().Describe(Find(id, user), withSubscriptions: true);
 
     /// <exception cref="GossipException">mqtt-client-unknown, mqtt-client-ambiguous.</exception>
     public KnownClient Find(string id, string? user)
     {
         ArgumentNullException.ThrowIfNull(id);
         IEnumerable<ClientKey> keys = user is null
-            ? parts.Clients.FindKeys(id).Union(parts.Directory.FindKeys(id))
+            ? registry.FindKeys(id).Union(directory.FindKeys(id))
             : [new(user, id)];
         var found = keys.SelectMany(FindOne).ToList();
         var ofUser = user is null ? "" : $" and the user '{user}'";
@@ -77,11 +80,11 @@ internal sealed class ClientList(ListenerParts parts)
     }
 
     private IEnumerable<KnownClient> FindAll() =>
-        Combine(parts.Clients.ListSessions(), parts.Directory.Records);
+        Combine(registry.ListSessions(), directory.Records);
 
     private IEnumerable<KnownClient> FindOne(ClientKey key) => Combine(
-        parts.Clients.Find(key)?.Session is { } session ? [session] : [],
-        parts.Directory.Find(key) is { } record ? [record] : []);
+        registry.Find(key)?.Session is { } session ? [session] : [],
+        directory.Find(key) is { } record ? [record] : []);
 
     /// <summary>A connection at this listener is more current than any record of it.</summary>
     private IEnumerable<KnownClient> Combine(
@@ -90,7 +93,7 @@ internal sealed class ClientList(ListenerParts parts)
         var own = sessions
             .Where(session => session.IsAccepted && session.Control.CloseReason is null)
             .ToDictionary(session => session.Record.Client);
-        var now = parts.Context.ExpiredBy;
+        var now = context.ExpiredBy;
         var others = records
             .Where(record => record.DisconnectedAt is null || record.CanResumeAt(now))
             .Where(record => !own.ContainsKey(record.Client));

@@ -1,6 +1,9 @@
 using Gossip.Actors;
-using Gossip.Mqtt.Connections;
+using Gossip.Mqtt.Context;
+using Gossip.Mqtt.Delivery;
+using Gossip.Mqtt.Peers;
 using Gossip.Mqtt.Sessions;
+using Gossip.Mqtt.Upkeep;
 
 namespace Gossip.Mqtt.Administration;
 
@@ -8,18 +11,19 @@ namespace Gossip.Mqtt.Administration;
 /// Describes clients for operators. It remembers which nodes are reachable, so use an instance for
 /// one call only.
 /// </summary>
-internal sealed class ClientView(ListenerParts parts)
+internal sealed class ClientView(
+    ListenerContext context, OfflineQueues queues, ListenerRoster roster, ListenerSilence silence)
 {
     /// <summary>The connection to a node that hangs can stay open for longer than this.</summary>
     private const int MissedHeartbeatsMax = 3;
 
     private readonly Dictionary<long, bool> _isReachable = [];
 
-    private string Self => field ??= parts.Context.Node.Did.ToString();
+    private string Self => field ??= context.Node.Did.ToString();
 
-    private ILookup<string?, string?> NodeNames => field ??= parts.Context.Node.Peers()
+    private ILookup<string?, string?> NodeNames => field ??= context.Node.Peers()
         .Select(peer => (peer.Did, peer.Name))
-        .Append((Did: Self, parts.Context.Node.Status().Name))
+        .Append((Did: Self, context.Node.Status().Name))
         .Where(node => node.Did is not null && node.Name is not null)
         .ToLookup(node => node.Did, node => node.Name);
 
@@ -79,7 +83,7 @@ internal sealed class ClientView(ListenerParts parts)
         return state switch
         {
             MqttClientState.Connected => client.Record.Details?.Waiting,
-            MqttClientState.Absent => parts.Queues.CountWaiting(client.Record),
+            MqttClientState.Absent => queues.CountWaiting(client.Record),
             _ => null,
         };
     }
@@ -89,7 +93,7 @@ internal sealed class ClientView(ListenerParts parts)
         var listener = record.Listener;
         if (!_isReachable.TryGetValue(listener, out var isReachable))
         {
-            isReachable = listener == parts.Context.Id || (IsLinked(record) && !IsSilent(listener));
+            isReachable = listener == context.Id || (IsLinked(record) && !IsSilent(listener));
             _isReachable[listener] = isReachable;
         }
 
@@ -97,12 +101,12 @@ internal sealed class ClientView(ListenerParts parts)
     }
 
     private bool IsSilent(long listener) =>
-        parts.Silence.Of(listener) > MissedHeartbeatsMax * parts.Context.Options.HeartbeatInterval;
+        silence.Of(listener) > MissedHeartbeatsMax * context.Options.HeartbeatInterval;
 
     /// <summary>A listener of release 0.3.0 does not announce its run, so its node counts.
     /// </summary>
     private bool IsLinked(SessionRecord record) =>
-        parts.Roster.FindConnected(record.Listener).Contains(record.Listener)
-        || (parts.Roster.RunsOlderRelease(record.Author) && parts.Context.Node
-            .ConnectedPeersOf(parts.Context.Options.ClientsTopic).Contains(record.Author));
+        roster.FindConnected(record.Listener).Contains(record.Listener)
+        || (roster.RunsOlderRelease(record.Author) && context.Node
+            .ConnectedPeersOf(context.Options.ClientsTopic).Contains(record.Author));
 }

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Gossip.Actors;
+using Gossip.Mqtt.Context;
 using Gossip.Mqtt.Delivery;
 using Gossip.Mqtt.Messages;
 using Gossip.Mqtt.Sessions;
@@ -14,13 +15,15 @@ namespace Gossip.Mqtt.Connections;
 /// crossed an older value on its way to the bridge, it is sent back. The session's lock guards all
 /// state.
 /// </remarks>
-internal sealed class BridgeReturn(ListenerParts parts, ActiveSession session, BridgeReplay replay)
+internal sealed class BridgeReturn(
+    ListenerContext context, ListenerTopic topic, MessageStore messages, LiveReader live,
+    ExchangeStore exchanges, ActiveSession session, BridgeReplay replay)
 {
     /// <summary>The headers of a value that is sent back, which No Local must not stop.</summary>
     private static readonly ImmutableDictionary<string, string> WithoutPublisher =
         ImmutableDictionary<string, string>.Empty.Add(MqttHeaders.Qos, "1");
 
-    private readonly long _start = parts.Context.Time.GetTimestamp();
+    private readonly long _start = context.Time.GetTimestamp();
     private readonly BridgeProgress _progress = new(session.Terms.KeepAlive);
 
     /// <summary>The names of the values that were sent during the replay.</summary>
@@ -38,7 +41,7 @@ internal sealed class BridgeReturn(ListenerParts parts, ActiveSession session, B
 
     private bool IsReplayStored => replay.IsOver && _storing.Count == 0;
 
-    private TimeSpan Now => parts.Context.Time.GetElapsedTime(_start);
+    private TimeSpan Now => context.Time.GetElapsedTime(_start);
 
     /// <summary>Follows the time until the connection closes. It never fails.</summary>
     public async Task RunAsync()
@@ -46,7 +49,7 @@ internal sealed class BridgeReturn(ListenerParts parts, ActiveSession session, B
         var closing = session.Control.Closing;
         while (true)
         {
-            await Task.Delay(parts.Context.Options.BridgeInterval, parts.Context.Time, closing)
+            await Task.Delay(context.Options.BridgeInterval, context.Time, closing)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (closing.IsCancellationRequested)
             {
@@ -137,7 +140,7 @@ internal sealed class BridgeReturn(ListenerParts parts, ActiveSession session, B
     /// <summary>Updates what the session's next record says that the bridge has received.</summary>
     public void AdvanceCursor()
     {
-        var live = parts.Live.Place;
+        var place = live.Place;
         using var scope = session.Gate.EnterScope();
         var state = session.State;
         if (state.IsClosed || session.Control.WaitingSince is not null)
@@ -147,7 +150,8 @@ internal sealed class BridgeReturn(ListenerParts parts, ActiveSession session, B
 
         var owesValues = !replay.IsComplete || _storing.Count > 0 || _doubted.Count > 0
             || _isCorrecting || state.OwesValues;
-        _progress.Advance(owesValues ? null : state.Progress(live), Now - session.Control.Silence);
+        var progress = owesValues ? null : state.Progress(place);
+        _progress.Advance(progress, Now - session.Control.Silence);
         session.BridgeCursor = _progress.Received?.Cursor ?? session.BridgeCursor;
     }
 
@@ -192,7 +196,7 @@ internal sealed class BridgeReturn(ListenerParts parts, ActiveSession session, B
 
     private async Task ProtectValueAsync(PendingWrite copy, CancellationToken stop)
     {
-        var (values, name) = (parts.Topic.Values, copy.Message.Name);
+        var (values, name) = (topic.Values, copy.Message.Name);
         var winner = await values.GetWinningWriteAsync(name, stop).ConfigureAwait(false);
         if (winner is null || IsOwn(winner.Headers))
         {
@@ -219,7 +223,7 @@ internal sealed class BridgeReturn(ListenerParts parts, ActiveSession session, B
 
     private async Task<bool> WasReceivedAsync(WinningWrite write, CancellationToken stop)
     {
-        _received ??= parts.Exchanges.TryResolveAsync(session.Record.BridgeCursor, stop);
+        _received ??= exchanges.TryResolveAsync(session.Record.BridgeCursor, stop);
         var received = await _received.ConfigureAwait(false);
         return received?.Covers(new Message<byte[]>([]) { Slot = write.Slot }) == true;
     }
@@ -241,15 +245,14 @@ internal sealed class BridgeReturn(ListenerParts parts, ActiveSession session, B
     private async Task<Publication?> FindCorrectionAsync(
         string name, bool hasLost, CancellationToken stop)
     {
-        var winner =
-            await parts.Topic.Values.GetWinningWriteAsync(name, stop).ConfigureAwait(false);
+        var winner = await topic.Values.GetWinningWriteAsync(name, stop).ConfigureAwait(false);
         var isOwn = winner is not null && IsOwn(winner.Headers);
         if (!isOwn && !hasLost)
         {
             return null;
         }
 
-        var value = (await parts.Messages.ReadCurrentAsync([name], stop).ConfigureAwait(false))[0];
+        var value = (await messages.ReadCurrentAsync([name], stop).ConfigureAwait(false))[0];
         return isOwn ? new(name, value.Payload, WithoutPublisher) { IsRetained = true } : value;
     }
 

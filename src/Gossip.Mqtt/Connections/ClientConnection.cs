@@ -1,5 +1,7 @@
 using Gossip.Mqtt.Access;
+using Gossip.Mqtt.Context;
 using Gossip.Mqtt.Delivery;
+using Gossip.Mqtt.Peers;
 using Gossip.Mqtt.Sessions;
 using Gossip.Mqtt.Telemetry;
 using Gossip.Mqtt.Topics;
@@ -10,7 +12,9 @@ using MQTTnet.Packets;
 namespace Gossip.Mqtt.Connections;
 
 /// <summary>The life of one connection. Whatever fails in it ends only this connection.</summary>
-internal sealed class ClientConnection(ListenerParts parts, ClientLink link) : IDisposable
+internal sealed class ClientConnection(
+    ListenerContext context, AccessControl access, SessionHandover handover,
+    IConnectionFactory factory, ClientLink link) : IDisposable
 {
     /// <summary>
     /// How long a closing connection waits for its last messages to be stored and its last packets
@@ -22,15 +26,13 @@ internal sealed class ClientConnection(ListenerParts parts, ClientLink link) : I
     /// </summary>
     private static readonly TimeSpan Linger = TimeSpan.FromSeconds(1);
 
-    private readonly ConnectionControl _control =
-        new(parts.Context, link.RemoteEndPoint, link.Arrivals);
+    private readonly ConnectionControl _control = new(context, link.RemoteEndPoint, link.Arrivals);
 
-    private readonly Admission _admission = parts.Access.Begin(link);
+    private readonly Admission _admission = access.Begin(link);
 
-    private readonly PacketReader _reader = new(parts.Context.Options.MaxPacketBytes);
+    private readonly PacketReader _reader = new(context.Options.MaxPacketBytes);
 
-    private readonly CancellationTokenSource _abort =
-        new(Timeout.InfiniteTimeSpan, parts.Context.Time);
+    private readonly CancellationTokenSource _abort = new(Timeout.InfiniteTimeSpan, context.Time);
 
     /// <summary>Null until the client has been accepted.</summary>
     private Task? _sending;
@@ -41,8 +43,8 @@ internal sealed class ClientConnection(ListenerParts parts, ClientLink link) : I
     {
         try
         {
-            var (terms, revoked) = await Handshake
-                .RunAsync(link, _reader, _admission, parts.Context.Options, NoteId)
+            var (terms, revoked) = await ConnectHandshake
+                .RunAsync(link, _reader, _admission, context.Options, NoteId)
                 .ConfigureAwait(false);
             NameInLog(terms.Client);
             using var revocation = revoked.Register(Revoke);
@@ -83,13 +85,13 @@ internal sealed class ClientConnection(ListenerParts parts, ClientLink link) : I
 
     private async Task RunSessionAsync(ConnectionTerms terms)
     {
-        parts.Context.Reports.Input.Add(packets: 1, terms.ConnectBytes);
-        var screen = new ConnectScreen(parts, _control, link.Input);
+        context.Reports.Input.Add(packets: 1, terms.ConnectBytes);
+        var screen = factory.CreateScreen(_control, link.Input);
         var stored = await screen.AdmitAsync(terms, link.Dismissed).ConfigureAwait(false);
         _control.Closing.ThrowIfCancellationRequested();
-        var ticket = parts.Handover.Begin(terms.Client, _control, stored);
+        var ticket = handover.Begin(terms.Client, _control, stored);
         _claim = ticket.Claim;
-        var lifecycle = new SessionLifecycle(parts, ticket);
+        var lifecycle = factory.CreateLifecycle(ticket);
         var expiry = terms.Expiry;
         try
         {
@@ -111,7 +113,7 @@ internal sealed class ClientConnection(ListenerParts parts, ClientLink link) : I
     private async Task OpenAsync(
         SessionLifecycle lifecycle, ConnectionTerms terms, ConnectScreen screen)
     {
-        var (_, options, time, reports) = parts.Context;
+        var (_, options, time, reports) = context;
         using var late = new CancellationTokenSource(options.ConnectTimeout, time);
         using var stop =
             CancellationTokenSource.CreateLinkedTokenSource(_control.Closing, late.Token);
@@ -135,12 +137,12 @@ internal sealed class ClientConnection(ListenerParts parts, ClientLink link) : I
     private async Task<TimeSpan> ExchangePacketsAsync(
         ActiveSession session, SessionLifecycle lifecycle)
     {
-        var sender = new PacketSender(parts, session, link.Output);
+        var sender = factory.CreateSender(session, link.Output);
         var recover = lifecycle.RecoverIfPausedAsync;
-        var publishes = new PublishBatcher(parts, session, sender, recover, _abort.Token);
-        var input = new PacketInput(parts.Context, _control, link.Input, _reader, recover);
-        var receiver =
-            new PacketReceiver(session, input, sender, publishes, new(parts, session, sender));
+        var publishes = factory.CreateBatcher(session, sender, recover, _abort.Token);
+        var input = new PacketInput(context, _control, link.Input, _reader, recover);
+        var subscriptions = factory.CreateSubscriptionChanges(session, sender);
+        var receiver = new PacketReceiver(session, input, sender, publishes, subscriptions);
         _control.NoteActivity();
         session.IsAccepted = true;
         _sending = sender.RunAsync(_abort.Token);
@@ -154,7 +156,7 @@ internal sealed class ClientConnection(ListenerParts parts, ClientLink link) : I
             _control.Fail(e);
         }
 
-        parts.Context.Reports.ReportDisconnect(
+        context.Reports.ReportDisconnect(
             _control.Client, _control.CloseReason!.Value, receiver.HasDisconnected);
 #pragma warning disable RS0030 // The source was created with the node's clock.
         _abort.CancelAfter(CloseTimeout);
@@ -187,6 +189,6 @@ internal sealed class ClientConnection(ListenerParts parts, ClientLink link) : I
     private void Write(MqttPacket packet)
     {
         var bytes = Codec.Write(link.Output, packet, _reader.IsVersion5);
-        parts.Context.Reports.Output.Add(packets: 1, bytes);
+        context.Reports.Output.Add(packets: 1, bytes);
     }
 }

@@ -1,20 +1,24 @@
 using System.IO.Pipelines;
+using Gossip.Mqtt.Context;
 using Gossip.Mqtt.Delivery;
+using Gossip.Mqtt.Peers;
 using Gossip.Mqtt.Sessions;
+using Gossip.Mqtt.Storage;
 using Gossip.Mqtt.Wire;
 
 namespace Gossip.Mqtt.Connections;
 
 /// <summary>Stops a CONNECT that would put an outdated state in place of a session.</summary>
 internal sealed class ConnectScreen(
-    ListenerParts parts, ConnectionControl control, PipeReader input)
+    ListenerContext context, SessionStore records, PauseWatch pauses, SessionGate gate,
+    ConnectionControl control, PipeReader input)
 {
     /// <summary>A client that has closed after waiting this long has given up.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
 
-    private readonly long _arrivedAt = parts.Context.Time.GetTimestamp();
+    private readonly long _arrivedAt = context.Time.GetTimestamp();
 
-    private bool HasWaited => parts.Context.Time.GetElapsedTime(_arrivedAt) >= Patience;
+    private bool HasWaited => context.Time.GetElapsedTime(_arrivedAt) >= Patience;
 
     /// <summary>Waits until the node may act on sessions, and returns the client's record.
     /// </summary>
@@ -33,14 +37,14 @@ internal sealed class ConnectScreen(
     /// <exception cref="MqttRefusalException">The client has given up or has moved.</exception>
     public async Task<SessionRecord?> CheckAsync(ConnectionTerms terms, CancellationToken stop)
     {
-        var pause = parts.Pauses.CheckSince(_arrivedAt);
+        var pause = pauses.CheckSince(_arrivedAt);
         if (pause is not null)
         {
             await pause.WaitAsync(stop).ConfigureAwait(false);
             control.WaitingSince = control.HasClientLeft ? pause.Since : null;
         }
 
-        var stored = await parts.Records.FindAsync(terms.Client, stop).ConfigureAwait(false);
+        var stored = await records.FindAsync(terms.Client, stop).ConfigureAwait(false);
         var isAbandoned = await IsAbandonedAsync(stop).ConfigureAwait(false);
         RefuseIf(isAbandoned && HasWaited);
         RefuseIf(SessionRules.IsOutdated(
@@ -55,11 +59,11 @@ internal sealed class ConnectScreen(
     /// <summary>It ends early enough for the refusal to reach the client.</summary>
     private async Task WaitForSessionsAsync(CancellationToken stop)
     {
-        var (_, options, time, _) = parts.Context;
-        await parts.Gate.Opened.WaitAsync(options.ConnectTimeout / 4, time, stop)
+        var (_, options, time, _) = context;
+        await gate.Opened.WaitAsync(options.ConnectTimeout / 4, time, stop)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         MqttRefusalException.ThrowIf(
-            !parts.Gate.Opened.IsCompleted, Reason.ServerBusy,
+            !gate.Opened.IsCompleted, Reason.ServerBusy,
             "This node is new or restored, and has not caught up with its peers' sessions.");
     }
 

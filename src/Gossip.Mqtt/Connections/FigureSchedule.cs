@@ -1,3 +1,4 @@
+using Gossip.Mqtt.Context;
 using Gossip.Mqtt.Delivery;
 using Gossip.Mqtt.Messages;
 using Gossip.Mqtt.Sessions;
@@ -9,7 +10,8 @@ namespace Gossip.Mqtt.Connections;
 /// Tells a connection's sender when values under $SYS are due. It has a timer only while the client
 /// subscribes to them.
 /// </summary>
-internal sealed class FigureSchedule(ListenerParts parts, ActiveSession session)
+internal sealed class FigureSchedule(
+    ListenerContext context, FigureSource figures, ActiveSession session)
 {
     private FigureFeed? _feed;
 
@@ -40,7 +42,7 @@ internal sealed class FigureSchedule(ListenerParts parts, ActiveSession session)
     /// <summary>Returns the present values if any are due. Call it without the session's lock.
     /// </summary>
     public Publication[]? ReadIfDue() =>
-        session.State.Subscriptions.HasSystemFilters && IsDue() ? parts.Figures.Read() : null;
+        session.State.Subscriptions.HasSystemFilters && IsDue() ? figures.Read() : null;
 
     /// <summary>
     /// Returns the messages to send now, and begins the next interval if the last one has ended.
@@ -57,7 +59,7 @@ internal sealed class FigureSchedule(ListenerParts parts, ActiveSession session)
         // A first subscription begins with the present values, also if it does not want them.
         var changes = Feed.UpdateKnownValues(values);
         messages.AddRange(_interval is null ? [] : changes);
-        _interval = session.WakeAfterAsync(parts.Context.Options.FigureInterval);
+        _interval = session.WakeAfterAsync(context.Options.FigureInterval);
         return messages;
     }
 

@@ -1,11 +1,16 @@
 using System.Text;
+using Gossip.Mqtt.Context;
+using Gossip.Mqtt.Delivery;
 using Gossip.Mqtt.Messages;
 using Gossip.Mqtt.Topics;
+using Gossip.Mqtt.Upkeep;
 
 namespace Gossip.Mqtt.Connections;
 
 /// <summary>Collects the values under $SYS when a subscriber needs them. Thread-safe.</summary>
-internal sealed class FigureSource(ListenerParts parts, Func<int> countRetained)
+internal sealed class FigureSource(
+    ListenerContext context, ClientRegistry clients, LiveReader live, SessionDirectory directory,
+    Func<int> countRetained)
 {
     /// <summary>Counting the sessions takes a while, so all subscribers share a result this long.
     /// </summary>
@@ -14,14 +19,14 @@ internal sealed class FigureSource(ListenerParts parts, Func<int> countRetained)
     private static readonly Dictionary<string, string> Headers = new() { [MqttHeaders.Qos] = "0" };
 
     private readonly Lock _gate = new();
-    private readonly long _startedAt = parts.Context.Time.GetTimestamp();
+    private readonly long _startedAt = context.Time.GetTimestamp();
     private Publication[]? _values;
     private long _collectedAt;
 
     public Publication[] Read()
     {
         using var scope = _gate.EnterScope();
-        var time = parts.Context.Time;
+        var time = context.Time;
         if (_values is null || time.GetElapsedTime(_collectedAt) >= AgeMax)
         {
             _collectedAt = time.GetTimestamp();
@@ -36,17 +41,17 @@ internal sealed class FigureSource(ListenerParts parts, Func<int> countRetained)
 
     private BrokerFigures Collect()
     {
-        var (_, _, time, reports) = parts.Context;
+        var (_, _, time, reports) = context;
         return new()
         {
             Version = typeof(FigureSource).Assembly.GetName().Version!.ToString(3),
             Uptime = time.GetElapsedTime(_startedAt),
-            Connected = parts.Clients.Count,
-            Disconnected = parts.Directory.Resumable.Count(
+            Connected = clients.Count,
+            Disconnected = directory.Resumable.Count(
                 record => record.DisconnectedAt is not null
-                    && parts.Clients.Find(record.Client) is null),
-            MostConnected = parts.Clients.HighestCount,
-            Subscriptions = parts.Live.Subscriptions,
+                    && clients.Find(record.Client) is null),
+            MostConnected = clients.HighestCount,
+            Subscriptions = live.Subscriptions,
             Retained = countRetained(),
             Received = (reports.Input.Packets, reports.Received.Value, reports.Input.Bytes),
             Sent = (reports.Output.Packets, reports.Sent.Value, reports.Output.Bytes),

@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.IO.Pipelines;
+using Gossip.Mqtt.Context;
 using Gossip.Mqtt.Delivery;
-using Gossip.Mqtt.Storage;
 using Gossip.Mqtt.Wire;
 using MQTTnet.Packets;
 using static Gossip.Mqtt.Delivery.ConnectionControl;

@@ -1,8 +1,10 @@
 using System.Buffers;
 using System.IO.Pipelines;
+using Gossip.Mqtt.Context;
 using Gossip.Mqtt.Delivery;
 using Gossip.Mqtt.Messages;
 using Gossip.Mqtt.Sessions;
+using Gossip.Mqtt.Storage;
 using Gossip.Mqtt.Wire;
 using MQTTnet.Packets;
 
@@ -12,7 +14,9 @@ namespace Gossip.Mqtt.Connections;
 /// Writes to one client. All that is ready goes into one write, and only this task waits if the
 /// client does not read.
 /// </summary>
-internal sealed class PacketSender(ListenerParts parts, ActiveSession session, PipeWriter output)
+internal sealed class PacketSender(
+    ListenerContext context, CatchUpScheduler catchUp, MessageStore store, ActiveSession session,
+    FigureSchedule schedule, BridgeReturn? bridge, PipeWriter output)
 {
     private const int WriteBytesMax = 64 * 1024;
 
@@ -26,11 +30,10 @@ internal sealed class PacketSender(ListenerParts parts, ActiveSession session, P
     private Task _alarm = Task.CompletedTask;
     private int _replyCount;
 
-    public FigureSchedule Figures { get; } = new(parts, session);
+    public FigureSchedule Figures => schedule;
 
     /// <summary>Null unless the client is a bridge.</summary>
-    public BridgeReturn? Bridge { get; } =
-        session.Replay is { } replay ? new(parts, session, replay) : null;
+    public BridgeReturn? Bridge => bridge;
 
     /// <summary>The retained messages to read now, or null. It needs the session's lock.</summary>
     public RetainedScan? PendingScan =>
@@ -79,7 +82,7 @@ internal sealed class PacketSender(ListenerParts parts, ActiveSession session, P
     /// <summary>Reads the next page of a scan, and queues it for the client.</summary>
     public async Task QueueRetainedAsync(RetainedScan scan, CancellationToken stop)
     {
-        var (page, last) = await parts.Messages.ReadRetainedAsync(scan, stop).ConfigureAwait(false);
+        var (page, last) = await store.ReadRetainedAsync(scan, stop).ConfigureAwait(false);
         lock (session.Gate)
         {
             var lacking = page.Where(value => session.Replay?.Includes(value) != true);
@@ -99,7 +102,7 @@ internal sealed class PacketSender(ListenerParts parts, ActiveSession session, P
         var (gap, scan) = Fill(Figures.ReadIfDue());
         if (gap is not null)
         {
-            parts.CatchUp.Request(session, gap);
+            catchUp.Request(session, gap);
         }
 
         if (output.UnflushedBytes > 0)
@@ -117,9 +120,9 @@ internal sealed class PacketSender(ListenerParts parts, ActiveSession session, P
     }
 
     /// <summary>Writes what is ready, and returns what has to be read from the store.</summary>
-    private (Bookmark? Gap, RetainedScan? Scan) Fill(Publication[]? figures)
+    private (TopicPlace? Gap, RetainedScan? Scan) Fill(Publication[]? figures)
     {
-        var now = parts.Context.ExpiredBy;
+        var now = context.ExpiredBy;
         var state = session.State;
         var start = output.UnflushedBytes;
         using var scope = session.Gate.EnterScope();
@@ -160,7 +163,7 @@ internal sealed class PacketSender(ListenerParts parts, ActiveSession session, P
     {
         if (output.UnflushedBytes > start)
         {
-            var reports = parts.Context.Reports;
+            var reports = context.Reports;
             reports.Sent.Add(messages);
             reports.Output.Add(messages + _replyCount, output.UnflushedBytes - start);
             _replyCount = 0;
@@ -202,7 +205,7 @@ internal sealed class PacketSender(ListenerParts parts, ActiveSession session, P
 
         // MQTT requires that the server goes on as if the message had been delivered.
         session.State.Finish(id);
-        parts.Context.Reports.ReportRefusal(
+        context.Reports.ReportRefusal(
             session.Terms.Client, Reason.PacketTooLarge,
             "A message was left out, because it exceeds the client's own maximum packet size.");
         return false;

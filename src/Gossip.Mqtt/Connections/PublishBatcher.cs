@@ -1,5 +1,7 @@
+using Gossip.Mqtt.Context;
 using Gossip.Mqtt.Delivery;
 using Gossip.Mqtt.Messages;
+using Gossip.Mqtt.Requests;
 using Gossip.Mqtt.Sessions;
 using Gossip.Mqtt.Storage;
 using Gossip.Mqtt.Telemetry;
@@ -15,8 +17,9 @@ namespace Gossip.Mqtt.Connections;
 /// the next contains all that has arrived meanwhile.
 /// </summary>
 internal sealed class PublishBatcher(
-    ListenerParts parts, ActiveSession session, PacketSender sender, Func<Task> recoverIfPaused,
-    CancellationToken abort)
+    ListenerContext context, PublishWriter writer, RequestsToClients toClients,
+    RequestsFromClients fromClients, ActiveSession session, PacketSender sender,
+    Func<Task> recoverIfPaused, CancellationToken abort)
 {
     /// <summary>About what fits into one entry. Beyond it, the socket is not read.</summary>
     private const int BatchBytesMax = 512 * 1024;
@@ -38,7 +41,7 @@ internal sealed class PublishBatcher(
         var answer = Replies.ToPublish(packet, reason);
         var write = (message is { IsRetained: true }
             ? message.From(session.Record.Connection)
-            : message)?.ToWrite(parts.Context.Options.PartitionBy);
+            : message)?.ToWrite(context.Options.PartitionBy);
         using var scope = session.Gate.EnterScope();
         var batch = _waiting ??= new();
         if (write is not null && TryBeginExchange(packet, message!))
@@ -105,7 +108,7 @@ internal sealed class PublishBatcher(
         var rules = session.Terms.Publishing;
         var message = rules.Read(packet, present);
         var isReply = ReplyNames.Includes(packet.Topic);
-        var isAwaited = isReply && parts.ToClients.TryTakeReply(session, packet);
+        var isAwaited = isReply && toClients.TryTakeReply(session, packet);
         if (rules.IsTooLarge(packet))
         {
             MqttRefusalException.ThrowIf(
@@ -127,7 +130,7 @@ internal sealed class PublishBatcher(
             return (null, Reason.NotAuthorized);
         }
 
-        return parts.FromClients.IsRequest(packet)
+        return fromClients.IsRequest(packet)
             ? (null, StartRequest(packet, message))
             : (message, Reason.Success);
     }
@@ -135,7 +138,7 @@ internal sealed class PublishBatcher(
     private Reason StartRequest(MqttPublishPacket packet, ClientMessage request)
     {
         var reason = TryBeginExchange(packet, request)
-            ? parts.FromClients.Start(session, packet, request)
+            ? fromClients.Start(session, packet, request)
             : Reason.Success;
         if (reason != Reason.Success)
         {
@@ -161,7 +164,7 @@ internal sealed class PublishBatcher(
     }
 
     private void ReportRefusal(Reason reason, string detail) =>
-        parts.Context.Reports.ReportRefusal(session.Control.Client, reason, detail);
+        context.Reports.ReportRefusal(session.Control.Client, reason, detail);
 
     /// <summary>Refuses a message for which there was no room.</summary>
     private void RefuseWrite(PendingWrite write)
@@ -237,11 +240,11 @@ internal sealed class PublishBatcher(
                     await bridge.ProtectValuesAsync(batch.Writes, abort).ConfigureAwait(false);
                 }
 
-                await parts.Writer.WriteAsync(batch.Writes, abort).ConfigureAwait(false);
+                await writer.WriteAsync(batch.Writes, abort).ConfigureAwait(false);
                 sender.Bridge?.NoteStored();
                 var refused = batch.Writes.FindAll(write => write.Refusal is not null);
                 refused.ForEach(RefuseWrite);
-                parts.Context.Reports.Received.Add(batch.Writes.Count - refused.Count);
+                context.Reports.Received.Add(batch.Writes.Count - refused.Count);
                 lock (session.Gate)
                 {
                     batch.Answers.ForEach(sender.Reply);

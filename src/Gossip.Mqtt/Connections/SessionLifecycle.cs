@@ -1,24 +1,27 @@
 using Gossip.Actors;
+using Gossip.Mqtt.Context;
 using Gossip.Mqtt.Delivery;
 using Gossip.Mqtt.Peers;
 using Gossip.Mqtt.Sessions;
 using Gossip.Mqtt.Sessions.Handover;
+using Gossip.Mqtt.Storage;
 using Gossip.Mqtt.Upkeep;
 using Gossip.Mqtt.Wire;
 using MQTTnet.Packets;
 
 namespace Gossip.Mqtt.Connections;
 
-/// <summary>Loads a connection's session at its beginning, and stores it at its end.</summary>
-internal sealed class SessionLifecycle(ListenerParts parts, SessionHandover.Ticket ticket)
+/// <summary>Opens a connection's session at its beginning, and stores it at its end.</summary>
+internal sealed class SessionLifecycle(
+    ListenerContext context, WillPublisher wills, SessionStore records, LiveReader live,
+    SharedSubscriptions shared, IrreversibleSteps steps, SessionHandover handover,
+    PauseWatch pauses, ExchangeStore exchanges, RecordQuota quota, SessionLoader loader,
+    SessionHandover.Ticket ticket)
 {
     /// <summary>A store that hangs must not keep a client id occupied.</summary>
     private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(30);
 
     private readonly ClientRegistry.Claim _claim = ticket.Claim;
-
-    /// <summary>It is read before the record, which can arrive while the answer changes.</summary>
-    private readonly bool _mayLackRecord = parts.Peers.MayLackListeners;
 
     /// <summary>The record that the connection continues, or null for a new session.</summary>
     private SessionRecord? _resumed;
@@ -32,30 +35,30 @@ internal sealed class SessionLifecycle(ListenerParts parts, SessionHandover.Tick
     public async Task<MqttPacket[]> OpenAsync(
         ConnectionTerms terms, ConnectScreen screen, CancellationToken stop)
     {
-        var reach = await parts.Handover.WaitAsync(ticket, stop).ConfigureAwait(false);
-        parts.Context.Reports.IncompleteHandovers.Add(reach == Reach.Complete ? 0 : 1);
+        var reach = await handover.WaitAsync(ticket, stop).ConfigureAwait(false);
+        context.Reports.IncompleteHandovers.Add(reach == Reach.Complete ? 0 : 1);
         var previous = await screen.CheckAsync(terms, stop).ConfigureAwait(false);
         MqttRefusalException.ThrowIf(
-            !parts.Quota.Admits(terms, previous), Reason.QuotaExceeded, RecordQuota.Refusal);
+            !quota.Admits(terms, previous), Reason.QuotaExceeded, RecordQuota.Refusal);
         _resumed = FindResumed(previous, terms);
         var replacesWill = previous?.Will is not null;
         if (SessionRules.EndsWillDelay(previous, _resumed))
         {
-            await parts.Wills.PublishAsync(previous!, wasPaused: false, stop).ConfigureAwait(false);
+            await wills.PublishAsync(previous!, wasPaused: false, stop).ConfigureAwait(false);
             replacesWill = false;
         }
 
-        var salvaged =
-            await parts.Records.FindSalvagedAsync(terms.Client, stop).ConfigureAwait(false);
+        var salvaged = await records.FindSalvagedAsync(terms.Client, stop).ConfigureAwait(false);
         if (_resumed is not null && salvaged is not null)
         {
-            _resumed = await MergeAsync(_resumed, salvaged, stop).ConfigureAwait(false);
+            _resumed = await loader.MergeAsync(_resumed, salvaged, stop).ConfigureAwait(false);
         }
 
-        var session = await CreateAsync(terms, previous, reach, stop).ConfigureAwait(false);
+        (var session, _toRelease) =
+            await loader.LoadAsync(terms, previous, _resumed, reach, stop).ConfigureAwait(false);
         session.MergedVersion = salvaged?.Version ?? 0;
         _claim.Session = session;
-        parts.Handover.Establish(ticket, session.Record.Connection);
+        handover.Establish(ticket, session.Record.Connection);
         try
         {
             return await AcceptAsync(session, previous, salvaged, stop).ConfigureAwait(false);
@@ -71,12 +74,12 @@ internal sealed class SessionLifecycle(ListenerParts parts, SessionHandover.Tick
     /// <summary>Waits until the node has caught up after a pause, and dates the client's input.
     /// </summary>
     public Task RecoverIfPausedAsync() =>
-        parts.Pauses.Check() is { } pause ? RecoverAsync(pause) : Task.CompletedTask;
+        pauses.Check() is { } pause ? RecoverAsync(pause) : Task.CompletedTask;
 
     /// <summary>Saves the session, publishes a will that is due, and frees the client id.</summary>
     public async Task CloseAsync(TimeSpan expiry)
     {
-        using var timeout = new CancellationTokenSource(CloseTimeout, parts.Context.Time);
+        using var timeout = new CancellationTokenSource(CloseTimeout, context.Time);
         try
         {
             if (_claim.Session is { } session)
@@ -88,11 +91,11 @@ internal sealed class SessionLifecycle(ListenerParts parts, SessionHandover.Tick
             when (e is GossipException or OperationCanceledException or MqttRefusalException)
         {
             // The record stays open, so this node or another one settles it later.
-            parts.Context.Reports.ReportUnsavedSession(e);
+            context.Reports.ReportFailure("end a session", e);
         }
         finally
         {
-            await parts.Handover.EndAsync(ticket).ConfigureAwait(false);
+            await handover.EndAsync(ticket).ConfigureAwait(false);
         }
     }
 
@@ -103,7 +106,7 @@ internal sealed class SessionLifecycle(ListenerParts parts, SessionHandover.Tick
     /// </summary>
     private SessionRecord? FindResumed(SessionRecord? previous, ConnectionTerms terms) =>
         !terms.IsCleanStart && previous is { IsPersistent: true }
-        && (previous.CanResumeAt(parts.Context.ExpiredBy) || !parts.Steps.AreAllowedByClock())
+        && (previous.CanResumeAt(context.ExpiredBy) || !steps.AreAllowedByClock())
             ? previous
             : null;
 
@@ -115,7 +118,7 @@ internal sealed class SessionLifecycle(ListenerParts parts, SessionHandover.Tick
     private bool MayPublishWill() =>
         _claim.Control is { IsTakenOver: true } or { WaitingSince: not null }
             or { CloseReason: Reason.ServerShuttingDown }
-        || parts.Steps.AreAllowed();
+        || steps.AreAllowed();
 
     /// <summary>A connection that is closing waits too, because it still has input to store.
     /// </summary>
@@ -130,104 +133,23 @@ internal sealed class SessionLifecycle(ListenerParts parts, SessionHandover.Tick
         }
     }
 
-    private async Task<SessionRecord> MergeAsync(
-        SessionRecord resumed, SessionRecord salvaged, CancellationToken stop)
-    {
-        var awaitsOthers = parts.Roster.Serving.Count > 1 || parts.Peers.Check();
-        var (merged, cursors) = SessionFork.Merge(resumed, salvaged, awaitsOthers);
-        var empty = resumed with { Subscriptions = [], Exchanges = null };
-        if (merged.Subscriptions.Length > resumed.Subscriptions.Length
-            && !new RecordRoom(parts.Context.Node.PayloadLimit, empty).Fits(merged.Subscriptions))
-        {
-            parts.Context.Reports.ReportRefusal(
-                resumed.Client, Reason.QuotaExceeded,
-                "Its subscriptions at a node that was unreachable do not fit into its record.");
-            return resumed;
-        }
-
-        var cursor = await (cursors switch
-        {
-            SessionFork.CursorMerge.Union =>
-                parts.Exchanges.UniteAsync(merged.Cursor, salvaged.Cursor, stop),
-            SessionFork.CursorMerge.Intersection =>
-                parts.Exchanges.IntersectAsync(merged.Cursor, salvaged.Cursor, stop),
-            _ => Task.FromResult(merged.Cursor),
-        }).ConfigureAwait(false);
-        return merged with { Cursor = cursor };
-    }
-
-    private async Task<ActiveSession> CreateAsync(
-        ConnectionTerms terms, SessionRecord? previous, Reach reach, CancellationToken stop)
-    {
-        var context = parts.Context;
-        var resumed = _resumed;
-        var connection =
-            SessionRecord.NextConnection(previous, _claim.Control.WaitingSince ?? context.Now);
-        var own = new SessionRecord(terms.Client, context.Id, connection)
-        {
-            Expiry = terms.Expiry,
-            Will = terms.Will,
-            WillDelay = terms.WillDelay,
-            Details = new(_claim.Control.Address, terms.ProtocolLevel, terms.KeepAlive),
-
-            // A bridge keeps its retained messages even if it begins a new session.
-            BridgeCursor = terms.IsBridge ? previous?.BridgeCursor : null,
-        };
-        var kept =
-            await parts.Messages.ResumeSubscriptionsAsync(resumed, stop).ConfigureAwait(false);
-        var subscriptions = new SubscriptionList(terms.Client, kept)
-        {
-            HasUsedQos2 = resumed?.HasUsedQos2 == true,
-            IsPersistent = own.IsPersistent,
-            BridgeConnection = terms.IsBridge ? connection : null,
-        };
-        var (start, missed) = subscriptions.WantsStored
-            ? await parts.Queues.FindStartAsync(resumed!, stop).ConfigureAwait(false)
-            : (parts.Live.Place, 0);
-        var others = parts.Roster.Serving;
-        var isFork = !terms.IsCleanStart && (reach != Reach.Complete || _mayLackRecord);
-        var record = SessionRules.Open(own, previous, resumed, isFork, reach, others);
-        var unfinished = await parts.Exchanges
-            .TryLoadAsync(record.Exchanges!, start, terms.Reading, stop).ConfigureAwait(false);
-        if (unfinished is null)
-        {
-            record = record with { Exchanges = PacketIds.GiveUpOutbound(record, others) };
-            unfinished = await parts.Exchanges
-                .TryLoadAsync(record.Exchanges, start, terms.Reading, stop).ConfigureAwait(false);
-        }
-
-        var state = new Session(subscriptions, terms.Reading, start)
-        {
-            // A record that was salvaged for the previous connection may still be on its way.
-            KeepsStarts = isFork || resumed?.Fork is not null,
-        };
-        var keepsOutbound = !record.Exchanges!.Outbound.IsEmpty;
-        var names = (keepsOutbound ? resumed : resumed?.WithoutOutbound())?.Corrections ?? [];
-        state.AddCorrections(
-            await parts.Messages.ReadCurrentAsync(names, stop).ConfigureAwait(false));
-        _toRelease = state.Open(terms.ReceiveMaximum, unfinished);
-        var session = new ActiveSession(context, _claim.Control, terms, state, record);
-        session.ReportMissed(missed);
-        return session;
-    }
-
     private async Task<MqttPacket[]> AcceptAsync(
         ActiveSession session, SessionRecord? previous, SessionRecord? salvaged,
         CancellationToken stop)
     {
         var terms = session.Terms;
-        var record = session.NextRecord(parts.Live.Place);
+        var record = session.NextRecord(live.Place);
 
         // A clean start also discards the records that nodes are still salvaging.
         var mayHaveLosers = salvaged is not null || previous?.Fork is not null;
         var discarded = terms.IsCleanStart && mayHaveLosers ? record : salvaged;
-        await parts.Records.SaveForAnswerAsync(record, discarded, stop).ConfigureAwait(false);
+        await records.SaveForAnswerAsync(record, discarded, stop).ConfigureAwait(false);
         MqttRefusalException.ThrowIf(
             await IsSupersededAsync(session, stop).ConfigureAwait(false),
             Reason.SessionTakenOver, "It has a later connection to another node.");
 
         // The directory cannot tell a session of a record that arrived while it was being opened.
-        if (await parts.Records.FindSalvagedAsync(terms.Client, stop).ConfigureAwait(false)
+        if (await records.FindSalvagedAsync(terms.Client, stop).ConfigureAwait(false)
             is { } later)
         {
             session.ReconnectIfItLacks(later);
@@ -235,14 +157,14 @@ internal sealed class SessionLifecycle(ListenerParts parts, SessionHandover.Tick
 
         if (terms.HasIgnoredWill)
         {
-            parts.Context.Reports.ReportRefusal(
+            context.Reports.ReportRefusal(
                 session.Control.Client, Reason.NotAuthorized,
                 "Its will is ignored, because it may not publish under that name.");
         }
 
-        parts.Live.Attach(session);
+        live.Attach(session);
         await Task.WhenAll(SharedFiltersOf(session).Where(terms.MaySubscribe)
-            .Select(filter => parts.Shared.JoinAsync(session, filter))).ConfigureAwait(false);
+            .Select(filter => shared.JoinAsync(session, filter))).ConfigureAwait(false);
         var releases = _toRelease.Select(id => new MqttPubRelPacket { PacketIdentifier = id });
         _toRelease = [];
         return [terms.ToConnAck(isSessionPresent: HasResumed), .. releases];
@@ -250,10 +172,10 @@ internal sealed class SessionLifecycle(ListenerParts parts, SessionHandover.Tick
 
     private async Task CloseAsync(ActiveSession session, TimeSpan expiry, CancellationToken stop)
     {
-        var unfinished = parts.Live.Detach(session);
+        var unfinished = live.Detach(session);
         foreach (var filter in SharedFiltersOf(session))
         {
-            parts.Shared.Leave(session, filter);
+            shared.Leave(session, filter);
         }
 
         if (await FindSupersedingAsync(session, stop).ConfigureAwait(false) is { } later)
@@ -268,14 +190,14 @@ internal sealed class SessionLifecycle(ListenerParts parts, SessionHandover.Tick
         }
 
         var control = _claim.Control;
-        var current = session.NextRecord(parts.Live.Place);
+        var current = session.NextRecord(live.Place);
         current = control.ExpectsReconnect ? SessionRules.AwaitReconnect(current) : current;
         var (record, isWillDue) = SessionRules.Close(
             current with { SeenAt = control.WaitingSince ?? current.SeenAt },
-            parts.Records.DateEndOf(current), expiry, control.DiscardsWill);
+            records.DateEndOf(current), expiry, control.DiscardsWill);
         if (isWillDue && MayPublishWill())
         {
-            await parts.Wills.PublishAsync(record, control.WaitingSince is not null, stop)
+            await wills.PublishAsync(record, control.WaitingSince is not null, stop)
                 .ConfigureAwait(false);
             record = record with { Will = null };
         }
@@ -284,12 +206,12 @@ internal sealed class SessionLifecycle(ListenerParts parts, SessionHandover.Tick
         {
             unfinished = unfinished with { Doubted = [.. unfinished.Doubted.Union(_toRelease)] };
             var inherited = session.Record.Exchanges!.SentCursor;
-            record = await parts.Exchanges
+            record = await exchanges
                 .AddToAsync(record, unfinished, (_resumed?.Cursor, inherited), stop)
                 .ConfigureAwait(false);
         }
 
-        await parts.Records.SaveAsync([record], stop).ConfigureAwait(false);
+        await records.SaveAsync([record], stop).ConfigureAwait(false);
     }
 
     private async Task<bool> IsSupersededAsync(ActiveSession session, CancellationToken stop) =>
@@ -297,6 +219,6 @@ internal sealed class SessionLifecycle(ListenerParts parts, SessionHandover.Tick
 
     private async Task<SessionRecord?> FindSupersedingAsync(
         ActiveSession session, CancellationToken stop) =>
-        await parts.Records.FindAsync(_claim.Client, stop).ConfigureAwait(false) is { } stored
+        await records.FindAsync(_claim.Client, stop).ConfigureAwait(false) is { } stored
         && stored.Supersedes(session.Record) ? stored : null;
 }

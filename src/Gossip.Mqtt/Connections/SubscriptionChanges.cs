@@ -1,7 +1,10 @@
 using System.Text;
 using Gossip.Actors;
+using Gossip.Mqtt.Context;
 using Gossip.Mqtt.Delivery;
+using Gossip.Mqtt.Peers;
 using Gossip.Mqtt.Sessions;
+using Gossip.Mqtt.Storage;
 using Gossip.Mqtt.Topics;
 using Gossip.Mqtt.Upkeep;
 using Gossip.Mqtt.Wire;
@@ -12,7 +15,9 @@ namespace Gossip.Mqtt.Connections;
 
 /// <summary>Answers SUBSCRIBE and UNSUBSCRIBE after the change is in effect and stored.</summary>
 internal sealed class SubscriptionChanges(
-    ListenerParts parts, ActiveSession session, PacketSender sender)
+    ListenerContext context, MessageStore messages, SessionStore records, LiveReader live,
+    SharedRestarts restarts, SharedSubscriptions shared, ListenerRoster roster, RecordQuota quota,
+    ActiveSession session, PacketSender sender)
 {
     /// <summary>Whether a subscription differs from the record that the last answer waited for.
     /// </summary>
@@ -23,13 +28,13 @@ internal sealed class SubscriptionChanges(
     private SubscriptionList Subscriptions => session.State.Subscriptions;
 
     private RecordRoom Room => field ??= new(
-        parts.Context.Node.PayloadLimit, session.Record with { Cursor = parts.Live.Place.Cursor });
+        context.PayloadLimit, session.Record with { Cursor = live.Place.Cursor });
 
     public async Task SubscribeAsync(List<MqttSubscribePacket> packets)
     {
-        var end = await parts.Messages.ResolveAsync(StartAt.Now, session.Control.Closing)
+        var end = await messages.ResolveAsync(StartAt.Now, session.Control.Closing)
             .ConfigureAwait(false);
-        var madeAt = parts.Messages.Late.Check();
+        var madeAt = messages.Late.Check();
         var hasShared =
             packets.SelectMany(p => p.TopicFilters).Any(wish => TopicFilter.IsShared(wish.Topic));
         var cursor = session.Record.IsPersistent || hasShared
@@ -107,7 +112,7 @@ internal sealed class SubscriptionChanges(
         if ((FindRefusal(subscription.Filter, isNew) ?? FindLackOfRoom(subscription, isNew))
             is var (reason, detail))
         {
-            parts.Context.Reports.ReportRefusal(session.Control.Client, reason, detail);
+            context.Reports.ReportRefusal(session.Control.Client, reason, detail);
             return (MqttSubscribeReasonCode)reason;
         }
 
@@ -115,12 +120,12 @@ internal sealed class SubscriptionChanges(
         NoteChanged(subscription.Filter);
         if (isNew && session.Record.IsPersistent)
         {
-            parts.Quota.Reserve(session.Terms.Client, RecordRoom.SizeOf(subscription));
+            quota.Reserve(session.Terms.Client, RecordRoom.SizeOf(subscription));
         }
 
         var wantsRetained = retained == MqttRetainHandling.SendAtSubscribe
             || (retained == MqttRetainHandling.SendAtSubscribeIfNewSubscriptionOnly && isNew);
-        parts.Live.Subscribe(session, subscription, wantsRetained && !subscription.IsShared);
+        live.Subscribe(session, subscription, wantsRetained && !subscription.IsShared);
         if (wantsRetained)
         {
             sender.Figures.NoteSubscribed(subscription.Filter);
@@ -129,10 +134,10 @@ internal sealed class SubscriptionChanges(
         if (subscription.IsShared)
         {
             Func<Task>? restart = isNew
-                ? () => parts.Restarts.RestartIfEndedAsync(
+                ? () => restarts.RestartIfEndedAsync(
                     session.Terms.Client, subscription, session.Control.Closing)
                 : null;
-            joins.Add(parts.Shared.JoinAsync(session, subscription.Filter, restart));
+            joins.Add(shared.JoinAsync(session, subscription.Filter, restart));
         }
 
         return (MqttSubscribeReasonCode)subscription.Qos;
@@ -150,7 +155,7 @@ internal sealed class SubscriptionChanges(
         }
 
         var stop = session.Control.Closing;
-        var end = await parts.Messages.ResolveAsync(StartAt.Now, stop).ConfigureAwait(false);
+        var end = await messages.ResolveAsync(StartAt.Now, stop).ConfigureAwait(false);
         var cursor = await end.GetCursorAsync(stop).ConfigureAwait(false);
         lock (session.Gate)
         {
@@ -160,15 +165,15 @@ internal sealed class SubscriptionChanges(
 
     private (Reason, string)? FindRefusal(string filter, bool isNew) => filter switch
     {
-        _ when Encoding.UTF8.GetByteCount(filter) > parts.Context.Options.MaxNameBytes =>
+        _ when Encoding.UTF8.GetByteCount(filter) > context.Options.MaxNameBytes =>
             (Reason.FilterInvalid, "A filter is longer than mqtt.name-bytes-max."),
         _ when !TopicFilter.IsValid(TopicFilter.WithoutShare(filter)) =>
             (Reason.FilterInvalid, "A filter is malformed."),
         _ when !session.Terms.MaySubscribe(filter) =>
             (Reason.NotAuthorized, "It may not subscribe to this filter."),
-        _ when isNew && Subscriptions.Count >= parts.Context.Options.MaxSubscriptions =>
+        _ when isNew && Subscriptions.Count >= context.Options.MaxSubscriptions =>
             (Reason.QuotaExceeded, "It has reached mqtt.subscriptions-max."),
-        _ when TopicFilter.IsShared(filter) && !parts.Shared.HasRoomFor(filter) =>
+        _ when TopicFilter.IsShared(filter) && !shared.HasRoomFor(filter) =>
             (Reason.QuotaExceeded, "The listener has reached mqtt.shared-subscriptions-max."),
         _ => null,
     };
@@ -178,7 +183,7 @@ internal sealed class SubscriptionChanges(
     private (Reason, string)? FindLackOfRoom(ClientSubscription added, bool isNew) => added switch
     {
         _ when !isNew || !session.Record.IsPersistent => null,
-        _ when parts.Quota.IsExceededBy(session.Terms.Client.Name) =>
+        _ when quota.IsExceededBy(session.Terms.Client.Name) =>
             (Reason.QuotaExceeded, RecordQuota.Refusal),
         _ when !Room.Fits(Subscriptions.StoredBytes + RecordRoom.SizeOf(added)) =>
             (Reason.QuotaExceeded, "Its session record would exceed sizes.payload-bytes-max."),
@@ -194,12 +199,12 @@ internal sealed class SubscriptionChanges(
 
         if (subscription.IsShared)
         {
-            parts.Shared.Leave(session, filter);
+            shared.Leave(session, filter);
         }
 
         NoteChanged(filter);
         sender.Figures.NoteUnsubscribed(filter);
-        parts.Live.Unsubscribe(session, filter);
+        live.Unsubscribe(session, filter);
         return MqttUnsubscribeReasonCode.Success;
     }
 
@@ -229,18 +234,18 @@ internal sealed class SubscriptionChanges(
         }
 
         _hasChanges = false;
-        var mayAmend = _changed.AreFewAmong(Subscriptions) && parts.Roster.AreAllPeersCurrent();
+        var mayAmend = _changed.AreFewAmong(Subscriptions) && roster.AreAllPeersCurrent();
         await (mayAmend ? AmendAsync() : SaveWholeAsync()).ConfigureAwait(false);
     }
 
     /// <summary>The whole record follows when the client has paused for a second.</summary>
     private async Task AmendAsync()
     {
-        var amendment = _changed.ToAmendment(session.NextRecord(parts.Live.Place, _changed.All));
+        var amendment = _changed.ToAmendment(session.NextRecord(live.Place, _changed.All));
         session.RequestSave();
         try
         {
-            await parts.Records.SaveForAnswerAsync(amendment, session.Control.Closing)
+            await records.SaveForAnswerAsync(amendment, session.Control.Closing)
                 .ConfigureAwait(false);
         }
         catch (GossipException e) when (e.Code == GossipErrorCodes.LatestFull)
@@ -252,9 +257,8 @@ internal sealed class SubscriptionChanges(
 
     private async Task SaveWholeAsync()
     {
-        var record = session.NextRecord(parts.Live.Place);
-        await parts.Records.SaveForAnswerAsync(record, session.Control.Closing)
-            .ConfigureAwait(false);
+        var record = session.NextRecord(live.Place);
+        await records.SaveForAnswerAsync(record, session.Control.Closing).ConfigureAwait(false);
         _changed = new(record.Writes);
     }
 

@@ -6,9 +6,9 @@ using Gossip.Mqtt.Topics;
 namespace Gossip.Mqtt.Delivery;
 
 /// <summary>A session with its offline queue. Other threads read only the queue.</summary>
-internal sealed class AbsentSession(SessionRecord record, OfflineQueue queue, Bookmark place)
+internal sealed class AbsentSession(SessionRecord record, OfflineQueue queue, TopicPlace place)
 {
-    private readonly Bookmark _first = place;
+    private readonly TopicPlace _first = place;
     private bool _isInTree;
 
     public SessionRecord Record => record;
@@ -16,10 +16,12 @@ internal sealed class AbsentSession(SessionRecord record, OfflineQueue queue, Bo
     public OfflineQueue Queue { get; set; } = queue;
 
     /// <summary>The end of the queue in this node's order.</summary>
-    public Bookmark Place { get; set; } = place;
+    public TopicPlace Place { get; set; } = place;
 
     /// <summary>The last state of the queue that need not be written.</summary>
     public OfflineQueue? Saved { get; set; }
+
+    public Task LastSave { get; set; } = Task.CompletedTask;
 
     /// <summary>Whether the stored queue lacks more than this one.</summary>
     public bool BeatsStored { get; set; }

@@ -1,7 +1,7 @@
 using System.Threading.Channels;
+using Gossip.Mqtt.Context;
 using Gossip.Mqtt.Messages;
 using Gossip.Mqtt.Sessions;
-using Gossip.Mqtt.Storage;
 using Gossip.Mqtt.Telemetry;
 using Gossip.Mqtt.Topics;
 
@@ -13,7 +13,7 @@ internal sealed class ActiveSession(
     SessionRecord first)
 {
     /// <summary>Bounds what a client gets again after its node has crashed.</summary>
-    private static readonly TimeSpan BusySaveInterval = TimeSpan.FromSeconds(1);
+    public static readonly TimeSpan BusySaveInterval = TimeSpan.FromSeconds(1);
 
     /// <summary>Bounds what another node has to read for a client without messages.</summary>
     private static readonly TimeSpan IdleSaveInterval = TimeSpan.FromMinutes(10);
@@ -159,7 +159,7 @@ internal sealed class ActiveSession(
     /// <summary>Returns the present record, with a version above all earlier ones.</summary>
     /// <param name="live">The place of the listener's reader.</param>
     /// <param name="filters">If given, the record has only the subscriptions to these.</param>
-    public SessionRecord NextRecord(Bookmark live, IEnumerable<string>? filters = null)
+    public SessionRecord NextRecord(TopicPlace live, IEnumerable<string>? filters = null)
     {
         lock (Gate)
         {
@@ -176,7 +176,7 @@ internal sealed class ActiveSession(
     }
 
     /// <summary>Returns the present record without counting it as saved.</summary>
-    public SessionRecord PeekRecord(Bookmark live, IEnumerable<string>? filters = null)
+    public SessionRecord PeekRecord(TopicPlace live, IEnumerable<string>? filters = null)
     {
         lock (Gate)
         {
@@ -208,7 +208,7 @@ internal sealed class ActiveSession(
     }
 
     /// <summary>Returns null once the session is closed, so that its last record stays.</summary>
-    public SessionRecord? NextRecordIfOpen(Bookmark live)
+    public SessionRecord? NextRecordIfOpen(TopicPlace live)
     {
         lock (Gate)
         {

@@ -11,11 +11,11 @@ internal sealed class CatchUpPass(MessageStore messages, LiveReader live)
     /// <summary>A client that leaves during a pass loses at most this much of its work.</summary>
     private const int MessagesPerCredit = 1000;
 
-    private readonly Dictionary<ActiveSession, Bookmark> _starts = [];
+    private readonly Dictionary<ActiveSession, TopicPlace> _starts = [];
     private readonly FilterTree<ActiveSession> _tree = new();
     private readonly List<ActiveSession> _matches = [];
-    private Bookmark _end = Bookmark.Beginning;
-    private Bookmark _reached = Bookmark.Beginning;
+    private TopicPlace _end = TopicPlace.Beginning;
+    private TopicPlace _reached = TopicPlace.Beginning;
 
     public async Task RunAsync(List<ActiveSession> sessions, CancellationToken stop)
     {
@@ -38,7 +38,7 @@ internal sealed class CatchUpPass(MessageStore messages, LiveReader live)
         if (live.BeginPass(session, this) is var (start, end))
         {
             _starts[session] = start;
-            _end = Bookmark.Later(_end, end);
+            _end = TopicPlace.Later(_end, end);
             foreach (var filter in session.State.Subscriptions.UnsharedFilters)
             {
                 _tree.Add(filter, session);
@@ -58,7 +58,7 @@ internal sealed class CatchUpPass(MessageStore messages, LiveReader live)
 
     private async Task ReadAsync(CancellationToken stop)
     {
-        var start = _starts.Values.Aggregate(Bookmark.Earlier);
+        var start = _starts.Values.Aggregate(TopicPlace.Earlier);
         var count = 0;
         await foreach (var (reached, message, missed) in
             PassReader.ReadAsync(messages, start, _end, stop).ConfigureAwait(false))
@@ -116,7 +116,7 @@ internal sealed class CatchUpPass(MessageStore messages, LiveReader live)
         }
     }
 
-    private void ReportMissed(long entries, Bookmark after)
+    private void ReportMissed(long entries, TopicPlace after)
     {
         if (entries == 0)
         {

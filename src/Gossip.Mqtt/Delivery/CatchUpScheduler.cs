@@ -22,7 +22,7 @@ internal sealed class CatchUpScheduler(MessageStore messages, LiveReader live)
 
     public int Count => _waiting.Count + Volatile.Read(ref _reading);
 
-    public void Request(ActiveSession session, Bookmark start)
+    public void Request(ActiveSession session, TopicPlace start)
     {
         lock (_gate)
         {

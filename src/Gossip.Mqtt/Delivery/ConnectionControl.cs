@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.WebSockets;
 using Gossip.Actors;
-using Gossip.Mqtt.Storage;
+using Gossip.Mqtt.Context;
 using Gossip.Mqtt.Transport;
 using Gossip.Mqtt.Wire;
 

@@ -1,3 +1,4 @@
+using Gossip.Mqtt.Context;
 using Gossip.Mqtt.Messages;
 using Gossip.Mqtt.Sessions;
 using Gossip.Mqtt.Storage;
@@ -10,7 +11,7 @@ namespace Gossip.Mqtt.Delivery;
 /// for a client. Thread-safe.
 /// </summary>
 internal sealed class LiveReader(
-    ListenerContext context, MessageStore messages, ClientRegistry clients, Bookmark start)
+    ListenerContext context, MessageStore messages, ClientRegistry clients, TopicPlace start)
 {
     /// <summary>Senders wake after so many messages at the latest, and write them together.
     /// </summary>
@@ -20,10 +21,10 @@ internal sealed class LiveReader(
     private readonly FilterTree<ActiveSession> _tree = new();
     private readonly List<ActiveSession> _matches = [];
     private readonly List<ActiveSession> _toWake = [];
-    private volatile Bookmark _place = start;
+    private volatile TopicPlace _place = start;
 
     /// <summary>All messages before this place have been offered.</summary>
-    public Bookmark Place => _place;
+    public TopicPlace Place => _place;
 
     public int Subscriptions => _tree.Count;
 
@@ -79,9 +80,9 @@ internal sealed class LiveReader(
     }
 
     /// <inheritdoc cref="SessionFeed.BeginPass"/>
-    public (Bookmark Start, Bookmark End)? BeginPass(ActiveSession session, object pass)
+    public (TopicPlace Start, TopicPlace End)? BeginPass(ActiveSession session, object pass)
     {
-        (Bookmark, Bookmark)? gap = null;
+        (TopicPlace, TopicPlace)? gap = null;
         Change(
             session,
             () => gap = session.State.IsClosed ? null : session.State.Feed.BeginPass(pass, _place));
@@ -126,7 +127,7 @@ internal sealed class LiveReader(
                 return;
             }
 
-            var after = new Bookmark(reader.Current);
+            var after = new TopicPlace(reader.Current);
             ReportMissed(reader.Current.MissedEntries);
             if (after.IsAfter(_place))
             {
@@ -145,7 +146,7 @@ internal sealed class LiveReader(
         change();
     }
 
-    private void Advance(PlacedMessage? message, Bookmark after)
+    private void Advance(PlacedMessage? message, TopicPlace after)
     {
         lock (_gate)
         {

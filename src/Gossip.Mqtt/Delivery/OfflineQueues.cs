@@ -1,4 +1,7 @@
 using System.Collections.Concurrent;
+using Gossip.Actors;
+using Gossip.Actors.Packages;
+using Gossip.Mqtt.Context;
 using Gossip.Mqtt.Messages;
 using Gossip.Mqtt.Sessions;
 using Gossip.Mqtt.Storage;
@@ -25,10 +28,10 @@ internal sealed class OfflineQueues(
 
     private readonly ConcurrentDictionary<ClientKey, AbsentSession> _sessions = new();
     private readonly FilterTree<AbsentSession> _tree = new();
-    private Bookmark _lastEnd = Bookmark.Beginning;
+    private TopicPlace _lastEnd = TopicPlace.Beginning;
 
     /// <summary>The end of the last extension that has finished.</summary>
-    private volatile Bookmark? _collectedTo;
+    private volatile TopicPlace? _collectedTo;
 
     /// <summary>Returns null until an absent session's queue is loaded. Thread-safe.</summary>
     public WaitingCount? CountWaiting(SessionRecord record)
@@ -51,7 +54,7 @@ internal sealed class OfflineQueues(
     }
 
     /// <summary>Returns where a session resumes, and what it may have lost. Thread-safe.</summary>
-    public async Task<(Bookmark Start, long MissedEntries)> FindStartAsync(
+    public async Task<(TopicPlace Start, long MissedEntries)> FindStartAsync(
         SessionRecord record, CancellationToken stop)
     {
         var chooser = new QueueChooser(messages);
@@ -66,7 +69,7 @@ internal sealed class OfflineQueues(
 
         var end = await chooser.FindPlaceAsync(record, queue.End, stop).ConfigureAwait(false);
         var copies = await PlaceCopiesAsync(record, queue, stop).ConfigureAwait(false);
-        var start = new Bookmark(default, record.Cursor)
+        var start = new TopicPlace(default, record.Cursor)
         {
             Stored = place.Stored,
             Shortcut = new(copies, end),
@@ -79,7 +82,7 @@ internal sealed class OfflineQueues(
     /// <param name="end">The place of the live reader.</param>
     /// <param name="stop">Cancels the work.</param>
     public async Task ExtendAsync(
-        IEnumerable<SessionRecord> records, Bookmark end, CancellationToken stop)
+        IEnumerable<SessionRecord> records, TopicPlace end, CancellationToken stop)
     {
         await FollowAsync(records, stop).ConfigureAwait(false);
 
@@ -103,7 +106,15 @@ internal sealed class OfflineQueues(
     {
         using var timeout = new CancellationTokenSource(LastSaveTimeout, context.Time);
         var changed = _sessions.Values.Where(session => session.IsChanged);
-        await saver.SaveAllAsync(changed, timeout.Token).ConfigureAwait(false);
+        try
+        {
+            await saver.SaveAllAsync(changed, timeout.Token).ConfigureAwait(false);
+        }
+        catch (Exception e) when (
+            e is OperationCanceledException or GossipException { Code: GossipErrorCodes.Stopped })
+        {
+            // The next start reads the missing messages from the topic.
+        }
     }
 
     private async Task<(OfflineQueue? Own, OfflineQueue? Stored)> FindQueuesAsync(
@@ -121,7 +132,7 @@ internal sealed class OfflineQueues(
     {
         List<PlacedMessage> copies = [];
         HashSet<string> ids = [];
-        var before = new Bookmark(default, record.Cursor);
+        var before = new TopicPlace(default, record.Cursor);
         foreach (var copy in queue.Messages)
         {
             var after = before.AfterCopy(copy.ToMessage(topic));
@@ -192,10 +203,11 @@ internal sealed class OfflineQueues(
     private QueueRoom MeasureRoom()
     {
         var options = context.Options;
-        var bytesMax = Math.Min(options.MaxAllQueuesBytes, context.Node.LatestMemoryLimit / 4);
+        var memoryLimit = NodeStore.LatestMemoryLimit(context.Node);
+        var bytesMax = Math.Min(options.MaxAllQueuesBytes, memoryLimit / 4);
 
         // A queue is stored as one payload, together with its cursors.
-        var payloadLimit = context.Node.PayloadLimit;
+        var payloadLimit = context.PayloadLimit;
         var fitting = payloadLimit - Math.Min(CursorsReserve, payloadLimit / 2);
         var room = new QueueRoom(Math.Min(options.MaxQueueBytes, fitting), bytesMax);
         foreach (var (client, session) in _sessions)

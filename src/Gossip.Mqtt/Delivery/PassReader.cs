@@ -13,7 +13,7 @@ internal static class PassReader
 
     /// <summary>Returns each place that the pass reaches, with the message before it.</summary>
     public static async IAsyncEnumerable<Step> ReadAsync(
-        MessageStore messages, Bookmark start, Bookmark end,
+        MessageStore messages, TopicPlace start, TopicPlace end,
         [EnumeratorCancellation] CancellationToken stop)
     {
         var reached = await messages.ForAnySessionAsync(start, stop).ConfigureAwait(false);
@@ -22,7 +22,7 @@ internal static class PassReader
         await foreach (var message in
             messages.ReadAsync(reached, stopAtEnd: true, stop).ConfigureAwait(false))
         {
-            var after = new Bookmark(message);
+            var after = new TopicPlace(message);
             var placed = await messages.PlaceAsync(reached, after, stop).ConfigureAwait(false);
             yield return new(after, placed, message.MissedEntries);
             reached = after;
@@ -43,5 +43,5 @@ internal static class PassReader
     /// <param name="Reached">The place up to which the pass has read.</param>
     /// <param name="Message">Null if no message with an MQTT name precedes the place.</param>
     /// <param name="Missed">The entries that retention has deleted since the last step.</param>
-    internal readonly record struct Step(Bookmark Reached, PlacedMessage? Message, long Missed);
+    internal readonly record struct Step(TopicPlace Reached, PlacedMessage? Message, long Missed);
 }

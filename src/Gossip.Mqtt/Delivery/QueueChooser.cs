@@ -1,3 +1,4 @@
+using Gossip.Actors.Packages;
 using Gossip.Mqtt.Messages;
 using Gossip.Mqtt.Sessions;
 using Gossip.Mqtt.Storage;
@@ -10,10 +11,10 @@ namespace Gossip.Mqtt.Delivery;
 /// </summary>
 internal sealed class QueueChooser(MessageStore messages)
 {
-    private readonly Dictionary<string, Bookmark> _places = [];
+    private readonly Dictionary<string, TopicPlace> _places = [];
     private readonly Dictionary<string, long> _deleted = [];
 
-    public async ValueTask<Bookmark> FindPlaceAsync(
+    public async ValueTask<TopicPlace> FindPlaceAsync(
         SessionRecord record, string cursor, CancellationToken stop) =>
         _places.GetValueOrDefault(cursor) ?? (_places[cursor] = await messages
             .FindPlaceAsync(record with { Cursor = cursor }, stop).ConfigureAwait(false));
@@ -51,14 +52,15 @@ internal sealed class QueueChooser(MessageStore messages)
 
         var own = await FindPlaceAsync(record, record.Cursor, stop).ConfigureAwait(false);
         var end = await FindPlaceAsync(record, queue.End, stop).ConfigureAwait(false);
-        if (own.Stored is not { } seen || end.Stored is null || seen.Includes(end.Stored))
+        if (own.Stored is not { } seen || end.Stored is null
+            || SharedReading.Includes(seen, end.Stored))
         {
             return null;
         }
 
         // The cursor of a copy need not include a start that comes from another node's order.
         var start = await FindPlaceAsync(record, queue.Start, stop).ConfigureAwait(false);
-        var isWithin = (start.Stored is not null && seen.Includes(start.Stored))
+        var isWithin = (start.Stored is not null && SharedReading.Includes(seen, start.Stored))
             || queue.HasMessageWith(record.Cursor);
         var rest = isWithin ? queue.After(record.Cursor, seen) : null;
 

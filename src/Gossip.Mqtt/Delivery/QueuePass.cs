@@ -1,5 +1,6 @@
 using Gossip.Actors;
 using Gossip.Actors.Packages;
+using Gossip.Mqtt.Context;
 using Gossip.Mqtt.Messages;
 using Gossip.Mqtt.Sessions;
 using Gossip.Mqtt.Storage;
@@ -20,7 +21,7 @@ internal sealed class QueuePass(
 
     /// <summary>Returns about how many bytes it has read.</summary>
     public async Task<long> RunAsync(
-        IEnumerable<AbsentSession> sessions, Bookmark end, CancellationToken stop)
+        IEnumerable<AbsentSession> sessions, TopicPlace end, CancellationToken stop)
     {
         foreach (var session in sessions)
         {
@@ -28,7 +29,7 @@ internal sealed class QueuePass(
             _drafts[session] = new(session.Queue, session.Place);
         }
 
-        var reached = _drafts.Values.Select(draft => draft.Place).Aggregate(Bookmark.Earlier);
+        var reached = _drafts.Values.Select(draft => draft.Place).Aggregate(TopicPlace.Earlier);
         var bytes = 0L;
         await foreach (var step in
             PassReader.ReadAsync(messages, reached, end, stop).ConfigureAwait(false))
@@ -72,7 +73,7 @@ internal sealed class QueuePass(
             }
             else
             {
-                MarkFull(session, draft, Bookmark.Later(draft.Place, message.Before));
+                MarkFull(session, draft, TopicPlace.Later(draft.Place, message.Before));
             }
         }
     }
@@ -98,16 +99,16 @@ internal sealed class QueuePass(
 
         var after = await messages.ResolveAsync(StartAt.After(message.After.Cursor), stop)
             .ConfigureAwait(false);
-        if (after.Includes(adopted))
+        if (SharedReading.Includes(after, adopted))
         {
             session.AdoptedEnd = null;
             return null;
         }
 
-        return await after.Union(adopted).GetCursorAsync(stop).ConfigureAwait(false);
+        return await SharedReading.Union(after, adopted).GetCursorAsync(stop).ConfigureAwait(false);
     }
 
-    private void MarkFull(AbsentSession session, Draft draft, Bookmark end)
+    private void MarkFull(AbsentSession session, Draft draft, TopicPlace end)
     {
         // The place may stay for days, so it must not keep its message in memory.
         draft.Place = end.Last is null ? end : new(end.Next, end.Cursor);
@@ -143,13 +144,13 @@ internal sealed class QueuePass(
     /// Only now is it known what retention has deleted ahead of the pass, so a client that resumes
     /// must not see a draft.
     /// </summary>
-    private async Task CommitAsync(Bookmark reached, CancellationToken stop)
+    private async Task CommitAsync(TopicPlace reached, CancellationToken stop)
     {
         var chooser = new QueueChooser(messages);
         foreach (var (session, draft) in _drafts)
         {
             var queue = draft.Queue;
-            var place = queue.IsFull ? draft.Place : Bookmark.Later(draft.Place, reached);
+            var place = queue.IsFull ? draft.Place : TopicPlace.Later(draft.Place, reached);
             if (place != session.Place)
             {
                 var deleted = await chooser.CountDeletedAsync(session.Record, queue, stop)
@@ -162,10 +163,10 @@ internal sealed class QueuePass(
         }
     }
 
-    private sealed class Draft(OfflineQueue queue, Bookmark place)
+    private sealed class Draft(OfflineQueue queue, TopicPlace place)
     {
         public OfflineQueue Queue { get; set; } = queue;
 
-        public Bookmark Place { get; set; } = place;
+        public TopicPlace Place { get; set; } = place;
     }
 }

@@ -1,8 +1,7 @@
 using System.Collections.Concurrent;
-using Gossip.Actors;
+using Gossip.Mqtt.Context;
 using Gossip.Mqtt.Storage;
 using Gossip.Mqtt.Topics;
-using Gossip.Mqtt.Wire;
 
 namespace Gossip.Mqtt.Delivery;
 
@@ -76,8 +75,12 @@ internal sealed class QueueSaver(
         var changed = sessions.Select(pair => pair.Value).Where(session => session.IsChanged);
         if (!IsDue(changed.Sum(session => (long)session.Queue.Bytes + QueueOverhead)))
         {
-            await SaveUrgentAsync([.. changed.Where(session => session.IsUrgent)], stop)
-                .ConfigureAwait(false);
+            var failed = changed.Where(session => session.LastSave.IsFaulted).Take(Concurrency);
+            var urgent = changed.Where(session => session.IsUrgent).Union(failed);
+            await SaveUrgentAsync([.. urgent], stop).ConfigureAwait(false);
+
+            // Throws again, because a pass between two retries must not look like a recovery.
+            await Task.WhenAll(failed.Select(session => session.LastSave)).ConfigureAwait(false);
             return;
         }
 
@@ -85,12 +88,19 @@ internal sealed class QueueSaver(
         _savedAt = context.Time.GetTimestamp();
         var deletions = _stored.Keys.Where(client => !sessions.ContainsKey(client))
             .Select(client => DeleteIfUnusedAsync(client, stop));
-        await WriteAllAsync(deletions).ConfigureAwait(false);
-        await SaveAllAsync(changed, stop).ConfigureAwait(false);
+        try
+        {
+            await ConcurrentWrites.RunAsync(deletions, Concurrency).ConfigureAwait(false);
+        }
+        finally
+        {
+            await SaveAllAsync(changed, stop).ConfigureAwait(false);
+        }
     }
 
     public Task SaveAllAsync(IEnumerable<AbsentSession> sessions, CancellationToken stop) =>
-        WriteAllAsync(sessions.Select(session => SaveAsync(session, stop)));
+        ConcurrentWrites.RunAsync(
+            sessions.Select(session => session.LastSave = SaveAsync(session, stop)), Concurrency);
 
     private Task SaveUrgentAsync(List<AbsentSession> sessions, CancellationToken stop)
     {
@@ -102,14 +112,6 @@ internal sealed class QueueSaver(
 
         _urgentAt = context.Time.GetTimestamp();
         return SaveAllAsync(sessions, stop);
-    }
-
-    private async Task WriteAllAsync(IEnumerable<Task> writes)
-    {
-        foreach (var chunk in writes.Select(ReportFailureAsync).Chunk(Concurrency))
-        {
-            await Task.WhenAll(chunk).ConfigureAwait(false);
-        }
     }
 
     private bool IsDue(long changedBytes)
@@ -141,19 +143,6 @@ internal sealed class QueueSaver(
         if (isUnused && steps.AreAllowedByClock())
         {
             await store.DeleteAsync(client, stop).ConfigureAwait(false);
-        }
-    }
-
-    private async Task ReportFailureAsync(Task write)
-    {
-        try
-        {
-            await write.ConfigureAwait(false);
-        }
-        catch (Exception e) when (e is GossipException or MqttRefusalException)
-        {
-            // One queue that cannot be stored must not hold up the others.
-            context.Reports.ReportFailure("save an offline queue", e);
         }
     }
 }

@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 using Gossip.Actors;
+using Gossip.Actors.Packages;
 
 namespace Gossip.Mqtt.Delivery;
 
@@ -32,10 +33,7 @@ internal readonly record struct SharedGroup(string Hash)
         After(Prefix, name) ?? After(KeyedPrefix, name);
 
     /// <summary>A new group has its start only once a worker has finished joining it.</summary>
-    public static bool HasJoined(GroupWorkerStatus worker) => worker.State != "joining";
-
-    /// <summary>A worker leaves when its node has no more members.</summary>
-    public static bool IsLeaving(GroupWorkerStatus worker) => worker.State == "leaving";
+    public static bool HasJoined(GroupWorkerStatus worker) => !GroupStates.IsJoining(worker);
 
     private static SharedGroup? After(string prefix, string name) =>
         name.Length == prefix.Length + (2 * HashBytes)

@@ -1,4 +1,4 @@
-using Gossip.Mqtt.Storage;
+using Gossip.Mqtt.Context;
 using Gossip.Mqtt.Wire;
 
 namespace Gossip.Mqtt.Delivery;

@@ -1,4 +1,5 @@
 using Gossip.Actors;
+using Gossip.Mqtt.Context;
 using Gossip.Mqtt.Storage;
 
 namespace Gossip.Mqtt.Delivery;
@@ -7,7 +8,8 @@ namespace Gossip.Mqtt.Delivery;
 /// <remarks>
 /// With a memory topic, each subscription has a second group there, which a second instance runs.
 /// </remarks>
-internal sealed class SharedSubscriptions(ListenerContext context, string topic, PeerWatch peers)
+internal sealed class SharedSubscriptions(
+    ListenerContext context, MqttJob.Starter startJob, string topic, PeerWatch peers)
 {
     private readonly Lock _gate = new();
     private readonly Dictionary<string, SharedWorker> _workers = [];
@@ -31,10 +33,13 @@ internal sealed class SharedSubscriptions(ListenerContext context, string topic,
         select (shared.Value, status);
 
     public static SharedSubscriptions Create(
-        ListenerContext context, string topic, PeerWatch peers, MemoryRoute? memory) =>
-        new(context, topic, peers)
+        ListenerContext context, MqttJob.Starter startJob, string topic, PeerWatch peers,
+        MemoryRoute? memory) =>
+        new(context, startJob, topic, peers)
         {
-            InMemory = memory is null ? null : new(context, memory.Topic, peers) { Route = memory },
+            InMemory = memory is null
+                ? null
+                : new(context, startJob, memory.Topic, peers) { Route = memory },
         };
 
     public static string GroupOf(string filter) => SharedGroup.Of(filter).Name;
@@ -60,7 +65,7 @@ internal sealed class SharedSubscriptions(ListenerContext context, string topic,
         if (!_workers.TryGetValue(group, out var worker))
         {
             var start = session.State.Subscriptions.Find(filter)!.GroupStart;
-            worker = _workers[group] = new(context, filter, start, Route);
+            worker = _workers[group] = new(context, startJob, filter, start, Route);
             var previous = _endings.Remove(group, out var ending) ? ending : Task.CompletedTask;
             worker.Start(previous, prepare);
         }

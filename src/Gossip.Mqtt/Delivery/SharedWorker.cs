@@ -1,5 +1,6 @@
 using System.Threading.Channels;
 using Gossip.Actors;
+using Gossip.Mqtt.Context;
 using Gossip.Mqtt.Messages;
 using Gossip.Mqtt.Sessions;
 using Gossip.Mqtt.Storage;
@@ -11,7 +12,8 @@ namespace Gossip.Mqtt.Delivery;
 /// <remarks>With a memory route, it works in the subscription's group in the memory topic.
 /// </remarks>
 internal sealed class SharedWorker(
-    ListenerContext context, string filter, string startCursor, MemoryRoute? memory)
+    ListenerContext context, MqttJob.Starter startJob, string filter, string startCursor,
+    MemoryRoute? memory)
 {
     private static readonly TimeSpan FetchWait = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
@@ -72,27 +74,30 @@ internal sealed class SharedWorker(
         // Other members may be waiting too, so the group is joined even if this fails.
         await (prepare?.Invoke() ?? Task.CompletedTask)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (memory is not null)
-        {
-            await memory.Opened.WaitAsync(_leaving.Token).ConfigureAwait(false);
-        }
+        var joining = memory is null ? JoinGroupAsync() : JoinInMemoryAsync(memory);
+        return await joining.ConfigureAwait(false);
+    }
 
-        while (true)
+    /// <summary>Joins in a job, because the durable messages must not depend on this group.
+    /// </summary>
+    private async Task<ConsumerGroupWorker> JoinInMemoryAsync(MemoryRoute route)
+    {
+        await route.Opened.WaitAsync(_leaving.Token).ConfigureAwait(false);
+        ConsumerGroupWorker? worker = null;
+        var job = MqttJob.Once("shared-join", "join a group in its memory topic", async _ =>
         {
             try
             {
-                return await JoinGroupAsync().ConfigureAwait(false);
+                worker = await JoinGroupAsync().ConfigureAwait(false);
             }
-            catch (Exception e) when (memory is not null)
+            catch (Exception)
             {
-                // The subscription's durable messages must not depend on this group.
-                context.Reports.ReportFailure("join a group in its memory topic", e);
                 _retrying.TrySetResult();
+                throw;
             }
-
-            await Task.Delay(ListenerContext.RetryDelay, context.Time, _leaving.Token)
-                .ConfigureAwait(false);
-        }
+        });
+        await startJob(job, _leaving.Token).ConfigureAwait(false);
+        return worker ?? throw new OperationCanceledException();
     }
 
     private async Task<ConsumerGroupWorker> JoinGroupAsync()
@@ -148,12 +153,12 @@ internal sealed class SharedWorker(
     {
         var worker = await joining.ConfigureAwait(false);
         using var left = new CancellationTokenSource();
-        var settling = context.RepeatAsync(
-            "acknowledge shared messages", ListenerContext.RetryDelay,
-            stop => SettleAsync(worker, stop), left.Token);
-        await context.RepeatAsync(
-            "fetch shared messages", ListenerContext.RetryDelay,
-            stop => FetchAsync(worker, stop), _leaving.Token).ConfigureAwait(false);
+        var settle = MqttJob.Continuous(
+            "shared-settle", "acknowledge shared messages", stop => SettleAsync(worker, stop));
+        var fetch = MqttJob.Continuous(
+            "shared-fetch", "fetch shared messages", stop => FetchAsync(worker, stop));
+        var settling = startJob(settle, left.Token);
+        await startJob(fetch, _leaving.Token).ConfigureAwait(false);
         await worker.DisposeAsync().AsTask().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await left.CancelAsync().ConfigureAwait(false);
         await settling.ConfigureAwait(false);

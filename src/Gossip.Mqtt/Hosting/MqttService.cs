@@ -43,7 +43,7 @@ internal sealed class MqttService(IServiceProvider services, Func<MqttOptions> o
     /// </summary>
     public async Task StoppingAsync(CancellationToken cancellationToken)
     {
-        if (_listener?.Parts.Context.Time is not { } time)
+        if (_listener?.Time is not { } time)
         {
             return;
         }

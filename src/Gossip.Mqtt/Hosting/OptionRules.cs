@@ -9,9 +9,6 @@ namespace Gossip.Mqtt.Hosting;
 /// <summary>Finds the problems of a listener's options.</summary>
 internal static class OptionRules
 {
-    /// <summary>The longest key of a latest-value topic.</summary>
-    public const int KeyBytesMax = 1024;
-
     public static IEnumerable<string> Check(MqttOptions o) => new[]
     {
         Require(o.Listen.Count > 0, "Listen must have an address."),
@@ -39,7 +36,7 @@ internal static class OptionRules
         Range(nameof(o.MaxQueueBytes), o.MaxQueueBytes, 1024, 240 * 1024),
         Require(o.MaxConnections > 0, "MaxConnections must be positive."),
         Range(nameof(o.MaxPayloadBytes), o.MaxPayloadBytes, 1, 1 << 20),
-        Range(nameof(o.MaxNameBytes), o.MaxNameBytes, 1, KeyBytesMax),
+        Range(nameof(o.MaxNameBytes), o.MaxNameBytes, 1, MqttNames.KeyBytesMax),
         Range(nameof(o.MaxSubscriptions), o.MaxSubscriptions, 0, 10_000),
         Range(nameof(o.MaxSharedSubscriptions), o.MaxSharedSubscriptions, 0, 1024),
         Seconds(nameof(o.MaxSessionExpiry), o.MaxSessionExpiry, 1, int.MaxValue),

@@ -3,7 +3,7 @@ using Gossip.Actors;
 namespace Gossip.Mqtt.Messages;
 
 /// <summary>A message with its place in the topic.</summary>
-internal sealed record PlacedMessage(Publication Content, Bookmark Before, Bookmark After)
+internal sealed record PlacedMessage(Publication Content, TopicPlace Before, TopicPlace After)
 {
     /// <summary>
     /// The current retained value, if this message arrived after it but is older. Subscribers get
@@ -33,7 +33,7 @@ internal sealed record PlacedMessage(Publication Content, Bookmark Before, Bookm
     public int Size => field > 0 ? field : field = Content.Size + (Before.Last?.Value.Length ?? 0);
 
     public static PlacedMessage OfMemory(Publication content, Lateness? lateness) =>
-        new(content, Bookmark.Beginning, Bookmark.Beginning)
+        new(content, TopicPlace.Beginning, TopicPlace.Beginning)
         {
             IsFromMemory = true,
             Lateness = lateness,

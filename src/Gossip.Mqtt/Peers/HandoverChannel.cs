@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Threading.Channels;
 using Gossip.Actors;
+using Gossip.Mqtt.Context;
 using Gossip.Mqtt.Sessions.Handover;
 using Gossip.Mqtt.Storage;
 

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using Gossip.Actors;
 using Gossip.Actors.Packages;
+using Gossip.Mqtt.Context;
 using Gossip.Mqtt.Storage;
 using Gossip.Mqtt.Telemetry;
 
@@ -91,7 +92,7 @@ internal sealed class ListenerRoster(ListenerContext context, ListenerTopic topi
         var connected = context.Node.ConnectedPeersOf(topic.Values.Topic);
 
         // Only a connection tells that a peer does not replicate the topic.
-        var absent = context.Node.Peers().Where(peer => peer.State != "connected");
+        var absent = context.Node.Peers().Where(peer => !NodePeers.IsConnected(peer));
         using var scope = _gate.EnterScope();
         NoteReplicas(connected);
         return absent.Select(peer => peer.Did).Concat(_replicaSeenAt.Keys)
@@ -288,7 +289,7 @@ internal sealed class ListenerRoster(ListenerContext context, ListenerTopic topi
     }
 
     private IEnumerable<string> ListKnownPeers() => context.Node.Peers()
-        .Select(peer => peer.Did).OfType<string>().Concat(MetPeers.Of(context.Node));
+        .Select(peer => peer.Did).OfType<string>().Concat(NodePeers.ListMet(context.Node));
 
     private Task<PublishReceipt> WriteAsync(string node, long? run, CancellationToken stop)
     {

@@ -1,6 +1,6 @@
 using System.Threading.Channels;
 using Gossip.Actors.Packages;
-using Gossip.Mqtt.Storage;
+using Gossip.Mqtt.Context;
 
 namespace Gossip.Mqtt.Peers;
 
@@ -43,8 +43,7 @@ internal sealed class PauseWatch(ListenerContext context, SessionHandover handov
     public Pause? CheckSince(long timestamp) =>
         Check() ?? (_pause is { } last && last.EndedAt > timestamp ? last : null);
 
-    /// <summary>Ends each pause. The listener stops it only after all connections have ended.
-    /// </summary>
+    /// <summary>Catches up after each pause, and ends it.</summary>
     public async Task RunAsync(CancellationToken stop)
     {
         await foreach (var pause in _detected.Reader.ReadAllAsync(stop).ConfigureAwait(false))
@@ -64,6 +63,17 @@ internal sealed class PauseWatch(ListenerContext context, SessionHandover handov
         }
     }
 
+    /// <summary>Ends all pauses from now on at once, because connections can outlast the job.
+    /// </summary>
+    public async Task CloseAsync()
+    {
+        _detected.Writer.Complete();
+        await foreach (var pause in _detected.Reader.ReadAllAsync().ConfigureAwait(false))
+        {
+            pause.End(context.Time.GetTimestamp());
+        }
+    }
+
     /// <summary>A pause during the recovery from another one begins after that recovery.</summary>
     private void Begin(ProcessPause found)
     {
@@ -71,7 +81,10 @@ internal sealed class PauseWatch(ListenerContext context, SessionHandover handov
         if (found != _pause?.Cause && _pause is not { HasEnded: false })
         {
             _pause = new(found);
-            _detected.Writer.TryWrite(_pause);
+            if (!_detected.Writer.TryWrite(_pause))
+            {
+                _pause.End(context.Time.GetTimestamp());
+            }
         }
     }
 

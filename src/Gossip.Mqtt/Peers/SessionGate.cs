@@ -1,5 +1,6 @@
+using Gossip.Actors.Packages;
 using Gossip.Actors.Protocol;
-using Gossip.Mqtt.Storage;
+using Gossip.Mqtt.Context;
 
 namespace Gossip.Mqtt.Peers;
 
@@ -24,14 +25,14 @@ internal sealed class SessionGate(ListenerContext context, PeerWatch peers, Irre
         var status = topics.FirstOrDefault(topic => topic.Id == id);
 
         // A node that expects no peer has waited for one at its start, and is an ordinary broker.
-        var isFirstWait = context.Node.ExpectsPeers
+        var isFirstWait = NodePeers.AreExpected(context.Node)
             && status?.Condition is TopicCondition.CatchingUp or TopicCondition.WaitingForPolicy;
 
         // Unlike the other listeners' announcements, their logs do not expire in an old backup.
         // The rows appear only a moment after the start.
         var logs = status?.Rows.Select(row => row.Log).Concat(status.Clock.Components.Keys) ?? [];
         _isRestoredAmongOthers =
-            context.Node.IsRestored && logs.Any(log => log.Author != context.Node.Did);
+            NodeStore.IsRestored(context.Node) && logs.Any(log => log.Author != context.Node.Did);
         if (hasCaughtUp || !(isFirstWait || _isRestoredAmongOthers))
         {
             _opened.SetResult();

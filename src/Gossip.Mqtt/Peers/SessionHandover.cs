@@ -1,7 +1,7 @@
+using Gossip.Mqtt.Context;
 using Gossip.Mqtt.Delivery;
 using Gossip.Mqtt.Sessions;
 using Gossip.Mqtt.Sessions.Handover;
-using Gossip.Mqtt.Storage;
 using Gossip.Mqtt.Telemetry;
 using Gossip.Mqtt.Topics;
 

@@ -1,7 +1,7 @@
 using Gossip.Actors;
+using Gossip.Mqtt.Context;
 using Gossip.Mqtt.Delivery;
 using Gossip.Mqtt.Messages;
-using Gossip.Mqtt.Storage;
 using Gossip.Mqtt.Telemetry;
 using Gossip.Mqtt.Wire;
 using MQTTnet.Packets;

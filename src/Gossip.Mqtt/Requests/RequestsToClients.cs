@@ -3,10 +3,10 @@ using System.Collections.Concurrent;
 using Gossip.Actors;
 using Gossip.Actors.Packages;
 using Gossip.Actors.Protocol;
+using Gossip.Mqtt.Context;
 using Gossip.Mqtt.Delivery;
 using Gossip.Mqtt.Messages;
 using Gossip.Mqtt.Sessions;
-using Gossip.Mqtt.Storage;
 using Gossip.Mqtt.Topics;
 using MQTTnet.Packets;
 
@@ -30,10 +30,7 @@ internal sealed class RequestsToClients(ListenerContext context, string topic, L
 
     public OpenRequests Open { get; } = new();
 
-    /// <summary>
-    /// Starts the responder unless it has been started. A node that has no room for another topic
-    /// must still serve its clients, so a failure only becomes a problem of the node.
-    /// </summary>
+    /// <summary>Starts the responder, which needs room for another topic on the node.</summary>
     public async Task EnsureStartedAsync(CancellationToken stop)
     {
         if (_responder is not null)
@@ -47,17 +44,11 @@ internal sealed class RequestsToClients(ListenerContext context, string topic, L
             AcceptsSubject = subject => FindRecipients(subject).Any(),
             LeaveTimeout = LeaveTimeout,
         };
-        try
-        {
-            // Unlike bytes, an object can be a Payload, which has headers.
-            _responder = await context.Node
-                .StartResponderAsync<ReadOnlyMemory<byte>, object>(topic, AskAsync, options, stop)
-                .ConfigureAwait(false);
-        }
-        catch (GossipException e)
-        {
-            context.Reports.ReportFailure("pass requests to its clients", e);
-        }
+
+        // Unlike bytes, an object can be a Payload, which has headers.
+        _responder = await context.Node
+            .StartResponderAsync<ReadOnlyMemory<byte>, object>(topic, AskAsync, options, stop)
+            .ConfigureAwait(false);
     }
 
     /// <summary>Declines new requests, and gives the clients a moment for the open ones.</summary>

@@ -19,10 +19,10 @@ internal sealed class BridgeProgress(TimeSpan keepAlive)
     /// <summary>From when on a packet confirms all that has been sent so far.</summary>
     private TimeSpan _receiptFrom = TimeSpan.MinValue;
 
-    private (Bookmark Place, TimeSpan ReceiptFrom)? _waiting;
+    private (TopicPlace Place, TimeSpan ReceiptFrom)? _waiting;
 
     /// <summary>Null until this connection has confirmed a place.</summary>
-    public Bookmark? Received { get; private set; }
+    public TopicPlace? Received { get; private set; }
 
     public void NoteSentWithQos0(TimeSpan now) => _receiptFrom = keepAlive > TimeSpan.Zero
         ? now + (keepAlive * KeepAlivesUntilReceipt)
@@ -30,7 +30,7 @@ internal sealed class BridgeProgress(TimeSpan keepAlive)
 
     /// <param name="sent">The place before which nothing is unsent or unacknowledged.</param>
     /// <param name="heardAt">When the last packet of the bridge arrived.</param>
-    public void Advance(Bookmark? sent, TimeSpan heardAt)
+    public void Advance(TopicPlace? sent, TimeSpan heardAt)
     {
         if (_waiting is var (place, receiptFrom) && receiptFrom <= heardAt)
         {

@@ -54,6 +54,6 @@ internal sealed record ClientSubscription(string Filter, int Qos)
         || (message.Lateness?.Includes(MadeAt) == true
             && (!isPersistent || Math.Min(Qos, message.Content.Qos) == 0));
 
-    private bool BeganAfter(Bookmark place) =>
+    private bool BeganAfter(TopicPlace place) =>
         !place.IsAfter(Since) || Start?.Resolved?.Covers(place.Last!) == true;
 }

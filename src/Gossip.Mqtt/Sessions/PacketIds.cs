@@ -32,7 +32,10 @@ internal static class PacketIds
             .Union(unknown?.Doubted ?? []),
     };
 
-    /// <summary>Returns what a new connection takes over from the record that it resumes.</summary>
+    /// <summary>
+    /// Chooses a new connection's block of packet ids, and returns it with the unfinished exchanges
+    /// that the connection takes over and the ids that its client must release.
+    /// </summary>
     /// <param name="own">The record of the new connection.</param>
     /// <param name="resumed">The session that it continues, or null.</param>
     /// <param name="reach">The result of the handover.</param>

@@ -11,12 +11,12 @@ namespace Gossip.Mqtt.Sessions;
 /// Decides what a client is sent next, and how far its cursor may move. Like everything in this
 /// folder, it has no I/O, clock or lock.
 /// </summary>
-internal sealed class Session(SubscriptionList subscriptions, ClientRights rights, Bookmark start)
+internal sealed class Session(SubscriptionList subscriptions, ClientRights rights, TopicPlace start)
 {
     /// <summary>Beyond this number, every name counts as one of <see cref="_sentNames"/>.</summary>
     private const int SentNamesMax = 1024;
 
-    private readonly Bookmark _start = start;
+    private readonly TopicPlace _start = start;
     private readonly Queue<Outbound> _ready = new();
     private readonly Queue<Outbound> _shared = new();
     private readonly RetainedQueue _retained = new(subscriptions.All);
@@ -116,7 +116,7 @@ internal sealed class Session(SubscriptionList subscriptions, ClientRights right
     }
 
     /// <inheritdoc cref="SessionFeed.Follow"/>
-    public void Follow(Bookmark live)
+    public void Follow(TopicPlace live)
     {
         _connectedAt = live.Next;
         subscriptions.RestartQos0At(live);
@@ -125,7 +125,7 @@ internal sealed class Session(SubscriptionList subscriptions, ClientRights right
     }
 
     /// <summary>Ends the connection, and gives shared messages back to their groups.</summary>
-    public UnfinishedExchanges Close(Bookmark live)
+    public UnfinishedExchanges Close(TopicPlace live)
     {
         var doubted = _window.Messages
             .Where(message => message is { Settle: not null, Fields.Qos: 2, IsReceived: false })
@@ -158,12 +158,12 @@ internal sealed class Session(SubscriptionList subscriptions, ClientRights right
 
     /// <summary>Returns the place before the first message that the client may lack.</summary>
     /// <param name="live">A place up to which the live reader has offered all messages.</param>
-    public Bookmark Progress(Bookmark live) =>
-        Bookmark.Later(_start, EarliestOf(_window.Messages.Concat(_ready), Feed.Progress(live)));
+    public TopicPlace Progress(TopicPlace live) =>
+        TopicPlace.Later(_start, EarliestOf(_window.Messages.Concat(_ready), Feed.Progress(live)));
 
     /// <summary>Returns the subscriptions with what a later connection must know of them.</summary>
     public ImmutableArray<ClientSubscription> SubscriptionsToStore(
-        Bookmark live, IEnumerable<string>? filters = null)
+        TopicPlace live, IEnumerable<string>? filters = null)
     {
         var chosen = filters?.Select(subscriptions.Find).OfType<ClientSubscription>()
             .ToImmutableArray() ?? subscriptions.All;
@@ -296,8 +296,8 @@ internal sealed class Session(SubscriptionList subscriptions, ClientRights right
         }
     }
 
-    private static Bookmark EarliestOf(IEnumerable<Outbound> messages, Bookmark otherwise) =>
-        messages.Select(message => message.Source?.Before).Aggregate(otherwise, Bookmark.Earlier);
+    private static TopicPlace EarliestOf(IEnumerable<Outbound> messages, TopicPlace otherwise) =>
+        messages.Select(message => message.Source?.Before).Aggregate(otherwise, TopicPlace.Earlier);
 
     private bool IsForbidden(Outbound message) => !rights.Allows(message.Message.Name);
 

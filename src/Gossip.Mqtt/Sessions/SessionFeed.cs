@@ -15,15 +15,15 @@ namespace Gossip.Mqtt.Sessions;
 /// </remarks>
 internal sealed class SessionFeed
 {
-    private readonly Bookmark _start;
+    private readonly TopicPlace _start;
     private readonly Shortcut? _shortcut;
     private readonly MessageQueue _queue = new();
     private MessageQueue _held = new();
     private MessagePosition _lastLive;
-    private Bookmark? _gapEnd;
-    private (object Owner, Bookmark End)? _pass;
+    private TopicPlace? _gapEnd;
+    private (object Owner, TopicPlace End)? _pass;
 
-    public SessionFeed(Bookmark start)
+    public SessionFeed(TopicPlace start)
     {
         if (start.Shortcut?.RemoveCopies() is { } copies)
         {
@@ -49,7 +49,7 @@ internal sealed class SessionFeed
     }
 
     /// <summary>Null if the client keeps up with the live reader.</summary>
-    public Bookmark? GapStart { get; private set; }
+    public TopicPlace? GapStart { get; private set; }
 
     public IEnumerable<PlacedMessage> Messages => _queue.Messages.Concat(_held.Messages);
 
@@ -61,14 +61,14 @@ internal sealed class SessionFeed
 
     /// <summary>Returns the place before the first message that has not been dequeued.</summary>
     /// <param name="live">A place up to which the live reader has offered all messages.</param>
-    public Bookmark Progress(Bookmark live) => _queue.First is { After.IsOfCopy: true } copy
+    public TopicPlace Progress(TopicPlace live) => _queue.First is { After.IsOfCopy: true } copy
         ? copy.Before
-        : Bookmark.Later(_start, _queue.First?.Before ?? GapStart ?? live);
+        : TopicPlace.Later(_start, _queue.First?.Before ?? GapStart ?? live);
 
     public PlacedMessage? Dequeue() => _queue.Dequeue();
 
     /// <summary>Begins to accept the live reader's messages, which continue at a place.</summary>
-    public void Follow(Bookmark live)
+    public void Follow(TopicPlace live)
     {
         if (GapStart is not null)
         {
@@ -104,7 +104,7 @@ internal sealed class SessionFeed
     }
 
     /// <summary>Returns the part of the topic that a pass should read, or null for none.</summary>
-    public (Bookmark Start, Bookmark End)? BeginPass(object pass, Bookmark live)
+    public (TopicPlace Start, TopicPlace End)? BeginPass(object pass, TopicPlace live)
     {
         Follow(live);
         if (!NeedsPass)
@@ -137,18 +137,18 @@ internal sealed class SessionFeed
     }
 
     /// <summary>Notes how far a pass has read. Returns false if the client has left it.</summary>
-    public bool AdvancePass(object pass, Bookmark reached)
+    public bool AdvancePass(object pass, TopicPlace reached)
     {
         if (_pass is not var (owner, end) || owner != pass)
         {
             return false;
         }
 
-        GapStart = Bookmark.Later(GapStart!, Bookmark.Earlier(end, reached));
+        GapStart = TopicPlace.Later(GapStart!, TopicPlace.Earlier(end, reached));
         return true;
     }
 
-    public void EndPass(object pass, Bookmark reached)
+    public void EndPass(object pass, TopicPlace reached)
     {
         if (AdvancePass(pass, reached))
         {

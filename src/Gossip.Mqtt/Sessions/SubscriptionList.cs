@@ -103,7 +103,7 @@ internal sealed class SubscriptionList
 
     /// <summary>Restarts the subscriptions with QoS 0, because nothing waits for them.
     /// </summary>
-    public void RestartQos0At(Bookmark place)
+    public void RestartQos0At(TopicPlace place)
     {
         foreach (var subscription in Unshared.Where(s => s.Qos == 0))
         {

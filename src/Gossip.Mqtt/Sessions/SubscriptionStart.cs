@@ -13,5 +13,6 @@ internal sealed record SubscriptionStart(string Cursor, MessagePosition End = de
     public ResolvedStart? Resolved { get; init; }
 
     /// <summary>Whether a session's own cursor has made this start unnecessary.</summary>
-    public bool IsPassedBy(Bookmark progress) => progress.IsAfter(End) || progress.Cursor == Cursor;
+    public bool IsPassedBy(TopicPlace progress) =>
+        progress.IsAfter(End) || progress.Cursor == Cursor;
 }

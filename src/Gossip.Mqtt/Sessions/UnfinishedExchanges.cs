@@ -8,7 +8,7 @@ namespace Gossip.Mqtt.Sessions;
 /// <param name="Outbound">The messages that the client has not acknowledged.</param>
 /// <param name="Sent">All earlier messages are finished or among those.</param>
 internal sealed record UnfinishedExchanges(
-    InboundExchanges Inbound, OutboundWindow Outbound, Bookmark Sent)
+    InboundExchanges Inbound, OutboundWindow Outbound, TopicPlace Sent)
 {
     /// <inheritdoc cref="StoredExchanges.Doubted"/>
     public ImmutableArray<ushort> Doubted { get; init; } = [];

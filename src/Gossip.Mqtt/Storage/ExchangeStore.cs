@@ -1,7 +1,9 @@
 using System.Collections.Immutable;
 using System.Globalization;
 using Gossip.Actors;
+using Gossip.Actors.Packages;
 using Gossip.Actors.Protocol;
+using Gossip.Mqtt.Context;
 using Gossip.Mqtt.Messages;
 using Gossip.Mqtt.Sessions;
 using Gossip.Mqtt.Topics;
@@ -62,7 +64,7 @@ internal sealed class ExchangeStore(
     /// <summary>Reads the unacknowledged messages of a record again.</summary>
     /// <returns>Null if one is gone, or if the client may no longer receive it.</returns>
     public async Task<UnfinishedExchanges?> TryLoadAsync(
-        StoredExchanges exchanges, Bookmark start, ClientRights rights, CancellationToken stop)
+        StoredExchanges exchanges, TopicPlace start, ClientRights rights, CancellationToken stop)
     {
         var window = new OutboundWindow(exchanges.Block);
         var entries = new Dictionary<EntryId, ImmutableArray<Payload>>();
@@ -103,15 +105,17 @@ internal sealed class ExchangeStore(
         }
 
         var first = await TryResolveAsync(cursor, stop).ConfigureAwait(false);
-        return await (first?.Union(second) ?? second).GetCursorAsync(stop).ConfigureAwait(false);
+        var union = first is null ? second : SharedReading.Union(first, second);
+        return await union.GetCursorAsync(stop).ConfigureAwait(false);
     }
 
     /// <summary>Returns a cursor that covers only what both cover.</summary>
     public async Task<string> IntersectAsync(string cursor, string other, CancellationToken stop) =>
         await TryResolveAsync(cursor, stop).ConfigureAwait(false) is { } first
         && await TryResolveAsync(other, stop).ConfigureAwait(false) is { } second
-            ? await first.Intersect(second).GetCursorAsync(stop).ConfigureAwait(false)
-            : Bookmark.Beginning.Cursor;
+            ? await SharedReading.Intersect(first, second).GetCursorAsync(stop)
+                .ConfigureAwait(false)
+            : TopicPlace.Beginning.Cursor;
 
     /// <summary>Returns null for a cursor that is missing, empty or unusable.</summary>
     public async Task<ResolvedStart?> TryResolveAsync(string? cursor, CancellationToken stop)
@@ -192,7 +196,7 @@ internal sealed class ExchangeStore(
     }
 
     private bool FitsPayload(SessionRecord record) =>
-        SessionRecordFormat.Encode(record).Length <= context.Node.PayloadLimit;
+        SessionRecordFormat.Encode(record).Length <= context.PayloadLimit;
 
     /// <summary>
     /// A handover waits only for finished writes. The client may have got a message that the other

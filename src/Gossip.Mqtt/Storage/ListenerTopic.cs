@@ -1,5 +1,6 @@
 using Gossip.Actors;
 using Gossip.Actors.Packages;
+using Gossip.Mqtt.Context;
 
 namespace Gossip.Mqtt.Storage;
 
@@ -24,7 +25,7 @@ internal sealed class ListenerTopic(
     public bool HasPeer => context.Node.ConnectedPeersOf(values.Topic).Count > 0;
 
     /// <summary>A peer without a disk or with shorter limits would be awaited in vain.</summary>
-    public bool CanGetCopy => PeerAcknowledgements.AreAvailable(context.Node, values.Topic);
+    public bool CanGetCopy => NodePeers.CanAcknowledge(context.Node, values.Topic);
 
     /// <summary>Completes when the writes are durable enough for clients to be answered.</summary>
     /// <param name="writes">The messages or records.</param>

@@ -1,5 +1,7 @@
 using Gossip.Actors;
+using Gossip.Actors.Packages;
 using Gossip.Actors.Protocol;
+using Gossip.Mqtt.Context;
 using Gossip.Mqtt.Messages;
 using Gossip.Mqtt.Topics;
 
@@ -66,7 +68,7 @@ internal sealed class MemoryRoute
         // Two policies can come to agree while the listener runs, but settings cannot.
         if (name.IsPublic || at < 0)
         {
-            ThrowIfRefused(context.Node.FindWiderAccess(text, durable));
+            ThrowIfRefused(NodePeers.FindWiderAccess(context.Node, text, durable));
         }
 
         return new(context, durable, reference, name);
@@ -98,7 +100,11 @@ internal sealed class MemoryRoute
         }
         catch (GossipException e) when (e.Code == GossipErrorCodes.PayloadsTooMany)
         {
-            return MessageWriter.TooLarge;
+            return PublishWriter.TooLarge;
+        }
+        catch (GossipException e) when (e.Code == GossipErrorCodes.Stopped)
+        {
+            return e.Message;
         }
         catch (GossipException e)
         {
@@ -109,15 +115,16 @@ internal sealed class MemoryRoute
     }
 
     /// <summary>Joins the topic if necessary, and decides whether it may be used.</summary>
+    /// <exception cref="GossipException">options-invalid: it may not be used.</exception>
     public async Task CheckAsync(CancellationToken stop)
     {
         string? obstacle;
         try
         {
             await OpenAsync(stop).ConfigureAwait(false);
-            obstacle = _context.Node.FindWiderAccess(Topic, _durable);
+            obstacle = NodePeers.FindWiderAccess(_context.Node, Topic, _durable);
         }
-        catch (GossipException e)
+        catch (GossipException e) when (e.Code != GossipErrorCodes.Stopped)
         {
             obstacle = e.Message;
         }
@@ -126,8 +133,7 @@ internal sealed class MemoryRoute
         if (obstacle is not null)
         {
             var detail = $"{obstacle} Until that changes, all messages go through '{_durable}'.";
-            var error = new GossipException(GossipErrorCodes.OptionsInvalid, detail);
-            _context.Reports.ReportFailure("use its memory topic", error);
+            throw new GossipException(GossipErrorCodes.OptionsInvalid, detail);
         }
     }
 
@@ -137,7 +143,7 @@ internal sealed class MemoryRoute
         {
             var end = await _context.Node.ResolveStartAsync(_reference, StartAt.Now, stop)
                 .ConfigureAwait(false);
-            _context.Node.NoteMqttTopic(Topic);
+            MqttHooks.Of(_context.Node).NoteTopic(Topic);
             _opened.SetResult(end.FromPosition);
         }
     }

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Gossip.Actors;
 using Gossip.Actors.Packages;
+using Gossip.Mqtt.Context;
 using Gossip.Mqtt.Messages;
 using Gossip.Mqtt.Sessions;
 using Gossip.Mqtt.Telemetry;
@@ -16,7 +17,7 @@ internal sealed class MessageStore(ListenerContext context, ListenerTopic topic)
     public LateArrivals Late { get; } = new(context);
 
     /// <summary>Returns the place after the newest message.</summary>
-    public async Task<Bookmark> FindEndAsync(CancellationToken stop)
+    public async Task<TopicPlace> FindEndAsync(CancellationToken stop)
     {
         var end = await ResolveAsync(StartAt.Now, stop).ConfigureAwait(false);
         return new(end.Position, await end.GetCursorAsync(stop).ConfigureAwait(false));
@@ -27,7 +28,7 @@ internal sealed class MessageStore(ListenerContext context, ListenerTopic topic)
             or GossipErrorCodes.PositionAhead;
 
     /// <summary>Returns the place at which a stored session continues on this node.</summary>
-    public async Task<Bookmark> FindPlaceAsync(SessionRecord record, CancellationToken stop)
+    public async Task<TopicPlace> FindPlaceAsync(SessionRecord record, CancellationToken stop)
     {
         try
         {
@@ -37,7 +38,7 @@ internal sealed class MessageStore(ListenerContext context, ListenerTopic topic)
         catch (GossipException e) when (IsUnusableCursor(e))
         {
             context.Reports.Logger.CursorUnusable(record.Client, e.Message);
-            return Bookmark.Beginning;
+            return TopicPlace.Beginning;
         }
     }
 
@@ -64,7 +65,7 @@ internal sealed class MessageStore(ListenerContext context, ListenerTopic topic)
     }
 
     /// <summary>Returns the same place with a cursor that covers nothing after it.</summary>
-    public async Task<Bookmark> ForAnySessionAsync(Bookmark place, CancellationToken stop)
+    public async Task<TopicPlace> ForAnySessionAsync(TopicPlace place, CancellationToken stop)
     {
         if (place.Stored is not { } stored)
         {
@@ -87,7 +88,7 @@ internal sealed class MessageStore(ListenerContext context, ListenerTopic topic)
     /// <summary>Reads arrays, so that a queued message does not keep its whole entry alive.
     /// </summary>
     public IAsyncEnumerable<Message<byte[]>> ReadAsync(
-        Bookmark start, bool stopAtEnd, CancellationToken stop)
+        TopicPlace start, bool stopAtEnd, CancellationToken stop)
     {
         var options = new SubscribeOptions
         {
@@ -95,12 +96,12 @@ internal sealed class MessageStore(ListenerContext context, ListenerTopic topic)
             StopAtEnd = stopAtEnd,
         };
         return context.Node.SubscribeAsync<byte[]>(
-            topic.Values.Topic, WithdrawalSupport.RepeatCopies(options), stop);
+            topic.Values.Topic, SharedReading.RepeatCopies(options), stop);
     }
 
     /// <summary>Places the message that the live reader has just received.</summary>
     public ValueTask<PlacedMessage?> PlaceLiveAsync(
-        Bookmark before, Bookmark after, CancellationToken stop)
+        TopicPlace before, TopicPlace after, CancellationToken stop)
     {
         Late.Note(after.Last!);
         return PlaceAsync(before, after, isLive: true, stop);
@@ -108,7 +109,7 @@ internal sealed class MessageStore(ListenerContext context, ListenerTopic topic)
 
     /// <summary>Returns the message between two places, or null if it has no MQTT name.</summary>
     public ValueTask<PlacedMessage?> PlaceAsync(
-        Bookmark before, Bookmark after, CancellationToken stop) =>
+        TopicPlace before, TopicPlace after, CancellationToken stop) =>
         PlaceAsync(before, after, isLive: false, stop);
 
     /// <summary>Adds the current value to a retained message that followed a newer one.</summary>
@@ -148,7 +149,7 @@ internal sealed class MessageStore(ListenerContext context, ListenerTopic topic)
     }
 
     private async ValueTask<PlacedMessage?> PlaceAsync(
-        Bookmark before, Bookmark after, bool isLive, CancellationToken stop)
+        TopicPlace before, TopicPlace after, bool isLive, CancellationToken stop)
     {
         var message = after.Last!;
         if (Publication.Of(message, message.Value) is not { } content)
@@ -194,7 +195,10 @@ internal sealed class MessageStore(ListenerContext context, ListenerTopic topic)
             : placed;
     }
 
-    /// <summary>A copy from another node can be newer than all writes that this node has.</summary>
+    /// <summary>
+    /// Looks up the winning write again, because it must not be older than the value that was just
+    /// read. A copy from another node can be newer than all writes that this node has.
+    /// </summary>
     private async ValueTask<Message<byte[]>?> FindLaterWriteAsync(
         Message<byte[]> message, CancellationToken stop)
     {

@@ -1,4 +1,6 @@
 using Gossip.Actors;
+using Gossip.Actors.Packages;
+using Gossip.Mqtt.Context;
 using Gossip.Mqtt.Messages;
 
 namespace Gossip.Mqtt.Storage;
@@ -21,7 +23,10 @@ internal sealed class RetainedQuota(
         "The retained messages of its name have used up their share of the topic, whose size is "
         + "fixed. Delete large retained messages, or publish smaller ones.";
 
-    /// <summary>Many installations have one name, which therefore gets seven eighths.</summary>
+    /// <summary>
+    /// A name may use this many times the room that remains free. A single name thus gets seven
+    /// eighths of the room, because many installations have no other.
+    /// </summary>
     private const int MultipleOfFree = 7;
 
     /// <summary>A value may always vary by so many bytes, as between "on" and "off".</summary>
@@ -38,8 +43,8 @@ internal sealed class RetainedQuota(
     private const int FixedHeaders = 40;
 
     private readonly NameShares _shares = new(
-        new(context.Options.MaxRecordBytes, context.Node.LatestMemoryLimit),
-        context.Node.LatestDeletionsKeptFor, context.Time)
+        new(context.Options.MaxRecordBytes, NodeStore.LatestMemoryLimit(context.Node)),
+        NodeStore.LatestDeletionsKeptFor(context.Node), context.Time)
     {
         Multiple = MultipleOfFree,
     };
@@ -155,7 +160,7 @@ internal sealed class RetainedQuota(
     /// <summary>Anonymous clients need not leave room while there is nobody else to use it.
     /// </summary>
     private bool IsExceededBy(string name) =>
-        _shares.IsExceededBy(name, context.Node.LatestMemoryUsed)
+        _shares.IsExceededBy(name, NodeStore.LatestMemoryUsed(context.Node))
         && (_shares.HasAuthenticated || hasAuthenticatedSessions());
 
     /// <summary>Reads the value itself, because the charges follow the topic with a delay.

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Runtime.CompilerServices;
 using Gossip.Actors;
 using Gossip.Actors.Packages;
+using Gossip.Mqtt.Context;
 using Gossip.Mqtt.Sessions;
 using Gossip.Mqtt.Topics;
 using Gossip.Mqtt.Wire;
@@ -162,7 +163,8 @@ internal sealed class SessionStore(ListenerContext context, ListenerTopic topic)
         var latest = Clocks.Latest(context.Node, context.Time);
 
         // Without its peers, only the stored times can show that the node's clock is behind.
-        var mayBeBehind = context.Node.ExpectsPeers && !topic.HasPeer && !UnsetClocks.Show(latest);
+        var mayBeBehind =
+            NodePeers.AreExpected(context.Node) && !topic.HasPeer && !UnsetClocks.Show(latest);
         return mayBeBehind
             ? new[] { latest, record.ConnectedAt, FindPassedTime() ?? latest }.Max()
             : latest;
@@ -175,7 +177,7 @@ internal sealed class SessionStore(ListenerContext context, ListenerTopic topic)
     /// <summary>Saves the amendment on which a SUBACK or UNSUBACK depends.</summary>
     public Task SaveForAnswerAsync(SessionAmendment amendment, CancellationToken stop)
     {
-        var message = OutgoingMessage.Of(amendment.Encode(context.Node.PayloadLimit));
+        var message = OutgoingMessage.Of(amendment.Encode(context.PayloadLimit));
         var write = LatestWrite.Put(AmendmentKeyOf(amendment.Record.Client), message);
         return topic.WriteAsync(
             [write with { Version = amendment.Record.Version }], answers: 1, stop);
@@ -223,7 +225,7 @@ internal sealed class SessionStore(ListenerContext context, ListenerTopic topic)
     public (int Bytes, bool Fits) Measure(SessionRecord record)
     {
         var bytes = SessionRecordFormat.Encode(record).Length;
-        return (bytes, bytes <= context.Node.PayloadLimit);
+        return (bytes, bytes <= context.PayloadLimit);
     }
 
     /// <summary>Returns the records that are too large, after it has saved all others.</summary>
@@ -330,10 +332,10 @@ internal sealed class SessionStore(ListenerContext context, ListenerTopic topic)
     private LatestWrite WriteOf(SessionRecord record) => WriteOf(record, Encode(record));
 
     private byte[] Encode(SessionRecord record) =>
-        RecordRoom.EncodeReduced(record, context.Node.PayloadLimit);
+        RecordRoom.EncodeReduced(record, context.PayloadLimit);
 
     private byte[] EncodeSalvaged(SessionRecord record) =>
-        [SalvageMark, .. RecordRoom.EncodeReduced(record, context.Node.PayloadLimit - 1)];
+        [SalvageMark, .. RecordRoom.EncodeReduced(record, context.PayloadLimit - 1)];
 
     /// <summary>The node would refuse all records of a write if one were too large.</summary>
     private async Task<List<SessionRecord>> SaveFittingAsync(
@@ -341,7 +343,7 @@ internal sealed class SessionStore(ListenerContext context, ListenerTopic topic)
         Func<SessionRecord, byte[], LatestWrite> writeOf, CancellationToken stop)
     {
         var byFit = records.Select(record => (Record: record, Bytes: encode(record)))
-            .ToLookup(encoded => encoded.Bytes.Length <= context.Node.PayloadLimit);
+            .ToLookup(encoded => encoded.Bytes.Length <= context.PayloadLimit);
         if (byFit.Contains(true))
         {
             var writes = byFit[true].Select(encoded => writeOf(encoded.Record, encoded.Bytes));

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Text.Json;
-using Gossip.Actors;
 using Gossip.Mqtt.Wire;
 using Microsoft.Extensions.Logging;
 
@@ -9,20 +8,17 @@ namespace Gossip.Mqtt.Telemetry;
 /// <summary>Counts and logs what operators should see. Thread-safe.</summary>
 internal sealed class ListenerReports(ILogger logger, TimeProvider time)
 {
-    private const string EndOfSession = "end a session";
-
     /// <summary>Clients must not be able to fill the log, so a warning repeats only this often.
     /// </summary>
     private static readonly TimeSpan WarningInterval = TimeSpan.FromMinutes(1);
 
-    /// <summary>Failed work is retried within seconds, so an older failure has ended.</summary>
+    /// <summary>How long a failure is listed that no retry follows, and so no recovery.</summary>
     private static readonly TimeSpan FailureAge = TimeSpan.FromSeconds(15);
 
     private readonly ConcurrentDictionary<string, long> _refusals = new();
     private readonly ConcurrentDictionary<string, long> _warnedAt = new();
     private readonly ConcurrentDictionary<string, (long At, Exception Error)> _failures = new();
     private int _hasReportedNameless;
-    private volatile bool _isStopping;
 
     public ILogger Logger => logger;
 
@@ -51,11 +47,10 @@ internal sealed class ListenerReports(ILogger logger, TimeProvider time)
 
     public IReadOnlyDictionary<string, long> Refusals => _refusals;
 
-    /// <summary>The work that has failed lately, with its last error.</summary>
+    /// <summary>The steps of connections that have failed lately, with their errors.</summary>
     public IEnumerable<(string Work, Exception Error)> Failures =>
         from failure in _failures
         where time.GetElapsedTime(failure.Value.At) < FailureAge
-            && !IsPartOfShutdown(failure.Key, failure.Value.Error)
         select (failure.Key, failure.Value.Error);
 
     private LogLevel ConnectionLevel => LogsConnections ? LogLevel.Information : LogLevel.Debug;
@@ -103,24 +98,12 @@ internal sealed class ListenerReports(ILogger logger, TimeProvider time)
         }
     }
 
-    /// <summary>Makes a failure one of the node's problems, which the node logs.</summary>
+    /// <summary>Makes the failure of a connection's step a problem. A job throws instead.</summary>
     public void ReportFailure(string work, Exception error) =>
         _failures[work] = (time.GetTimestamp(), error);
 
-    public void ReportUnsavedSession(Exception error) => ReportFailure(EndOfSession, error);
-
-    public void NoteStopping() => _isStopping = true;
-
     private static string NameOf(Reason reason) =>
         JsonNamingPolicy.KebabCaseLower.ConvertName(reason.ToString());
-
-    /// <summary>
-    /// The node can stop before the listener has. The next start makes up for all work that fails
-    /// then, but an unsaved session repeats messages and delays its will.
-    /// </summary>
-    private bool IsPartOfShutdown(string work, Exception error) =>
-        _isStopping && work != EndOfSession
-        && error is GossipException { Code: GossipErrorCodes.Stopped };
 
     private bool MayWarn(string subject) => _warnedAt.TryGetValue(subject, out var at)
         ? time.GetElapsedTime(at) >= WarningInterval

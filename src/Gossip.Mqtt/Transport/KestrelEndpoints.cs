@@ -1,7 +1,6 @@
 using System.Net.Security;
 using System.Net.Sockets;
 using Gossip.Actors;
-using Gossip.Mqtt.Access;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting;
@@ -18,7 +17,7 @@ namespace Gossip.Mqtt.Transport;
 /// <summary>A Kestrel of the listener's own, which provides TCP, TLS and WebSocket.</summary>
 internal sealed class KestrelEndpoints(
     MqttOptions options, TimeProvider time, PendingConnections pending,
-    Func<ClientLink, Task> serve) : IEndpoints
+    Func<ListenAddress, bool> requiresCertificate, Func<ClientLink, Task> serve) : IEndpoints
 {
     /// <summary>Connections that are left after this time are aborted.</summary>
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(1);
@@ -83,7 +82,7 @@ internal sealed class KestrelEndpoints(
         });
         if (address.HasTls)
         {
-            var needsCertificate = AddressAccess.Of(address, options).NeedsCertificate;
+            var needsCertificate = requiresCertificate(address);
             socket.UseHttps(new TlsHandshakeCallbackOptions
             {
                 OnConnection = client => new(CreateTls(client.Connection, needsCertificate)),

@@ -12,6 +12,9 @@ internal sealed class ConnectionUpkeep(
 {
     public static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
 
+    /// <summary>An earlier retry would find no session due, and look like a recovery.</summary>
+    public static readonly TimeSpan RetryDelay = ActiveSession.BusySaveInterval + Interval;
+
     public static readonly TimeSpan DetailsInterval = TimeSpan.FromSeconds(2);
 
     /// <summary>

@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using Gossip.Actors.Packages;
-using Gossip.Mqtt.Storage;
+using Gossip.Mqtt.Context;
 
 namespace Gossip.Mqtt.Upkeep;
 

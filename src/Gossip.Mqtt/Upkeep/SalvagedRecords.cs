@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Gossip.Mqtt.Context;
 using Gossip.Mqtt.Sessions;
 using Gossip.Mqtt.Storage;
 using Gossip.Mqtt.Topics;

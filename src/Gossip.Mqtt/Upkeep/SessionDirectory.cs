@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Gossip.Actors;
+using Gossip.Mqtt.Context;
 using Gossip.Mqtt.Delivery;
 using Gossip.Mqtt.Peers;
 using Gossip.Mqtt.Sessions;
@@ -24,8 +25,6 @@ internal sealed class SessionDirectory(
     /// other records can be ahead of that write or behind it.
     /// </summary>
     private readonly ConcurrentDictionary<string, SessionRecord> _forks = new();
-
-    private bool _hasReadLosers;
 
     /// <summary>The records that are open or persistent.</summary>
     public IEnumerable<SessionRecord> Records => _records.Select(pair => pair.Value.Record);
@@ -127,41 +126,14 @@ internal sealed class SessionDirectory(
     /// Salvages the records that arrived before this listener ran, such as those of the catch-up at
     /// its start. The writes that precede a winner on this node may be its own ancestors.
     /// </summary>
-    public async Task ReadLosersOnceAsync(CancellationToken stop)
+    public async Task ReadLosersAsync(CancellationToken stop)
     {
-        var winners = _hasReadLosers ? [] : await store.ListForkedAsync(stop).ConfigureAwait(false);
-        if (winners.Count > 0)
+        var winners = await store.ListForkedAsync(stop).ConfigureAwait(false);
+        if (winners.Count == 0)
         {
-            await ReadLosersAsync(winners, stop).ConfigureAwait(false);
+            return;
         }
 
-        _hasReadLosers = true;
-    }
-
-    public Task DeleteReplacedAsync(bool isGateOpen, CancellationToken stop) => _amendments.IsEmpty
-        ? Task.CompletedTask
-        : store.DeleteReplacedAsync(
-            _amendments.Values, () => isGateOpen && peers.MayDeleteUnused(), stop);
-
-    private static void Reconcile(ActiveSession session, SessionRecord stored)
-    {
-        if (stored.Supersedes(session.Record))
-        {
-            session.Control.TakeOver(isByOperator: stored.IsDeletion);
-        }
-        else if (stored.IsSettled && stored.IsOfSameConnection(session.Record))
-        {
-            session.RequestSave();
-            if (session.Record.Will is not null)
-            {
-                session.Control.CloseAfterFalseWill();
-            }
-        }
-    }
-
-    private async Task ReadLosersAsync(
-        Dictionary<string, SessionRecord> winners, CancellationToken stop)
-    {
         HashSet<string> decided = [];
         var writes = store.ReadWritesAsync(new SubscribeOptions { StopAtEnd = true }, stop);
         await foreach (var (key, value) in writes.ConfigureAwait(false))
@@ -182,6 +154,27 @@ internal sealed class SessionDirectory(
             else if (decided.Contains(recordKey) && record.Version < winner.Version)
             {
                 salvagedRecords.Add(record, winner);
+            }
+        }
+    }
+
+    public Task DeleteReplacedAsync(bool isGateOpen, CancellationToken stop) => _amendments.IsEmpty
+        ? Task.CompletedTask
+        : store.DeleteReplacedAsync(
+            _amendments.Values, () => isGateOpen && peers.MayDeleteUnused(), stop);
+
+    private static void Reconcile(ActiveSession session, SessionRecord stored)
+    {
+        if (stored.Supersedes(session.Record))
+        {
+            session.Control.TakeOver(isByOperator: stored.IsDeletion);
+        }
+        else if (stored.IsSettled && stored.IsOfSameConnection(session.Record))
+        {
+            session.RequestSave();
+            if (session.Record.Will is not null)
+            {
+                session.Control.CloseAfterFalseWill();
             }
         }
     }

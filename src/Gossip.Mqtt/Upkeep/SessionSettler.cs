@@ -1,4 +1,5 @@
-using Gossip.Actors;
+using Gossip.Actors.Packages;
+using Gossip.Mqtt.Context;
 using Gossip.Mqtt.Delivery;
 using Gossip.Mqtt.Messages;
 using Gossip.Mqtt.Peers;
@@ -20,7 +21,7 @@ internal sealed class SessionSettler(
     /// <summary>The stored heartbeat is renewed long before it expires.</summary>
     private static readonly TimeSpan HeartbeatPauseMax = TimeSpan.FromHours(1);
 
-    private (Bookmark? Live, long At) _heartbeat;
+    private (TopicPlace? Live, long At) _heartbeat;
 
     /// <summary>When each will was first seen whose connection has ended in the future.</summary>
     private Dictionary<(long Listener, long Connection), long> _misdated = [];
@@ -28,7 +29,7 @@ internal sealed class SessionSettler(
     /// <summary>A listener without clients writes nothing.</summary>
     /// <param name="live">The place of the listener's reader.</param>
     /// <param name="stop">Cancels the write.</param>
-    public async Task SendHeartbeatAsync(Bookmark live, CancellationToken stop)
+    public async Task SendHeartbeatAsync(TopicPlace live, CancellationToken stop)
     {
         if (!MayOmitHeartbeat(live)
             && directory.Records.Any(record => record.IsOpen && record.Listener == context.Id))
@@ -50,19 +51,16 @@ internal sealed class SessionSettler(
         var now = context.ExpiredBy;
         FollowMisdated(now);
         var allowed = directory.Records.Where(record => IsDue(record, now) && IsAllowed(record));
-        foreach (var due in allowed.Chunk(Concurrency))
-        {
-            await Task.WhenAll(due.Select(record => SettleAsync(record, stop)))
-                .ConfigureAwait(false);
-        }
+        var writes = allowed.Select(record => SettleAsync(record, stop));
+        await ConcurrentWrites.RunAsync(writes, Concurrency).ConfigureAwait(false);
     }
 
     /// <summary>
     /// Without peers, a heartbeat only lets wills replace the retained messages before it after a
     /// crash. A listener that is to spare its disk therefore writes one only after new messages.
     /// </summary>
-    private bool MayOmitHeartbeat(Bookmark live) =>
-        context.Options.MemoryFilters.Count > 0 && !context.Node.ExpectsPeers
+    private bool MayOmitHeartbeat(TopicPlace live) =>
+        context.Options.MemoryFilters.Count > 0 && !NodePeers.AreExpected(context.Node)
         && live == _heartbeat.Live
         && context.Time.GetElapsedTime(_heartbeat.At) < HeartbeatPauseMax;
 
@@ -107,25 +105,16 @@ internal sealed class SessionSettler(
 
     private async Task SettleAsync(SessionRecord record, CancellationToken stop)
     {
-        try
+        // The directory follows the store with a delay.
+        var stored = await store.FindAsync(record.Client, stop).ConfigureAwait(false);
+        var heartbeat = await store.FindHeartbeatAsync(record.Listener, stop).ConfigureAwait(false);
+        var isAbandoned =
+            record.Listener == context.Id || silence.HasNoted(record.Listener, heartbeat);
+        if (stored?.Version == record.Version && isAbandoned)
         {
-            // The directory follows the store with a delay.
-            var stored = await store.FindAsync(record.Client, stop).ConfigureAwait(false);
-            var heartbeat =
-                await store.FindHeartbeatAsync(record.Listener, stop).ConfigureAwait(false);
-            var isAbandoned =
-                record.Listener == context.Id || silence.HasNoted(record.Listener, heartbeat);
-            if (stored?.Version == record.Version && isAbandoned)
-            {
-                await wills.PublishAsync(record, wasPaused: false, stop).ConfigureAwait(false);
-                var settled = record.Settle(store.DateEndOf(record));
-                await store.SaveAsync([settled], stop).ConfigureAwait(false);
-            }
-        }
-        catch (GossipException e)
-        {
-            // One will that cannot be stored must not hold up the others.
-            context.Reports.ReportFailure("publish a will", e);
+            await wills.PublishAsync(record, wasPaused: false, stop).ConfigureAwait(false);
+            var settled = record.Settle(store.DateEndOf(record));
+            await store.SaveAsync([settled], stop).ConfigureAwait(false);
         }
     }
 }

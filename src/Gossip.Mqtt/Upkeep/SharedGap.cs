@@ -24,7 +24,10 @@ internal sealed record SharedGap(string From, string To, string Filter)
             ? new(from, to, filter) { Reset = reset, BackTo = backTo }
             : null;
 
-    /// <summary>Returns what is still skipped. A take-back counts until a reset replaces it.
+    /// <summary>
+    /// Returns the part of this gap that is still skipped, given the token of the group's current
+    /// reset. The part from <see cref="BackTo"/> on is handed out only while the reset that took
+    /// the group back is current.
     /// </summary>
     public SharedGap RestUnder(string? reset) => new(From, Reset == reset ? BackTo : To, Filter);
 

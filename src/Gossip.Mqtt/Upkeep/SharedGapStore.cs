@@ -1,4 +1,6 @@
 using Gossip.Actors;
+using Gossip.Actors.Packages;
+using Gossip.Mqtt.Context;
 using Gossip.Mqtt.Delivery;
 using Gossip.Mqtt.Storage;
 
@@ -70,9 +72,11 @@ internal sealed class SharedGapStore(
 
         ranges = [.. ranges.OrderBy(range => OrderOf(range.To))];
         var (first, second) = (ranges[0], ranges[1]);
+        var from = SharedReading.Intersect(first.From, second.From);
+        var to = SharedReading.Union(first.To, second.To);
         var merged = new SharedGap(
-            await first.From.Intersect(second.From).GetCursorAsync(stop).ConfigureAwait(false),
-            await first.To.Union(second.To).GetCursorAsync(stop).ConfigureAwait(false),
+            await from.GetCursorAsync(stop).ConfigureAwait(false),
+            await to.GetCursorAsync(stop).ConfigureAwait(false),
             first.Entry.Gap.Filter);
         await values.WriteAsync([WriteOf(first.Entry.Key, merged)], null, stop)
             .ConfigureAwait(false);

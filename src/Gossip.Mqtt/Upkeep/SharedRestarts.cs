@@ -1,4 +1,6 @@
 using Gossip.Actors;
+using Gossip.Actors.Packages;
+using Gossip.Mqtt.Context;
 using Gossip.Mqtt.Delivery;
 using Gossip.Mqtt.Sessions;
 using Gossip.Mqtt.Storage;
@@ -162,7 +164,7 @@ internal sealed class SharedRestarts(
     }
 
     private string? FindReset(string filter) =>
-        Groups.GetResetToken(Topic, SharedGroup.Of(filter).Name);
+        GroupStates.GetResetToken(Groups, Topic, SharedGroup.Of(filter).Name);
 
     /// <summary>A new group would take over the progress of the keyed one.</summary>
     private async Task<string?> FindProgressAsync(SharedGroup group, CancellationToken stop) =>
@@ -172,7 +174,7 @@ internal sealed class SharedRestarts(
     /// <summary>Only its node's worker shows a member that has no persistent session.</summary>
     private bool HasWorkerElsewhere(SharedGroup group) => new[] { group.Name, group.KeyedName }
         .SelectMany(name => Groups.Find(Topic, name)?.Workers ?? [])
-        .Any(worker => !SharedGroup.IsLeaving(worker));
+        .Any(worker => !GroupStates.IsLeaving(worker));
 
     /// <summary>Reads the records again, because the directory follows them with a delay.</summary>
     private async Task<bool> HasStoredMemberAsync(
@@ -197,6 +199,6 @@ internal sealed class SharedRestarts(
     {
         var start = await _gaps.ResolveAsync(cursor, stop).ConfigureAwait(false);
         var end = await _gaps.ResolveAsync(other, stop).ConfigureAwait(false);
-        return await start.CoversAsync(end, stop).ConfigureAwait(false);
+        return await SharedReading.CoversAsync(start, end, stop).ConfigureAwait(false);
     }
 }

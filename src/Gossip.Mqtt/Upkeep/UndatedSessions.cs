@@ -1,4 +1,5 @@
 using Gossip.Actors.Packages;
+using Gossip.Mqtt.Context;
 using Gossip.Mqtt.Sessions;
 using Gossip.Mqtt.Storage;
 

@@ -237,7 +237,7 @@ public sealed class BridgeReturnTests
     public void A_value_with_QoS_0_counts_as_received_after_three_keep_alives()
     {
         var progress = new BridgeProgress(TimeSpan.FromSeconds(60));
-        var (first, second) = (new Bookmark(default, "1"), new Bookmark(default, "2"));
+        var (first, second) = (new TopicPlace(default, "1"), new TopicPlace(default, "2"));
 
         progress.NoteSentWithQos0(TimeSpan.Zero);
         progress.Advance(first, TimeSpan.FromSeconds(1));

@@ -240,7 +240,7 @@ public sealed class MemoryTopicTests
         await brokers.PublishAsync(0, "a", "durable");
 
         await member.ExpectTextsAsync("durable");
-        await Brokers.UntilAsync(() => brokers[0].Parts.Context.Reports.Failures.Any(
+        await Brokers.UntilAsync(() => brokers[0].Parts.Jobs.FindFailures().Any(
             failure => failure.Error is GossipException { Code: GossipErrorCodes.GroupJoined }));
         await obstacle.DisposeAsync();
         var publisher = await brokers.ConnectAsync(0, "p");
@@ -274,7 +274,7 @@ public sealed class MemoryTopicTests
     [Fact]
     public void A_full_queue_drops_further_messages()
     {
-        var session = new Session(new(new("", "s"), []), default!, Bookmark.Beginning);
+        var session = new Session(new(new("", "s"), []), default!, TopicPlace.Beginning);
         var content = new Publication("a", new byte[1], new Dictionary<string, string>());
 
         var outcomes = Enumerable.Range(0, MessageQueue.CountMax + 1)

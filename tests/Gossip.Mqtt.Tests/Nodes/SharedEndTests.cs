@@ -1,7 +1,7 @@
 using Gossip.Actors;
+using Gossip.Mqtt.Context;
 using Gossip.Mqtt.Delivery;
 using Gossip.Mqtt.Sessions;
-using Gossip.Mqtt.Storage;
 using Gossip.Mqtt.Upkeep;
 using Gossip.Tests;
 using MQTTnet.Packets;

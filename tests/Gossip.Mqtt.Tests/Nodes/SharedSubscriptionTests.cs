@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using Gossip.Actors;
+using Gossip.Mqtt.Context;
 using Gossip.Mqtt.Delivery;
-using Gossip.Mqtt.Storage;
 using Gossip.Tests;
 using Microsoft.Extensions.Logging.Abstractions;
 using MQTTnet.Packets;
@@ -75,7 +75,7 @@ public sealed class SharedSubscriptionTests
         var context =
             new ListenerContext(node, Brokers.Defaults, time, new(NullLogger.Instance, time));
         var peers = new PeerWatch(context, brokers[0].Parts.Steps);
-        var shared = new SharedSubscriptions(context, "mqtt", peers);
+        var shared = new SharedSubscriptions(context, brokers[0].Parts.StartJob, "mqtt", peers);
         await Brokers.UntilAsync(peers.MayDeleteUnused);
 
         peers.NoteDoubt();
@@ -210,7 +210,7 @@ public sealed class SharedSubscriptionTests
         var time = TimeProvider.System;
         var context =
             new ListenerContext(node, Brokers.Defaults, time, new(NullLogger.Instance, time));
-        return new(context, "mqtt", new(context, steps));
+        return new(context, brokers[0].Parts.StartJob, "mqtt", new(context, steps));
     }
 
     /// <summary>A group is deleted at the second pass that finds it unused.</summary>

@@ -1,3 +1,4 @@
+using Gossip.Actors.Packages;
 using Gossip.Mqtt.Sessions;
 using Gossip.Mqtt.Transport;
 using Gossip.Tests;
@@ -60,6 +61,22 @@ public sealed class ShutdownTests
         await brokers[0].DisposeAsync();
 
         Assert.NotEmpty(log.With("failed to end a session"));
+    }
+
+    [Fact]
+    public async Task A_node_that_stops_first_closes_the_clients_and_leaves_no_pause_open()
+    {
+        var isPaused = false;
+        var pause = new ProcessPause(DateTimeOffset.UnixEpoch, TimeSpan.FromHours(1));
+        await using var brokers = await Brokers.StartAsync(
+            1, Brokers.Defaults with { FindLastPause = () => isPaused ? pause : null });
+        var client = await brokers.SubscriberAsync(0, "s", "a");
+
+        await brokers.Cluster[0].StopAsync();
+        isPaused = true;
+
+        await client.ExpectDisconnectAsync(0x8B);
+        await Brokers.UntilAsync(() => brokers[0].Parts.Pauses.Check() is null);
     }
 
     /// <summary>Leaves a listener with these options and with a queue that is not saved.</summary>

@@ -1,4 +1,5 @@
 using Gossip.Actors;
+using Gossip.Mqtt.Context;
 using Gossip.Mqtt.Sessions;
 using Gossip.Mqtt.Storage;
 using Gossip.Tests;

@@ -1,4 +1,5 @@
 using Gossip.Actors;
+using Gossip.Mqtt.Context;
 using Gossip.Mqtt.Delivery;
 using Gossip.Mqtt.Messages;
 using Gossip.Mqtt.Sessions;
@@ -129,7 +130,7 @@ public sealed class SleepingClientTests
         var node = brokers.Cluster[0].Node;
         await (await brokers.ConnectAsync(0, "p")).PublishAllAsync("a", ["0", "1", "2", "3", "4"]);
         var all = await node.SubscribeAsync<byte[]>("mqtt", new() { StopAtEnd = true })
-            .Select(message => new Bookmark(message)).ToListAsync();
+            .Select(message => new TopicPlace(message)).ToListAsync();
         var context = new ListenerContext(node, Brokers.Defaults, TimeProvider.System, null!);
         var topic = new ListenerTopic(context, await node.OpenLatestAsync("mqtt"), null!);
         var chooser = new QueueChooser(new(context, topic));

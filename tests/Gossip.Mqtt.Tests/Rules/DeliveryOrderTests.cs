@@ -132,7 +132,7 @@ public sealed class DeliveryOrderTests
         return session;
     }
 
-    private static Bookmark After(int number) => new(new(number, 1), $"{number}");
+    private static TopicPlace After(int number) => new(new(number, 1), $"{number}");
 
     private static Publication Value(string name) =>
         new(name, default, new Dictionary<string, string> { [MqttHeaders.Qos] = "2" })

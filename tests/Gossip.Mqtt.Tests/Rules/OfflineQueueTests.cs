@@ -36,7 +36,7 @@ public sealed class OfflineQueueTests
     [Fact]
     public void The_cursor_moves_through_the_copies_to_the_end_and_a_copy_is_not_repeated()
     {
-        var start = new Bookmark(default, "0");
+        var start = new TopicPlace(default, "0");
         var first = Message(3) with { Before = start, After = start.AfterCopy(Original(3)) };
         var second = new PlacedMessage(
             first.Content, first.After, first.After.AfterCopy(Original(5)));
@@ -88,7 +88,7 @@ public sealed class OfflineQueueTests
         Assert.True(room.Admits("other", empty, 100_000));
     }
 
-    private static Bookmark After(int position) => new(new(position, 1), $"{position}");
+    private static TopicPlace After(int position) => new(new(position, 1), $"{position}");
 
     private static PlacedMessage Message(int position, int? id = null) => new(
         new("a", new byte[1], new Dictionary<string, string>()),

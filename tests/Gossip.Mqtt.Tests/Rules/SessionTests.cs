@@ -136,7 +136,7 @@ public sealed class SessionTests
         return session;
     }
 
-    private static Bookmark After(int number) => new(new(number, 1), $"{number}");
+    private static TopicPlace After(int number) => new(new(number, 1), $"{number}");
 
     private static PlacedMessage Message(int number, byte[]? payload = null) => new(
         new("a", payload, new Dictionary<string, string> { [MqttHeaders.Qos] = "2" }),

@@ -70,8 +70,18 @@ internal sealed class Brokers(TestCluster cluster, MqttOptions options, ILoggerF
     }
 
     public async Task StartListenerAsync(
-        int node, MqttOptions? own = null, TimeProvider? time = null) => _listeners[node] =
-        await MqttListener.StartAsync(cluster[node].Node, own ?? options, logs, time);
+        int node, MqttOptions? own = null, TimeProvider? time = null)
+    {
+        // A busy machine can pause the process just after a partition. The listener would then hold
+        // all input while it waits for its lost peer, here for as long as the test waits for it.
+        own ??= options;
+        if (cluster.Nodes.Count > 1 && own.HandoverTimeout >= Patience && own.FindLastPause is null)
+        {
+            own = own with { FindLastPause = () => null };
+        }
+
+        _listeners[node] = await MqttListener.StartAsync(cluster[node].Node, own, logs, time);
+    }
 
     /// <summary>Makes a node without a listener look like one that never answers, or ends that.
     /// </summary>

@@ -1,4 +1,5 @@
 using Gossip.Actors;
+using Gossip.Mqtt.Context;
 using Gossip.Mqtt.Storage;
 using Gossip.Tests.Nodes;
 using Gossip.Tests.Releases;

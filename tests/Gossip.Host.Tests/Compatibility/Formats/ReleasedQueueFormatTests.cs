@@ -56,7 +56,7 @@ public sealed class ReleasedQueueFormatTests() : ReleasedFormat("mqtt-queues")
     private static QueuedMessage Copy(Message<byte[]> message, bool needsCorrection)
     {
         var content = new Publication("a/1", message.Value, message.Headers);
-        var placed = new PlacedMessage(content, Bookmark.Beginning, new(message));
+        var placed = new PlacedMessage(content, TopicPlace.Beginning, new(message));
         return QueuedMessage.Of(placed with { Correction = needsCorrection ? content : null });
     }
 

@@ -1,7 +1,7 @@
 using Gossip.Actors;
 using Gossip.Mqtt.Messages;
 
-namespace Gossip.Mqtt.Storage;
+namespace Gossip.Mqtt.Context;
 
 /// <summary>Finds the messages that peers published while they were unreachable. Thread-safe.
 /// </summary>

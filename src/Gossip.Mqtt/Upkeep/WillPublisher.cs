@@ -1,12 +1,14 @@
 using System.Security.Cryptography;
 using System.Text;
 using Gossip.Actors;
+using Gossip.Mqtt.Context;
 using Gossip.Mqtt.Messages;
 using Gossip.Mqtt.Peers;
 using Gossip.Mqtt.Sessions;
+using Gossip.Mqtt.Storage;
 using Gossip.Mqtt.Wire;
 
-namespace Gossip.Mqtt.Storage;
+namespace Gossip.Mqtt.Upkeep;
 
 /// <summary>Publishes the will of a session record, if it has one.</summary>
 internal sealed class WillPublisher(

@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 namespace Gossip.Mqtt.Access;
 
 /// <summary>The log messages about a listener's options and files for access.</summary>
-internal static partial class AccessLog
+internal static partial class AdmissionLog
 {
     public const string AuthorityUnusedText =
         "No client certificate is checked, although mqtt.client-authority is set. To require "

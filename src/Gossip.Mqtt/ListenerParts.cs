@@ -1,20 +1,23 @@
+using System.IO.Pipelines;
 using Gossip.Actors;
+using Gossip.Actors.Packages;
 using Gossip.Mqtt.Access;
+using Gossip.Mqtt.Administration;
+using Gossip.Mqtt.Connections;
+using Gossip.Mqtt.Context;
 using Gossip.Mqtt.Delivery;
 using Gossip.Mqtt.Messages;
 using Gossip.Mqtt.Peers;
 using Gossip.Mqtt.Requests;
 using Gossip.Mqtt.Storage;
+using Gossip.Mqtt.Transport;
 using Gossip.Mqtt.Upkeep;
 
-namespace Gossip.Mqtt.Connections;
+namespace Gossip.Mqtt;
 
-/// <summary>Builds the parts that all connections share, and runs their background work.</summary>
-internal sealed class ListenerParts
+/// <summary>Builds the parts of a listener, and gives each the others that it uses.</summary>
+internal sealed partial class ListenerParts : IConnectionFactory
 {
-    /// <summary>Long enough for a peer's new session or worker to become known here.</summary>
-    private static readonly TimeSpan GroupCleanupInterval = TimeSpan.FromSeconds(5);
-
     /// <summary>A store that hangs must not keep the listener from stopping.</summary>
     private static readonly TimeSpan WithdrawTimeout = TimeSpan.FromSeconds(2);
 
@@ -27,9 +30,11 @@ internal sealed class ListenerParts
     private readonly MemoryReader? _memory;
 
     private ListenerParts(
-        ListenerContext context, PeerWatch peers, IrreversibleSteps steps, ListenerTopic topic,
-        ListenerTopic clientsTopic, Bookmark end, StartAt clientsEnd, MemoryRoute? memory)
+        ListenerContext context, PackageJobs jobs, PeerWatch peers, IrreversibleSteps steps,
+        ListenerTopic topic, ListenerTopic clientsTopic, TopicPlace end, StartAt clientsEnd,
+        MemoryRoute? memory)
     {
+        Jobs = jobs;
         Silence = new(context);
         Steps = steps;
         Peers = peers;
@@ -37,13 +42,13 @@ internal sealed class ListenerParts
         Topic = topic;
         ClientsTopic = clientsTopic.Values.Topic;
         Memory = memory;
-        Quota = new(context.Options.MaxRecordBytes, context.Node.LatestMemoryLimit, context.Time)
+        var memoryLimit = NodeStore.LatestMemoryLimit(context.Node);
+        Quota = new(context.Options.MaxRecordBytes, memoryLimit, context.Time)
         {
-            MemoryUsed = () => context.Node.LatestMemoryUsed,
+            MemoryUsed = () => NodeStore.LatestMemoryUsed(context.Node),
         };
         _retained = new(context, topic, () => Quota.HasAuthenticated);
         Writer = new(topic, _retained, memory);
-        Figures = new(this, () => _retained.Count);
         Messages = new(context, topic);
         Clients = new(context.Options.MaxConnections);
         Roster = new(context, clientsTopic) { MemoryTopic = memory?.Topic };
@@ -65,7 +70,7 @@ internal sealed class ListenerParts
         var queues = new QueueStore(clientsTopic.Values);
         _queueSaver = new(context, Messages, queues, Records, steps);
         Queues = new(context, topic.Values.Topic, Messages, queues, _queueSaver);
-        Shared = SharedSubscriptions.Create(context, topic.Values.Topic, peers, memory);
+        Shared = SharedSubscriptions.Create(context, StartJob, topic.Values.Topic, peers, memory);
         Salvaged = new(context, Records, Exchanges);
         Directory = new(context, Records, Clients, Roster, Quota, Silence, peers, Salvaged);
         Settler = new(context, Records, Wills, Directory, Clients, Silence, Gate, steps);
@@ -75,9 +80,12 @@ internal sealed class ListenerParts
         _stalled = new(Clients, context.Options.MaxStalledBytes);
         ToClients = new(context, topic.Values.Topic, Live);
         FromClients = new(context);
+        Figures = new(context, Clients, Live, Directory, () => _retained.Count);
     }
 
     public ListenerContext Context { get; }
+
+    public PackageJobs Jobs { get; }
 
     public string ClientsTopic { get; }
 
@@ -90,7 +98,7 @@ internal sealed class ListenerParts
 
     public MessageStore Messages { get; }
 
-    public MessageWriter Writer { get; }
+    public PublishWriter Writer { get; }
 
     public FigureSource Figures { get; }
 
@@ -140,14 +148,14 @@ internal sealed class ListenerParts
 
     /// <summary>Opens both topics, and catches up with the node's peers.</summary>
     public static async Task<ListenerParts> OpenAsync(
-        ListenerContext context, CancellationToken stop)
+        ListenerContext context, PackageJobs jobs, CancellationToken stop)
     {
         var (node, options, _, _) = context;
         var access = new AccessControl(options, context.Time, context.Reports.Logger);
         var retention = new LatestOptions { Keep = options.Keep, KeepBytes = options.KeepBytes };
         var messages =
             await node.OpenLatestAsync(options.Topic, retention, stop).ConfigureAwait(false);
-        node.NoteMqttTopic(messages.Topic);
+        MqttHooks.Of(node).NoteTopic(messages.Topic);
         var memory = MemoryRoute.Create(context, messages.Topic);
         var expiry = new LatestOptions { KeepDeletions = SessionStore.KeepExpired };
         var records =
@@ -163,87 +171,57 @@ internal sealed class ListenerParts
             await node.ResolveStartAsync(records.Topic, StartAt.Now, stop).ConfigureAwait(false);
         var clientsTopic = new ListenerTopic(context, records, peers);
         var parts = new ListenerParts(
-            context, peers, steps, topic, clientsTopic, end, clientsEnd.FromPosition, memory)
+            context, jobs, peers, steps, topic, clientsTopic, end, clientsEnd.FromPosition, memory)
         {
             Access = access,
         };
-        await (parts._memory?.CheckAsync(stop) ?? Task.CompletedTask).ConfigureAwait(false);
+        await AttemptAsync(parts._memory?.CheckAsync(stop)).ConfigureAwait(false);
         await parts.Roster.OpenAsync(stop).ConfigureAwait(false);
         await parts.Gate.CheckAsync(hasCaughtUp, records.Topic, stop).ConfigureAwait(false);
-        await parts.ToClients.EnsureStartedAsync(stop).ConfigureAwait(false);
+        await AttemptAsync(parts.ToClients.EnsureStartedAsync(stop)).ConfigureAwait(false);
         return parts;
     }
 
-    public Task RunAsync(CancellationToken stop)
-    {
-        var retry = ListenerContext.RetryDelay;
-        var tick = ConnectionUpkeep.Interval;
-        Task[] inMemory = _memory is null ? [] :
-        [
-            Repeat("read its memory topic", retry, _memory.RunAsync),
-            Repeat("check its memory topic", tick, _memory.CheckAsync),
-        ];
-        return Task.WhenAll(
-        [
-            .. inMemory,
-            Repeat("read new messages", retry, Live.RunAsync),
-            Repeat("reload its files", Context.Options.ReloadInterval, _ => ReloadFiles()),
-            .. Enumerable.Range(0, CatchUpScheduler.PassesMax)
-                .Select(_ => Repeat("read stored messages", retry, CatchUp.RunAsync)),
-            Repeat("follow the offline queues", retry, _queueSaver.WatchAsync),
-            Repeat("follow the sessions", retry, Directory.RunAsync),
-            Repeat("read replaced sessions", retry, Directory.FollowLosersAsync),
-            Repeat("read earlier replaced sessions", retry, Directory.ReadLosersOnceAsync),
-            Repeat("save salvaged sessions", PauseWatch.TickInterval, Salvaged.SaveAsync),
-            Repeat(
-                "delete replaced amendments", tick,
-                _ => Directory.DeleteReplacedAsync(Gate.Opened.IsCompleted, stop)),
-            Repeat("catch up with the sessions", retry, Gate.RunAsync),
-            Repeat("catch up with returned peers", retry, Peers.CatchUpAfterAbsenceAsync),
-            Repeat("announce itself", ListenerRoster.CheckInterval, Roster.CheckAsync),
-            Repeat("read handovers", retry, Handover.RunAsync),
-            Repeat("write handovers", retry, _channel.WriteAsync),
-            Repeat("look for pauses", PauseWatch.TickInterval, _ => CheckForPause()),
-            Repeat("catch up after a pause", retry, Pauses.RunAsync),
-            Repeat("start its responder", tick, ToClients.EnsureStartedAsync),
-            Repeat("check connections", tick, _ => CheckConnections()),
-            Repeat("check stalled clients", StalledClients.Interval, _ => CheckStalled()),
-            Repeat("save sessions", tick, _upkeep.SaveProgressAsync),
-            Repeat(
-                "save the details of clients", ConnectionUpkeep.DetailsInterval, SaveDetailsAsync),
-            Repeat("end abandoned sessions", tick, Settler.SettleDueAsync),
-            Repeat("date the ends of sessions", retry, _undated.ReviseAsync),
-            Repeat("write its heartbeat", Context.Options.HeartbeatInterval, SendHeartbeatAsync),
-            Repeat("follow the retained messages", retry, _retained.RunAsync),
-            Repeat("check skipped shared messages", GroupCleanupInterval, Restarts.RepairAsync),
-            Repeat(
-                "leave unused topics", LeftoverTopics.Interval,
-                _ => LeftoverTopics.LeaveEmptyAsync(Context.Node, stop)),
-            Repeat(
-                "delete unused groups", GroupCleanupInterval,
-                _ => Shared.DeleteUnusedAsync(Directory.SharedFilters, stop)),
-        ]);
+    public ClientList CreateClientList() => new(
+        Context, Directory, Clients, () => new ClientView(Context, Queues, Roster, Silence));
 
-        Task Repeat(string name, TimeSpan pause, Func<CancellationToken, Task> work) =>
-            Context.RepeatAsync(name, pause, work, stop);
+    public ClientActions CreateActions(ClientList clients) =>
+        new(Context, Wills, Records, Roster, Handover, Pauses, Gate, Directory, clients);
+
+    public ListenerProblems CreateProblems() => new(Context, Access, Topic, Clients, Gate);
+
+    public ClientConnection CreateConnection(ClientLink link) => new(
+        Context, Access, Handover, this, link);
+
+    public ConnectScreen CreateScreen(ConnectionControl control, PipeReader input) =>
+        new(Context, Records, Pauses, Gate, control, input);
+
+    public SessionLifecycle CreateLifecycle(SessionHandover.Ticket ticket)
+    {
+        var loader = new SessionLoader(
+            Context, Messages, Exchanges, Queues, Live, Roster, Peers, ticket.Claim.Control);
+        return new(
+            Context, Wills, Records, Live, Shared, Steps, Handover, Pauses, Exchanges, Quota,
+            loader, ticket);
     }
 
-    /// <summary>Fills the offline queues until it is stopped, and then saves them.</summary>
-    public async Task RunQueuesAsync(CancellationToken stop)
+    public PacketSender CreateSender(ActiveSession session, PipeWriter output)
     {
-        await Context.RepeatAsync(
-            "collect messages for absent clients", OfflineQueues.Interval,
-            _ => Queues.ExtendAsync(Directory.Resumable, Live.Place, stop), stop)
-            .ConfigureAwait(false);
-        await Queues.SaveChangedAsync().ConfigureAwait(false);
+        var figures = new FigureSchedule(Context, Figures, session);
+        var bridge = session.Replay is { } replay
+            ? new BridgeReturn(Context, Topic, Messages, Live, Exchanges, session, replay)
+            : null;
+        return new(Context, CatchUp, Messages, session, figures, bridge, output);
     }
 
-    public Task SendHeartbeatAsync(CancellationToken stop) =>
-        Settler.SendHeartbeatAsync(Live.Place, stop);
+    public PublishBatcher CreateBatcher(
+        ActiveSession session, PacketSender sender, Func<Task> recoverIfPaused,
+        CancellationToken abort) =>
+        new(Context, Writer, ToClients, FromClients, session, sender, recoverIfPaused, abort);
 
-    /// <summary>Only other listeners read the details of this one's connected clients.</summary>
-    public Task SaveDetailsAsync(CancellationToken stop) =>
-        Roster.Serving is [] ? Task.CompletedTask : _upkeep.SaveDetailsAsync(stop);
+    public SubscriptionChanges CreateSubscriptionChanges(
+        ActiveSession session, PacketSender sender) =>
+        new(Context, Messages, Records, Live, Restarts, Shared, Roster, Quota, session, sender);
 
     /// <summary>Tells the other listeners that this one has ended.</summary>
     public async Task WithdrawAsync()
@@ -252,29 +230,16 @@ internal sealed class ListenerParts
         await Roster.WithdrawAsync(timeout.Token).ConfigureAwait(false);
     }
 
-    private Task ReloadFiles()
+    /// <summary>Waits for work that the listener can start without.</summary>
+    private static async Task AttemptAsync(Task? work)
     {
-        Access.Reload();
-        return Task.CompletedTask;
-    }
-
-    private Task CheckForPause()
-    {
-        Pauses.Check();
-        return Task.CompletedTask;
-    }
-
-    private Task CheckStalled()
-    {
-        _stalled.CloseLargest();
-        return Task.CompletedTask;
-    }
-
-    private Task CheckConnections()
-    {
-        _upkeep.CloseSilent();
-        Peers.Check();
-        Messages.Late.Check();
-        return Task.CompletedTask;
+        try
+        {
+            await (work ?? Task.CompletedTask).ConfigureAwait(false);
+        }
+        catch (GossipException)
+        {
+            // A job repeats the work, and reports the failure.
+        }
     }
 }

@@ -143,7 +143,7 @@ public sealed record MqttOptions
     /// <summary>
     /// The most bytes of a name or filter. It cannot be raised, because a retained name is a key.
     /// </summary>
-    public int MaxNameBytes { get; init; } = OptionRules.KeyBytesMax;
+    public int MaxNameBytes { get; init; } = MqttNames.KeyBytesMax;
 
     /// <summary>The most subscriptions of a client. All are part of its stored record.</summary>
     public int MaxSubscriptions { get; init; } = 2000;

@@ -1,5 +1,4 @@
 using Gossip.Actors;
-using Gossip.Mqtt.Sessions;
 
 namespace Gossip.Mqtt.Messages;
 
@@ -7,24 +6,24 @@ namespace Gossip.Mqtt.Messages;
 /// A place between two messages in this node's order. Its cursor is valid on every node, and is
 /// computed only if a session is saved at this place.
 /// </summary>
-internal sealed class Bookmark
+internal sealed class TopicPlace
 {
     private readonly string? _cursor;
 
     /// <summary>Creates the place after a message.</summary>
-    public Bookmark(Message<byte[]> last)
+    public TopicPlace(Message<byte[]> last)
     {
         Last = last;
         Next = last.Position with { Index = last.Position.Index + 1 };
     }
 
-    public Bookmark(MessagePosition next, string cursor)
+    public TopicPlace(MessagePosition next, string cursor)
     {
         Next = next;
         _cursor = cursor;
     }
 
-    public static Bookmark Beginning { get; } = new(default, "");
+    public static TopicPlace Beginning { get; } = new(default, "");
 
     public MessagePosition Next { get; }
 
@@ -44,20 +43,20 @@ internal sealed class Bookmark
     /// <summary>Whether it follows a copy from an offline queue, which has no position.</summary>
     public bool IsOfCopy => Next is { Position: 0, Index: > 0 };
 
-    public static Bookmark Earlier(Bookmark first, Bookmark? second) =>
+    public static TopicPlace Earlier(TopicPlace first, TopicPlace? second) =>
         second is not null && first.IsAfter(second) ? second : first;
 
-    public static Bookmark Later(Bookmark first, Bookmark second) =>
+    public static TopicPlace Later(TopicPlace first, TopicPlace second) =>
         second.IsAfter(first) ? second : first;
 
     /// <summary>
     /// Returns the place after the next copy from an offline queue. The topic's positions begin at
     /// 1, so copies take the places of position 0, which precede all that the node holds.
     /// </summary>
-    public Bookmark AfterCopy(Message<byte[]> copy) =>
+    public TopicPlace AfterCopy(Message<byte[]> copy) =>
         new(new(0, Next.Index + 1), copy.Cursor) { Last = copy };
 
-    public bool IsAfter(Bookmark other) => IsAfter(other.Next);
+    public bool IsAfter(TopicPlace other) => IsAfter(other.Next);
 
     public bool IsAfter(MessagePosition other) => Next.Position > other.Position
         || (Next.Position == other.Position && Next.Index > other.Index);

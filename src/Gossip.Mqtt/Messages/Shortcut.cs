@@ -1,11 +1,10 @@
 using Gossip.Actors;
-using Gossip.Mqtt.Messages;
 
-namespace Gossip.Mqtt.Sessions;
+namespace Gossip.Mqtt.Messages;
 
 /// <summary>The messages of an offline queue, which take a session past a part of the topic.
 /// </summary>
-internal sealed class Shortcut(List<PlacedMessage> copies, Bookmark end)
+internal sealed class Shortcut(List<PlacedMessage> copies, TopicPlace end)
 {
     /// <summary>It is nearly always empty, because the end covers the copies.</summary>
     private readonly HashSet<string> _uncoveredIds =
@@ -24,7 +23,7 @@ internal sealed class Shortcut(List<PlacedMessage> copies, Bookmark end)
     private List<PlacedMessage>? _copies = copies;
 
     /// <summary>Where the session continues after the copies.</summary>
-    public Bookmark End => end;
+    public TopicPlace End => end;
 
     /// <summary>Returns the copy of a message, or null. Call it before the copies are removed.
     /// </summary>
@@ -32,7 +31,7 @@ internal sealed class Shortcut(List<PlacedMessage> copies, Bookmark end)
         _copies?.Find(copy => copy.After.Last!.Id == id)?.Content;
 
     /// <summary>Whether a retained message will not be sent after a place.</summary>
-    public bool OmitsAfter(Bookmark place, Message<byte[]> write) =>
+    public bool OmitsAfter(TopicPlace place, Message<byte[]> write) =>
         _retained.TryGetValue(write.Slot, out var copy)
             ? place.IsAfter(copy)
             : end.Stored?.Covers(write) == true;

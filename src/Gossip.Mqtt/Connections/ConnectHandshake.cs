@@ -9,7 +9,7 @@ using MQTTnet.Packets;
 namespace Gossip.Mqtt.Connections;
 
 /// <summary>Reads a client's CONNECT, and finds out who the client is.</summary>
-internal static class Handshake
+internal static class ConnectHandshake
 {
     /// <exception cref="MqttRefusalException">The client is refused.</exception>
     public static async Task<(ConnectionTerms Terms, CancellationToken Revoked)> RunAsync(

@@ -1,6 +1,5 @@
 using System.Text;
 using Gossip.Actors;
-using Gossip.Mqtt.Hosting;
 using Gossip.Mqtt.Messages;
 using Gossip.Mqtt.Topics;
 
@@ -12,6 +11,9 @@ namespace Gossip.Mqtt;
 /// </summary>
 public static class MqttNames
 {
+    /// <summary>The longest key of a latest-value topic.</summary>
+    internal const int KeyBytesMax = 1024;
+
     internal const int SubjectBytesMax = 256;
 
     private const string EmptyLevel = "%";
@@ -67,11 +69,10 @@ public static class MqttNames
     public static PublishOptions ToPublishOptions(string name, PublishOptions? options = null)
     {
         ArgumentNullException.ThrowIfNull(name);
-        if (!TopicFilter.IsValidName(name)
-            || Encoding.UTF8.GetByteCount(name) > OptionRules.KeyBytesMax)
+        if (!TopicFilter.IsValidName(name) || Encoding.UTF8.GetByteCount(name) > KeyBytesMax)
         {
             throw new ArgumentException(
-                $"'{name}' is not an MQTT name. A name has 1 to {OptionRules.KeyBytesMax} bytes, "
+                $"'{name}' is not an MQTT name. A name has 1 to {KeyBytesMax} bytes, "
                 + "and contains neither the wildcards + and # nor a null character.",
                 nameof(name));
         }

@@ -3,7 +3,7 @@ using Gossip.Mqtt.Sessions;
 using Gossip.Mqtt.Telemetry;
 using Microsoft.Extensions.Logging;
 
-namespace Gossip.Mqtt.Hosting;
+namespace Gossip.Mqtt.Context;
 
 /// <summary>Fits a listener's options to the limits of its node.</summary>
 internal static class NodeLimits

@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using Gossip.Actors.Packages;
 using Gossip.Mqtt.Telemetry;
 
-namespace Gossip.Mqtt.Storage;
+namespace Gossip.Mqtt.Context;
 
 /// <summary>Knows whether this node may have missed what other nodes did with sessions.</summary>
 internal sealed class PeerWatch(ListenerContext context, IrreversibleSteps steps)
@@ -22,7 +22,7 @@ internal sealed class PeerWatch(ListenerContext context, IrreversibleSteps steps
     private readonly ConcurrentDictionary<string, bool> _direct = new();
     private readonly long _startedAt = context.Time.GetTimestamp();
     private long _lastDoubt;
-    private long _lastLossTicks = MetPeers.FindLastLoss(context.Node).Ticks;
+    private long _lastLossTicks = NodePeers.FindLastLoss(context.Node).Ticks;
     private volatile bool _awaitsUnmetPeers;
 
     /// <summary>The number of checks that have found a peer absent.</summary>
@@ -41,7 +41,7 @@ internal sealed class PeerWatch(ListenerContext context, IrreversibleSteps steps
     public bool HasMetPeer => !_direct.IsEmpty;
 
     private bool HasUnmetPeer => !HasMetPeer || context.Node.Peers().Any(
-        peer => peer.State != "connected" && peer.Did != _self
+        peer => !NodePeers.IsConnected(peer) && peer.Did != _self
             && !_direct.ContainsKey(peer.Did ?? ""));
 
     private bool HasPeer => context.Node.ConnectedPeersOf(context.Options.Topic).Count > 0
@@ -58,10 +58,8 @@ internal sealed class PeerWatch(ListenerContext context, IrreversibleSteps steps
     public async Task<bool> CatchUpAsync(bool isFirstStart, CancellationToken stop)
     {
         var (node, options, _, reports) = context;
-        var mayHavePeers = node.Address is null
-            ? !node.Peers().IsEmpty
-            : isFirstStart || node.ExpectsPeers;
-        var mayShareSessions = node.CanSharePublicTopics
+        var mayHavePeers = NodePeers.MayConnect(node, isFirstStart);
+        var mayShareSessions = NodePeers.CanSharePublicTopics(node)
             || options.ClientsTopic.Contains('@', StringComparison.Ordinal);
         var patience = mayHavePeers && mayShareSessions ? options.StartTimeout : TimeSpan.Zero;
         if (patience > TimeSpan.Zero && !HasPeer)
@@ -70,7 +68,7 @@ internal sealed class PeerWatch(ListenerContext context, IrreversibleSteps steps
         }
 
         var hasPeer = await WaitForPeerAsync(patience, stop).ConfigureAwait(false);
-        _awaitsUnmetPeers = mayShareSessions && node.ExpectsPeers;
+        _awaitsUnmetPeers = mayShareSessions && NodePeers.AreExpected(node);
         Check();
         if (hasPeer)
         {
@@ -144,7 +142,7 @@ internal sealed class PeerWatch(ListenerContext context, IrreversibleSteps steps
     /// <summary>Looks for absent peers, and returns whether there is one.</summary>
     public bool Check()
     {
-        var lastLoss = MetPeers.FindLastLoss(context.Node).Ticks;
+        var lastLoss = NodePeers.FindLastLoss(context.Node).Ticks;
         if (lastLoss != Volatile.Read(ref _lastLossTicks))
         {
             NoteDoubt();

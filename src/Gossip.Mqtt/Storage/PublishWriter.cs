@@ -4,7 +4,7 @@ namespace Gossip.Mqtt.Storage;
 
 /// <summary>Stores a client's messages in order, and marks those for which there is no room.
 /// </summary>
-internal sealed class MessageWriter(ListenerTopic topic, RetainedQuota quota, MemoryRoute? memory)
+internal sealed class PublishWriter(ListenerTopic topic, RetainedQuota quota, MemoryRoute? memory)
 {
     public const string TooLarge =
         "A message with its properties is larger than an entry of the topic can be.";

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Gossip.Mqtt.Delivery;
 
 namespace Gossip.Mqtt;
 

@@ -1,6 +1,6 @@
 using Gossip.Actors.Packages;
 
-namespace Gossip.Mqtt.Storage;
+namespace Gossip.Mqtt.Context;
 
 /// <summary>
 /// Asks the node whether the listener may take a step that cannot be undone on what it knows of the

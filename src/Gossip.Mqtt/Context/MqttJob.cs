@@ -1,0 +1,40 @@
+using Gossip.Actors.Packages;
+using JobBody = System.Func<System.Threading.CancellationToken, System.Threading.Tasks.Task>;
+
+namespace Gossip.Mqtt.Context;
+
+/// <summary>Describes the kinds of job that a listener has.</summary>
+internal static class MqttJob
+{
+    /// <summary>The pause after a failure, which gives a store or a disk time to recover.</summary>
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
+
+    /// <summary>A job that runs once a day must not remain a problem for that long.</summary>
+    private static readonly TimeSpan RetryDelayMax = TimeSpan.FromMinutes(1);
+
+    /// <inheritdoc cref="PackageJobs.Start"/>
+    public delegate Task Starter(PackageJob job, CancellationToken stop);
+
+    /// <summary>Describes work that ends when it has succeeded.</summary>
+    public static PackageJob Once(string name, string work, JobBody run) =>
+        new($"mqtt-{name}", work, run) { RetryDelay = RetryDelay };
+
+    /// <summary>Describes work that waits for its input, and begins again if it ends.</summary>
+    public static PackageJob Continuous(string name, string work, JobBody run) =>
+        Once(name, work, run) with { Interval = RetryDelay, HasLongPasses = true };
+
+    /// <summary>Describes a pass that runs at once, and again after each interval.</summary>
+    public static PackageJob Every(TimeSpan interval, string name, string work, JobBody pass) =>
+        Once(name, work, pass) with
+        {
+            Interval = interval,
+            RetryDelay = interval < RetryDelayMax ? interval : RetryDelayMax,
+        };
+
+    public static PackageJob Every(TimeSpan interval, string name, string work, Action pass) =>
+        Every(interval, name, work, _ =>
+        {
+            pass();
+            return Task.CompletedTask;
+        });
+}

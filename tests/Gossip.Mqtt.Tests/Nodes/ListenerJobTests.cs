@@ -1,0 +1,161 @@
+using System.Collections.Concurrent;
+using System.Text.RegularExpressions;
+using Gossip.Actors;
+using Gossip.Actors.Runtime;
+using Gossip.Mqtt.Delivery;
+using Gossip.Mqtt.Sessions;
+using Gossip.Mqtt.Topics;
+using Gossip.Tests;
+using Gossip.Tests.Nodes;
+using MQTTnet.Packets;
+
+namespace Gossip.Mqtt.Tests;
+
+/// <summary>The background work of a listener follows the node's rules for jobs.</summary>
+[Slow]
+public sealed partial class ListenerJobTests
+{
+    private static readonly string[] Documented =
+    [
+        .. JobRow().Matches(SourceTree.Read("docs/internals/mqtt.md"))
+            .SelectMany(row => row.Groups[1].Captures).Select(name => name.Value).Order(),
+    ];
+
+    private static readonly MqttOptions WithEveryJob =
+        Brokers.Defaults with { MemoryFilters = ["fast/#"], FindLastPause = () => null };
+
+    [Fact]
+    public async Task Every_job_is_listed_and_its_failure_is_logged_once_and_shown_until_it_works()
+    {
+        using var log = new LoggedWarnings();
+        var faults = new Faults();
+        await using var node = await GossipNode.StartAsync(
+            new GossipOptions { Listen = null, DataDirectory = null, Cluster = false },
+            new GossipDependencies { DecorateJob = faults.Decorate }, log, TimeProvider.System,
+            CancellationToken.None);
+        await using var listener = await MqttListener.StartAsync(node, WithEveryJob, log);
+        using var client = await RawClient.OpenAsync(listener.Addresses[0]);
+        await client.SendAsync(new MqttConnectPacket { ClientId = "id", CleanSession = true });
+        await client.ExpectAsync<MqttConnAckPacket>();
+        await client.SendAsync(new MqttSubscribePacket
+        {
+            PacketIdentifier = 1,
+            TopicFilters = [new() { Topic = "$share/g/a" }],
+        });
+        await Brokers.UntilAsync(() => !Documented.Except(ListJobs(node)).Any());
+        Assert.Equal(Documented, ListJobs(node));
+
+        // The jobs fail one by one, because the log summarizes problems that begin together.
+        foreach (var job in Documented)
+        {
+            await faults.FailRepeatedlyAsync(job);
+
+            var reason = JobFaults.ReasonOf(job);
+            var problem = Assert.Single(node.Status().Problems, p => p.Message.Contains(reason));
+            Assert.Equal((MqttProblemCodes.Failed, "mqtt"), (problem.Code, problem.Topic));
+            Assert.Single(listener.Status().Problems, text => text.Contains(reason));
+            Assert.Contains(node.ActorTree(), actor => actor.Fault == problem.Message);
+        }
+
+        faults.RepairAll();
+
+        await Brokers.UntilAsync(() => listener.Status().Problems is []);
+        Assert.DoesNotContain(node.Status().Problems, p => p.Code == MqttProblemCodes.Failed);
+        Assert.All(Documented, job => Assert.Single(log.With(JobFaults.ReasonOf(job))));
+        await client.ExpectAsync<MqttSubAckPacket>();
+        await node.PublishAsync("mqtt", "works", MqttNames.ToPublishOptions("a"));
+        await client.ExpectTextsAsync("works");
+
+        await listener.DisposeAsync();
+
+        Assert.Empty(ListJobs(node));
+    }
+
+    [Fact]
+    public async Task A_queue_that_cannot_be_saved_fails_every_pass_until_a_retry_has_saved_it()
+    {
+        await using var brokers = await Brokers.StartAsync(1);
+        var parts = brokers[0].Parts;
+        var values = await parts.Context.Node.OpenLatestAsync("queues");
+        var saver =
+            new QueueSaver(parts.Context, parts.Messages, new(values), parts.Records, parts.Steps);
+        var sessions = Enumerable.Range(0, 200)
+            .Select(number => new SessionRecord(new ClientKey("", $"{number}"), 1, 1))
+            .ToDictionary(
+                record => record.Client,
+                record => new AbsentSession(
+                    record, OfflineQueue.EmptyFor(record), parts.Live.Place));
+        var first = sessions.Values.First();
+        var fitting = first.Queue;
+        first.Queue = fitting with { End = new('x', parts.Context.PayloadLimit) };
+        saver.NoteTraffic(int.MaxValue);
+
+        for (var pass = 0; pass < 3; pass++)
+        {
+            await Assert.ThrowsAnyAsync<GossipException>(SaveAsync);
+            Assert.Same(first, Assert.Single(sessions.Values, session => session.IsChanged));
+        }
+
+        first.Queue = fitting;
+
+        await Brokers.UntilAsync(async () => await Record.ExceptionAsync(SaveAsync) is null);
+        Assert.False(first.IsChanged);
+
+        Task SaveAsync() => saver.SaveIfDueAsync(sessions, default);
+    }
+
+    private static IEnumerable<string> ListJobs(GossipNode node) => node.ActorTree()
+        .Select(actor => JobPath().Match(actor.Path)).Where(match => match.Success)
+        .Select(match => match.Groups[1].Value).Distinct().Order();
+
+    [GeneratedRegex(@"^\| (?:`(mqtt-[a-z-]+)`,? )+\|", RegexOptions.Multiline)]
+    private static partial Regex JobRow();
+
+    [GeneratedRegex("/jobs/(mqtt-[a-z-]+)")]
+    private static partial Regex JobPath();
+
+    /// <summary>Holds each job of a listener back, then makes it fail, and then lets it work.
+    /// </summary>
+    private sealed class Faults
+    {
+        private readonly ConcurrentDictionary<string, TaskCompletionSource> _starts = new();
+        private readonly ConcurrentDictionary<string, bool> _retried = new();
+        private volatile bool _isRepaired;
+
+        public Job Decorate(Job job)
+        {
+            var attempts = 0;
+            return job.Package is null || _isRepaired
+                ? job
+                : job with { Run = RunAsync, RetryDelay = TimeSpan.FromMilliseconds(100) };
+
+            async Task RunAsync(CancellationToken stop)
+            {
+                await StartOf(job.Name).Task.WaitAsync(stop);
+                if (++attempts > 1)
+                {
+                    _retried[job.Name] = true;
+                }
+
+                // The first attempt has waited, and a job that fails slowly recovers slowly.
+                if (!_isRepaired || attempts <= 2)
+                {
+                    throw new InvalidOperationException(JobFaults.ReasonOf(job.Name));
+                }
+
+                await job.Run(stop);
+            }
+        }
+
+        public Task FailRepeatedlyAsync(string job)
+        {
+            StartOf(job).SetResult();
+            return Brokers.UntilAsync(() => _retried.ContainsKey(job));
+        }
+
+        public void RepairAll() => _isRepaired = true;
+
+        private TaskCompletionSource StartOf(string job) =>
+            _starts.GetOrAdd(job, _ => new(TaskCreationOptions.RunContinuationsAsynchronously));
+    }
+}
