@@ -1,4 +1,5 @@
 using Gossip.Actors;
+using Gossip.Actors.Packages;
 using Microsoft.Extensions.Caching.Memory;
 using ZiggyCreatures.Caching.Fusion;
 using ZiggyCreatures.Caching.Fusion.Backplane;
@@ -126,9 +127,10 @@ internal sealed class GossipBackplane : IFusionCacheBackplane
                 return false;
             }
 
-            var hasCaughtUp = !node.CanHaveMembers || await node
+            var canHaveMembers = NodePeers.CanBeMembers(node);
+            var hasCaughtUp = !canHaveMembers || await node
                 .WaitForCatchUpAsync(NotificationBatch.Topic, stop).ConfigureAwait(false);
-            var needsPeer = node.CanHaveMembers && OtherInstances.MayBeConnected(node);
+            var needsPeer = canHaveMembers && OtherInstances.MayBeConnected(node);
             return await _sender.FlushAsync(needsPeer, stop).ConfigureAwait(false)
                 && (hasCaughtUp || needsPeer);
         }
@@ -164,38 +166,41 @@ internal sealed class GossipBackplane : IFusionCacheBackplane
     private async Task RunAsync(GossipNode node, string channel, CancellationToken stop)
     {
         var receiver = _receiver = new(_host, node, _local, channel, _sender.Id);
-        using var problems = node.AddProblemSource(() => FindProblems(node, receiver)
-            .Select(problem => problem with { Subject = _cache.CacheName }));
-        using var heartbeats = _host.Time.CreateTimer(
-            _ => _sender.AddHeartbeat(), null, TimeSpan.Zero,
-            NotificationReceiver.HeartbeatInterval);
-        var sending = _sender.RunAsync(channel, node.PayloadLimit);
+        using var problems = node.AddProblemSource(() => FindProblems(node));
+        using var jobs = new PackageJobs(node)
+        {
+            Time = _host.Time,
+            Owner = _cache.CacheName,
+            DescribeFailure = (_, error) => DescribeFailure(error),
+            IsExpected = _ => _host.IsStopping,
+        };
+        var sending = _sender.RunAsync(jobs, channel, NodeStore.PayloadLimit(node), stop);
         _connected.TrySetResult(node);
-        await Task.WhenAll(sending, receiver.ReadAsync(stop), receiver.WatchAsync(stop))
-            .ConfigureAwait(false);
+        await Task.WhenAll(sending, receiver.RunAsync(jobs, stop)).ConfigureAwait(false);
     }
 
-    private IEnumerable<NodeProblem> FindProblems(GossipNode node, NotificationReceiver receiver)
+    private IEnumerable<NodeProblem> FindProblems(GossipNode node)
     {
-        if (node.LacksMemberSettings)
+        if (NodePeers.LackMemberSettings(node))
         {
             yield return new(
                 BackplaneProblemCodes.NoMembers,
                 $"The cache '{_cache.CacheName}' exchanges changes only with cluster members, and "
                 + "this node can have none.",
-                "Give all instances the same member-secret-file.");
-        }
-
-        if ((_sender.Error ?? receiver.Error) is { } error && !_host.IsStopping)
-        {
-            yield return new(
-                BackplaneProblemCodes.Failed,
-                $"The cache '{_cache.CacheName}' cannot exchange changes with the other instances. "
-                + error.Message,
-                "Check the node's other problems, and the distributed cache if there is one.")
+                "Give all instances the same member-secret-file.")
             {
-                Error = error,
+                Subject = _cache.CacheName,
             };
         }
     }
+
+    private NodeProblem DescribeFailure(Exception error) => new(
+        BackplaneProblemCodes.Failed,
+        $"The cache '{_cache.CacheName}' cannot exchange changes with the other instances. "
+        + error.Message,
+        "Check the node's other problems, and the distributed cache if there is one.")
+    {
+        Subject = _cache.CacheName,
+        Error = error,
+    };
 }

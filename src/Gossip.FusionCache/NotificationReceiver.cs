@@ -1,4 +1,5 @@
 using Gossip.Actors;
+using Gossip.Actors.Packages;
 using Microsoft.Extensions.Logging;
 
 namespace Gossip.FusionCache;
@@ -21,64 +22,45 @@ internal sealed class NotificationReceiver(
     private TimeSpan? _silenceMax;
     private long? _cutOffAt;
     private bool _hasWarnedOfSolitude;
-    private volatile Exception? _readError;
-    private volatile Exception? _watchError;
-
-    /// <summary>Why the cache cannot follow the other instances, or null.</summary>
-    public Exception? Error => _readError ?? _watchError;
 
     public bool HasHeardAny => _senders.HasHeardAny;
 
     private TimeSpan Age => host.Time.GetElapsedTime(_startedAt);
 
-    /// <summary>Reads the topic until it is stopped, and begins again after a failure.</summary>
-    public async Task ReadAsync(CancellationToken stop)
+    public Task RunAsync(PackageJobs jobs, CancellationToken stop)
     {
-        while (!stop.IsCancellationRequested)
+        var reading = new PackageJob("cache-read", "read the changes of a cache", ReadAsync)
         {
-            try
-            {
-                // The host's subscriber would end while the application still serves requests.
-                var messages = node.SubscribeAsync<byte[]>(NotificationBatch.Topic, null, stop);
-                await foreach (var message in messages.ConfigureAwait(false))
-                {
-                    await ReceiveAsync(message, stop).ConfigureAwait(false);
-                    _readError = null;
-                }
-            }
-            catch (Exception e)
-            {
-                _readError = e;
-            }
+            Interval = HeartbeatInterval,
+            RetryDelay = HeartbeatInterval,
+            HasLongPasses = true,
+            HasRecovered = () => true,
+        };
+        var watching = new PackageJob("cache-watch", "look for lost changes", CheckForLossAsync)
+        {
+            FirstDelay = HeartbeatInterval,
+            Interval = HeartbeatInterval,
+            RetryDelay = HeartbeatInterval,
+        };
+        return Task.WhenAll(jobs.Start(reading, stop), jobs.Start(watching, stop));
+    }
 
-            await PauseAsync(stop).ConfigureAwait(false);
+    private async Task ReadAsync(CancellationToken stop)
+    {
+        // The host's subscriber would end while the application still serves requests.
+        var messages = node.SubscribeAsync<byte[]>(NotificationBatch.Topic, null, stop);
+        await foreach (var message in messages.ConfigureAwait(false))
+        {
+            await ReceiveAsync(message, stop).ConfigureAwait(false);
         }
     }
 
-    /// <summary>Looks for losses that no message reports, until it is stopped.</summary>
-    public async Task WatchAsync(CancellationToken stop)
+    /// <summary>Looks for losses that no message reports.</summary>
+    private async Task CheckForLossAsync(CancellationToken stop)
     {
-        while (await PauseAsync(stop).ConfigureAwait(false))
-        {
-            try
-            {
-                cache.NoteClock();
-                await CheckSilenceAsync(stop).ConfigureAwait(false);
-                await cache.CatchUpWithClearsAsync(stop).ConfigureAwait(false);
-                _watchError = null;
-            }
-            catch (Exception e)
-            {
-                _watchError = e;
-            }
-        }
-    }
-
-    private async Task<bool> PauseAsync(CancellationToken stop)
-    {
-        await Task.Delay(HeartbeatInterval, host.Time, stop)
-            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        return !stop.IsCancellationRequested;
+        cache.NoteClock();
+        await CheckSilenceAsync(stop).ConfigureAwait(false);
+        await cache.CatchUpWithClearsAsync(stop).ConfigureAwait(false);
     }
 
     private async Task ReceiveAsync(Message<byte[]> message, CancellationToken stop)
@@ -123,7 +105,7 @@ internal sealed class NotificationReceiver(
         }
 
         // An instance that is cut off from its start has no sender that could fall silent.
-        if (!_senders.HasHeardAny && _cutOffAt is null && node.CanHaveMembers
+        if (!_senders.HasHeardAny && _cutOffAt is null && NodePeers.CanBeMembers(node)
             && !await node.WaitForCatchUpAsync(NotificationBatch.Topic, stop).ConfigureAwait(false))
         {
             _cutOffAt = host.Time.GetTimestamp();
@@ -166,14 +148,9 @@ internal sealed class NotificationReceiver(
         // Every new instance has missed the changes from before its start.
         var level = Age < SilenceMin || count == 0 ? LogLevel.Debug : LogLevel.Warning;
         host.Logger.EntriesDropped(level, cache.Name, count, reason);
-        try
-        {
-            await cache.CatchUpWithClearsAsync(stop).ConfigureAwait(false);
-        }
-        catch (Exception e)
-        {
-            // The distributed cache must not stop the reader. WatchAsync tries again.
-            _watchError = e;
-        }
+
+        // The distributed cache must not stop the reader. CheckForLossAsync tries again.
+        await cache.CatchUpWithClearsAsync(stop)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 }

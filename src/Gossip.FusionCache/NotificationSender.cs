@@ -26,12 +26,9 @@ internal sealed class NotificationSender(BackplaneHost host, string cacheName)
     private long _dropped;
     private volatile bool _isRunning;
     private volatile bool _isClosed;
-    private volatile Exception? _error;
+    private volatile bool _hasFailed;
 
     public string Id { get; } = NodeRandom.NextHex(16);
-
-    /// <summary>Why the last batch was not published, or null.</summary>
-    public Exception? Error => _error;
 
     public bool HasHadChanges { get; private set; }
 
@@ -43,9 +40,6 @@ internal sealed class NotificationSender(BackplaneHost host, string cacheName)
             Interlocked.Increment(ref _dropped);
         }
     }
-
-    /// <summary>A full queue needs no heartbeat, because a batch follows anyway.</summary>
-    public void AddHeartbeat() => _waiting.Writer.TryWrite(default);
 
     /// <summary>
     /// Waits until the node has what is waiting, or also a peer, and returns whether it does. It
@@ -59,7 +53,7 @@ internal sealed class NotificationSender(BackplaneHost host, string cacheName)
             await sent.Task.WaitAsync(stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
-        return sent.Task.IsCompleted && _error is null;
+        return sent.Task.IsCompleted && !_hasFailed;
     }
 
     /// <summary>Ends <see cref="RunAsync"/> after a last batch.</summary>
@@ -71,19 +65,44 @@ internal sealed class NotificationSender(BackplaneHost host, string cacheName)
     }
 
     /// <summary>Publishes batches until the sender is closed.</summary>
-    public async Task RunAsync(string channel, int payloadLimit)
+    public async Task RunAsync(
+        PackageJobs jobs, string channel, int payloadLimit, CancellationToken stop)
     {
         _isRunning = true;
-        while (await _waiting.Reader.WaitToReadAsync().ConfigureAwait(false))
+
+        // Each pass waits for its own batch, so no pause is needed.
+        var sending = new PackageJob("cache-send", "send the changes of a cache", SendNextAsync)
         {
-            // The other half is left for the batch's own fields.
-            var items = Take(payloadLimit / 2);
-            var notifications = items.Select(item => item.Notification).OfType<Notification>();
-            var options = items.Exists(item => item.NeedsPeer) ? WithPeer : null;
-            await PublishAsync(channel, [.. notifications], options).ConfigureAwait(false);
-            items.ForEach(item => item.Sent?.SetResult());
+            Interval = TimeSpan.Zero,
+            RetryDelay = TimeSpan.Zero,
+        };
+        var heartbeats = new PackageJob(
+            "cache-heartbeat", "announce a cache", _ => Task.FromResult(AddHeartbeat()))
+        {
+            Interval = NotificationReceiver.HeartbeatInterval,
+        };
+        await Task.WhenAll(jobs.Start(sending, stop), jobs.Start(heartbeats, stop))
+            .ConfigureAwait(false);
+
+        // The last batch follows the stop, and a flush needs its answer even without a node.
+        while (await _waiting.Reader.WaitToReadAsync(CancellationToken.None).ConfigureAwait(false))
+        {
+            await SendNextAsync(CancellationToken.None)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        async Task SendNextAsync(CancellationToken token)
+        {
+            if (await _waiting.Reader.WaitToReadAsync(token).ConfigureAwait(false))
+            {
+                // The other half is left for the batch's own fields.
+                await PublishAsync(channel, Take(payloadLimit / 2)).ConfigureAwait(false);
+            }
         }
     }
+
+    /// <summary>A full queue needs no heartbeat, because a batch follows anyway.</summary>
+    private bool AddHeartbeat() => _waiting.Writer.TryWrite(default);
 
     private List<Item> Take(long bytesMax)
     {
@@ -104,9 +123,10 @@ internal sealed class NotificationSender(BackplaneHost host, string cacheName)
         return items;
     }
 
-    private async Task PublishAsync(
-        string channel, Notification[] notifications, PublishOptions? options)
+    private async Task PublishAsync(string channel, List<Item> items)
     {
+        var notifications = items.Select(i => i.Notification).OfType<Notification>().ToArray();
+        var options = items.Exists(item => item.NeedsPeer) ? WithPeer : null;
         if (Interlocked.Exchange(ref _dropped, 0) is > 0 and var dropped)
         {
             _numbered += dropped;
@@ -114,26 +134,29 @@ internal sealed class NotificationSender(BackplaneHost host, string cacheName)
         }
 
         var isLeaving = _isClosed || host.IsStopping;
-        var batch = new NotificationBatch(channel, Id, _numbered, isLeaving, notifications)
-        {
-            Run = host.Run,
-        };
+        var batch = new NotificationBatch(channel, Id, _numbered, isLeaving, notifications);
         _numbered += notifications.Length;
         try
         {
+            batch = batch with { Run = host.Run };
             await host.Publisher.PublishAsync(NotificationBatch.Topic, batch.ToBytes(), options)
                 .ConfigureAwait(false);
-            _error = null;
+            _hasFailed = false;
         }
         catch (Exception e)
         {
             // A lasting failure is logged once. The node's list of problems shows how long it is.
-            if (_error is null && notifications.Length > 0)
+            if (!_hasFailed && notifications.Length > 0)
             {
                 host.Logger.NotSent(e, cacheName, notifications.Length);
             }
 
-            _error = e;
+            _hasFailed = true;
+            throw;
+        }
+        finally
+        {
+            items.ForEach(item => item.Sent?.SetResult());
         }
     }
 

@@ -7,7 +7,7 @@ namespace Gossip.FusionCache;
 internal static class OtherInstances
 {
     /// <summary>A hub and its sites are not instances of one application.</summary>
-    public static bool MayBeConnected(GossipNode node) => FleetNodes.HasGuests(node)
+    public static bool MayBeConnected(GossipNode node) => NodePeers.CanBeGuests(node)
         ? node.ConnectedPeersOf(NotificationBatch.Topic).Count > 0
         : node.Status().PeersConnected > 0;
 }

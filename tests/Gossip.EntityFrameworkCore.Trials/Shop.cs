@@ -49,14 +49,14 @@ internal sealed class Shop(PostgresServer? server) : IAsyncDisposable
     /// <summary>Adds an instance that has not started and has no peers.</summary>
     public ShopInstance Add(
         DbOutboxOptions? outbox = null, Action<IServiceCollection>? services = null,
-        bool onDisk = true, GossipOptions? settings = null)
+        bool onDisk = true, GossipOptions? settings = null, GossipDependencies? parts = null)
     {
         var node = (settings ?? new()) with
         {
             DataDirectory = onDisk ? PathOf($"node{_instances.Count}") : null,
             Listen = "127.0.0.1:0",
         };
-        _instances.Add(new(Configure, node, outbox, services));
+        _instances.Add(new(Configure, node, outbox, services, parts));
         return _instances[^1];
     }
 

@@ -16,11 +16,12 @@ internal sealed class ShopInstance : IAsyncDisposable
 
     public ShopInstance(
         Action<DbContextOptionsBuilder> provider, GossipOptions node, DbOutboxOptions? outbox,
-        Action<IServiceCollection>? configure = null)
+        Action<IServiceCollection>? configure = null, GossipDependencies? parts = null)
     {
         var builder = Host.CreateEmptyApplicationBuilder(new());
         var services = builder.Services.AddSingleton<ILoggerFactory>(Log);
         services.AddGossip(node with { Topics = [Actors.Protocol.TopicRef.Public(new("orders"))] })
+            .WithParts(_ => parts ?? new())
             .AddMessage<Order>("order")
             .PartitionBy<Order>(order => $"{order.Customer}");
         services.AddPooledDbContextFactory<ShopContext>(provider);

@@ -1,4 +1,5 @@
 using Gossip.Actors;
+using Gossip.Actors.Packages;
 using Gossip.AspNetCore.SignalR.Clients;
 using Gossip.AspNetCore.SignalR.Instances;
 using Gossip.AspNetCore.SignalR.Messages;
@@ -8,7 +9,7 @@ namespace Gossip.AspNetCore.SignalR;
 
 /// <summary>
 /// One instance's end of the backplane, which all hubs share. It builds the parts and runs their
-/// loops. All instances of an application read and write one memory topic, and each knows only
+/// jobs. All instances of an application read and write one memory topic, and each knows only
 /// its own connections, groups and users.
 /// </summary>
 internal sealed class Backplane
@@ -30,7 +31,7 @@ internal sealed class Backplane
         Context = context;
         _problems = new(context.Node, context.Topic, context.Time, context.Logger);
         _roster = new(context);
-        Outbox = new(context, _problems);
+        Outbox = new(context);
         Calls = new(context, Outbox, _roster);
         _inbox = new(context, Outbox, _roster, new Dispatcher(this, _problems), TopicBytesMax);
     }
@@ -54,12 +55,15 @@ internal sealed class Backplane
     public void Start(CancellationToken stop)
     {
         var problems = Context.Node.AddProblemSource(_problems.Find);
+        var jobs = new PackageJobs(Context.Node)
+        {
+            Time = Context.Time,
+            DescribeFailure = _problems.DescribeFailure,
+        };
         stop.Register(problems.Dispose);
+        stop.Register(jobs.Dispose);
         stop.Register(Calls.Close);
-        _ = Outbox.RunAsync(stop);
-        _ = RetryAsync("read its topic", ReadAsync, stop);
-        _ = RetryAsync("watch the other instances", TickAsync, stop);
-        _ = RetryAsync("find the other instances", CatchUpAsync, stop);
+        Array.ForEach(DescribeJobs(), job => jobs.Start(job, stop));
         Introduced = FlushAsync(stop);
     }
 
@@ -76,6 +80,31 @@ internal sealed class Backplane
         await Outbox.SendAsync(new Goodbye()).WaitAsync(stop)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
+
+    private PackageJob[] DescribeJobs() =>
+    [
+        // Each pass waits for its own batch, so no pause is needed.
+        new("signalr-send", "publish", Outbox.PublishNextAsync)
+        {
+            Interval = TimeSpan.Zero,
+            RetryDelay = TimeSpan.Zero,
+            Finish = CloseAsync,
+        },
+        new("signalr-read", "read its topic", ReadAsync)
+        {
+            RetryDelay = RetryDelay,
+            HasRecovered = () => true,
+        },
+        new("signalr-heartbeat", "watch the other instances", _ => Tick())
+        {
+            Interval = Context.HeartbeatInterval,
+            RetryDelay = RetryDelay,
+        },
+        new("signalr-catch-up", "find the other instances", CatchUpAsync)
+        {
+            RetryDelay = RetryDelay,
+        },
+    ];
 
     private async Task FlushAsync(CancellationToken stop)
     {
@@ -95,19 +124,16 @@ internal sealed class Backplane
         }
     }
 
-    private async Task TickAsync(CancellationToken stop)
+    private Task Tick()
     {
-        using var timer = new PeriodicTimer(Context.HeartbeatInterval, Context.Time);
-        do
+        _inbox.Review();
+        Calls.Review();
+        if (!_hasLeft)
         {
-            _inbox.Review();
-            Calls.Review();
-            if (!_hasLeft)
-            {
-                Outbox.Post(new Heartbeat());
-            }
+            Outbox.Post(new Heartbeat());
         }
-        while (await timer.WaitForNextTickAsync(stop).ConfigureAwait(false));
+
+        return Task.CompletedTask;
     }
 
     private async Task CatchUpAsync(CancellationToken stop)
@@ -118,28 +144,11 @@ internal sealed class Backplane
         Calls.Review();
     }
 
-    private async Task RetryAsync(
-        string activity, Func<CancellationToken, Task> run, CancellationToken stop)
+    /// <summary>If the node stops first, no job is left to answer a call or to time it out.
+    /// </summary>
+    private async Task CloseAsync()
     {
-        while (!stop.IsCancellationRequested)
-        {
-            try
-            {
-                await run(stop).ConfigureAwait(false);
-                return;
-            }
-            catch (Exception e) when (stop.IsCancellationRequested
-                || e is GossipException { Code: GossipErrorCodes.Stopped })
-            {
-                return;
-            }
-            catch (Exception e)
-            {
-                _problems.ReportFailure(activity, e);
-            }
-
-            await Task.Delay(RetryDelay, Context.Time, stop)
-                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
+        await Outbox.CloseAsync().ConfigureAwait(false);
+        Calls.Close();
     }
 }

@@ -1,3 +1,4 @@
+using Gossip.Actors.Packages;
 using Microsoft.EntityFrameworkCore;
 
 namespace Gossip.EntityFrameworkCore;
@@ -5,6 +6,8 @@ namespace Gossip.EntityFrameworkCore;
 /// <summary>Deletes the records that are older than the inbox's retention.</summary>
 internal sealed class InboxCleaner(Outbox outbox)
 {
+    public const string JobName = "inbox-cleanup";
+
     /// <summary>A statement deletes about this many records, so that its locks are brief.</summary>
     private const int RecordsPerStatement = 5000;
 
@@ -15,26 +18,22 @@ internal sealed class InboxCleaner(Outbox outbox)
 
     private static readonly TimeSpan SettlingCheckInterval = TimeSpan.FromSeconds(1);
 
-    private long _startedAt;
+    private readonly long _startedAt = outbox.Time.GetTimestamp();
 
-    public async Task RunAsync(CancellationToken stop)
+    public PackageJob Job => new(JobName, "delete its old records", DeleteAllOldAsync)
     {
-        _startedAt = outbox.Time.GetTimestamp();
-        while (outbox.Options.InboxRetention != Timeout.InfiniteTimeSpan)
-        {
-            try
-            {
-                if (await outbox.UseContextAsync(db => DeleteAsync(db, stop)).ConfigureAwait(false))
-                {
-                    continue;
-                }
-            }
-            catch (Exception e) when (!stop.IsCancellationRequested)
-            {
-                outbox.Logger.InboxNotCleaned(outbox.Name, e);
-            }
+        Interval = Interval,
+        RetryDelay = Interval,
+        LogFailure = failure => outbox.Logger.InboxNotCleaned(outbox.Name, failure),
+    };
 
-            await Task.Delay(Interval, outbox.Time, stop).ConfigureAwait(false);
+    private async Task DeleteAllOldAsync(CancellationToken stop)
+    {
+        var hasMore = outbox.Options.InboxRetention != Timeout.InfiniteTimeSpan;
+        while (hasMore)
+        {
+            hasMore =
+                await outbox.UseContextAsync(db => DeleteAsync(db, stop)).ConfigureAwait(false);
         }
     }
 

@@ -1,6 +1,6 @@
-using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
 using Gossip.Actors;
+using Gossip.Actors.Packages;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace Gossip.EntityFrameworkCore;
@@ -11,9 +11,8 @@ namespace Gossip.EntityFrameworkCore;
 /// </summary>
 internal sealed class OutboxMonitor(Outbox outbox) : IHealthCheck
 {
-    private readonly ConcurrentDictionary<string, Exception> _topicFailures = new();
     private volatile OutboxBacklog _backlog = new([], []);
-    private volatile Exception? _pollFailure;
+    private volatile PackageJobs? _jobs;
     private volatile DatabaseRefusal? _refusal;
     private IProblemRegistration? _problemSource;
     private long _published;
@@ -35,7 +34,6 @@ internal sealed class OutboxMonitor(Outbox outbox) : IHealthCheck
             .Select(topic => (outbox.Clock.Now - topic.FirstDueAt) / 1000).Append(0).Max();
         Interlocked.Exchange(ref _ageSeconds, ageSeconds);
         _backlog = backlog;
-        _pollFailure = null;
     }
 
     /// <summary>Lets the node list and log the problems, until the result is disposed of.</summary>
@@ -45,32 +43,22 @@ internal sealed class OutboxMonitor(Outbox outbox) : IHealthCheck
     public void ReportRefusal(DatabaseRefusal refusal)
     {
         _refusal = refusal;
-        _pollFailure = null;
         _problemSource?.Refresh();
     }
 
-    public void ReportPollFailure(Exception failure)
+    /// <summary>Creates the set of jobs whose failures the health check reports.</summary>
+    public PackageJobs CreateJobs(GossipNode node) => _jobs = new(node, hasOwnHealthCheck: true)
     {
-        _pollFailure = failure;
-        _problemSource?.Refresh();
-    }
-
-    public void ReportTopicFailure(string topic, Exception failure)
-    {
-        var isNew = !_topicFailures.ContainsKey(topic);
-        _topicFailures[topic] = failure;
-        if (isNew)
-        {
-            _problemSource?.Refresh();
-        }
-    }
-
-    public void ClearTopicFailure(string topic) => _topicFailures.TryRemove(topic, out _);
+        Time = outbox.Time,
+        Owner = outbox.Name,
+        DescribeFailure = DescribeFailure,
+    };
 
     public Task<HealthCheckResult> CheckHealthAsync(
         HealthCheckContext context, CancellationToken cancellationToken = default)
     {
-        var problems = FindProblems().GroupBy(problem => problem.Code)
+        var problems = FindProblems().Concat(_jobs?.FindFailures() ?? [])
+            .GroupBy(problem => problem.Code)
             .SelectMany(ofCode => ofCode.Take(OutboxBacklog.NamedMax))
             .Select(problem => $"{problem}").ToList();
         return Task.FromResult(new HealthCheckResult(
@@ -126,25 +114,6 @@ internal sealed class OutboxMonitor(Outbox outbox) : IHealthCheck
                 "Fix the cause, or correct or delete these rows.");
         }
 
-        if (_pollFailure is { } unreadable)
-        {
-            var problem = Describe(
-                NodeProblemCodes.OutboxFailed,
-                $"cannot read its table, and keeps trying. {OutboxLog.Describe(unreadable)}",
-                "Check that the database is running and that its migrations are applied.");
-            yield return problem with { Error = unreadable };
-        }
-
-        foreach (var (topic, failure) in _topicFailures)
-        {
-            var problem = Describe(
-                NodeProblemCodes.OutboxFailed,
-                $"cannot publish to '{topic}', and keeps trying. {OutboxLog.Describe(failure)}",
-                "The rows stay in the table until the cause is fixed.");
-            var unexpected = failure is GossipException or TimeoutException ? null : failure;
-            yield return problem with { Topic = topic, Error = unexpected };
-        }
-
         if (outbox.Clock.DatabaseOffset is { } offset)
         {
             yield return Describe(
@@ -163,6 +132,30 @@ internal sealed class OutboxMonitor(Outbox outbox) : IHealthCheck
                 "Look for errors in the logs of all instances, and check the peers that must "
                 + "acknowledge the messages.");
         }
+    }
+
+    private NodeProblem DescribeFailure(PackageJob job, Exception failure)
+    {
+        var state = $"cannot {job.Work}, and keeps trying. {OutboxLog.Describe(failure)}";
+        var problem = Describe(
+            NodeProblemCodes.OutboxFailed, state,
+            "Check that the database is running and that its migrations are applied.");
+        return job switch
+        {
+            { Name: InboxCleaner.JobName } => problem with
+            {
+                Code = OutboxProblemCodes.InboxCleanupFailed,
+                Message = $"The inbox of {outbox.Name} {state}",
+                Remedy = "Check that the database is running and lets the application delete them.",
+            },
+            { Topic: { } topic } => problem with
+            {
+                Topic = topic,
+                Remedy = "The rows stay in the table until the cause is fixed.",
+                Error = failure is GossipException or TimeoutException ? null : failure,
+            },
+            _ => problem with { Error = failure },
+        };
     }
 
     private NodeProblem Describe(string code, string state, string remedy) =>

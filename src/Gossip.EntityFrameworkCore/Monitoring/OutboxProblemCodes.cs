@@ -8,4 +8,5 @@ internal static class OutboxProblemCodes
     public const string OtherDatabase = "outbox-other-database";
     public const string Clock = "outbox-clock";
     public const string Stuck = "outbox-stuck";
+    public const string InboxCleanupFailed = "inbox-cleanup-failed";
 }

@@ -1,6 +1,7 @@
 using System.Data.Common;
 using Gossip.Actors;
 using Gossip.Actors.Hosting;
+using Gossip.Actors.Packages;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.Hosting;
 
@@ -27,6 +28,8 @@ internal sealed class RelayService(Outbox outbox, HostedGossip hosted, IGossipPu
     private readonly Lock _gate = new();
     private readonly Dictionary<string, TopicRelay> _relays = [];
     private readonly List<Task> _running = [];
+    private int _refusedChecks;
+    private bool _isDatabaseUsable;
 
     public override void Dispose()
     {
@@ -38,96 +41,94 @@ internal sealed class RelayService(Outbox outbox, HostedGossip hosted, IGossipPu
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         var node = await hosted.NodeAsync(stoppingToken).ConfigureAwait(false);
-        if (outbox.Options.Acks == Acks.Local
-            && node.StoreDescription.StartsWith("memory (", StringComparison.Ordinal))
+        if (outbox.Options.Acks == Acks.Local && NodeStore.IsInMemory(node))
         {
             outbox.Logger.OnlyCopyInMemory(outbox.Name);
         }
 
         using var meter = outbox.Monitor.CreateMeter();
         using var problems = outbox.Monitor.ReportProblemsTo(node);
-
-        // The work ends only at the shutdown, which a provider may report with any exception.
-        await RunAsync(stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await Task.WhenAll(_running).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-    }
-
-    private async Task RunAsync(CancellationToken stop)
-    {
-        if (await CheckDatabaseAsync(stop).ConfigureAwait(false) is { } refusal)
+        using var jobs = outbox.Monitor.CreateJobs(node);
+        var check = new PackageJob("outbox-check", "read its table", CheckDatabaseAsync)
         {
-            outbox.Monitor.ReportRefusal(refusal);
-            await Task.Delay(Timeout.InfiniteTimeSpan, outbox.Time, stop).ConfigureAwait(false);
+            RetryDelay = CheckInterval,
+            HasRecovered = () => false,
+        };
+        await jobs.Start(check, stoppingToken).ConfigureAwait(false);
+        if (_isDatabaseUsable)
+        {
+            await RelayAsync(jobs, stoppingToken).ConfigureAwait(false);
         }
 
-        await Task.WhenAll(
-                FollowCommitsAsync(stop), PollAsync(stop), new InboxCleaner(outbox).RunAsync(stop))
-            .ConfigureAwait(false);
+        // The problems and the metrics last until the shutdown, even if no job runs.
+        await Task.Delay(Timeout.InfiniteTimeSpan, outbox.Time, stoppingToken)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    /// <summary>Waits until the tables can be read, which may take a migration.</summary>
-    private async Task<DatabaseRefusal?> CheckDatabaseAsync(CancellationToken stop)
+    private async Task RelayAsync(PackageJobs jobs, CancellationToken stop)
+    {
+        PackageJob[] work =
+        [
+            new("outbox-commits", "follow its commits", token => FollowCommitsAsync(Wake, token)),
+            new("outbox-poll", "read its table", token => PollAsync(Wake, token))
+            {
+                Interval = outbox.Options.PollInterval,
+                RetryDelay = outbox.Options.PollInterval,
+            },
+            new InboxCleaner(outbox).Job,
+        ];
+        await Task.WhenAll(work.Select(job => jobs.Start(job, stop))).ConfigureAwait(false);
+        await Task.WhenAll(_running).ConfigureAwait(false);
+
+        void Wake(string topic) => GetOrStartRelay(topic, jobs, stop).Wake();
+    }
+
+    /// <summary>Fails until the tables can be read, which may take a migration.</summary>
+    private async Task CheckDatabaseAsync(CancellationToken stop)
     {
         var check = new DatabaseCheck(outbox);
-        for (var attempts = 0; ;)
+        var refusal = await check.CheckConnectionAsync().ConfigureAwait(false)
+            ?? await CheckTablesAsync(check, stop).ConfigureAwait(false);
+        _isDatabaseUsable = refusal is null;
+        if (refusal is not null)
         {
-            var isReadable = false;
-            try
-            {
-                if (await check.CheckConnectionAsync().ConfigureAwait(false) is { } refusal)
-                {
-                    return refusal;
-                }
-
-                await outbox.UseContextAsync(db => ReadBacklogAsync(db, stop))
-                    .ConfigureAwait(false);
-                isReadable = true;
-                return await outbox.UseContextAsync(db => check.CheckRoundTripAsync(db, stop))
-                    .ConfigureAwait(false);
-            }
-            catch (DbException e) when (isReadable && ++attempts == CheckAttemptsMax)
-            {
-                // A relay can work without the right to insert messages.
-                outbox.Logger.DatabaseNotChecked(outbox.Name, e.Message);
-                return null;
-            }
-            catch (Exception e) when (!stop.IsCancellationRequested)
-            {
-                outbox.Monitor.ReportPollFailure(e);
-            }
-
-            await Task.Delay(CheckInterval, outbox.Time, stop).ConfigureAwait(false);
+            outbox.Monitor.ReportRefusal(refusal);
         }
     }
 
-    private async Task FollowCommitsAsync(CancellationToken stop)
+    private async Task<DatabaseRefusal?> CheckTablesAsync(
+        DatabaseCheck check, CancellationToken stop)
+    {
+        await outbox.UseContextAsync(db => ReadBacklogAsync(db, stop)).ConfigureAwait(false);
+        try
+        {
+            return await outbox.UseContextAsync(db => check.CheckRoundTripAsync(db, stop))
+                .ConfigureAwait(false);
+        }
+        catch (DbException e) when (++_refusedChecks == CheckAttemptsMax)
+        {
+            // A relay can work without the right to insert messages.
+            outbox.Logger.DatabaseNotChecked(outbox.Name, e.Message);
+            return null;
+        }
+    }
+
+    private async Task FollowCommitsAsync(Action<string> wake, CancellationToken stop)
     {
         await foreach (var topic in outbox.Commits.Topics.ReadAllAsync(stop).ConfigureAwait(false))
         {
-            Wake(topic, stop);
+            wake(topic);
         }
     }
 
-    private async Task PollAsync(CancellationToken stop)
+    private async Task PollAsync(Action<string> wake, CancellationToken stop)
     {
-        while (true)
+        var backlog = await outbox.UseContextAsync(db => ReviewBacklogAsync(db, stop))
+            .ConfigureAwait(false);
+        outbox.Monitor.ReportBacklog(backlog);
+        foreach (var topic in backlog.Topics.Where(topic => topic.Waiting > 0))
         {
-            try
-            {
-                var backlog = await outbox.UseContextAsync(db => ReviewBacklogAsync(db, stop))
-                    .ConfigureAwait(false);
-                outbox.Monitor.ReportBacklog(backlog);
-                foreach (var topic in backlog.Topics.Where(topic => topic.Waiting > 0))
-                {
-                    Wake(topic.Name, stop);
-                }
-            }
-            catch (Exception e) when (!stop.IsCancellationRequested)
-            {
-                outbox.Monitor.ReportPollFailure(e);
-            }
-
-            await Task.Delay(outbox.Options.PollInterval, outbox.Time, stop).ConfigureAwait(false);
+            wake(topic.Name);
         }
     }
 
@@ -152,7 +153,7 @@ internal sealed class RelayService(Outbox outbox, HostedGossip hosted, IGossipPu
         return backlog;
     }
 
-    private void Wake(string topic, CancellationToken stop)
+    private TopicRelay GetOrStartRelay(string topic, PackageJobs jobs, CancellationToken stop)
     {
         lock (_gate)
         {
@@ -160,10 +161,10 @@ internal sealed class RelayService(Outbox outbox, HostedGossip hosted, IGossipPu
             {
                 relay = new(outbox, topic, publisher, _batches, _recordings);
                 _relays.Add(topic, relay);
-                _running.Add(relay.RunAsync(stop));
+                _running.Add(jobs.Start(relay.Job, stop));
             }
 
-            relay.Wake();
+            return relay;
         }
     }
 }

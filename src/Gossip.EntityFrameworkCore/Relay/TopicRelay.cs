@@ -1,5 +1,6 @@
 using System.Threading.Channels;
 using Gossip.Actors;
+using Gossip.Actors.Packages;
 using Microsoft.EntityFrameworkCore;
 
 namespace Gossip.EntityFrameworkCore;
@@ -46,6 +47,7 @@ internal sealed class TopicRelay
     private readonly RepeatWatch _repeats;
     private readonly PublishedRows _published;
     private long _publishedAt;
+    private Next _next = Next.Sleep;
 
     public TopicRelay(
         Outbox outbox, string topic, IGossipPublisher publisher, SemaphoreSlim batches,
@@ -72,24 +74,16 @@ internal sealed class TopicRelay
         StepAside,
     }
 
-    public void Wake() => _wakeUps.Writer.TryWrite(true);
-
-    public async Task RunAsync(CancellationToken stop)
+    /// <summary>Each pass begins with the wait that the last one has chosen.</summary>
+    public PackageJob Job => new("outbox-relay", $"publish to '{_topic}'", RelayNextAsync)
     {
-        try
-        {
-            var next = Next.Sleep;
-            while (true)
-            {
-                await WaitAsync(next, stop).ConfigureAwait(false);
-                next = await TryRelayBatchAsync(stop).ConfigureAwait(false);
-            }
-        }
-        finally
-        {
-            await TryReleaseAsync().ConfigureAwait(false);
-        }
-    }
+        Topic = _topic,
+        Interval = TimeSpan.Zero,
+        RetryDelay = TimeSpan.Zero,
+        Finish = TryReleaseAsync,
+    };
+
+    public void Wake() => _wakeUps.Writer.TryWrite(true);
 
     private async Task WaitAsync(Next next, CancellationToken stop)
     {
@@ -118,20 +112,17 @@ internal sealed class TopicRelay
         _wakeUps.Reader.TryRead(out _);
     }
 
-    private async Task<Next> TryRelayBatchAsync(CancellationToken stop)
+    private async Task RelayNextAsync(CancellationToken stop)
     {
+        await WaitAsync(_next, stop).ConfigureAwait(false);
+
+        // This choice stands if the batch fails.
+        _next = Next.StepAside;
         await _batches.WaitAsync(stop).ConfigureAwait(false);
         try
         {
-            var next = await _outbox.UseWritingContextAsync(db => RelayBatchAsync(db, stop))
+            _next = await _outbox.UseWritingContextAsync(db => RelayBatchAsync(db, stop))
                 .ConfigureAwait(false);
-            _outbox.Monitor.ClearTopicFailure(_topic);
-            return next;
-        }
-        catch (Exception e) when (!stop.IsCancellationRequested)
-        {
-            _outbox.Monitor.ReportTopicFailure(_topic, e);
-            return Next.StepAside;
         }
         finally
         {

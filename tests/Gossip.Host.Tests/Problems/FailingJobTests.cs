@@ -10,9 +10,6 @@ namespace Gossip.Host.Tests.Problems;
 [Row("G33")]
 public sealed class FailingJobTests(Browser browser) : IClassFixture<Browser>
 {
-    /// <summary>The dashboard shows so many problems of one code.</summary>
-    private const int ShownAtOnce = 5;
-
     [BrowserFact]
     public async Task An_exception_in_any_job_is_logged_once_shown_everywhere_and_cleared()
     {
@@ -27,7 +24,8 @@ public sealed class FailingJobTests(Browser browser) : IClassFixture<Browser>
             NodeWithEveryJob.DocumentedJobs, listed.Distinct().Order(StringComparer.Ordinal));
 
         var repaired = new List<string>();
-        while (rig.FailingJobs().Take(ShownAtOnce).Distinct().ToArray() is [_, ..] jobs)
+        while (rig.FailingJobs().Take(ServedApplication.ShownAtOnce).Distinct().ToArray()
+            is [_, ..] jobs)
         {
             foreach (var job in jobs)
             {

@@ -16,7 +16,12 @@ namespace Gossip.Host.Tests.Problems;
 /// </summary>
 internal sealed class ServedApplication(Application app, LoggedWarnings log) : IAsyncDisposable
 {
-    public GossipNode Node => app.App.Services.GetRequiredService<GossipNode>();
+    /// <summary>The dashboard shows so many problems of one code.</summary>
+    public const int ShownAtOnce = 5;
+
+    public IServiceProvider Services => app.App.Services;
+
+    public GossipNode Node => Services.GetRequiredService<GossipNode>();
 
     public LoggedWarnings Log => log;
 
@@ -60,11 +65,11 @@ internal sealed class ServedApplication(Application app, LoggedWarnings log) : I
     }
 
     /// <summary>Waits until no display shows the text any longer.</summary>
-    public async Task ExpectClearedAsync(IPage dashboard, string text)
+    public async Task ExpectClearedAsync(IPage dashboard, string text, string check = "gossip")
     {
         await UntilAsync(
             texts => !Array.Exists(texts, shown => shown.Contains(text, StringComparison.Ordinal)),
-            "gossip");
+            check);
         await Expect(dashboard.Locator("#verdict")).Not.ToContainTextAsync(text);
     }
 

@@ -1,7 +1,7 @@
 using System.Threading.Channels;
 using Gossip.Actors;
+using Gossip.Actors.Packages;
 using Gossip.AspNetCore.SignalR.Messages;
-using Gossip.AspNetCore.SignalR.Reports;
 
 namespace Gossip.AspNetCore.SignalR.Instances;
 
@@ -9,7 +9,7 @@ namespace Gossip.AspNetCore.SignalR.Instances;
 /// Numbers this instance's messages and publishes them in that order. A memory topic never waits
 /// for a peer, so neither does a sender. Thread-safe.
 /// </summary>
-internal sealed class Outbox(InstanceContext context, BackplaneProblems problems)
+internal sealed class Outbox(InstanceContext context)
 {
     /// <summary>So many messages can share one signature.</summary>
     private const int BatchMax = 256;
@@ -46,12 +46,13 @@ internal sealed class Outbox(InstanceContext context, BackplaneProblems problems
     public Task SendAsync(BackplaneMessage message)
     {
         var encoded = MessageFormat.Encode(message);
-        if (encoded.Length > context.Node.PayloadLimit)
+        var limit = NodeStore.PayloadLimit(context.Node);
+        if (encoded.Length > limit)
         {
             throw new GossipException(
                 GossipErrorCodes.PayloadTooLarge,
                 $"The SignalR message has {encoded.Length} bytes with all hub protocols and "
-                + $"recipients, and the limit is {context.Node.PayloadLimit}. Send less, or raise "
+                + $"recipients, and the limit is {limit}. Send less, or raise "
                 + "sizes.payload-bytes-max on all nodes.");
         }
 
@@ -66,27 +67,36 @@ internal sealed class Outbox(InstanceContext context, BackplaneProblems problems
         return item.Published.Task;
     }
 
-    /// <summary>Sends without waiting. The outbox reports a failure itself.</summary>
+    /// <summary>Sends without waiting. The job that publishes reports a failure.</summary>
     /// <exception cref="GossipException">payload-too-large.</exception>
     public void Post(BackplaneMessage message) => _ = SendAsync(message);
 
     public static GossipException CreateStoppedError() =>
         new(GossipErrorCodes.Stopped, "The SignalR backplane has stopped.");
 
-    public async Task RunAsync(CancellationToken stop)
+    /// <summary>Waits for messages, and publishes one batch. A failed batch is not repeated.
+    /// </summary>
+    public async Task PublishNextAsync(CancellationToken stop)
     {
-        using var stopping = stop.Register(() => _queue.Writer.TryComplete());
+        await _queue.Reader.WaitToReadAsync(stop).ConfigureAwait(false);
         List<Item> batch = [];
-        while (await _queue.Reader.WaitToReadAsync(CancellationToken.None).ConfigureAwait(false))
+        while (batch.Count < BatchMax && _queue.Reader.TryRead(out var item))
         {
-            while (batch.Count < BatchMax && _queue.Reader.TryRead(out var item))
-            {
-                WriteEnvelope(item);
-                batch.Add(item);
-            }
+            WriteEnvelope(item);
+            batch.Add(item);
+        }
 
-            await PublishAsync(batch).ConfigureAwait(false);
-            batch.Clear();
+        await PublishAsync(batch).ConfigureAwait(false);
+    }
+
+    /// <summary>Refuses new messages, and gives each waiting one its result.</summary>
+    public async Task CloseAsync()
+    {
+        _queue.Writer.TryComplete();
+        while (_queue.Reader.TryPeek(out _))
+        {
+            await PublishNextAsync(CancellationToken.None)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
@@ -112,15 +122,13 @@ internal sealed class Outbox(InstanceContext context, BackplaneProblems problems
         catch (Exception e)
         {
             failure = e;
+            throw;
         }
-
-        if (failure is not (null or GossipException { Code: GossipErrorCodes.Stopped }))
+        finally
         {
-            problems.ReportFailure("publish", failure);
+            _hasFailed = failure is not null;
+            batch.ForEach(item => Finish(item, failure));
         }
-
-        _hasFailed = failure is not null;
-        batch.ForEach(item => Finish(item, failure));
     }
 
     private void Finish(Item item, Exception? failure)

@@ -1,3 +1,5 @@
+using Gossip.Actors.Packages;
+
 namespace Gossip.AspNetCore.SignalR.Instances;
 
 /// <summary>Knows the nodes on which a connection can be. Thread-safe.</summary>
@@ -87,7 +89,7 @@ internal sealed class Roster(InstanceContext context)
         return [.. _running.Union(recent.Select(peer => peer.Key))];
     }
 
-    private bool HasUnreachedAddress() => context.Node.CanHaveMembers && context.Node.Peers()
-        .Where(peer => context.Node.Options.Bootstrap.Contains(peer.Address))
+    private bool HasUnreachedAddress() => NodePeers.CanBeMembers(context.Node)
+        && context.Node.Peers().Where(peer => context.Node.Options.Bootstrap.Contains(peer.Address))
         .GroupBy(peer => peer.Address).Any(address => address.All(peer => peer.Successes == 0));
 }

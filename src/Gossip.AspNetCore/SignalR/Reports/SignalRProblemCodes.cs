@@ -3,7 +3,7 @@ namespace Gossip.AspNetCore;
 /// <summary>The codes of the problems that the SignalR backplane adds to its node's list.</summary>
 public static class SignalRProblemCodes
 {
-    /// <summary>The backplane has recently failed to read or write its topic.</summary>
+    /// <summary>The backplane cannot read or write its topic.</summary>
     public const string Failed = "signalr-failed";
 
     /// <summary>Clients were recently disconnected because messages for them were lost.</summary>

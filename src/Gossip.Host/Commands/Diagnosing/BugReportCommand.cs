@@ -42,8 +42,9 @@ internal static class BugReportCommand
             }
 
             var topics = report["/topics"]!["topics"]!.AsArray();
-            var redaction = new Redaction(WordsOf(
-                topics, report["/peers"]!["peers"]!.AsArray(), report["/status"]!));
+            var actors = report["/status/actors"]!["actors"]!.AsArray();
+            var words = WordsOf(topics, report["/peers"]!["peers"]!.AsArray(), report["/status"]!);
+            var redaction = new Redaction(words.Concat(TopicsOfJobs(actors)));
             foreach (var topic in topics)
             {
                 topic!.AsObject().Remove("rows"); // One for each log: there may be a million.
@@ -54,7 +55,7 @@ internal static class BugReportCommand
             // They quote hosts and network names of strangers, which the redaction does not know.
             report["/status"]!.AsObject().Remove("peerWarnings");
             RemoveApplicationText(report["/status"]!);
-            foreach (var actor in report["/status/actors"]!["actors"]!.AsArray())
+            foreach (var actor in actors)
             {
                 var path = Uri.UnescapeDataString($"{actor!["path"]}");
                 actor["path"] = path;
@@ -105,6 +106,13 @@ internal static class BugReportCommand
 
     private static IEnumerable<JsonObject> ProblemsIn(JsonNode status) =>
         (status["problems"] as JsonArray ?? []).OfType<JsonObject>();
+
+    /// <summary>A job, <c>NAME:TOPIC:OWNER</c>, can name a topic that the node lacks.</summary>
+    private static IEnumerable<(string Kind, string Word)> TopicsOfJobs(JsonArray actors) =>
+        from actor in actors
+        let parts = $"{actor!["path"]}".Split(':')
+        where parts.Length == 3 && parts[0].Contains("/jobs/", StringComparison.Ordinal)
+        select ("topic", Uri.UnescapeDataString(parts[1]));
 
     private static JsonObject DescribeSystem() => new()
     {
