@@ -23,7 +23,7 @@ public static class GossipOutboxServiceExtensions
         options ??= new();
         options.Validate();
         var type = typeof(TContext);
-        var others = services.Where(service => service.ServiceType == typeof(Outbox))
+        var others = services.Where(service => service.ServiceType == typeof(DbOutbox))
             .Select(service => (Type)service.ServiceKey!).ToList();
         if (others.Contains(type))
         {
@@ -31,7 +31,7 @@ public static class GossipOutboxServiceExtensions
         }
 
         var name = others.Exists(other => other.Name == type.Name) ? type.ToString() : type.Name;
-        services.AddKeyedSingleton(type, (all, _) => new Outbox(name, type, options, all));
+        services.AddKeyedSingleton(type, (all, _) => new DbOutbox(name, type, options, all));
         services.AddSingleton<IHostedService>(
             all => ActivatorUtilities.CreateInstance<RelayService>(all, OutboxIn(all)));
         services.ConfigureDbContext<TContext>((all, context) => context
@@ -41,6 +41,6 @@ public static class GossipOutboxServiceExtensions
             $"gossip-outbox-{name}", all => OutboxIn(all).Monitor, null, ["gossip"]));
         return services;
 
-        Outbox OutboxIn(IServiceProvider all) => all.GetRequiredKeyedService<Outbox>(type);
+        DbOutbox OutboxIn(IServiceProvider all) => all.GetRequiredKeyedService<DbOutbox>(type);
     }
 }

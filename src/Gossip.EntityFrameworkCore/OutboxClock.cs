@@ -9,7 +9,7 @@ namespace Gossip.EntityFrameworkCore;
 /// SQLite, leaves the decision to the node. Times are in Unix milliseconds, which every provider
 /// can compare. Thread-safe.
 /// </summary>
-internal sealed class OutboxClock(Outbox outbox)
+internal sealed class OutboxClock(DbOutbox outbox)
 {
     /// <summary>In milliseconds; the same tolerance as between nodes.</summary>
     public const long Tolerance = 30_000;

@@ -38,7 +38,7 @@ internal sealed class Backplane
 
     public InstanceContext Context { get; }
 
-    public Outbox Outbox { get; }
+    public BackplaneOutbox Outbox { get; }
 
     public RemoteCalls Calls { get; }
 
@@ -110,7 +110,7 @@ internal sealed class Backplane
     {
         using var late = new CancellationTokenSource(FlushTimeout, Context.Time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(stop, late.Token);
-        Task flush = Calls.AskAsync(new(Context.NextId(), RequestKind.Flush, "", ""), either.Token);
+        Task flush = Calls.AskAsync(new(Context.NextId(), CallKind.Flush, "", ""), either.Token);
         await flush.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 

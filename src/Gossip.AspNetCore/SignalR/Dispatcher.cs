@@ -49,7 +49,7 @@ internal sealed class Dispatcher(Backplane backplane, BackplaneProblems problems
     {
         // The caller has got an error by now. A removal still counts, since it takes a right away.
         var isExpired = backplane.Context.Now - sentBy > backplane.Context.Timeout;
-        if (isExpired && request.Kind != RequestKind.RemoveFromGroup)
+        if (isExpired && request.Kind != CallKind.RemoveFromGroup)
         {
             return;
         }
@@ -57,15 +57,15 @@ internal sealed class Dispatcher(Backplane backplane, BackplaneProblems problems
         var hub = backplane.Hubs.Find(request.Hub);
         switch (request.Kind, hub?.Find(request.ConnectionId))
         {
-            case (RequestKind.AddToGroup, { } client):
+            case (CallKind.AddToGroup, { } client):
                 hub!.AddToGroup(client, request.Group, sentBy);
                 backplane.Outbox.Post(new Reply(request.Id, ReplyKind.Done));
                 break;
-            case (RequestKind.RemoveFromGroup, { } client):
+            case (CallKind.RemoveFromGroup, { } client):
                 hub!.RemoveFromGroup(client, request.Group);
                 backplane.Outbox.Post(new Reply(request.Id, ReplyKind.Done));
                 break;
-            case (RequestKind.Invoke, { } client):
+            case (CallKind.Invoke, { } client):
                 backplane.Outbox.Post(new Reply(request.Id, ReplyKind.Accepted));
                 _ = RelayResultAsync(client, request, sender.Run);
                 break;
@@ -85,7 +85,7 @@ internal sealed class Dispatcher(Backplane backplane, BackplaneProblems problems
             backplane.Outbox.Post(completion is { HasResult: true }
                 ? new Reply(request.Id, ReplyKind.Result)
                 {
-                    Result = ClientMessage.Serialize(completion, [client.Protocol]),
+                    Result = HubPayload.Serialize(completion, [client.Protocol]),
                 }
                 : ErrorReply(completion is null ? "Connection disconnected." : completion.Error));
         }

@@ -105,7 +105,7 @@ internal sealed class GossipHubLifetimeManager<THub>(
             return;
         }
 
-        var request = RequestFor(backplane, RequestKind.AddToGroup, connectionId);
+        var request = RequestFor(backplane, CallKind.AddToGroup, connectionId);
         var reply = await backplane.Calls
             .AskAsync(request with { Group = groupName }, cancellationToken).ConfigureAwait(false);
         if (reply.Kind == ReplyKind.NotHere)
@@ -128,7 +128,7 @@ internal sealed class GossipHubLifetimeManager<THub>(
         }
 
         // A connection that does not exist is in no group, so any reply means success.
-        var request = RequestFor(backplane, RequestKind.RemoveFromGroup, connectionId);
+        var request = RequestFor(backplane, CallKind.RemoveFromGroup, connectionId);
         await backplane.Calls
             .AskAsync(request with { Group = groupName }, cancellationToken).ConfigureAwait(false);
     }
@@ -138,7 +138,7 @@ internal sealed class GossipHubLifetimeManager<THub>(
     {
         ArgumentNullException.ThrowIfNull(connectionId);
         var backplane = await service.GetAsync(CancellationToken.None).ConfigureAwait(false);
-        var request = RequestFor(backplane, RequestKind.Invoke, connectionId);
+        var request = RequestFor(backplane, CallKind.Invoke, connectionId);
         var invocation = new InvocationMessage(request.Id, methodName, args);
         using var open = backplane.Results.Open(request.Id, connectionId, typeof(T), caller: null);
         using var onCancel = cancellationToken.Register(open.Cancel);
@@ -162,7 +162,7 @@ internal sealed class GossipHubLifetimeManager<THub>(
         return type is not null;
     }
 
-    private static Request RequestFor(Backplane backplane, RequestKind kind, string connectionId) =>
+    private static Request RequestFor(Backplane backplane, CallKind kind, string connectionId) =>
         new(backplane.Context.NextId(), kind, HubName, connectionId);
 
     private static IOException NotFound(string connectionId) =>
@@ -170,14 +170,14 @@ internal sealed class GossipHubLifetimeManager<THub>(
 
     private static async Task<CompletionMessage> InvokeLocalAsync(
         LocalClient client, InvocationMessage invocation, OpenInvocation open) =>
-        await open.AskAsync(client, ClientMessage.Serialize(invocation, [client.Protocol]))
+        await open.AskAsync(client, HubPayload.Serialize(invocation, [client.Protocol]))
             .ConfigureAwait(false)
         ?? throw new IOException($"Connection '{client.Id}' disconnected.");
 
     private async Task<CompletionMessage> InvokeRemoteAsync(
         Backplane backplane, Request request, InvocationMessage invocation, OpenInvocation open)
     {
-        var message = ClientMessage.Serialize(invocation, _protocols);
+        var message = HubPayload.Serialize(invocation, _protocols);
         using var ended = new CancellationTokenSource();
         var asking = backplane.Calls.AskAsync(request with { Message = message }, ended.Token);
         if (await Task.WhenAny(asking, open.Answer).ConfigureAwait(false) != asking)
@@ -205,12 +205,12 @@ internal sealed class GossipHubLifetimeManager<THub>(
         if (audience is { Kind: AudienceKind.Connections, Names: [var id] }
             && hub.Find(id) is { } client)
         {
-            client.Send(ClientMessage.Serialize(invocation, [client.Protocol]));
+            client.Send(HubPayload.Serialize(invocation, [client.Protocol]));
             return;
         }
 
         // The outbox goes first, so that nobody gets a message that is too large for it.
-        var message = ClientMessage.Serialize(invocation, _protocols);
+        var message = HubPayload.Serialize(invocation, _protocols);
         var queued = backplane.Outbox.QueueAsync(new Delivery(HubName, audience, message));
         hub.Send(audience, message, backplane.Context.Now);
         await queued.WaitAsync(stop).ConfigureAwait(false);

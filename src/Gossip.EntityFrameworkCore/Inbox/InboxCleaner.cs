@@ -4,7 +4,7 @@ using Microsoft.EntityFrameworkCore;
 namespace Gossip.EntityFrameworkCore;
 
 /// <summary>Deletes the records that are older than the inbox's retention.</summary>
-internal sealed class InboxCleaner(Outbox outbox)
+internal sealed class InboxCleaner(DbOutbox outbox)
 {
     public const string JobName = "inbox-cleanup";
 

@@ -6,7 +6,7 @@ namespace Gossip.EntityFrameworkCore;
 /// <summary>Commits the record of a message together with the changes of its handler.</summary>
 internal sealed class InboxTransaction(DbContext db, string consumer, string key)
 {
-    private readonly Outbox _outbox = Outbox.Of(db);
+    private readonly DbOutbox _outbox = DbOutbox.Of(db);
     private bool _hasInserted;
 
     public Task<bool> RunAsync(Func<Task> handle, CancellationToken stop) =>

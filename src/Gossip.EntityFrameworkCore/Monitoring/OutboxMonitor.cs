@@ -9,7 +9,7 @@ namespace Gossip.EntityFrameworkCore;
 /// Turns the relay's reports into problems of the node, a health check and metrics. The check is at
 /// worst degraded, because restarting the application would not help.
 /// </summary>
-internal sealed class OutboxMonitor(Outbox outbox) : IHealthCheck
+internal sealed class OutboxMonitor(DbOutbox outbox) : IHealthCheck
 {
     private volatile OutboxBacklog _backlog = new([], []);
     private volatile PackageJobs? _jobs;

@@ -13,7 +13,7 @@ internal sealed record DatabaseRefusal(string Message, bool CorruptsRows = false
 /// <summary>
 /// Checks what the relay assumes of a provider and its tables, with rows that it rolls back.
 /// </summary>
-internal sealed class DatabaseCheck(Outbox outbox)
+internal sealed class DatabaseCheck(DbOutbox outbox)
 {
     private static readonly byte[] Body = [.. Enumerable.Range(0, 256).Select(i => (byte)i)];
 

@@ -7,7 +7,7 @@ namespace Gossip.EntityFrameworkCore;
 /// Transactions only insert such rows, so they never wait for each other. Of the rows with one
 /// name, the highest id wins, which a relay that has lost its lease would also decide.
 /// </remarks>
-internal sealed class DelayedRows(Outbox outbox, string topic)
+internal sealed class DelayedRows(DbOutbox outbox, string topic)
 {
     /// <summary>Returns the rows of a batch that are to be published now.</summary>
     public async Task<List<OutboxMessage>> ResolveAsync(

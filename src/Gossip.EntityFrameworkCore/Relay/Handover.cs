@@ -1,7 +1,7 @@
 namespace Gossip.EntityFrameworkCore;
 
 /// <summary>Waits for the messages that another instance has published to a topic.</summary>
-internal sealed class Handover(Outbox outbox, string topic)
+internal sealed class Handover(DbOutbox outbox, string topic)
 {
     /// <summary>After this time, the relay looks whether another instance did the work.</summary>
     private static readonly TimeSpan WaitMax = TimeSpan.FromSeconds(2);

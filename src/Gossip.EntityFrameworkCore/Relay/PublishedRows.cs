@@ -16,7 +16,7 @@ namespace Gossip.EntityFrameworkCore;
 /// <param name="table">Records failures.</param>
 /// <param name="turns">Limits the recordings that all topics run in the background.</param>
 internal sealed class PublishedRows(
-    Outbox outbox, TopicLease lease, TopicRows table, SemaphoreSlim turns)
+    DbOutbox outbox, TopicLease lease, TopicRows table, SemaphoreSlim turns)
 {
     /// <summary>
     /// Each write of the relay can put a caller to sleep for 150 ms, so under load it writes only

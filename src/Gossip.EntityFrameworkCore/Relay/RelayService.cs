@@ -11,8 +11,8 @@ namespace Gossip.EntityFrameworkCore;
 /// Runs a <see cref="TopicRelay"/> for each topic, and wakes it after a commit or when a poll finds
 /// rows for it.
 /// </summary>
-internal sealed class RelayService(Outbox outbox, HostedGossip hosted, IGossipPublisher publisher)
-    : BackgroundService
+internal sealed class RelayService(
+    DbOutbox outbox, HostedGossip hosted, IGossipPublisher publisher) : BackgroundService
 {
     /// <summary>Stays well below the size of a typical pool of database connections.</summary>
     private const int ConcurrentBatchesMax = 8;

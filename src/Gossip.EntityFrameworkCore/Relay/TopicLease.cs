@@ -9,7 +9,7 @@ namespace Gossip.EntityFrameworkCore;
 /// One instance's turn to publish to a topic, which it keeps only while there are rows. A lease
 /// expires when an observer has seen no change for long enough, so clocks need not agree.
 /// </summary>
-internal sealed class TopicLease(Outbox outbox, string topic)
+internal sealed class TopicLease(DbOutbox outbox, string topic)
 {
     /// <summary>With the DID as the owner, a node that restarts need not wait for itself.</summary>
     private readonly string _self = outbox.Node.Did.ToString();

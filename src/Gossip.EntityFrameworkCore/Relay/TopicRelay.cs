@@ -36,7 +36,7 @@ internal sealed class TopicRelay
     private static readonly TimeSpan LingerPause = TimeSpan.FromMilliseconds(40);
 
     private readonly Channel<bool> _wakeUps = Channel.CreateBounded<bool>(1);
-    private readonly Outbox _outbox;
+    private readonly DbOutbox _outbox;
     private readonly string _topic;
     private readonly IGossipPublisher _publisher;
     private readonly SemaphoreSlim _batches;
@@ -44,13 +44,13 @@ internal sealed class TopicRelay
     private readonly TopicLease _lease;
     private readonly Handover _handover;
     private readonly DelayedRows _delayed;
-    private readonly RepeatWatch _repeats;
+    private readonly RowPublisher _rowPublisher;
     private readonly PublishedRows _published;
     private long _publishedAt;
     private Next _next = Next.Sleep;
 
     public TopicRelay(
-        Outbox outbox, string topic, IGossipPublisher publisher, SemaphoreSlim batches,
+        DbOutbox outbox, string topic, IGossipPublisher publisher, SemaphoreSlim batches,
         SemaphoreSlim recordings)
     {
         (_outbox, _topic, _publisher, _batches) = (outbox, topic, publisher, batches);
@@ -58,7 +58,7 @@ internal sealed class TopicRelay
         _lease = new(outbox, topic);
         _handover = new(outbox, topic);
         _delayed = new(outbox, topic);
-        _repeats = new(outbox, topic);
+        _rowPublisher = new(outbox, topic);
         _published = new(outbox, _lease, _rows, recordings);
     }
 
@@ -170,7 +170,7 @@ internal sealed class TopicRelay
 
         rows = await _delayed.ResolveAsync(db, rows, stop).ConfigureAwait(false);
         var attempt = new BatchAttempt(_publisher, _outbox.Node, _topic, readAt);
-        await _repeats.PublishAsync(attempt, rows, stop).ConfigureAwait(false);
+        await _rowPublisher.PublishAsync(attempt, rows, stop).ConfigureAwait(false);
         _publishedAt = _outbox.Time.GetTimestamp();
         _published.Add(attempt, rows, state.OrderToken);
 

@@ -3,7 +3,7 @@ using Microsoft.EntityFrameworkCore;
 namespace Gossip.EntityFrameworkCore;
 
 /// <summary>The relay's statements on the rows of one topic.</summary>
-internal sealed class TopicRows(Outbox outbox, string topic)
+internal sealed class TopicRows(DbOutbox outbox, string topic)
 {
     /// <summary>With this many rows, the commits of a batch are a small part of its cost.</summary>
     private const int BatchRowsMax = 2000;

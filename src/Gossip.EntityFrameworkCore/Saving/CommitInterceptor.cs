@@ -12,7 +12,7 @@ namespace Gossip.EntityFrameworkCore;
 /// rows. That is only a hint: a needless one costs a query, and the next poll makes up for a
 /// missing one.
 /// </summary>
-internal sealed class CommitInterceptor(Outbox outbox)
+internal sealed class CommitInterceptor(DbOutbox outbox)
     : SaveChangesInterceptor, IDbTransactionInterceptor
 {
     /// <summary>Bounds the memory of a program that saves without starting its host.</summary>
@@ -21,7 +21,7 @@ internal sealed class CommitInterceptor(Outbox outbox)
     private readonly ConditionalWeakTable<DbContext, HashSet<string>> _uncommitted = [];
     private readonly Channel<string> _committed = Channel.CreateBounded<string>(HintsMax);
 
-    public Outbox Outbox => outbox;
+    public DbOutbox Outbox => outbox;
 
     public ChannelReader<string> Topics => _committed.Reader;
 

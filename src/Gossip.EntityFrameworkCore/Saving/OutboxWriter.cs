@@ -16,7 +16,7 @@ internal static class OutboxWriter
         DbContext db, string topic, OutgoingMessage message, PublishOptions options,
         RowInstructions instructions)
     {
-        var outbox = Outbox.Of(db);
+        var outbox = DbOutbox.Of(db);
         RefuseUnsupported(options);
         if (outbox.Monitor.Refusal is { CorruptsRows: true } refusal)
         {
@@ -46,7 +46,7 @@ internal static class OutboxWriter
     }
 
     private static OutboxMessage CreateRow(
-        Outbox outbox, string topic, OutgoingMessage message, PublishOptions options,
+        DbOutbox outbox, string topic, OutgoingMessage message, PublishOptions options,
         RowInstructions instructions)
     {
         var id = options.MessageId ?? NodeRandom.NextTimeOrderedId(outbox.Time.GetUtcNow());

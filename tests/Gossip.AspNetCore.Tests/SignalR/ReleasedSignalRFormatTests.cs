@@ -9,7 +9,7 @@ public sealed class ReleasedSignalRFormatTests() : ReleasedFormat("signalr")
     private const string Hub = "Shop.ChatHub";
 
     /// <summary>The length of the second form needs two bytes.</summary>
-    private static readonly ClientMessage Forms =
+    private static readonly HubPayload Forms =
         new([new("json", "{}"u8.ToArray()), new("messagepack", new byte[130])]);
 
     private static (string Name, BackplaneMessage Message)[] Samples =>
@@ -22,7 +22,7 @@ public sealed class ReleasedSignalRFormatTests() : ReleasedFormat("signalr")
         .. from kind in Enum.GetValues<AudienceKind>()
            let audience = new Audience(kind, Names: ["Zoë", "Ada"], Excluded: ["connection-1"])
            select ($"delivery {kind}", new Delivery(Hub, audience, Forms)),
-        .. from kind in Enum.GetValues<RequestKind>()
+        .. from kind in Enum.GetValues<CallKind>()
            let request = new Request("call-2", kind, Hub, "connection-2")
            select ($"request {kind}", request with { Group = "room", Message = Forms }),
         .. from kind in Enum.GetValues<ReplyKind>()
@@ -51,13 +51,13 @@ public sealed class ReleasedSignalRFormatTests() : ReleasedFormat("signalr")
 
     private static RecordedMessage WriteSample((string Name, BackplaneMessage Message) sample)
     {
-        var envelope = new Envelope(
+        var envelope = new SenderEnvelope(
             Run: -2, Time: TimeSpan.FromSeconds(90), Count: 300,
             PreviousTime: TimeSpan.FromSeconds(80), IsCounted: sample.Message is Delivery);
         return Write(envelope, sample.Message) with { Name = sample.Name };
     }
 
-    private static RecordedMessage Write(Envelope envelope, BackplaneMessage message)
+    private static RecordedMessage Write(SenderEnvelope envelope, BackplaneMessage message)
     {
         var encoded = MessageFormat.Encode(message);
         MessageFormat.WriteEnvelope(encoded, envelope);

@@ -1,5 +1,6 @@
 using Gossip.Actors;
 using Gossip.Actors.Hosting;
+using Gossip.Actors.Packages;
 using Gossip.AspNetCore;
 using Gossip.FusionCache;
 using Gossip.Host.Tests.Dashboard;
@@ -35,6 +36,34 @@ public sealed class FailingPackageJobTests(Browser browser) : IClassFixture<Brow
         await using var app = await StartAsync(faults, all => all.AddGossipMqtt(mqtt));
 
         await CheckFailuresAsync(app, faults, "mqtt-failed", "gossip-mqtt");
+    }
+
+    [Fact]
+    public async Task A_bug_report_hides_a_topic_that_only_a_job_names()
+    {
+        await using var app = await ServedApplication.StartAsync(
+            services => services.AddGossip(ServedApplication.Options));
+        using var jobs = new PackageJobs(app.Node)
+        {
+            Time = TimeProvider.System,
+            Owner = "Shop",
+            DescribeFailure = (_, error) => new("test-failed", error.Message, ""),
+        };
+        var started = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var job = new PackageJob("relay", "publish", _ => Task.FromResult(started.TrySetResult()))
+        {
+            Topic = "secret/plans",
+            Interval = TimeSpan.FromHours(1),
+        };
+        _ = jobs.Start(job, CancellationToken.None);
+        await started.Task;
+        var file = Path.GetTempFileName();
+
+        await InProcess.RunAsync(["bugreport", "--api", app.Api, "--out", file]);
+
+        var report = await File.ReadAllTextAsync(file);
+        File.Delete(file);
+        Assert.Matches(@"/jobs/relay:topic-\d+:Shop", report);
     }
 
     private static Task<ServedApplication> StartAsync(

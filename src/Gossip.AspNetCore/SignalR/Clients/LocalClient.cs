@@ -38,7 +38,7 @@ internal sealed class LocalClient(
     /// <summary>Its groups. The lock of its <see cref="LocalHub"/> guards them.</summary>
     public HashSet<string> Groups { get; } = [];
 
-    public void Send(ClientMessage message)
+    public void Send(HubPayload message)
     {
         if (message.BytesFor(Protocol) is not { Length: var bytes })
         {

@@ -59,7 +59,7 @@ internal sealed class LocalHub
     }
 
     /// <summary>Sends to those clients that were part of the audience by a time.</summary>
-    public void Send(Audience audience, ClientMessage message, TimeSpan sentBy)
+    public void Send(Audience audience, HubPayload message, TimeSpan sentBy)
     {
         var excluded = audience.Excluded is [] ? null : audience.Excluded.ToHashSet();
         foreach (var (client, since) in MembersOf(audience))

@@ -20,7 +20,7 @@ internal sealed class OpenInvocation(
 
     /// <summary>Sends the invocation. Returns the answer, or null if the client disconnects.
     /// </summary>
-    public async Task<CompletionMessage?> AskAsync(LocalClient client, ClientMessage message)
+    public async Task<CompletionMessage?> AskAsync(LocalClient client, HubPayload message)
     {
         using var onAbort = client.Aborted.Register(() => _answer.TrySetResult(null));
         client.Send(message);

@@ -15,7 +15,8 @@ namespace Gossip.AspNetCore.SignalR.Instances;
 /// <see cref="Message{T}.MissedEntries"/> is also set if only heartbeats, or nothing, were lost.
 /// </remarks>
 internal sealed class Inbox(
-    InstanceContext context, Outbox outbox, Roster roster, IInboxHandler handler, long heldBytesMax)
+    InstanceContext context, BackplaneOutbox outbox, Roster roster, IInboxHandler handler,
+    long heldBytesMax)
 {
     /// <summary>On a link that is always slow, further probes would not improve the bound.
     /// </summary>
@@ -81,7 +82,7 @@ internal sealed class Inbox(
         }
     }
 
-    private void NoteArrival(Sender sender, Envelope envelope)
+    private void NoteArrival(Sender sender, SenderEnvelope envelope)
     {
         sender.HeardAt = context.Now;
         sender.Clock.NoteArrival(envelope.Time, sender.HeardAt);
@@ -126,7 +127,8 @@ internal sealed class Inbox(
         }
     }
 
-    private void HandleOrHold(Sender sender, Envelope envelope, BackplaneMessage message, int bytes)
+    private void HandleOrHold(
+        Sender sender, SenderEnvelope envelope, BackplaneMessage message, int bytes)
     {
         var now = context.Now;
         if (sender is { Held: null, Clock.IsKnown: true }
@@ -194,7 +196,7 @@ internal sealed class Inbox(
         }
     }
 
-    private void Handle(Sender sender, Envelope envelope, BackplaneMessage message)
+    private void Handle(Sender sender, SenderEnvelope envelope, BackplaneMessage message)
     {
         var lost = envelope.Count - sender.Count;
         if (lost < 0)

@@ -3,7 +3,7 @@ using Gossip.AspNetCore.SignalR.Messages;
 namespace Gossip.AspNetCore.SignalR.Instances;
 
 /// <summary>This instance's requests for connections that it does not have. Thread-safe.</summary>
-internal sealed class RemoteCalls(InstanceContext context, Outbox outbox, Roster roster)
+internal sealed class RemoteCalls(InstanceContext context, BackplaneOutbox outbox, Roster roster)
 {
     private readonly Lock _gate = new();
     private readonly Dictionary<string, Call> _open = [];
@@ -33,7 +33,7 @@ internal sealed class RemoteCalls(InstanceContext context, Outbox outbox, Roster
         finally
         {
             // The request may yet reach the client's instance, which would then wait for ever.
-            if (request.Kind == RequestKind.Invoke && reply is null or { Kind: ReplyKind.NotHere })
+            if (request.Kind == CallKind.Invoke && reply is null or { Kind: ReplyKind.NotHere })
             {
                 outbox.Post(new Cancellation(request.Id));
             }
@@ -97,7 +97,8 @@ internal sealed class RemoteCalls(InstanceContext context, Outbox outbox, Roster
     }
 
     public void Close() =>
-        Find(_ => true).ForEach(call => call.Outcome.TrySetException(Outbox.CreateStoppedError()));
+        Find(_ => true).ForEach(
+            call => call.Outcome.TrySetException(BackplaneOutbox.CreateStoppedError()));
 
     private List<Call> Find(Func<Call, bool> condition)
     {
@@ -114,7 +115,7 @@ internal sealed class RemoteCalls(InstanceContext context, Outbox outbox, Roster
         }
 
         // A flush concerns only the instances that can be asked.
-        var isAnySilent = call.Request.Kind != RequestKind.Flush
+        var isAnySilent = call.Request.Kind != CallKind.Flush
             && !call.DeclinedRuns.IsSupersetOf(roster.FindPossibleRuns(call.ReportedRuns));
         if (roster.HasLost || (!call.HasFullReport && roster.MayLackInstances)
             || (isAnySilent && context.Now - call.StartedAt > context.AnswerTime))

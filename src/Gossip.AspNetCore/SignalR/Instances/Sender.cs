@@ -49,7 +49,7 @@ internal sealed class HeldMessages(TimeSpan since)
 
     public int SlowAnswers { get; set; }
 
-    public List<(Envelope Envelope, BackplaneMessage Message)> Messages { get; } = [];
+    public List<(SenderEnvelope Envelope, BackplaneMessage Message)> Messages { get; } = [];
 
     public long Bytes { get; set; }
 }

@@ -16,23 +16,23 @@ internal sealed record Probe(long Run) : BackplaneMessage;
 internal sealed record ProbeAnswer(long Run, TimeSpan ProbedAt) : BackplaneMessage;
 
 /// <summary>A message for clients.</summary>
-internal sealed record Delivery(string Hub, Audience Audience, ClientMessage Message)
+internal sealed record Delivery(string Hub, Audience Audience, HubPayload Message)
     : BackplaneMessage;
 
 /// <summary>A call for the instance that has a connection. Every instance replies.</summary>
-internal sealed record Request(string Id, RequestKind Kind, string Hub, string ConnectionId)
+internal sealed record Request(string Id, CallKind Kind, string Hub, string ConnectionId)
     : BackplaneMessage
 {
     public string Group { get; init; } = "";
 
-    public ClientMessage Message { get; init; } = ClientMessage.None;
+    public HubPayload Message { get; init; } = HubPayload.None;
 }
 
 internal sealed record Reply(string Id, ReplyKind Kind) : BackplaneMessage
 {
     public string Error { get; init; } = "";
 
-    public ClientMessage Result { get; init; } = ClientMessage.None;
+    public HubPayload Result { get; init; } = HubPayload.None;
 
     /// <summary>The other runs that may have clients, as far as the sender knows.</summary>
     public long[] OtherRuns { get; init; } = [];
@@ -48,7 +48,7 @@ internal sealed record Cancellation(string Id) : BackplaneMessage;
 /// <summary>A message of a later release, which is counted but has no effect.</summary>
 internal sealed record UnknownMessage : BackplaneMessage;
 
-internal enum RequestKind : byte
+internal enum CallKind : byte
 {
     /// <summary>Has no effect. A reply shows that all earlier messages were handled.</summary>
     Flush = 0,

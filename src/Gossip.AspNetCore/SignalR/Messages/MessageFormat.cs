@@ -31,7 +31,7 @@ internal static class MessageFormat
         return stream.ToArray();
     }
 
-    public static void WriteEnvelope(byte[] encoded, Envelope envelope)
+    public static void WriteEnvelope(byte[] encoded, SenderEnvelope envelope)
     {
         using var writer = new BinaryWriter(new MemoryStream(encoded));
         writer.Write(envelope.Run);
@@ -42,12 +42,12 @@ internal static class MessageFormat
     }
 
     /// <summary>Returns null if the bytes are not a message of the backplane.</summary>
-    public static (Envelope Envelope, BackplaneMessage Message)? TryDecode(byte[] encoded)
+    public static (SenderEnvelope Envelope, BackplaneMessage Message)? TryDecode(byte[] encoded)
     {
         using var reader = new BinaryReader(new MemoryStream(encoded));
         try
         {
-            var envelope = new Envelope(
+            var envelope = new SenderEnvelope(
                 reader.ReadInt64(), ReadTime(reader), reader.ReadInt64(), ReadTime(reader),
                 reader.ReadBoolean());
             return (envelope, Read(reader));
@@ -122,7 +122,7 @@ internal static class MessageFormat
             new((AudienceKind)reader.ReadByte(), ReadNames(reader), ReadNames(reader)),
             ReadForms(reader)),
         Tag.Request => new Request(
-            reader.ReadString(), (RequestKind)reader.ReadByte(), reader.ReadString(),
+            reader.ReadString(), (CallKind)reader.ReadByte(), reader.ReadString(),
             reader.ReadString())
         {
             Group = reader.ReadString(),
@@ -160,7 +160,7 @@ internal static class MessageFormat
         Array.ForEach(names, writer.Write);
     }
 
-    private static void WriteForms(BinaryWriter writer, ClientMessage message)
+    private static void WriteForms(BinaryWriter writer, HubPayload message)
     {
         writer.Write7BitEncodedInt(message.Forms.Count);
         foreach (var form in message.Forms)
@@ -173,7 +173,7 @@ internal static class MessageFormat
 
     private static string[] ReadNames(BinaryReader reader) => ReadList(reader, r => r.ReadString());
 
-    private static ClientMessage ReadForms(BinaryReader reader) => new(
+    private static HubPayload ReadForms(BinaryReader reader) => new(
         ReadList(reader, r => new SerializedMessage(r.ReadString(), r.ReadBytes(ReadCount(r)))));
 
     private static T[] ReadList<T>(BinaryReader reader, Func<BinaryReader, T> readItem)

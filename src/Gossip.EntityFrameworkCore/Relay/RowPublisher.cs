@@ -3,10 +3,10 @@ using Gossip.Actors;
 namespace Gossip.EntityFrameworkCore;
 
 /// <summary>
-/// Warns once if the node takes a delayed row for the retry of a published message. Its
-/// application has probably meant to set a timer again.
+/// Publishes the rows of a batch. It warns once if the node takes a delayed row for the retry of a
+/// published message, because the application has probably meant to set a timer again.
 /// </summary>
-internal sealed class RepeatWatch(Outbox outbox, string topic)
+internal sealed class RowPublisher(DbOutbox outbox, string topic)
 {
     private bool _hasWarned;
 

@@ -9,7 +9,7 @@ namespace Gossip.AspNetCore.SignalR.Instances;
 /// Numbers this instance's messages and publishes them in that order. A memory topic never waits
 /// for a peer, so neither does a sender. Thread-safe.
 /// </summary>
-internal sealed class Outbox(InstanceContext context)
+internal sealed class BackplaneOutbox(InstanceContext context)
 {
     /// <summary>So many messages can share one signature.</summary>
     private const int BatchMax = 256;

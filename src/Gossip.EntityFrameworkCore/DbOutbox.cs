@@ -8,13 +8,13 @@ using Microsoft.Extensions.Logging;
 namespace Gossip.EntityFrameworkCore;
 
 /// <summary>What the contexts of one class share with their relay in one process.</summary>
-internal sealed class Outbox
+internal sealed class DbOutbox
 {
     private readonly Type _context;
     private readonly IServiceProvider _services;
     private readonly TimeProvider? _time;
 
-    public Outbox(string name, Type context, DbOutboxOptions options, IServiceProvider services)
+    public DbOutbox(string name, Type context, DbOutboxOptions options, IServiceProvider services)
     {
         _context = context;
         _services = services;
@@ -54,7 +54,7 @@ internal sealed class Outbox
     public bool DefersDeletions { get; set; }
 
     /// <exception cref="InvalidOperationException">The context is not set up.</exception>
-    public static Outbox Of(DbContext db)
+    public static DbOutbox Of(DbContext db)
     {
         ArgumentNullException.ThrowIfNull(db);
         RequireTables(db);

@@ -8,15 +8,15 @@ namespace Gossip.AspNetCore.SignalR.Messages;
 /// A message to or from a client, serialized once for each hub protocol. Other instances pass the
 /// bytes on, and need not know the types of the arguments.
 /// </summary>
-internal sealed class ClientMessage(SerializedMessage[] forms)
+internal sealed class HubPayload(SerializedMessage[] forms)
 {
-    public static ClientMessage None { get; } = new([]);
+    public static HubPayload None { get; } = new([]);
 
     public IReadOnlyList<SerializedMessage> Forms => forms;
 
     public SerializedHubMessage Serialized { get; } = new(forms);
 
-    public static ClientMessage Serialize(HubMessage message, IHubProtocol[] protocols) =>
+    public static HubPayload Serialize(HubMessage message, IHubProtocol[] protocols) =>
         new([.. protocols.Select(p => new SerializedMessage(p.Name, p.GetMessageBytes(message)))]);
 
     /// <summary>Returns null if the message was not serialized for the protocol.</summary>

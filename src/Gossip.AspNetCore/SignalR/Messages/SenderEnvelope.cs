@@ -6,5 +6,5 @@ namespace Gossip.AspNetCore.SignalR.Messages;
 /// <param name="Count">How many counted messages the run has sent before this message.</param>
 /// <param name="PreviousTime">When it has sent the last of those.</param>
 /// <param name="IsCounted">Whether the loss of this message matters.</param>
-internal readonly record struct Envelope(
+internal readonly record struct SenderEnvelope(
     long Run, TimeSpan Time, long Count, TimeSpan PreviousTime, bool IsCounted);
