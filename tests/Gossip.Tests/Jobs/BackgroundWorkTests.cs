@@ -4,7 +4,7 @@ namespace Gossip.Tests.Jobs;
 
 /// <summary>
 /// Nobody learns of an exception in a task that nobody awaits. Start background work with
-/// <c>NodeJobs</c>, or add the file to the list below with the reason why it is no job.
+/// <c>NodeJobs</c> or <c>PackageJobs</c>, or list the file below with the reason why it is no job.
 /// </summary>
 [Row("G33")]
 public sealed partial class BackgroundWorkTests
@@ -42,6 +42,47 @@ public sealed partial class BackgroundWorkTests
         ]),
     ];
 
+    private static readonly string[] Packages =
+        ["AspNetCore", "EntityFrameworkCore", "FusionCache", "Mqtt"];
+
+    /// <summary>The same for the packages, whose paths follow "src/Gossip.".</summary>
+    private static readonly (string Reason, (string File, int Count)[] Places)[] PackageExceptions =
+    [
+        ("It waits for the node, without which no job can run.",
+        [
+            ("AspNetCore/Embedding/EmbeddedApi.cs", 1), ("FusionCache/GossipBackplane.cs", 1),
+            ("AspNetCore/SignalR/BackplaneService.cs", 1),
+        ]),
+        ("A job gets its exception.",
+        [
+            ("AspNetCore/SignalR/Instances/BackplaneOutbox.cs", 1),
+            ("EntityFrameworkCore/Relay/PublishedRows.cs", 1),
+        ]),
+        ("It is part of a connection or a request, and ends with it.",
+        [
+            ("AspNetCore/Api/Dashboard/DashboardFeed.cs", 2),
+            ("AspNetCore/SignalR/Clients/LocalClient.cs", 1),
+            ("AspNetCore/SignalR/Dispatcher.cs", 1), ("Mqtt/Connections/PacketSender.cs", 1),
+            ("Mqtt/Delivery/ActiveSession.cs", 1), ("Mqtt/Delivery/ConnectionControl.cs", 2),
+            ("Mqtt/Requests/RequestsFromClients.cs", 1), ("Mqtt/Transport/SocketConnection.cs", 2),
+        ]),
+        ("It only runs the callbacks of a cancellation on another thread.",
+        [
+            ("Mqtt/Access/Admission.cs", 1), ("Mqtt/Delivery/SharedWorker.cs", 1),
+            ("Mqtt/Transport/PendingConnections.cs", 1),
+        ]),
+        ("It only brings forward what the next request for an entity does in any case.",
+        [
+            ("AspNetCore/Api/NodeApi.cs", 1),
+        ]),
+    ];
+
+    private static IEnumerable<string> PackageFiles =>
+        from package in Packages
+        from file in SourceTree.CSharp
+        where file.StartsWith($"src/Gossip.{package}/", StringComparison.Ordinal)
+        select file;
+
     [Fact]
     public void Background_work_is_a_job_unless_the_list_says_why_not()
     {
@@ -59,6 +100,28 @@ public sealed partial class BackgroundWorkTests
         Assert.Empty(listed.Except(found));
     }
 
+    [Fact]
+    public void Background_work_of_a_package_is_a_job_unless_the_list_says_why_not()
+    {
+        var found =
+            from file in PackageFiles
+            let count = Unsupervised().Count(SourceTree.Read(file))
+            where count > 0
+            select $"{file} {count}";
+        var listed = PackageExceptions.SelectMany(exception => exception.Places)
+            .Select(place => $"src/Gossip.{place.File} {place.Count}");
+
+        Assert.Empty(found.Except(listed));
+        Assert.Empty(listed.Except(found));
+    }
+
+    [Fact]
+    public void No_package_has_its_own_loop_for_retries()
+    {
+        Assert.Matches(OwnLoop(), "catch (Exception e) { Log(e); } await Task.Delay(pause);");
+        Assert.DoesNotContain(PackageFiles, file => OwnLoop().IsMatch(SourceTree.Read(file)));
+    }
+
     [Theory]
     [InlineData("_ = Task.Run(Loop);", 1)]
     [InlineData("_running = Task.Factory.StartNew(Loop);", 1)]
@@ -68,6 +131,10 @@ public sealed partial class BackgroundWorkTests
     [InlineData("_ = options.Check(); var ended = await RunAsync(_ => true);", 0)]
     public void The_scan_finds_what_it_forbids(string code, int count) =>
         Assert.Equal(count, Unsupervised().Count(code));
+
+    /// <summary>A method that catches every exception and then waits, or a timed loop.</summary>
+    [GeneratedRegex(@"\bcatch \(Exception\b(?:(?!\n    \})[\s\S])*?\bTask\.Delay\(|PeriodicTimer")]
+    private static partial Regex OwnLoop();
 
     /// <summary>A discarded task, a task of the pool, or a loop that is kept in a member.</summary>
     [GeneratedRegex("""
