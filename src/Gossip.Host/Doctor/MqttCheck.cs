@@ -71,7 +71,7 @@ internal static class MqttCheck
         {
             var files = new AccessFiles(mqtt.ToOptions());
             Finding[] unused = files.HasUnusedAuthority
-                ? [new(Name, FindingLevel.Warning, AccessLog.AuthorityUnusedText)]
+                ? [new(Name, FindingLevel.Warning, AdmissionLog.AuthorityUnusedText)]
                 : [];
             return
             [
