@@ -97,7 +97,7 @@ internal sealed class ActionGates(
         var source = CompanionTopics.SourceOf(topics.NameOf(topic)) ?? topic;
         var isPublic = topics.Has(source) && topics.NameOf(source).IsPublic;
         var writers = isPublic ? ReadAccess.Everyone : topics.WritersOf(topic);
-        var isReceiving = conditions.Check(topic).IsSyncing;
+        var fitness = conditions.Check(topic);
         var contact = facts.Contact.Read(node.Clock.Pauses).Among(writers.Allow);
         var clock = node.Clock.Judge();
         var unnamed = connections.All
@@ -110,7 +110,8 @@ internal sealed class ActionGates(
             IsRestored = rollbacks.IsRestored || rollbacks.IsRecovering,
             StoreFailedAt = clock.Reading.Elapsed - faults.MeasureSinceFailure(topic),
             IsStoreFailing = faults.Of(topic) is not null,
-            IsReceiving = isReceiving,
+            IsReceiving = fitness.IsSyncing,
+            IsSearching = fitness.Cause == FitnessCause.Searching,
             AwaitsCopies = AwaitsCopies(topic),
         };
     }
