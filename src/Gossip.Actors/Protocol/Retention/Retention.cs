@@ -214,7 +214,7 @@ public sealed class Retention(GossipOptions options) : IStateMachine
         if (leap.Duration() > options.Retention.ClockGrace)
         {
             _leap =
-                $"the system clock moved by {leap.TotalDays:0.0} days, which is more than "
+                $"the node's time moved by {leap.TotalDays:0.0} days, which is more than "
                 + "clock-grace. Entries keep their previous age, and the clock is checked again in "
                 + "a minute.";
             outbox.Add(new Effect.RaiseEvent(new NodeEvent.ForgettingSuspended(_leap)));
