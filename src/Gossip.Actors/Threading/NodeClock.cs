@@ -32,6 +32,7 @@ internal sealed class NodeClock
         _start = source.GetTimestamp();
         _suspendedAtStart = _system.ReadSuspendedTime();
         _state = new(_judge.Judge(ReadBothAtOnce(TimeSpan.Zero)), TimeSpan.Zero, new());
+        _recent.Note(_state.Verdict);
         Time = new TrustedTime(source, this);
     }
 
@@ -68,6 +69,15 @@ internal sealed class NodeClock
         {
             var now = Update().Verdict.Reading.Elapsed;
             return _recent.ReadAll(now, since: now - period);
+        }
+    }
+
+    /// <inheritdoc cref="RecentClocks.FindLatestMeaning"/>
+    public long FindLatestMeaning(long time)
+    {
+        lock (_gate)
+        {
+            return _recent.FindLatestMeaning(time, Update().Verdict.Origin);
         }
     }
 

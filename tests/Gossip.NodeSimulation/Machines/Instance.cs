@@ -32,6 +32,9 @@ internal sealed class Instance
 
     public int DiskGeneration { get; }
 
+    /// <summary>The names of the warnings that it has logged.</summary>
+    public HashSet<string> Warnings { get; } = [];
+
     public TimeSpan CreatedAt { get; }
 
     public TimeSpan? ExitedAt { get; private set; }

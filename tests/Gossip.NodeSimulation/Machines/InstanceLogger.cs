@@ -30,6 +30,7 @@ internal sealed class InstanceLogger(World world, Instance instance) : ILoggerPr
             var values = state as IEnumerable<KeyValuePair<string, object?>> ?? [];
             var code = values.FirstOrDefault(value => value.Key == "code").Value;
             var name = eventId.Name == "ProblemStarted" ? $"{code}" : $"{eventId}";
+            instance.Warnings.Add(name);
             world.Hygiene.CheckWarning(instance, name, text);
         }
     }

@@ -64,6 +64,39 @@ public sealed class CursorBranchTests
         Assert.Empty(await ResumeAsync(await OpenAsync(lost[..2]), cursor));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_cursor_remembers_that_a_time_was_in_the_future(bool startsAtEnd)
+    {
+        var future = TimeProvider.System.GetUtcNow().AddDays(1).ToUnixTimeMilliseconds();
+        var (lost, kept) = (Write("lost", 10, future, future + 1), Write("kept", 10, 50));
+        var issuer = await OpenAsync(lost);
+        var first = await issuer.ReadAsync(startsAtEnd ? StartAt.Now : StartAt.Beginning);
+        await ReadAsync(first);
+
+        var restored = await OpenAsync(kept);
+        restored.Clock = new(new ShiftedClock { Shift = TimeSpan.FromDays(2) });
+
+        Assert.Equal(kept, await ResumeAsync(restored, first.Cursor));
+    }
+
+    [Fact]
+    public async Task A_branch_that_was_dated_before_the_clock_was_corrected_is_read()
+    {
+        var source = new ShiftedClock { Shift = TimeSpan.FromDays(-2) };
+        var restored = await OpenAsync([]);
+        restored.Clock = new(source);
+        var kept = Write("kept", 10, restored.Clock.Now.UnixMilliseconds);
+        await restored.DeliverAsync(kept);
+        var yesterday = TimeProvider.System.GetUtcNow().AddDays(-1).ToUnixTimeMilliseconds();
+        var cursor = await EndOfAsync(await OpenAsync(Write("lost", 10, yesterday, yesterday)));
+
+        source.Shift = TimeSpan.Zero;
+
+        Assert.Equal(kept, await ResumeAsync(restored, cursor));
+    }
+
     [Fact]
     public async Task A_node_that_is_only_behind_repeats_nothing()
     {

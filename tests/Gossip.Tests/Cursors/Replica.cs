@@ -2,6 +2,7 @@ using Gossip.Actors;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Runtime;
 using Gossip.Actors.Storage;
+using Gossip.Actors.Threading;
 
 namespace Gossip.Tests.Cursors;
 
@@ -24,6 +25,8 @@ internal sealed class Replica(IEntryStore store, TopicName topic) : ICursorCatch
     public int OtherBranches { get; private set; }
 
     public bool AreAnchorsUnderstood { get; set; } = true;
+
+    public NodeClock Clock { get; set; } = new(TimeProvider.System);
 
     public static async Task<Replica> OpenAsync(IEntryStore store, TopicName topic)
     {
@@ -97,8 +100,7 @@ internal sealed class Replica(IEntryStore store, TopicName topic) : ICursorCatch
     {
         TopicRef named = topic;
         var reader = new TopicReader(new(store), _watermarks, named.Id);
-        var frontiers = new TopicFrontiers(
-            new(store), _watermarks, _facts, named.Id, TimeProvider.System)
+        var frontiers = new TopicFrontiers(new(store), _watermarks, _facts, named.Id, Clock)
         {
             AreAnchorsUnderstood = () => AreAnchorsUnderstood,
         };

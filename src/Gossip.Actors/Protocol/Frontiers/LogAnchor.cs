@@ -19,6 +19,14 @@ internal readonly record struct LogAnchor(long Seq, long Time, uint? Check)
     /// <summary>Whether this node is known to have the same branch.</summary>
     public bool IsProven { get; init; }
 
+    /// <summary>Whether the entry may have been dated in the future when the reader passed it.
+    /// </summary>
+    public bool WasAhead { get; init; }
+
+    /// <summary>Whether a clock that is ahead may have written a time.</summary>
+    public static bool MayBeAhead(long time, ClockVerdict clock) =>
+        time > clock.ExpiredBy + ClockJudge.Tolerance;
+
     /// <summary>Returns the anchor for an entry of this node.</summary>
     public static LogAnchor Of(SignedHeader entry) =>
         Of(entry.Header.Seq, entry.Header.Time, CheckOf(entry.Id));
@@ -47,8 +55,9 @@ internal readonly record struct LogAnchor(long Seq, long Time, uint? Check)
 
     /// <summary>
     /// Whether an earlier slot may have been written after the anchor although its time is lower,
-    /// because only the anchor was dated by a clock that is ahead of the present time.
+    /// because only the anchor was dated by a clock that was ahead.
     /// </summary>
     public bool MayBeOlderThan(LogAnchor entry, long now) => entry.Seq < Seq
-        && Time > now + ClockJudge.Tolerance && entry.Time <= now + ClockJudge.Tolerance;
+        && (WasAhead || Time > now + ClockJudge.Tolerance)
+        && entry.Time <= now + ClockJudge.Tolerance;
 }

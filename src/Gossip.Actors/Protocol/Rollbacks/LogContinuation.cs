@@ -118,7 +118,8 @@ internal sealed class LogContinuation(
     /// <summary>Decides by the answers so far.</summary>
     public void Decide(Outbox outbox)
     {
-        if (IsOpen && !_isConfirmed)
+        // If the peer was rolled back too, a cursor notices that by the times of the new entries.
+        if (IsOpen && (!_isConfirmed || risk.IsTimeUnknown()))
         {
             own.Renounce(outbox);
         }

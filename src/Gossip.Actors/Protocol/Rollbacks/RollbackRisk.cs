@@ -15,6 +15,9 @@ internal sealed record RollbackRisk
     /// <summary>Whether a peer has revealed that in this run, perhaps in another topic.</summary>
     public Func<bool> IsLossRevealed { get; init; } = () => false;
 
+    /// <summary>Whether the node doubts its clock, and does not know the right time.</summary>
+    public Func<bool> IsTimeUnknown { get; init; } = () => false;
+
     /// <summary>Whether the topic was joined in this run, so that it has no logs to continue.
     /// </summary>
     public bool IsJoined { get; init; }

@@ -186,7 +186,7 @@ internal sealed class TopicReplicaActor(
         {
             await new PassedWithdrawals(storage, topic.Id)
                 .RecordAsync(
-                    withdrawn, new(storage, watermarks, facts, topic.Id, Node.Time), default)
+                    withdrawn, new(storage, watermarks, facts, topic.Id, Node.Clock), default)
                 .ConfigureAwait(false);
         }
         catch (GossipException)

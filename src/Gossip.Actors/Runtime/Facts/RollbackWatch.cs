@@ -66,6 +66,7 @@ internal sealed partial class RollbackWatch(NodeContext node, NodeFacts facts, I
                 || Database?.MovedReason is not null
                 || (mayHaveHeld && facts.FirstCopies.ContainsKey(topic)),
             IsLossRevealed = () => Volatile.Read(ref _isRevealed) == 1,
+            IsTimeUnknown = () => node.Clock.Judge().IsTimeUnknown,
             ContinuesPositions = !isRejoined && Database?.MovedReason is null,
             FindGapEnd = Database is null
                 ? null

@@ -16,9 +16,11 @@ internal sealed class CursorReader(TopicFeature topic)
     private Instance? _instance;
     private int _moves;
 
-    /// <summary>After such an entry, a node that is behind looks like one that was rolled back.
+    /// <summary>Whether a node that is behind can look like one that was rolled back.
     /// </summary>
-    private bool _hasPassedFuture;
+    private bool _mayMisjudgeTimes;
+
+    private bool _wasWarnedOfRepeats;
 
     public void MoveHereIfStopped(Instance instance)
     {
@@ -50,11 +52,15 @@ internal sealed class CursorReader(TopicFeature topic)
 
             instance.Note($"cursor passed {delivery.Value}");
             _cursor = delivery.Cursor;
-            _hasPassedFuture |= topic.World.Clocks.IsAhead(delivery.Time);
+            var clocks = topic.World.Clocks;
+            _mayMisjudgeTimes |= clocks.HasSteppedForward
+                || clocks.IsAhead(delivery.Time + instance.Node.Clock.Uncertainty);
+            _wasWarnedOfRepeats |=
+                _mayMisjudgeTimes && instance.Warnings.Contains("LogOtherBranch");
 
             // A reader that moves before two copies have met gets both.
             if (!_inbox.Add(delivery) && topic.Identify(delivery) is { WasRetried: false } message
-                && !_hasPassedFuture)
+                && !_wasWarnedOfRepeats)
             {
                 topic.CheckRepeat(message, "The reader with a cursor");
             }

@@ -8,14 +8,17 @@ namespace Gossip.Actors.Runtime;
 /// <remarks>
 /// The first byte is 1 if the position and the check (4 bytes) of a <see cref="PlaceAnchor"/>
 /// follow. Then come the newest time and a number for each log that the cursor names as seen, which
-/// is 0 if the log has no anchor. Otherwise it is 1, plus four times the anchor's distance from
-/// that time, plus 1 if a check (4 bytes) follows, plus 2 if the anchor is assumed. The
-/// slot of an anchor is the last one that the reader has seen. Other numbers are varints.
+/// is 0 if the log has no anchor. Otherwise it is 1, plus eight times the anchor's distance from
+/// that time, plus 1 if a check (4 bytes) follows, plus 2 if the anchor is assumed, plus 4 if its
+/// time was ahead. The slot of an anchor is the last one that the reader has seen. Other numbers
+/// are varints.
 /// </remarks>
 internal static class AnchorFormat
 {
     private const ulong HasCheck = 1;
     private const ulong IsAssumed = 2;
+    private const ulong WasAhead = 4;
+    private const ulong FlagValues = 8;
 
     /// <summary>Returns no bytes if there is no anchor.</summary>
     public static byte[] Encode(CursorContent.Portable named, PlaceAnchor? place)
@@ -75,8 +78,9 @@ internal static class AnchorFormat
         }
 
         var flags = (anchor.Check is null ? 0 : HasCheck)
-            | (anchor.IsAssumed ? IsAssumed : 0);
-        writer.Varint(1 + ((ulong)(newest - anchor.Time) * 4) + flags);
+            | (anchor.IsAssumed ? IsAssumed : 0)
+            | (anchor.WasAhead ? WasAhead : 0);
+        writer.Varint(1 + ((ulong)(newest - anchor.Time) * FlagValues) + flags);
         if (anchor.Check is { } check)
         {
             writer.UInt32(check);
@@ -91,11 +95,12 @@ internal static class AnchorFormat
             return null;
         }
 
-        var (age, flags) = Math.DivRem(number - 1, 4UL);
+        var (age, flags) = Math.DivRem(number - 1, FlagValues);
         Require(age <= (ulong)newest);
         return new(seq, newest - (long)age, (flags & HasCheck) == 0 ? null : reader.UInt32())
         {
             IsAssumed = (flags & IsAssumed) != 0,
+            WasAhead = (flags & WasAhead) != 0,
         };
     }
 

@@ -154,7 +154,8 @@ internal sealed class CursorReader
             DropForgottenLogs();
         }
 
-        return _trail.Add(KeyOf(entry), entry);
+        var isAhead = _frontiers.Branches.MayBeAhead(entry.Entry.Header.Time);
+        return _trail.Add(KeyOf(entry), entry, isAhead);
     }
 
     /// <summary>Returns the remaining entries, and then new ones as they arrive.</summary>

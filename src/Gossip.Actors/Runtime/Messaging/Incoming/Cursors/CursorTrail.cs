@@ -33,12 +33,12 @@ internal sealed class CursorTrail(
 
     private PlaceAnchor? Last => _count == 0 ? last : _entries[_count - 1].Place;
 
-    public ReadMark Add(LogKey log, DeliveredEntry delivered)
+    public ReadMark Add(LogKey log, DeliveredEntry delivered, bool isAhead)
     {
         var (position, entry) = delivered;
         _entries[_count] = new(
             log, entry.Header.Seq, position, entry.Header.Time, entry.PayloadCount,
-            LogAnchor.CheckOf(entry.Id));
+            LogAnchor.CheckOf(entry.Id), isAhead);
         return new(this, _count++);
     }
 
@@ -57,7 +57,7 @@ internal sealed class CursorTrail(
     public string CursorAfter(int entry, int index)
     {
         var passed = _entries[entry];
-        var (log, seq, position, _, count, _) = passed;
+        var (log, seq, position, _, count, _, _) = passed;
         var earlier = PassedBefore(entry);
         var end = new MessageSlot(seq, index).Next(count);
         var cursor = earlier with
@@ -112,13 +112,14 @@ internal sealed class CursorTrail(
     }
 
     private readonly record struct Passed(
-        LogKey Log, long Seq, long Position, long Time, int Messages, uint Check)
+        LogKey Log, long Seq, long Position, long Time, int Messages, uint Check, bool WasAhead)
     {
         public PlaceAnchor Place => new(Position, Check);
 
         /// <summary>Returns the anchor of this entry's log once the entry is passed.</summary>
         public LogAnchor Move(IReadOnlyDictionary<LogKey, LogAnchor> anchors) =>
-            anchors.GetValueOrDefault(Log).MoveTo(LogAnchor.Of(Seq, Time, Check));
+            anchors.GetValueOrDefault(Log)
+                .MoveTo(LogAnchor.Of(Seq, Time, Check) with { WasAhead = WasAhead });
     }
 
     private sealed record Folded(int Entries, CursorContent.Portable Cursor);

@@ -1,11 +1,12 @@
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Threading;
 
 namespace Gossip.Actors.Runtime;
 
 /// <summary>Compares the anchors of cursors with the entries that this node has.</summary>
 internal sealed class LogBranches(
     StoreAccess storage, DeliveryWatermarks watermarks, NodeFacts facts, TopicId topic,
-    TimeProvider time)
+    NodeClock clock)
 {
     /// <summary>A folded cursor names only the newest logs, and fewer than these.</summary>
     private const int NewestLogs = 64;
@@ -18,6 +19,9 @@ internal sealed class LogBranches(
     }
 
     private TopicLogs Logs => facts.LogsOf(topic);
+
+    /// <inheritdoc cref="LogAnchor.MayBeAhead"/>
+    public bool MayBeAhead(long time) => LogAnchor.MayBeAhead(time, clock.Judge());
 
     /// <summary>Adds the anchors that a reader's start lacks, from this node's entries.</summary>
     /// <exception cref="GossipException">store-…, stopped.</exception>
@@ -37,7 +41,8 @@ internal sealed class LogBranches(
             var last = new Dot(ids[log.Log], log.LastSeq);
             if (await ReadAnchorAsync(last, stop).ConfigureAwait(false) is { } anchor)
             {
-                anchors[log.Log] = anchor with { IsAssumed = isAssumed };
+                anchors[log.Log] =
+                    anchor with { IsAssumed = isAssumed, WasAhead = MayBeAhead(anchor.Time) };
             }
         }
 
@@ -108,13 +113,21 @@ internal sealed class LogBranches(
 
         // Another branch matters only if it is delivered. A withdrawn one comes again as copies.
         var last = delivered.Within(1, anchor.Seq).Last;
-        var now = time.GetUtcNow().ToUnixTimeMilliseconds();
         return last > 0
             && await ReadAnchorAsync(new(log, last), stop).ConfigureAwait(false) is { } newest
-            && (anchor.IsContradictedBy(newest) || anchor.MayBeOlderThan(newest, now))
+            && MayHaveReplaced(newest, anchor)
             ? Branch.Other
             : Branch.Unknown;
     }
+
+    /// <summary>
+    /// Only the times tell a shorter branch from a log that is behind, so each known error of a
+    /// clock counts in favor of repeating the log.
+    /// </summary>
+    private bool MayHaveReplaced(LogAnchor entry, LogAnchor anchor) =>
+        anchor.IsContradictedBy(entry)
+        || anchor.MayBeOlderThan(entry, clock.Now.UnixMilliseconds)
+        || clock.FindLatestMeaning(entry.Time) > anchor.Time;
 
     private MessageFrontier FindNamed(MessageFrontier seen)
     {

@@ -1,5 +1,6 @@
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Storage;
+using Gossip.Actors.Threading;
 
 namespace Gossip.Actors.Runtime;
 
@@ -9,7 +10,7 @@ namespace Gossip.Actors.Runtime;
 /// </summary>
 internal sealed class TopicFrontiers(
     StoreAccess storage, DeliveryWatermarks watermarks, NodeFacts facts, TopicId topic,
-    TimeProvider time)
+    NodeClock time)
 {
     /// <summary>With more late entries in a log, a scan of the topic is cheaper.</summary>
     private const int LateEntriesMax = 1024;
