@@ -32,6 +32,10 @@ internal static class NodePeers
     /// <summary>Whether a connected peer counts toward <see cref="Acks.Peers"/>.</summary>
     public static bool CanAcknowledge(GossipNode node, string topic) => node.HasCountedPeer(topic);
 
+    /// <summary>Lists the peers at the node's bootstrap addresses, connected or not.</summary>
+    public static IEnumerable<PeerView> ListBootstrap(GossipNode node) =>
+        node.Peers().Where(peer => node.Options.Bootstrap.Contains(peer.Address));
+
     /// <summary>
     /// Lists the peers of this run that have been neither removed nor replaced, and so may return.
     /// <see cref="GossipNode.Peers"/> omits some of them.

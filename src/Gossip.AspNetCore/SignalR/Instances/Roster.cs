@@ -90,6 +90,6 @@ internal sealed class Roster(InstanceContext context)
     }
 
     private bool HasUnreachedAddress() => NodePeers.CanBeMembers(context.Node)
-        && context.Node.Peers().Where(peer => context.Node.Options.Bootstrap.Contains(peer.Address))
-        .GroupBy(peer => peer.Address).Any(address => address.All(peer => peer.Successes == 0));
+        && NodePeers.ListBootstrap(context.Node)
+            .GroupBy(peer => peer.Address).Any(address => address.All(peer => peer.Successes == 0));
 }
