@@ -15,7 +15,7 @@ internal sealed class DemoRun : IAsyncDisposable
     private readonly DemoSettings _settings;
     private readonly TimeProvider _time;
     private readonly LineOutcomes _outcomes;
-    private readonly Progress _progress;
+    private readonly DemoProgress _progress;
     private readonly TcpProxy[] _relays;
     private readonly DemoNode[] _members;
     private readonly LoadGenerator _loadGenerator;

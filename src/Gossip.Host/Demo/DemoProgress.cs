@@ -6,7 +6,7 @@ namespace Gossip.Host.Demo;
 /// Reports the demo's steps on standard error, one a line. While the number of acknowledged lines
 /// grows, it is updated in place on a terminal, and printed every two seconds elsewhere.
 /// </summary>
-internal sealed class Progress(Terminal terminal, LineOutcomes outcomes, TimeProvider time)
+internal sealed class DemoProgress(Terminal terminal, LineOutcomes outcomes, TimeProvider time)
 {
     private static readonly TimeSpan LiveInterval = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan PlainInterval = TimeSpan.FromSeconds(2);
