@@ -4,7 +4,6 @@ using Gossip.Actors.Packages;
 using Gossip.Mqtt.Access;
 using Gossip.Mqtt.Administration;
 using Gossip.Mqtt.Context;
-using Gossip.Mqtt.Delivery;
 using Gossip.Mqtt.Telemetry;
 using Gossip.Mqtt.Transport;
 using Microsoft.Extensions.Logging;
@@ -115,7 +114,11 @@ public sealed class MqttListener : IMqttClientAdministration, IAsyncDisposable
         }
         catch (Exception)
         {
-            await (listener?.DisposeAsync() ?? default).ConfigureAwait(false);
+            if (listener is not null)
+            {
+                await listener.DisposeAsync().ConfigureAwait(false);
+            }
+
             jobs.Dispose();
             throw;
         }

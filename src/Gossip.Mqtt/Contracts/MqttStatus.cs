@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using Gossip.Mqtt.Delivery;
 
 namespace Gossip.Mqtt;
 
