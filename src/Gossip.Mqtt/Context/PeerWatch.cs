@@ -9,7 +9,7 @@ internal sealed class PeerWatch(ListenerContext context, IrreversibleSteps steps
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
 
-    /// <summary>How long a node counts as absent that has never been a direct peer.</summary>
+    /// <summary>How long a node counts as absent that is not in the list of peers.</summary>
     private static readonly TimeSpan Memory = TimeSpan.FromDays(1);
 
     /// <summary>A peer's records can arrive long after it has returned, behind a backlog.</summary>
@@ -18,7 +18,7 @@ internal sealed class PeerWatch(ListenerContext context, IrreversibleSteps steps
     private readonly string _self = context.Node.Did.ToString();
     private readonly ConcurrentDictionary<string, long> _seenAt = new();
 
-    /// <summary>The node lists these peers until they are removed or replaced.</summary>
+    /// <summary>The node remembers these peers until they are removed or replaced.</summary>
     private readonly ConcurrentDictionary<string, bool> _direct = new();
     private readonly long _startedAt = context.Time.GetTimestamp();
     private long _lastDoubt;
@@ -162,8 +162,9 @@ internal sealed class PeerWatch(ListenerContext context, IrreversibleSteps steps
             isAnyAbsent = true;
             listed ??= [.. context.Node.Peers().Select(peer => peer.Did)];
             if (!listed.Contains(did)
-                && (_direct.TryRemove(did, out _) || context.Time.GetElapsedTime(seenAt) > Memory))
+                && (WasRemoved(did) || context.Time.GetElapsedTime(seenAt) > Memory))
             {
+                _direct.TryRemove(did, out _);
                 _seenAt.TryRemove(did, out _);
             }
         }
@@ -185,4 +186,8 @@ internal sealed class PeerWatch(ListenerContext context, IrreversibleSteps steps
         var mayLackRecords = doubt != 0 && context.Time.GetElapsedTime(doubt) < RecoveryTime;
         return !mayLackRecords && steps.AreAllowedByClock();
     }
+
+    /// <summary>The list of peers also omits an absent peer that has only dialed in.</summary>
+    private bool WasRemoved(string did) =>
+        _direct.ContainsKey(did) && !NodePeers.ListMet(context.Node).Contains(did);
 }

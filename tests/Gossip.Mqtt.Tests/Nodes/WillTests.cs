@@ -161,6 +161,9 @@ public sealed class WillTests
         await brokers.Cluster.WaitForConvergenceAsync();
         await Brokers.UntilAsync(() => brokers[0].Parts.Roster.Serving is []);
         await brokers.PartitionAsync();
+
+        // Node 1 has only dialed in, and a periodic check must not forget it.
+        Assert.True(brokers[0].Parts.Peers.Check());
         await brokers.StartListenerAsync(1);
         await AnnounceAsync(brokers, 1);
         abandoned.Dispose();
