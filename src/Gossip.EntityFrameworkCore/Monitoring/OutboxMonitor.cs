@@ -12,7 +12,6 @@ namespace Gossip.EntityFrameworkCore;
 internal sealed class OutboxMonitor(DbOutbox outbox) : IHealthCheck
 {
     private volatile OutboxBacklog _backlog = new([], []);
-    private volatile PackageJobs? _jobs;
     private volatile DatabaseRefusal? _refusal;
     private IProblemRegistration? _problemSource;
     private long _published;
@@ -20,6 +19,9 @@ internal sealed class OutboxMonitor(DbOutbox outbox) : IHealthCheck
 
     /// <summary>Why the relay does not run; null if it does.</summary>
     public DatabaseRefusal? Refusal => _refusal;
+
+    /// <summary>The jobs whose failures the health check reports; null before the start.</summary>
+    public PackageJobs? Jobs { get; set; }
 
     private long Waiting => _backlog.Topics.Sum(topic => topic.Waiting);
 
@@ -46,18 +48,10 @@ internal sealed class OutboxMonitor(DbOutbox outbox) : IHealthCheck
         _problemSource?.Refresh();
     }
 
-    /// <summary>Creates the set of jobs whose failures the health check reports.</summary>
-    public PackageJobs CreateJobs(GossipNode node) => _jobs = new(node, hasOwnHealthCheck: true)
-    {
-        Time = outbox.Time,
-        Owner = outbox.Name,
-        DescribeFailure = DescribeFailure,
-    };
-
     public Task<HealthCheckResult> CheckHealthAsync(
         HealthCheckContext context, CancellationToken cancellationToken = default)
     {
-        var problems = FindProblems().Concat(_jobs?.FindFailures() ?? [])
+        var problems = FindProblems().Concat(Jobs?.FindFailures() ?? [])
             .GroupBy(problem => problem.Code)
             .SelectMany(ofCode => ofCode.Take(OutboxBacklog.NamedMax))
             .Select(problem => $"{problem}").ToList();
@@ -86,6 +80,30 @@ internal sealed class OutboxMonitor(DbOutbox outbox) : IHealthCheck
 
         void AddGauge(string name, string help, Func<long> read) => meter.CreateObservableGauge(
             $"gossip.outbox.{name}", () => new Measurement<long>(read(), context), null, help);
+    }
+
+    public NodeProblem DescribeFailure(PackageJob job, Exception failure)
+    {
+        var state = $"cannot {job.Work}, and keeps trying. {OutboxLog.Describe(failure)}";
+        var problem = Describe(
+            NodeProblemCodes.OutboxFailed, state,
+            "Check that the database is running and that its migrations are applied.");
+        return job switch
+        {
+            { Name: InboxCleaner.JobName } => problem with
+            {
+                Code = OutboxProblemCodes.InboxCleanupFailed,
+                Message = $"The inbox of {outbox.Name} {state}",
+                Remedy = "Check that the database is running and lets the application delete them.",
+            },
+            { Topic: { } topic } => problem with
+            {
+                Topic = topic,
+                Remedy = "The rows stay in the table until the cause is fixed.",
+                Error = failure is GossipException or TimeoutException ? null : failure,
+            },
+            _ => problem with { Error = failure },
+        };
     }
 
     private IEnumerable<NodeProblem> FindProblems()
@@ -132,30 +150,6 @@ internal sealed class OutboxMonitor(DbOutbox outbox) : IHealthCheck
                 "Look for errors in the logs of all instances, and check the peers that must "
                 + "acknowledge the messages.");
         }
-    }
-
-    private NodeProblem DescribeFailure(PackageJob job, Exception failure)
-    {
-        var state = $"cannot {job.Work}, and keeps trying. {OutboxLog.Describe(failure)}";
-        var problem = Describe(
-            NodeProblemCodes.OutboxFailed, state,
-            "Check that the database is running and that its migrations are applied.");
-        return job switch
-        {
-            { Name: InboxCleaner.JobName } => problem with
-            {
-                Code = OutboxProblemCodes.InboxCleanupFailed,
-                Message = $"The inbox of {outbox.Name} {state}",
-                Remedy = "Check that the database is running and lets the application delete them.",
-            },
-            { Topic: { } topic } => problem with
-            {
-                Topic = topic,
-                Remedy = "The rows stay in the table until the cause is fixed.",
-                Error = failure is GossipException or TimeoutException ? null : failure,
-            },
-            _ => problem with { Error = failure },
-        };
     }
 
     private NodeProblem Describe(string code, string state, string remedy) =>

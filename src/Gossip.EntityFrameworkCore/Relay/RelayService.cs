@@ -48,7 +48,13 @@ internal sealed class RelayService(
 
         using var meter = outbox.Monitor.CreateMeter();
         using var problems = outbox.Monitor.ReportProblemsTo(node);
-        using var jobs = outbox.Monitor.CreateJobs(node);
+        using var jobs = new PackageJobs(node, hasOwnHealthCheck: true)
+        {
+            Time = outbox.Time,
+            Owner = outbox.Name,
+            DescribeFailure = outbox.Monitor.DescribeFailure,
+        };
+        outbox.Monitor.Jobs = jobs;
         var check = new PackageJob("outbox-check", "read its table", CheckDatabaseAsync)
         {
             RetryDelay = CheckInterval,
