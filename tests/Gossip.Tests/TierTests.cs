@@ -5,7 +5,7 @@ namespace Gossip.Tests;
 
 /// <summary>
 /// Checks that the quick tier needs no child process, and so no browser or database server either.
-/// Gossip.Host.Tests compiles this file too.
+/// The tests of the command, Gossip.AspNetCore and Gossip.FusionCache compile this file too.
 /// </summary>
 [Slow]
 public sealed class TierTests
@@ -20,7 +20,12 @@ public sealed class TierTests
             .Where(type => CanStartProcess(module.GetType(type.FullName!.Replace('+', '/'))))
             .ToList();
 
-        Assert.NotEmpty(starting);
+        // These projects start processes, so finding none would mean that the search is broken.
+        if (assembly.GetName().Name is "Gossip.Tests" or "Gossip.Host.Tests")
+        {
+            Assert.NotEmpty(starting);
+        }
+
         var untagged = starting.Where(type => !type.IsDefined(typeof(SlowAttribute))).ToList();
         Assert.True(untagged.Count == 0, $"Add [Slow] to:\n{string.Join('\n', untagged)}");
         Assert.DoesNotContain(
