@@ -30,7 +30,7 @@ internal sealed class ApiServer : IAsyncDisposable
         var http = settings.Http;
         var logger = logs.CreateLogger("Gossip.Host.Api");
         Certificate = ApiCertificate.Load(http.Certificate, http.CertificateKey, logger);
-        Tokens = http.Tokens is { } path ? new TokenRegistry(new(path), logger) : null;
+        Tokens = http.Tokens is { } path ? new TokenRegistry(new(path), time, logger) : null;
         if (Tokens is { IsEmpty: true })
         {
             throw CommandException.Failed("tokens-unusable",
@@ -121,6 +121,8 @@ internal sealed class ApiServer : IAsyncDisposable
     {
         if (Tokens is not null)
         {
+            // A token may have been revoked while the node was starting.
+            Tokens.Reload(skipsWait: true);
             ReloadJob.Start(node, "api-tokens", Tokens.Reload, time);
         }
 

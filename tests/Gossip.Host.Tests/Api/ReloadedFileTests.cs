@@ -5,6 +5,7 @@ using System.Runtime.Versioning;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Gossip.Actors;
+using Gossip.Actors.Packages;
 using Gossip.Actors.Storage;
 using Gossip.AspNetCore.Contracts;
 using Gossip.Host.Configuration;
@@ -25,6 +26,7 @@ public sealed class ReloadedFileTests : IDisposable
     private const UnixFileMode OwnerOnly = (UnixFileMode)0b111_000_000;
 
     private readonly string _folder = Directory.CreateTempSubdirectory("gossip-reload-").FullName;
+    private readonly FakeTimeProvider _time = new();
     private readonly LoggedWarnings _log = new();
     private int _versions;
 
@@ -36,7 +38,7 @@ public sealed class ReloadedFileTests : IDisposable
     public void A_token_that_is_removed_from_a_Kubernetes_Secret_is_refused()
     {
         UpdateSecret(("api.tokens", LineOf("one")));
-        var registry = new TokenRegistry(new(Tokens), _log);
+        var registry = new TokenRegistry(new(Tokens), _time, _log);
 
         UpdateSecret(("api.tokens", LineOf("two")));
         Repeat(2, registry.Reload);
@@ -61,10 +63,10 @@ public sealed class ReloadedFileTests : IDisposable
     public void A_failed_read_is_repeated_and_logged_once()
     {
         PrivateFile.Write(Tokens, LineOf("one"), replaces: true);
-        var registry = new TokenRegistry(new(Tokens), _log);
+        var registry = new TokenRegistry(new(Tokens), _time, _log);
 
         File.SetUnixFileMode(_folder, OwnerOnly | UnixFileMode.OtherWrite);
-        File.AppendAllText(Tokens, "# changed");
+        File.AppendAllText(Tokens, "# changed\n");
         Repeat(5, registry.Reload);
         for (var i = 0; i < 3; i++)
         {
@@ -83,7 +85,7 @@ public sealed class ReloadedFileTests : IDisposable
     {
         await RunAsync("mkfifo", "-m", "600", Tokens);
         var writing = RunAsync("sh", "-c", "printf %s \"$0\" > \"$1\"", LineOf("one"), Tokens);
-        var registry = new TokenRegistry(new(Tokens), _log);
+        var registry = new TokenRegistry(new(Tokens), _time, _log);
         await writing;
 
         await Task.Run(() => Repeat(6, registry.Reload)).WaitAsync(GossipProcess.Deadline);
@@ -154,12 +156,12 @@ public sealed class ReloadedFileTests : IDisposable
         // The API's clock stands still, so only this test reloads the file.
         await using var rig = await MqttRig.StartAsync(
             new(new(), "127.0.0.1:0") { Http = new() { Tokens = Tokens } },
-            apiTime: new FakeTimeProvider());
+            apiTime: _time);
         var registry = rig.Api.Server.Tokens!;
         var device = await rig.ConnectAsync("one");
         var first = LineOf("two");
         (string Text, int Seconds)[] steps =
-            [("", 5), (first, 1), (first + line[..20], 5), (first + line, 2)];
+            [("", 5), (first[..^1], 5), (first, 1), (first + line[..20], 5), (first + line, 2)];
 
         foreach (var (text, seconds) in steps)
         {
@@ -182,7 +184,7 @@ public sealed class ReloadedFileTests : IDisposable
     public void A_file_that_stays_unusable_refuses_tokens_and_its_repair_revives_none(string? text)
     {
         PrivateFile.Write(Tokens, LineOf("one"), replaces: true);
-        var registry = new TokenRegistry(new(Tokens), _log);
+        var registry = new TokenRegistry(new(Tokens), _time, _log);
         File.Delete(Tokens);
         if (text is not null)
         {
@@ -207,7 +209,7 @@ public sealed class ReloadedFileTests : IDisposable
     public void A_file_that_keeps_changing_delays_a_revocation_by_30_seconds_at_most(string end)
     {
         PrivateFile.Write(Tokens, LineOf("one"), replaces: true);
-        var registry = new TokenRegistry(new(Tokens), _log);
+        var registry = new TokenRegistry(new(Tokens), _time, _log);
 
         for (var second = 0; second < 30; second++)
         {
@@ -235,6 +237,64 @@ public sealed class ReloadedFileTests : IDisposable
         await Cluster.UntilAsync(
             () => Task.FromResult(rig.Server.Certificate!.Names.Contains("new.example")),
             () => "The node still uses the old certificate.");
+    }
+
+    [Fact]
+    public void An_unknown_token_adds_the_complete_new_lines_at_most_once_a_second()
+    {
+        PrivateFile.Write(Tokens, LineOf("one"), replaces: true);
+        var registry = new TokenRegistry(new(Tokens), _time, _log);
+        _time.Advance(WatchedFiles.Interval);
+
+        File.WriteAllText(Tokens, LineOf("two") + LineOf("three")[..^1]);
+        Assert.NotNull(registry.Find("two"));
+        Assert.NotNull(registry.Find("one"));
+        File.AppendAllText(Tokens, "\n");
+        Assert.Null(registry.Find("three"));
+        _time.Advance(WatchedFiles.Interval);
+        Assert.NotNull(registry.Find("three"));
+
+        File.WriteAllText(Tokens, LineOf("one"));
+        registry.Reload();
+        Assert.Null(registry.Find("two"));
+    }
+
+    [Fact]
+    public async Task A_token_that_is_revoked_during_the_start_never_works()
+    {
+        PrivateFile.Write(Tokens, LineOf("one") + LineOf("two"), replaces: true);
+        var options = new GossipOptions { Listen = null };
+        await using var server = new ApiServer(
+            new(options, "127.0.0.1:0") { Http = new() { Tokens = Tokens } }, _log, _time);
+        await using var node =
+            await GossipNode.StartAsync(options, _log, TimeProvider.System, default);
+        new TokenFile(Tokens).Remove("one");
+
+        server.Serve(node, options, _time);
+
+        Assert.Null(server.Tokens!.Find("one"));
+        Assert.NotNull(server.Tokens.Find("two"));
+    }
+
+    [Fact]
+    public void A_long_failure_to_parse_is_retried_and_does_not_end_the_wait_for_a_copy()
+    {
+        File.WriteAllText(Tokens, "old");
+        var isBusy = false;
+        var watched = new WatchedFiles<string>(
+            new(Tokens, () => [Tokens]),
+            (files, _) => isBusy ? throw new IOException("busy") : files[0].ReadText());
+        isBusy = true;
+        File.WriteAllText(Tokens, "new");
+        Repeat(40, () => watched.Reload());
+        isBusy = false;
+
+        File.WriteAllText(Tokens, "");
+        Assert.False(watched.Reload());
+        File.WriteAllText(Tokens, "new");
+        Repeat(10, () => watched.Reload());
+
+        Assert.Equal("new", watched.Current);
     }
 
     /// <summary>Reloads as often as a node does in this time.</summary>

@@ -63,7 +63,7 @@ public sealed class TokenFileTests : IDisposable
         var (first, second) = (AccessToken.Draw(), AccessToken.Draw());
         Tokens.Add(new("one", Scope.Read, AccessToken.HashOf(first)));
         Tokens.Add(new("two", Scope.Read, AccessToken.HashOf(second)));
-        var book = new TokenRegistry(Tokens, NullLogger.Instance);
+        var book = new TokenRegistry(Tokens, TimeProvider.System, NullLogger.Instance);
         Assert.Equal("one", book.Find(first)?.Name);
 
         Tokens.Remove("one");
@@ -92,7 +92,7 @@ public sealed class TokenFileTests : IDisposable
     public void What_is_no_token_opens_nothing(string given)
     {
         Tokens.Add(new("one", Scope.Read, AccessToken.HashOf(AccessToken.Draw())));
-        var book = new TokenRegistry(Tokens, NullLogger.Instance);
+        var book = new TokenRegistry(Tokens, TimeProvider.System, NullLogger.Instance);
         Assert.Null(book.Find(given));
         Assert.Null(book.Find(File.ReadAllText(FilePath).Split(' ')[^1].Trim()));
     }

@@ -132,7 +132,7 @@ public sealed class MqttAccessTests : IDisposable
         file.Add(new("one", Scope.Read, AccessToken.HashOf("a")));
         const int Padding = 4 << 20;
         File.AppendAllText(Tokens, new string('#', Padding));
-        var registry = new TokenRegistry(file, NullLogger.Instance);
+        var registry = new TokenRegistry(file, TimeProvider.System, NullLogger.Instance);
         var before = GC.GetAllocatedBytesForCurrentThread();
 
         registry.Reload();

@@ -13,8 +13,8 @@ internal sealed record FileSet(string Name, Func<IEnumerable<string>> List)
     /// <summary>The file that counts as unreadable if other users have access to it.</summary>
     public string? PrivatePath { get; init; }
 
-    /// <summary>Ends the wait for files that keep changing after this number of looks.</summary>
-    public int? LooksMax { get; init; }
+    /// <summary>Whether a file that does not end with a line feed may be cut off.</summary>
+    public bool EndsWithLineFeed { get; init; }
 
     /// <summary>Turns the reason why a file is unreadable into an error message.</summary>
     public Func<string, string> DescribeUnreadable { get; init; } =

@@ -16,9 +16,15 @@ internal abstract class WatchedFiles(FileSet source)
     /// <summary>A file can be empty or cut off for longer while a slow copy runs.</summary>
     private const int LooksMinIfIncomplete = 6;
 
+    /// <summary>A script that keeps changing a file must not hold back a revocation.</summary>
+    private const int LooksMax = 30;
+
+    private const int LooksPerRetry = 10;
+
     private string? _parsed;
     private (string? Fingerprint, int Looks) _seen;
-    private long _outdatedLooks;
+    private int _unsettledLooks;
+    private bool _isOverdue;
     private bool _hasPipe;
     private string? _mistake;
     private volatile string? _error;
@@ -29,17 +35,18 @@ internal abstract class WatchedFiles(FileSet source)
     public string? Error => _error;
 
     /// <summary>Whether the version in use is the one that the last look found.</summary>
-    public bool IsCurrent => _outdatedLooks == 0;
+    public bool IsCurrent => _seen.Fingerprint == _parsed && _mistake is null;
 
     /// <summary>Whether the error has lasted for longer than a slow copy explains.</summary>
     public bool StaysUnusable =>
-        _error is not null && (_seen.Looks >= LooksMinIfIncomplete || IsOverdue);
+        _error is not null && (_seen.Looks >= LooksMinIfIncomplete || _isOverdue);
 
-    private bool IsOverdue => _outdatedLooks >= source.LooksMax;
+    /// <summary>Parsing can fail for a passing reason, such as a busy key store.</summary>
+    private bool IsRetryDue => _mistake is not null && _seen.Looks % LooksPerRetry == 0;
 
     /// <summary>Returns whether a new version is in use. After an error, the last one stays.
     /// </summary>
-    public bool Reload()
+    public bool Reload(bool skipsWait = false)
     {
         // A pipe can be read only once.
         if (_hasPipe)
@@ -47,28 +54,39 @@ internal abstract class WatchedFiles(FileSet source)
             return false;
         }
 
-        _outdatedLooks++;
+        var hasSettled = IsCurrent || _seen.Looks >= LooksMinIfIncomplete;
+        _unsettledLooks = hasSettled ? 1 : _unsettledLooks + 1;
+        _isOverdue = skipsWait || _unsettledLooks >= LooksMax;
         try
         {
-            var (fingerprint, hasEmpty) = Look();
+            var (fingerprint, isIncomplete) = Look();
             _seen = (fingerprint, _seen.Fingerprint == fingerprint ? _seen.Looks + 1 : 1);
-            var isStable = _seen.Looks >= (hasEmpty ? LooksMinIfIncomplete : LooksMin);
-            var isDue = fingerprint != _parsed && (isStable || IsOverdue);
+            var isStable = _seen.Looks >= (isIncomplete ? LooksMinIfIncomplete : LooksMin);
+            var isDue = fingerprint == _parsed ? IsRetryDue : isStable || _isOverdue;
             var isReplaced = isDue && TryReplace(fingerprint);
             _error = _mistake;
-            if (fingerprint == _parsed && _mistake is null)
-            {
-                _outdatedLooks = 0;
-            }
-
             return isReplaced;
         }
         catch (Exception e) when (IsUnreadable(e))
         {
             // An editor can remove a file for a moment while it saves it.
             _seen = (null, _seen.Fingerprint is null ? _seen.Looks + 1 : 1);
-            _error = _seen.Looks >= LooksMin ? source.DescribeUnreadable(e.Message) : _error;
+            var isLasting = _seen.Looks >= LooksMin || _isOverdue;
+            _error = isLasting ? source.DescribeUnreadable(e.Message) : _error;
             return false;
+        }
+    }
+
+    /// <summary>Returns a new and possibly incomplete version, if one is readable.</summary>
+    public IReadOnlyList<FileContent>? PeekAtChange()
+    {
+        try
+        {
+            return _hasPipe || Look().Fingerprint == _parsed ? null : ReadAll();
+        }
+        catch (Exception e) when (IsUnreadable(e))
+        {
+            return null;
         }
     }
 
@@ -102,37 +120,40 @@ internal abstract class WatchedFiles(FileSet source)
         ? PrivateFile.Open(path)
         : new(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
 
-    /// <summary>Passes on a file's bytes in pieces, and returns their number.</summary>
-    private long Scan(string path, Action<ReadOnlySpan<byte>> take)
+    /// <summary>Passes on a file's bytes in pieces, and returns the last one.</summary>
+    private byte? Scan(string path, Action<ReadOnlySpan<byte>> take)
     {
         using var file = Open(path);
         using var buffer = MemoryPool<byte>.Shared.Rent(64 * 1024);
         var total = 0L;
+        byte? last = null;
         for (int count; (count = file.Read(buffer.Memory.Span)) > 0;)
         {
             total += count;
+            last = buffer.Memory.Span[count - 1];
             take(total <= source.BytesMax
                 ? buffer.Memory.Span[..count]
                 : throw new IOException($"The file is larger than {source.BytesMax >> 20} MiB."));
         }
 
-        return total;
+        return last;
     }
 
     /// <summary>The content is compared, because copies and mounts can keep a file's time.
     /// </summary>
-    private (string Fingerprint, bool HasEmpty) Look()
+    private (string Fingerprint, bool IsIncomplete) Look()
     {
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA512);
         List<string> hashes = [];
-        var hasEmpty = false;
+        var isIncomplete = false;
         foreach (var path in source.List())
         {
-            hasEmpty |= Scan(path, hash.AppendData) == 0;
+            var last = Scan(path, hash.AppendData);
+            isIncomplete |= last is null || (source.EndsWithLineFeed && last != '\n');
             hashes.Add(Convert.ToHexString(hash.GetHashAndReset()));
         }
 
-        return (string.Concat(hashes), hasEmpty);
+        return (string.Concat(hashes), isIncomplete);
     }
 
     private List<FileContent> ReadAll() => [.. source.List().Select(path =>

@@ -50,6 +50,9 @@ internal sealed class MqttAuthentication : IDisposable
 
         var text = Encoding.UTF8.GetString(password).Trim();
         var key = TokenRegistry.KeyOf(text);
+
+        // This is outside the lock, which a reload takes while it holds that of the registry.
+        _registry.AddIfNew(key);
         lock (_gate)
         {
             if (_registry.FindByKey(key) is not { } token)

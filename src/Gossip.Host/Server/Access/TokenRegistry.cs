@@ -6,34 +6,36 @@ namespace Gossip.Host.Server;
 
 /// <summary>
 /// Looks up tokens, and follows the changes of their file. If the file stays unusable, no token is
-/// accepted, because it may have been revoked. Only one thread may reload it.
+/// accepted, because it may have been revoked. Thread-safe.
 /// </summary>
 internal sealed partial class TokenRegistry
 {
-    /// <summary>A script that keeps changing the file must not hold back a revocation.</summary>
-    private const int LooksMax = 30;
-
+    private readonly Lock _gate = new();
+    private readonly TimeProvider _time;
     private readonly TokenFile _file;
     private readonly ILogger _logger;
     private readonly WatchedFiles<Dictionary<string, AccessToken>> _watched;
     private volatile Dictionary<string, AccessToken> _tokens;
     private string? _refusal;
+    private long _peekedAt;
 
     /// <exception cref="CommandException">tokens-unusable: with what to do.</exception>
-    public TokenRegistry(TokenFile file, ILogger logger)
+    public TokenRegistry(TokenFile file, TimeProvider time, ILogger logger)
     {
         _file = file;
+        _time = time;
+        _peekedAt = time.GetTimestamp();
         _logger = logger;
         var source = new FileSet(file.Path, () => [file.Path])
         {
             BytesMax = TokenFile.BytesMax,
             PrivatePath = file.Path,
-            LooksMax = LooksMax,
+            EndsWithLineFeed = true,
             DescribeUnreadable = reason => file.Unusable(reason).Message,
         };
         try
         {
-            _watched = new(source, (files, _) => Parse(files[0]));
+            _watched = new(source, (files, _) => Parse(Decode(files[0])));
         }
         catch (AccessFileException e)
         {
@@ -43,7 +45,7 @@ internal sealed partial class TokenRegistry
         _tokens = _watched.Current;
     }
 
-    /// <summary>Occurs after the accepted tokens have changed.</summary>
+    /// <summary>Occurs after a reload has changed the accepted tokens.</summary>
     public event Action? Changed;
 
     public bool IsEmpty => _tokens.Count == 0;
@@ -55,13 +57,43 @@ internal sealed partial class TokenRegistry
     public static string KeyOf(string token) => Convert.ToHexString(AccessToken.HashOf(token));
 
     /// <summary>Finds a token; null when it is unknown.</summary>
-    public AccessToken? Find(string token) => FindByKey(KeyOf(token));
+    public AccessToken? Find(string token)
+    {
+        var key = KeyOf(token);
+        AddIfNew(key);
+        return FindByKey(key);
+    }
 
     public AccessToken? FindByKey(string key) => _tokens.GetValueOrDefault(key);
 
-    public void Reload()
+    /// <summary>
+    /// Lets a token work right after its creation. For unknown keys, it reads the file at most once
+    /// a second. It only adds tokens, because a copy may be in progress.
+    /// </summary>
+    public void AddIfNew(string key)
     {
-        _watched.Reload();
+        if (_tokens.ContainsKey(key))
+        {
+            return;
+        }
+
+        using var scope = _gate.EnterScope();
+        if (_refusal is null && _time.GetElapsedTime(_peekedAt) >= WatchedFiles.Interval)
+        {
+            _peekedAt = _time.GetTimestamp();
+            if (_watched.PeekAtChange() is [var content])
+            {
+                AddCompleteLines(Decode(content));
+            }
+        }
+    }
+
+    public void Reload() => Reload(skipsWait: false);
+
+    public void Reload(bool skipsWait)
+    {
+        using var scope = _gate.EnterScope();
+        _watched.Reload(skipsWait);
         if (_watched.IsCurrent && _tokens != _watched.Current)
         {
             Replace(_watched.Current, refusal: null);
@@ -74,12 +106,29 @@ internal sealed partial class TokenRegistry
         }
     }
 
-    private Dictionary<string, AccessToken> Parse(FileContent content)
+    private static string Decode(FileContent content) =>
+        SavedText.Decode(content.Bytes, isStrict: false);
+
+    /// <summary>A line that is cut off could lack a restriction of its token.</summary>
+    private void AddCompleteLines(string text)
+    {
+        try
+        {
+            var found = Parse(text[..(text.LastIndexOf('\n') + 1)]);
+            _tokens = _tokens.UnionBy(found, token => token.Key).ToDictionary();
+        }
+        catch (AccessFileException)
+        {
+            // Reload reports the mistake if it stays.
+        }
+    }
+
+    private Dictionary<string, AccessToken> Parse(string text)
     {
         try
         {
             var tokens = new Dictionary<string, AccessToken>(StringComparer.Ordinal);
-            foreach (var token in _file.Parse(SavedText.Decode(content.Bytes, isStrict: false)))
+            foreach (var token in _file.Parse(text))
             {
                 tokens[Convert.ToHexString(token.Hash)] = token;
             }
