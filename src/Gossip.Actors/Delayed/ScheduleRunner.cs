@@ -117,9 +117,9 @@ internal sealed partial class ScheduleRunner(
 
         var verdict = parts.Gates.Judge(_schedules, _steps);
         var isAllowed = _gate.CreateFilter(verdict);
-        var turns = verdict.HoldsEveryStep
-            ? []
-            : queue.FindDue(clock.Reading.Elapsed, isAllowed, BatchMax);
+        var turns = verdict.Hold == ActionHold.None
+            ? queue.FindDue(clock.Reading.Elapsed, isAllowed, BatchMax)
+            : [];
         if (turns.Length == 0)
         {
             return HoldInterval;

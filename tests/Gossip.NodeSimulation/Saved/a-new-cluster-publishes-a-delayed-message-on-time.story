@@ -1,5 +1,5 @@
-# The members of a new cluster spend their first seconds looking for one that has older data. That
-# search does not hold back a message that was scheduled since the start.
+# In a new cluster, a due message waits until its node has compared with every member again. The
+# node asks for those comparisons, because the regular rounds can take ten seconds to reach all.
 seed 110146
 members A B C D E
 feature delays

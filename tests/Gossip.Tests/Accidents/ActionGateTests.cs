@@ -33,19 +33,6 @@ public sealed class ActionGateTests
     }
 
     [Fact]
-    public void A_write_of_this_run_waits_for_entries_but_not_for_the_search_for_members()
-    {
-        _change = known => known with { IsReceiving = true, IsSearching = true };
-        Assert.False(AskAfterASecond());
-
-        _terms = _terms with { MadeAt = _now };
-        Assert.True(AskAfterASecond());
-
-        _change = known => known with { IsReceiving = true };
-        Assert.False(AskAfterASecond());
-    }
-
-    [Fact]
     public void A_failed_store_holds_steps_back_for_as_long_as_it_cannot_catch_up()
     {
         var failedAt = TimeSpan.FromSeconds(0.5);

@@ -58,11 +58,9 @@ internal sealed class ActionGate(TimeSpan patience)
 
     private static ActionHold FindHold(Situation situation, ImmutableArray<Did> uncompared) =>
         situation.AwaitsCopies ? ActionHold.Withdrawn
-        : !uncompared.IsEmpty && situation.IsStoreFailing ? ActionHold.StoreFails
-        : !uncompared.IsEmpty ? ActionHold.Comparing
-        : situation.IsSearching ? ActionHold.Searching
-        : situation.IsReceiving ? ActionHold.Receiving
-        : ActionHold.None;
+        : uncompared.IsEmpty ? (situation.IsReceiving ? ActionHold.Receiving : ActionHold.None)
+        : situation.IsStoreFailing ? ActionHold.StoreFails
+        : ActionHold.Comparing;
 
     /// <summary>
     /// Lists the connected members that may have writes which this node has missed, and whose time
@@ -132,10 +130,6 @@ internal sealed class ActionGate(TimeSpan patience)
 
         /// <summary>Whether the node is still fetching or applying entries of the topic.</summary>
         public bool IsReceiving { get; init; }
-
-        /// <summary>Whether the first catch-up waits only for members that may have older writes.
-        /// </summary>
-        public bool IsSearching { get; init; }
 
         /// <summary>Whether a fork has withdrawn writes whose copies have not arrived.</summary>
         public bool AwaitsCopies { get; init; }

@@ -5,7 +5,7 @@ namespace Gossip.Actors.Protocol;
 /// <summary>What an <see cref="ActionGate"/> has decided at one moment.</summary>
 /// <param name="Situation">What the node knew.</param>
 /// <param name="Patience">The setting <c>times.catch-up-timeout</c>.</param>
-/// <param name="Hold">What holds back steps.</param>
+/// <param name="Hold">What holds back every step.</param>
 internal sealed record ActionVerdict(
     ActionGate.Situation Situation, TimeSpan Patience, ActionHold Hold)
 {
@@ -19,15 +19,8 @@ internal sealed record ActionVerdict(
     /// </summary>
     public TimeSpan? FirstAloneSince { get; init; }
 
-    public bool HoldsEveryStep => Hold is not (ActionHold.None or ActionHold.Searching);
-
     public bool Allows(ActionTerms terms) =>
-        !IsHeld(terms) && HasWaitedAlone(terms) && TrustsTime(terms);
-
-    /// <summary>A member that has not been found yet cannot have seen a write of this run.
-    /// </summary>
-    private bool IsHeld(ActionTerms terms) =>
-        HoldsEveryStep || (Hold == ActionHold.Searching && terms.MadeAt is null);
+        Hold == ActionHold.None && HasWaitedAlone(terms) && TrustsTime(terms);
 
     private bool HasWaitedAlone(ActionTerms terms)
     {
@@ -61,12 +54,11 @@ internal sealed record ActionVerdict(
     }
 }
 
-/// <summary>Why irreversible steps must wait.</summary>
+/// <summary>Why no irreversible step may be taken.</summary>
 internal enum ActionHold
 {
     None,
     Comparing,
-    Searching,
     Receiving,
     StoreFails,
     Withdrawn,

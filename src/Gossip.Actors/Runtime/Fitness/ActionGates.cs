@@ -45,7 +45,11 @@ internal sealed class ActionGates(
             tracked.Note(verdict, steps, AskInterval);
         }
 
-        foreach (var member in verdict.Uncompared)
+        // The first catch-up of a new cluster ends only after a further round with every member.
+        var awaited = conditions.LastReportOf(topic).Cause == FitnessCause.Searching
+            ? verdict.Situation.Contact.Links.Values.Select(link => link.Member)
+            : verdict.Uncompared;
+        foreach (var member in awaited)
         {
             Compare(member, topic, verdict.Situation.Now);
         }
@@ -97,7 +101,7 @@ internal sealed class ActionGates(
         var source = CompanionTopics.SourceOf(topics.NameOf(topic)) ?? topic;
         var isPublic = topics.Has(source) && topics.NameOf(source).IsPublic;
         var writers = isPublic ? ReadAccess.Everyone : topics.WritersOf(topic);
-        var fitness = conditions.Check(topic);
+        var isReceiving = conditions.Check(topic).IsSyncing;
         var contact = facts.Contact.Read(node.Clock.Pauses).Among(writers.Allow);
         var clock = node.Clock.Judge();
         var unnamed = connections.All
@@ -110,8 +114,7 @@ internal sealed class ActionGates(
             IsRestored = rollbacks.IsRestored || rollbacks.IsRecovering,
             StoreFailedAt = clock.Reading.Elapsed - faults.MeasureSinceFailure(topic),
             IsStoreFailing = faults.Of(topic) is not null,
-            IsReceiving = fitness.IsSyncing,
-            IsSearching = fitness.Cause == FitnessCause.Searching,
+            IsReceiving = isReceiving,
             AwaitsCopies = AwaitsCopies(topic),
         };
     }
