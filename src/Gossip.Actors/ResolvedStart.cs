@@ -123,8 +123,10 @@ public sealed class ResolvedStart
         var log = _frontiers.Logs.KeyOf(dot.Log);
         var isOfOtherBranch = origin.Entry is { } id
             && cursor.Anchors.TryGetValue(log, out var anchor) && !anchor.IsProven
-            && anchor.IsContradictedBy(
-                LogAnchor.Of(dot.Seq, origin.Time.ToUnixTimeMilliseconds(), LogAnchor.CheckOf(id)));
+            && _frontiers.Branches.MayHaveReplaced(
+                dot.Log,
+                LogAnchor.Of(dot.Seq, origin.Time.ToUnixTimeMilliseconds(), LogAnchor.CheckOf(id)),
+                anchor);
         return !isOfOtherBranch && cursor.Seen.Contains(log, new(dot.Seq, index));
     }
 

@@ -72,15 +72,6 @@ internal sealed class NodeClock
         }
     }
 
-    /// <inheritdoc cref="RecentClocks.FindLatestMeaning"/>
-    public long FindLatestMeaning(long time)
-    {
-        lock (_gate)
-        {
-            return _recent.FindLatestMeaning(time, Update().Verdict.Origin);
-        }
-    }
-
     public void SetWitnesses(ImmutableArray<ClockWitness> connected) =>
         Change(now => _judge.SetWitnesses(connected, now));
 

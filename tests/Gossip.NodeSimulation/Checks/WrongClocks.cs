@@ -30,10 +30,6 @@ internal sealed class WrongClocks(World world)
     public bool MayLookLikeFreeze => MayHaveAgreed
         || (HasCorrectedStart && (world.Story.Members.Count < 3 || FaultCount > 1));
 
-    /// <summary>Whether a clock was set ahead, or one that was behind was corrected.</summary>
-    public bool HasSteppedForward => Faults.Any(fault =>
-        ErrorOf(fault) > TimeSpan.Zero || fault.At + fault.Command.Duration("for") <= world.Now);
-
     private bool HasCorrectedStart => _wrongStarts.Exists(start =>
         start.Error < TimeSpan.Zero && start.Instance.Machine.Hardware.ClockError > start.Error);
 

@@ -82,7 +82,7 @@ public sealed class CursorBranchTests
     }
 
     [Fact]
-    public async Task A_branch_that_was_dated_before_the_clock_was_corrected_is_read()
+    public async Task Only_the_author_repeats_a_shorter_log_after_its_time_has_stepped_forward()
     {
         var source = new ShiftedClock { Shift = TimeSpan.FromDays(-2) };
         var restored = await OpenAsync([]);
@@ -94,6 +94,8 @@ public sealed class CursorBranchTests
 
         source.Shift = TimeSpan.Zero;
 
+        Assert.Empty(await ResumeAsync(restored, cursor));
+        restored.Self = kept[0].Dot.Log.Author;
         Assert.Equal(kept, await ResumeAsync(restored, cursor));
     }
 

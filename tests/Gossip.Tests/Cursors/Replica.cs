@@ -3,6 +3,7 @@ using Gossip.Actors.Protocol;
 using Gossip.Actors.Runtime;
 using Gossip.Actors.Storage;
 using Gossip.Actors.Threading;
+using Gossip.Tests.Protocol;
 
 namespace Gossip.Tests.Cursors;
 
@@ -25,6 +26,8 @@ internal sealed class Replica(IEntryStore store, TopicName topic) : ICursorCatch
     public int OtherBranches { get; private set; }
 
     public bool AreAnchorsUnderstood { get; set; } = true;
+
+    public Did Self { get; set; } = Some.Author(99);
 
     public NodeClock Clock { get; set; } = new(TimeProvider.System);
 
@@ -100,7 +103,7 @@ internal sealed class Replica(IEntryStore store, TopicName topic) : ICursorCatch
     {
         TopicRef named = topic;
         var reader = new TopicReader(new(store), _watermarks, named.Id);
-        var frontiers = new TopicFrontiers(new(store), _watermarks, _facts, named.Id, Clock)
+        var frontiers = new TopicFrontiers(new(store), _watermarks, _facts, named.Id, Clock, Self)
         {
             AreAnchorsUnderstood = () => AreAnchorsUnderstood,
         };

@@ -9,18 +9,18 @@ internal sealed class RecentClocks
     /// <summary>A cluster rarely has more than one wrong clock. The oldest is forgotten.</summary>
     private const int ClocksMax = 16;
 
-    private readonly List<(long Origin, TimeSpan UsedAt, bool IsOwn)> _clocks = [];
+    private readonly List<(long Origin, TimeSpan UsedAt)> _clocks = [];
 
     public void Note(ClockVerdict verdict)
     {
         var (own, now) = (ClockJudge.OriginOf(verdict.Reading), verdict.Reading.Elapsed);
         _clocks.RemoveAll(clock => ClockJudge.Agree(clock.Origin, verdict.Origin));
-        AddIfNew(verdict.Origin, now, isOwn: true);
+        AddIfNew(verdict.Origin, now);
 
         // A witness stops using its clock once it is outvoted, however long that stays wrong.
         foreach (var (_, offset) in verdict.Dissenters)
         {
-            AddIfNew(own + offset, now, isOwn: false);
+            AddIfNew(own + offset, now);
         }
     }
 
@@ -32,22 +32,7 @@ internal sealed class RecentClocks
            select clock.Origin + (long)now.TotalMilliseconds,
     ];
 
-    /// <summary>
-    /// Returns the latest moment for which a time can stand. It is later than that time if this
-    /// node has shown it before its time stepped forward to the present origin.
-    /// </summary>
-    public long FindLatestMeaning(long time, long origin)
-    {
-        var corrected =
-            from clock in _clocks
-            let elapsed = time - clock.Origin
-            where clock.IsOwn && elapsed >= -ClockJudge.Tolerance
-                && elapsed <= clock.UsedAt.TotalMilliseconds + ClockJudge.Tolerance
-            select origin + elapsed;
-        return corrected.Append(time).Max();
-    }
-
-    private void AddIfNew(long origin, TimeSpan now, bool isOwn)
+    private void AddIfNew(long origin, TimeSpan now)
     {
         if (_clocks.Exists(clock => ClockJudge.Agree(clock.Origin, origin)))
         {
@@ -59,6 +44,6 @@ internal sealed class RecentClocks
             _clocks.RemoveAt(0);
         }
 
-        _clocks.Add((origin, now, isOwn));
+        _clocks.Add((origin, now));
     }
 }

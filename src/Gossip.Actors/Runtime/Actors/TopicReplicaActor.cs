@@ -186,7 +186,8 @@ internal sealed class TopicReplicaActor(
         {
             await new PassedWithdrawals(storage, topic.Id)
                 .RecordAsync(
-                    withdrawn, new(storage, watermarks, facts, topic.Id, Node.Clock), default)
+                    withdrawn, new(storage, watermarks, facts, topic.Id, Node.Clock, Node.Self.Did),
+                    default)
                 .ConfigureAwait(false);
         }
         catch (GossipException)

@@ -22,6 +22,8 @@ internal sealed class CursorReader(TopicFeature topic)
 
     private bool _wasWarnedOfRepeats;
 
+    private bool HadWrongClock => topic.World.Accidents.Include(FaultKinds.Clock);
+
     public void MoveHereIfStopped(Instance instance)
     {
         if (_instance is not { IsServing: true })
@@ -52,9 +54,8 @@ internal sealed class CursorReader(TopicFeature topic)
 
             instance.Note($"cursor passed {delivery.Value}");
             _cursor = delivery.Cursor;
-            var clocks = topic.World.Clocks;
-            _mayMisjudgeTimes |= clocks.HasSteppedForward
-                || clocks.IsAhead(delivery.Time + instance.Node.Clock.Uncertainty);
+            _mayMisjudgeTimes |= (instance.DiskGeneration > 0 && HadWrongClock)
+                || topic.World.Clocks.IsAhead(delivery.Time + instance.Node.Clock.Uncertainty);
             _wasWarnedOfRepeats |=
                 _mayMisjudgeTimes && instance.Warnings.Contains("LogOtherBranch");
 

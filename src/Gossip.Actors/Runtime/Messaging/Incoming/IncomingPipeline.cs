@@ -29,7 +29,7 @@ internal sealed class IncomingPipeline(
         new(storage, watermarks, topic) { PageBytes = pageBytes };
 
     public TopicFrontiers FrontiersOf(TopicId topic) =>
-        new(storage, watermarks, facts, topic, node.Clock)
+        new(storage, watermarks, facts, topic, node.Clock, node.Self.Did)
         {
             Node = GroupStatus.TagOf(node.Self.Did),
             AreAnchorsUnderstood = AreAnchorsUnderstood,

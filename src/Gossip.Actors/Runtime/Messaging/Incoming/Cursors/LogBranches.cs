@@ -6,7 +6,7 @@ namespace Gossip.Actors.Runtime;
 /// <summary>Compares the anchors of cursors with the entries that this node has.</summary>
 internal sealed class LogBranches(
     StoreAccess storage, DeliveryWatermarks watermarks, NodeFacts facts, TopicId topic,
-    NodeClock clock)
+    NodeClock clock, Did self)
 {
     /// <summary>A folded cursor names only the newest logs, and fewer than these.</summary>
     private const int NewestLogs = 64;
@@ -22,6 +22,16 @@ internal sealed class LogBranches(
 
     /// <inheritdoc cref="LogAnchor.MayBeAhead"/>
     public bool MayBeAhead(long time) => LogAnchor.MayBeAhead(time, clock.Judge());
+
+    /// <summary>
+    /// Whether an entry may belong to another branch than an anchor. In an earlier slot, only the
+    /// times show that, so a known error of a clock counts in favor of repeating. A slow clock
+    /// counts only at the author, because any other node may just have been frozen.
+    /// </summary>
+    public bool MayHaveReplaced(LogId log, LogAnchor entry, LogAnchor anchor) =>
+        anchor.IsContradictedBy(entry)
+        || anchor.MayBeOlderThan(entry, clock.Now.UnixMilliseconds)
+        || (entry.Seq < anchor.Seq && log.Author == self && HasSeenSlowClock());
 
     /// <summary>Adds the anchors that a reader's start lacks, from this node's entries.</summary>
     /// <exception cref="GossipException">store-…, stopped.</exception>
@@ -115,19 +125,16 @@ internal sealed class LogBranches(
         var last = delivered.Within(1, anchor.Seq).Last;
         return last > 0
             && await ReadAnchorAsync(new(log, last), stop).ConfigureAwait(false) is { } newest
-            && MayHaveReplaced(newest, anchor)
+            && MayHaveReplaced(log, newest, anchor)
             ? Branch.Other
             : Branch.Unknown;
     }
 
-    /// <summary>
-    /// Only the times tell a shorter branch from a log that is behind, so each known error of a
-    /// clock counts in favor of repeating the log.
-    /// </summary>
-    private bool MayHaveReplaced(LogAnchor entry, LogAnchor anchor) =>
-        anchor.IsContradictedBy(entry)
-        || anchor.MayBeOlderThan(entry, clock.Now.UnixMilliseconds)
-        || clock.FindLatestMeaning(entry.Time) > anchor.Time;
+    private bool HasSeenSlowClock()
+    {
+        var earliest = clock.ReadRecentClocks(TimeSpan.MaxValue).Min();
+        return !ClockJudge.Agree(earliest, clock.Now.UnixMilliseconds);
+    }
 
     private MessageFrontier FindNamed(MessageFrontier seen)
     {

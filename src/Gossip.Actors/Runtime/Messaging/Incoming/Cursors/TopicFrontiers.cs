@@ -10,7 +10,7 @@ namespace Gossip.Actors.Runtime;
 /// </summary>
 internal sealed class TopicFrontiers(
     StoreAccess storage, DeliveryWatermarks watermarks, NodeFacts facts, TopicId topic,
-    NodeClock time)
+    NodeClock time, Did self)
 {
     /// <summary>With more late entries in a log, a scan of the topic is cheaper.</summary>
     private const int LateEntriesMax = 1024;
@@ -19,7 +19,7 @@ internal sealed class TopicFrontiers(
 
     public TopicLogs Logs { get; } = facts.LogsOf(topic);
 
-    public LogBranches Branches { get; } = new(storage, watermarks, facts, topic, time);
+    public LogBranches Branches { get; } = new(storage, watermarks, facts, topic, time, self);
 
     /// <summary>Tells whether all members that this node knows can read cursors with anchors.
     /// </summary>
