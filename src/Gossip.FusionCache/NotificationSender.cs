@@ -81,8 +81,8 @@ internal sealed class NotificationSender(BackplaneHost host, string cacheName)
         {
             Interval = NotificationReceiver.HeartbeatInterval,
         };
-        await Task.WhenAll(jobs.Start(sending, stop), jobs.Start(heartbeats, stop))
-            .ConfigureAwait(false);
+        var heartbeatsEnded = jobs.Start(heartbeats, stop);
+        await jobs.Start(sending, stop).ConfigureAwait(false);
 
         // The last batch follows the stop, and a flush needs its answer even without a node.
         while (await _waiting.Reader.WaitToReadAsync(CancellationToken.None).ConfigureAwait(false))
@@ -90,6 +90,8 @@ internal sealed class NotificationSender(BackplaneHost host, string cacheName)
             await SendNextAsync(CancellationToken.None)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
+
+        await heartbeatsEnded.ConfigureAwait(false);
 
         async Task SendNextAsync(CancellationToken token)
         {
