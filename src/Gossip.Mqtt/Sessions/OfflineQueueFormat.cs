@@ -29,18 +29,8 @@ internal static class OfflineQueueFormat
     }
 
     /// <summary>Returns null for malformed bytes, and for an unknown version.</summary>
-    public static OfflineQueue? TryDecode(ReadOnlyMemory<byte> bytes)
-    {
-        using var reader = new BinaryReader(new MemoryStream(bytes.ToArray()));
-        try
-        {
-            return reader.ReadByte() == Version ? ReadQueue(reader) : null;
-        }
-        catch (Exception e) when (e is IOException or FormatException)
-        {
-            return null;
-        }
-    }
+    public static OfflineQueue? TryDecode(ReadOnlyMemory<byte> bytes) =>
+        TryRead(bytes, reader => reader.ReadByte() == Version ? ReadQueue(reader) : null);
 
     private static OfflineQueue ReadQueue(BinaryReader reader)
     {

@@ -24,13 +24,7 @@ internal sealed record QueuedMessage(byte[] Bytes, DateTimeOffset? ExpiresAt)
         writer.Write(message.Id);
         writer.Write(message.Slot);
         writer.Write(cursor ?? message.Cursor);
-        writer.Write7BitEncodedInt(message.Headers.Count);
-        foreach (var (name, value) in message.Headers)
-        {
-            writer.Write(name);
-            writer.Write(value);
-        }
-
+        WriteHeaders(writer, message.Headers);
         return new(bytes.ToArray(), message.ExpiresAt);
     }
 
@@ -51,16 +45,5 @@ internal sealed record QueuedMessage(byte[] Bytes, DateTimeOffset? ExpiresAt)
             Cursor = ReadText(reader),
             Headers = ReadHeaders(reader),
         };
-    }
-
-    private static Dictionary<string, string> ReadHeaders(BinaryReader reader)
-    {
-        var headers = new Dictionary<string, string>();
-        for (var left = ReadLength(reader); left > 0; left--)
-        {
-            Require(headers.TryAdd(ReadText(reader), ReadText(reader)));
-        }
-
-        return headers;
     }
 }

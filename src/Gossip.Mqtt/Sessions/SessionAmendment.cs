@@ -17,24 +17,17 @@ internal sealed record SessionAmendment(
     private const byte Mark = 0;
 
     /// <summary>Returns null for malformed bytes.</summary>
-    public static SessionAmendment? TryDecode(ReadOnlyMemory<byte> bytes)
-    {
-        using var reader = new BinaryReader(new MemoryStream(bytes.ToArray()));
-        try
+    public static SessionAmendment? TryDecode(ReadOnlyMemory<byte> bytes) =>
+        TryRead(bytes, reader =>
         {
             Require(reader.ReadByte() == Mark);
             var baseWrites = ReadNumber(reader, long.MaxValue);
             var removed = Enumerable.Repeat(reader, ReadLength(reader)).Select(ReadText).ToList();
             var rest = bytes[(int)reader.BaseStream.Position..];
             return SessionRecordFormat.TryDecode(rest) is { } record
-                ? new(baseWrites, [.. removed], record)
+                ? new SessionAmendment(baseWrites, [.. removed], record)
                 : null;
-        }
-        catch (Exception e) when (e is IOException or FormatException)
-        {
-            return null;
-        }
-    }
+        });
 
     public byte[] Encode(int limit)
     {

@@ -58,20 +58,10 @@ internal static class SessionRecordFormat
     }
 
     /// <summary>Returns null for malformed bytes, and for an unknown version.</summary>
-    public static SessionRecord? TryDecode(ReadOnlyMemory<byte> bytes)
-    {
-        using var reader = new BinaryReader(new MemoryStream(bytes.ToArray()));
-        try
-        {
-            return reader.ReadByte() == Version
-                ? RecordSection.ReadAll(reader, ReadRecord(reader))
-                : null;
-        }
-        catch (Exception e) when (e is IOException or FormatException)
-        {
-            return null;
-        }
-    }
+    public static SessionRecord? TryDecode(ReadOnlyMemory<byte> bytes) =>
+        TryRead(bytes, reader => reader.ReadByte() == Version
+            ? RecordSection.ReadAll(reader, ReadRecord(reader))
+            : null);
 
     public static void WriteTime(BinaryWriter writer, DateTimeOffset time) =>
         writer.Write7BitEncodedInt64((time - DateTimeOffset.UnixEpoch).Ticks);
@@ -91,13 +81,7 @@ internal static class SessionRecordFormat
         writer.Write(message.Name);
         writer.Write7BitEncodedInt(message.Payload.Length);
         writer.Write(message.Payload.Span);
-        writer.Write7BitEncodedInt(message.Headers.Count);
-        foreach (var (name, value) in message.Headers)
-        {
-            writer.Write(name);
-            writer.Write(value);
-        }
-
+        WriteHeaders(writer, message.Headers);
         writer.Write(message.IsRetained);
         writer.Write7BitEncodedInt64(message.TimeToLive?.Ticks ?? 0);
     }
@@ -140,12 +124,7 @@ internal static class SessionRecordFormat
         var name = ReadText(reader);
         Require(TopicFilter.IsValidName(name));
         var payload = reader.ReadBytes(ReadLength(reader));
-        var headers = new Dictionary<string, string>();
-        for (var left = ReadLength(reader); left > 0; left--)
-        {
-            Require(headers.TryAdd(ReadText(reader), ReadText(reader)));
-        }
-
+        var headers = ReadHeaders(reader);
         var isRetained = reader.ReadBoolean();
         var timeToLive = ReadDuration(reader);
         return new(name, payload, headers, isRetained, timeToLive.Ticks > 0 ? timeToLive : null);
