@@ -6,7 +6,7 @@ namespace Gossip.Actors.Transport;
 /// Reports the bytes that are read from a stream. It lies below TLS, which hands over only whole
 /// records: one record takes four seconds at 32 kbit/s, and longer if the link is shared.
 /// </summary>
-internal sealed class CountingStream(Stream inner) : Stream
+internal sealed class CountingStream(Stream inner) : SequentialStream
 {
     /// <summary>Called on the reader's thread with the number of bytes of each read.</summary>
     public Action<int>? BytesRead { get; set; }
@@ -14,12 +14,6 @@ internal sealed class CountingStream(Stream inner) : Stream
     public override bool CanRead => inner.CanRead;
 
     public override bool CanWrite => inner.CanWrite;
-
-    public override bool CanSeek => false;
-
-    public override long Length => throw new NotSupportedException();
-
-    public override long Position { get => Length; set => throw new NotSupportedException(); }
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public override async ValueTask<int> ReadAsync(
@@ -43,15 +37,8 @@ internal sealed class CountingStream(Stream inner) : Stream
 
     public override void Flush() => inner.Flush();
 
-    public override int Read(byte[] buffer, int offset, int count) =>
-        throw new NotSupportedException();
-
     public override void Write(byte[] buffer, int offset, int count) =>
         inner.Write(buffer, offset, count);
-
-    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-    public override void SetLength(long value) => throw new NotSupportedException();
 
     protected override void Dispose(bool disposing)
     {

@@ -6,7 +6,7 @@ namespace Gossip.Actors.Transport;
 /// A WebSocket as a stream whose reads can be cancelled. With .NET's own that aborts the
 /// connection, and the reset overtakes what was written last: a goodbye.
 /// </summary>
-internal sealed class WebSocketBytes(WebSocket socket) : Stream
+internal sealed class WebSocketBytes(WebSocket socket) : SequentialStream
 {
     /// <summary>Holds a TLS record.</summary>
     private readonly byte[] _buffer = new byte[17 * 1024];
@@ -15,15 +15,7 @@ internal sealed class WebSocketBytes(WebSocket socket) : Stream
     private Memory<byte> _unread;
     private bool _isAtEnd;
 
-    public override bool CanRead => true;
-
     public override bool CanWrite => true;
-
-    public override bool CanSeek => false;
-
-    public override long Length => throw new NotSupportedException();
-
-    public override long Position { get => Length; set => throw new NotSupportedException(); }
 
     public override async ValueTask<int> ReadAsync(
         Memory<byte> buffer, CancellationToken cancellationToken = default)
@@ -47,20 +39,6 @@ internal sealed class WebSocketBytes(WebSocket socket) : Stream
         socket.SendAsync(buffer, WebSocketMessageType.Binary, true, cancellationToken);
 
     public override Task FlushAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-    public override void Flush()
-    {
-    }
-
-    public override int Read(byte[] buffer, int offset, int count) =>
-        throw new NotSupportedException();
-
-    public override void Write(byte[] buffer, int offset, int count) =>
-        throw new NotSupportedException();
-
-    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-    public override void SetLength(long value) => throw new NotSupportedException();
 
     protected override void Dispose(bool disposing)
     {

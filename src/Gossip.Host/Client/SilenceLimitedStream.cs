@@ -1,25 +1,14 @@
+using Gossip.Actors.Transport;
+
 namespace Gossip.Host.Client;
 
 /// <summary>
 /// Fails a read that gets nothing for too long. A machine that is switched off, or a process that
 /// is suspended, does not close its connections.
 /// </summary>
-internal sealed class SilenceLimitedStream(Stream inner, TimeSpan limit, TimeProvider time) : Stream
+internal sealed class SilenceLimitedStream(Stream inner, TimeSpan limit, TimeProvider time)
+    : SequentialStream
 {
-    public override bool CanRead => true;
-
-    public override bool CanSeek => false;
-
-    public override bool CanWrite => false;
-
-    public override long Length => throw new NotSupportedException();
-
-    public override long Position
-    {
-        get => throw new NotSupportedException();
-        set => throw new NotSupportedException();
-    }
-
     /// <exception cref="IOException">Nothing arrived in time.</exception>
     public override async ValueTask<int> ReadAsync(
         Memory<byte> buffer, CancellationToken cancellationToken = default)
@@ -35,19 +24,5 @@ internal sealed class SilenceLimitedStream(Stream inner, TimeSpan limit, TimePro
         {
             throw new IOException($"Nothing has arrived for {limit.TotalSeconds} s.");
         }
-    }
-
-    public override int Read(byte[] buffer, int offset, int count) =>
-        throw new NotSupportedException();
-
-    public override void Write(byte[] buffer, int offset, int count) =>
-        throw new NotSupportedException();
-
-    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-    public override void SetLength(long value) => throw new NotSupportedException();
-
-    public override void Flush()
-    {
     }
 }

@@ -13,7 +13,7 @@ namespace Gossip.Actors.Transport.Quic;
 [SupportedOSPlatform("macos")]
 [SupportedOSPlatform("windows")]
 internal sealed class QuicChannel(QuicConnection connection, QuicStream stream, TimeProvider time)
-    : Stream
+    : SequentialStream
 {
     /// <summary>A stream exists for the other side only when it has data.</summary>
     private static readonly byte[] Preface = [1];
@@ -22,16 +22,6 @@ internal sealed class QuicChannel(QuicConnection connection, QuicStream stream, 
     private static readonly TimeSpan LingerTimeout = TimeSpan.FromSeconds(1);
 
     private Task _reading = Task.CompletedTask;
-
-    public override bool CanRead => true;
-
-    public override bool CanWrite => false;
-
-    public override bool CanSeek => false;
-
-    public override long Length => throw new NotSupportedException();
-
-    public override long Position { get => Length; set => throw new NotSupportedException(); }
 
     /// <summary>Takes a dialled connection over, and closes it on failure.</summary>
     public static async Task<QuicChannel> OpenAsync(
@@ -95,20 +85,6 @@ internal sealed class QuicChannel(QuicConnection connection, QuicStream stream, 
         var pending = read.AsTask();
         _reading = pending;
         return new(pending.WaitAsync(cancellationToken));
-    }
-
-    public override int Read(byte[] buffer, int offset, int count) =>
-        throw new NotSupportedException();
-
-    public override void Write(byte[] buffer, int offset, int count) =>
-        throw new NotSupportedException();
-
-    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-    public override void SetLength(long value) => throw new NotSupportedException();
-
-    public override void Flush()
-    {
     }
 
     /// <summary>Closes at once: another address of the same host has answered first.</summary>
