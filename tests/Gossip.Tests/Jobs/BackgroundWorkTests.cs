@@ -17,7 +17,7 @@ public sealed partial class BackgroundWorkTests
         ("It is an actor's own task, and its failure fails that actor or answers its caller.",
         [
             ("Jobs/JobActor.cs", 1), ("Actors/MachineActor.cs", 2),
-            ("Actors/RestartingActor.cs", 1), ("Actors/PeerBookActor.cs", 1),
+            ("Actors/PeerBookActor.cs", 1),
             ("Groups/ConsumerGroupsActor.cs", 1), ("TopicActors/TopicActorFeed.cs", 1),
         ]),
         ("It is part of a call, whose caller gets its result or its exception.",

@@ -173,7 +173,7 @@ internal abstract class MachineActor : UntypedActor, IWithTimers
         }
         catch (OperationCanceledException) when (Node.Stopping.IsCancellationRequested)
         {
-            // The node stops.
+            // A shutdown is no fault of the actor.
         }
 #pragma warning disable CA1031 // Not swallowed: the supervisor decides about the actor.
         catch (Exception e)

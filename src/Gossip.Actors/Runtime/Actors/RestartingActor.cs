@@ -93,25 +93,12 @@ internal abstract class RestartingActor(
         }
     }
 
-    private void Load() => _ = LoadAsync();
+    private void Load() => Run(LoadAsync());
 
     private async Task LoadAsync()
     {
-        try
-        {
-            var made = await CreateAsync().ConfigureAwait(false);
-            Ref.Tell(new Loaded(this, made), ActorRefs.NoSender);
-        }
-        catch (OperationCanceledException) when (Node.Stopping.IsCancellationRequested)
-        {
-            // A shutdown is no fault of the actor.
-        }
-#pragma warning disable CA1031 // Not swallowed: the supervisor decides about the actor.
-        catch (Exception e)
-#pragma warning restore CA1031
-        {
-            Fail(e);
-        }
+        var made = await CreateAsync().ConfigureAwait(false);
+        Ref.Tell(new Loaded(this, made), ActorRefs.NoSender);
     }
 
     private void Begin(IStateMachine made)
