@@ -29,9 +29,6 @@ internal sealed class ScheduleQueue(Did self)
     /// <summary>Completes when a schedule becomes the first one.</summary>
     public Task NextChange => _changes.Next;
 
-    /// <summary>Completes <see cref="NextChange"/>.</summary>
-    public void Wake() => _changes.Beat();
-
     /// <summary>When the first turn comes; null if there is none.</summary>
     public long? NextTurn
     {

@@ -24,9 +24,6 @@ internal sealed class LateListener(
     public ImmutableArray<LimitStatus> Limits =>
         _listener.Task.IsCompletedSuccessfully ? _listener.Task.Result.Limits : [];
 
-    /// <summary>Completes when it listens; cancelled when it is disposed before.</summary>
-    public Task Listening => _listener.Task;
-
     public async Task<IConnection> AcceptAsync(CancellationToken stop)
     {
         using var either = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token, stop);

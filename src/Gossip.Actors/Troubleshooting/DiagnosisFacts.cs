@@ -58,8 +58,6 @@ internal sealed record DiagnosisFacts(Did Here, Did Node, EntryRoute Route, Entr
     /// <summary>The entry as commands accept it.</summary>
     public string Entry => Route.Id?.ToString() ?? Route.Dot?.Name ?? "";
 
-    public IEnumerable<NodeTrace> Holders => Route.Nodes.Where(n => n.Trace.IsHeld);
-
     /// <summary>Nodes that said what became of the entry, the one in question included.</summary>
     public ImmutableArray<EntryTrace> Reports =>
         [.. Route.Nodes.Select(n => n.Trace).Append(Theirs).Where(t => t.IsReport)];

@@ -20,8 +20,6 @@ internal abstract class PartnerSelection(Random random)
 
     public static IEnumerable<string> Names => All.Select(strategy => strategy.Name);
 
-    protected Random Random => random;
-
     public static PartnerSelection Of(string name, Random random) =>
         All.Single(strategy => strategy.Name == name).Create(random);
 

@@ -155,8 +155,6 @@ internal sealed class DeclaredTypes : ITypeFilter
     /// <summary>The types that are not part of .NET; generic ones by their definition.</summary>
     public IReadOnlyList<Type> OfApplication => _ofApplication;
 
-    public static bool IsOfNet(Type type) => JsonTypes.IsOfNet(type);
-
     /// <summary>The fields of a type, with the private ones of its base classes.</summary>
     public static IEnumerable<FieldInfo> FieldsOf(Type type)
     {
@@ -214,7 +212,7 @@ internal sealed class DeclaredTypes : ITypeFilter
             Add(argument);
         }
 
-        var isOfNet = IsOfNet(type);
+        var isOfNet = JsonTypes.IsOfNet(type);
         var definition = type.IsGenericType ? type.GetGenericTypeDefinition() : type;
         if (type.FullName is null
             || type.IsSubclassOf(typeof(Delegate))

@@ -72,7 +72,7 @@ internal sealed class StateShape(Type root, IReadOnlyList<Type> types)
 
         // The private fields of a base class such as Stack<T> depend on the version of .NET.
         var fields = DeclaredTypes.FieldsOf(type)
-            .Where(field => !DeclaredTypes.IsOfNet(field.DeclaringType!))
+            .Where(field => !JsonTypes.IsOfNet(field.DeclaringType!))
             .ToLookup(field => field.Name);
         var members = HyperionManifest.FieldsOf(type)
             .SelectMany(name => fields[name])

@@ -61,7 +61,7 @@ internal sealed class JsonShape
         _ when contract.Type.IsEnum => "an enum",
         _ when Type.GetTypeCode(contract.Type) is >= TypeCode.SByte and <= TypeCode.UInt64 =>
             "an integer",
-        _ when DeclaredTypes.IsOfNet(contract.Type) => contract.Type.Name,
+        _ when JsonTypes.IsOfNet(contract.Type) => contract.Type.Name,
         _ => "a value with a converter",
     };
 

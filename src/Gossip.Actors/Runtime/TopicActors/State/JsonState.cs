@@ -78,7 +78,7 @@ internal sealed class JsonState
     /// <summary>Replaces the public properties by one member for each field.</summary>
     private static void UseFields(JsonTypeInfo contract)
     {
-        if (contract.Kind != JsonTypeInfoKind.Object || DeclaredTypes.IsOfNet(contract.Type))
+        if (contract.Kind != JsonTypeInfoKind.Object || JsonTypes.IsOfNet(contract.Type))
         {
             return;
         }

@@ -111,7 +111,7 @@ internal sealed class StateComparison
     {
         public Layout(Type type)
         {
-            var isOfNet = DeclaredTypes.IsOfNet(type);
+            var isOfNet = JsonTypes.IsOfNet(type);
             IsCollection = !type.IsValueType && type != typeof(string)
                 && typeof(IEnumerable).IsAssignableFrom(type);
             IsLeaf = type.IsPrimitive || type.IsEnum
@@ -121,7 +121,7 @@ internal sealed class StateComparison
             Fields =
             [
                 .. DeclaredTypes.FieldsOf(type).Where(field =>
-                    type.IsValueType || !DeclaredTypes.IsOfNet(field.DeclaringType!)),
+                    type.IsValueType || !JsonTypes.IsOfNet(field.DeclaringType!)),
             ];
             Comparers =
             [
