@@ -33,8 +33,11 @@ internal sealed partial class ListenerParts
         ]);
     }
 
-    public Task StartJob(PackageJob job, CancellationToken stop) =>
-        Jobs.Start(job with { Topic = Topic.Values.Topic }, stop);
+    public Task StartJob(PackageJob job, CancellationToken stop)
+    {
+        job = job.HasLongPasses ? AddRecovery(job, Context.Time) : job;
+        return Jobs.Start(job with { Topic = Topic.Values.Topic }, stop);
+    }
 
     public Task SendHeartbeatAsync(CancellationToken stop) =>
         Settler.SendHeartbeatAsync(Live.Place, stop);

@@ -12,6 +12,12 @@ internal sealed class ListenerProblems(
     ListenerContext context, AccessControl access, ListenerTopic topic, ClientRegistry clients,
     SessionGate gate)
 {
+    /// <summary>Only the listener's status has it, so that a shutdown logs no warning.</summary>
+    public static NodeProblem NodeStopped => new(
+        MqttProblemCodes.Failed,
+        "The MQTT listener serves no clients, because its node has stopped.",
+        "Look for the cause in the log, and restart the application.");
+
     public static NodeProblem DescribeFailure(string work, Exception error) => new(
         MqttProblemCodes.Failed,
         $"The MQTT listener failed to {work}: {error.Message}",

@@ -34,11 +34,11 @@ public sealed class MqttListener : IMqttClientAdministration, IAsyncDisposable
         _endpoints = options.CreateEndpoints?.Invoke(ServeAsync) ?? new KestrelEndpoints(
             options, time, new PendingConnections(options, time, reports),
             address => AddressAccess.Of(address, options).NeedsCertificate, ServeAsync);
-        _meter = new(node, parts.Topic.Values.Topic, Status);
         _problems = parts.CreateProblems();
         _problemSource = node.AddProblemSource(_problems.FindAll, hasOwnHealthCheck);
         _running = parts.RunJobsAsync(_stoppingQueues.Token, _stopping.Token);
         _stopped = new(StopAsync);
+        _meter = new(node, parts.Topic.Values.Topic, Status);
         MqttHooks.Of(node).AddListener(this);
     }
 
@@ -130,6 +130,11 @@ public sealed class MqttListener : IMqttClientAdministration, IAsyncDisposable
         var reports = _parts.Context.Reports;
         var problems = _parts.Jobs.FindFailures().DistinctBy(problem => problem.Subject)
             .Concat(_problems.FindAll());
+        if (_running.IsCompleted && !_stopped.IsValueCreated)
+        {
+            problems = problems.Append(ListenerProblems.NodeStopped);
+        }
+
         return new()
         {
             Addresses = [.. Addresses.Select(address => address.OriginalString)],

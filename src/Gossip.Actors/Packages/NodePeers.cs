@@ -48,6 +48,11 @@ internal static class NodePeers
     /// </summary>
     public static TimeSpan FindLastLoss(GossipNode node) => node.Contact.LostAt;
 
+    /// <summary>Whether a cluster member has announced its end, and has not returned.</summary>
+    public static bool HasLeft(GossipNode node, string did) =>
+        node.Contact.Among(member => $"{member}" == did) is { Links.IsEmpty: true } contact
+        && contact.StoppedAt > contact.LostAt;
+
     /// <inheritdoc cref="GossipNode.FindWiderAccess"/>
     public static string? FindWiderAccess(GossipNode node, string topic, string other)
     {

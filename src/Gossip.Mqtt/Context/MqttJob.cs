@@ -12,6 +12,12 @@ internal static class MqttJob
     /// <summary>A job that runs once a day must not remain a problem for that long.</summary>
     private static readonly TimeSpan RetryDelayMax = TimeSpan.FromMinutes(1);
 
+    /// <summary>Work that waits for input shows its recovery only by not failing again.</summary>
+    private static readonly TimeSpan QuietTime = TimeSpan.FromSeconds(10);
+
+    /// <summary>Failures that are further apart are separate problems.</summary>
+    private static readonly TimeSpan FailureGapMax = TimeSpan.FromMinutes(1);
+
     /// <inheritdoc cref="PackageJobs.Start"/>
     public delegate Task Starter(PackageJob job, CancellationToken stop);
 
@@ -37,4 +43,31 @@ internal static class MqttJob
             pass();
             return Task.CompletedTask;
         });
+
+    /// <summary>
+    /// Lets a continuous job recover once its next failure is overdue. A lasting failure can take
+    /// a while to repeat, for example if the store times out.
+    /// </summary>
+    public static PackageJob AddRecovery(PackageJob job, TimeProvider time)
+    {
+        long? failedAt = null;
+        var gap = TimeSpan.Zero;
+        return job with { Run = RunAsync, HasRecovered = () => SinceFailure() >= gap + QuietTime };
+
+        TimeSpan SinceFailure() => failedAt is { } at ? time.GetElapsedTime(at) : TimeSpan.MaxValue;
+
+        async Task RunAsync(CancellationToken stop)
+        {
+            try
+            {
+                await job.Run(stop).ConfigureAwait(false);
+            }
+            catch (Exception)
+            {
+                gap = SinceFailure() <= FailureGapMax ? SinceFailure() : TimeSpan.Zero;
+                failedAt = time.GetTimestamp();
+                throw;
+            }
+        }
+    }
 }

@@ -162,7 +162,7 @@ internal sealed class PeerWatch(ListenerContext context, IrreversibleSteps steps
             isAnyAbsent = true;
             listed ??= [.. context.Node.Peers().Select(peer => peer.Did)];
             if (!listed.Contains(did)
-                && (WasRemoved(did) || context.Time.GetElapsedTime(seenAt) > Memory))
+                && (IsGone(did) || context.Time.GetElapsedTime(seenAt) > Memory))
             {
                 _direct.TryRemove(did, out _);
                 _seenAt.TryRemove(did, out _);
@@ -187,7 +187,10 @@ internal sealed class PeerWatch(ListenerContext context, IrreversibleSteps steps
         return !mayLackRecords && steps.AreAllowedByClock();
     }
 
-    /// <summary>The list of peers also omits an absent peer that has only dialed in.</summary>
-    private bool WasRemoved(string did) =>
-        _direct.ContainsKey(did) && !NodePeers.ListMet(context.Node).Contains(did);
+    /// <summary>
+    /// The list of peers also omits a lost peer that has only dialed in. One that has shut down
+    /// serves nobody, and never returns if each deployment brings new keys.
+    /// </summary>
+    private bool IsGone(string did) => _direct.ContainsKey(did)
+        && (NodePeers.HasLeft(context.Node, did) || !NodePeers.ListMet(context.Node).Contains(did));
 }

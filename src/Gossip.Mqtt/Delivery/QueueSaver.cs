@@ -26,6 +26,7 @@ internal sealed class QueueSaver(
     private const int Concurrency = 128;
 
     private static readonly TimeSpan IntervalMax = TimeSpan.FromHours(1);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(10);
 
     /// <summary>Bounds the writes if a queue cannot be stored, or if two nodes disagree.</summary>
     private static readonly TimeSpan UrgentPause = TimeSpan.FromSeconds(1);
@@ -35,6 +36,7 @@ internal sealed class QueueSaver(
     private long _savedAt = context.Time.GetTimestamp();
     private long _traffic;
     private long? _urgentAt;
+    private Task _lastDeletions = Task.CompletedTask;
 
     /// <summary>Follows the stored queues. It runs beside the other methods.</summary>
     public async Task WatchAsync(CancellationToken stop)
@@ -81,6 +83,7 @@ internal sealed class QueueSaver(
 
             // Throws again, because a pass between two retries must not look like a recovery.
             await Task.WhenAll(failed.Select(session => session.LastSave)).ConfigureAwait(false);
+            await _lastDeletions.ConfigureAwait(false);
             return;
         }
 
@@ -88,14 +91,10 @@ internal sealed class QueueSaver(
         _savedAt = context.Time.GetTimestamp();
         var deletions = _stored.Keys.Where(client => !sessions.ContainsKey(client))
             .Select(client => DeleteIfUnusedAsync(client, stop));
-        try
-        {
-            await ConcurrentWrites.RunAsync(deletions, Concurrency).ConfigureAwait(false);
-        }
-        finally
-        {
-            await SaveAllAsync(changed, stop).ConfigureAwait(false);
-        }
+        _lastDeletions = ConcurrentWrites.RunAsync(deletions, Concurrency);
+        await _lastDeletions.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await SaveAllAsync(changed, stop).ConfigureAwait(false);
+        await _lastDeletions.ConfigureAwait(false);
     }
 
     public Task SaveAllAsync(IEnumerable<AbsentSession> sessions, CancellationToken stop) =>
@@ -120,7 +119,7 @@ internal sealed class QueueSaver(
         var elapsed = context.Time.GetElapsedTime(_savedAt);
         return _traffic >= Math.Max(TrafficMin, TrafficPerSavedByte * changedBytes)
             || _traffic > options.KeepBytes / 4
-            || elapsed >= IntervalMax
+            || elapsed >= (_lastDeletions.IsCompletedSuccessfully ? IntervalMax : RetryDelay)
             || elapsed >= options.Keep / 4;
     }
 

@@ -1,7 +1,9 @@
 using System.Collections.Concurrent;
+using System.Reflection;
 using System.Text.RegularExpressions;
 using Gossip.Actors;
 using Gossip.Actors.Runtime;
+using Gossip.Mqtt.Context;
 using Gossip.Mqtt.Delivery;
 using Gossip.Mqtt.Sessions;
 using Gossip.Mqtt.Topics;
@@ -104,6 +106,66 @@ public sealed partial class ListenerJobTests
         Task SaveAsync() => saver.SaveIfDueAsync(sessions, default);
     }
 
+    [Fact]
+    public async Task A_failed_deletion_of_a_queue_fails_every_pass_until_a_retry_has_deleted_it()
+    {
+        await using var brokers = await Brokers.StartAsync(1);
+        var (parts, time) = (brokers[0].Parts, new SteppedTime());
+        var values = DispatchProxy.Create<ILatestValues<ReadOnlyMemory<byte>>, FaultyValues>();
+        var faulty = (FaultyValues)values;
+        faulty.Real = await parts.Context.Node.OpenLatestAsync("queues");
+        await values.PutAsync("queue//gone", "unused"u8.ToArray());
+        var context = parts.Context with { Time = time };
+        var saver =
+            new QueueSaver(context, parts.Messages, new(values), parts.Records, parts.Steps);
+        _ = parts.StartJob(MqttJob.Once("test", "watch", saver.WatchAsync), default);
+        await Brokers.UntilAsync(async () =>
+        {
+            saver.NoteTraffic(int.MaxValue);
+            return await Record.ExceptionAsync(SaveAsync) is IOException;
+        });
+
+        faulty.CanDelete = true;
+
+        await Assert.ThrowsAsync<IOException>(SaveAsync);
+        time.Seconds += 10;
+        await SaveAsync();
+        Assert.Null(await values.GetAsync("queue//gone"));
+        await SaveAsync();
+
+        Task SaveAsync() =>
+            saver.SaveIfDueAsync(new Dictionary<ClientKey, AbsentSession>(), default);
+    }
+
+    [Theory]
+    [InlineData(10, 50)]
+    [InlineData(10, 100, 100)]
+    [InlineData(11, 100, 1, 1)]
+    [InlineData(41, 100, 31, 31)]
+    public async Task A_continuous_job_recovers_soon_but_not_between_repeated_failures(
+        int recoverySeconds, params int[] secondsToFailures)
+    {
+        await using var brokers = await Brokers.StartAsync(1);
+        var (node, time) = (brokers.Cluster[0].Node, new SteppedTime());
+        await brokers[0].DisposeAsync();
+        await brokers.StartListenerAsync(0, time: time);
+
+        // The test makes the attempts itself, so that no timer decides when they fail.
+        var failing = MqttJob.Continuous("test", "work", _ => throw new IOException());
+        _ = brokers[0].Parts.StartJob(failing with { FirstDelay = TimeSpan.FromDays(1) }, default);
+        var job = node.Jobs.All.Single(running => running.Job.Name == failing.Name).Job;
+        foreach (var seconds in secondsToFailures)
+        {
+            time.Seconds += seconds;
+            await Assert.ThrowsAsync<IOException>(() => job.Run(default));
+        }
+
+        time.Seconds += recoverySeconds - 1;
+        Assert.False(job.HasRecovered?.Invoke());
+        time.Seconds++;
+        Assert.True(job.HasRecovered?.Invoke());
+    }
+
     private static IEnumerable<string> ListJobs(GossipNode node) => node.ActorTree()
         .Select(actor => JobPath().Match(actor.Path)).Where(match => match.Success)
         .Select(match => match.Groups[1].Value).Distinct().Order();
@@ -113,6 +175,27 @@ public sealed partial class ListenerJobTests
 
     [GeneratedRegex("/jobs/(mqtt-[a-z-]+)")]
     private static partial Regex JobPath();
+
+#pragma warning disable CA1852 // DispatchProxy derives from it.
+    internal class FaultyValues : DispatchProxy
+#pragma warning restore CA1852
+    {
+        public object? Real { get; set; }
+
+        public bool CanDelete { get; set; }
+
+        protected override object? Invoke(MethodInfo? targetMethod, object?[]? args) =>
+            targetMethod!.Name == "DeleteAsync" && !CanDelete
+                ? throw new IOException("The disk is full.")
+                : targetMethod.Invoke(Real, args);
+    }
+
+    private sealed class SteppedTime : TimeProvider
+    {
+        public int Seconds { get; set; }
+
+        public override long GetTimestamp() => Seconds * TimestampFrequency;
+    }
 
     /// <summary>Holds each job of a listener back, then makes it fail, and then lets it work.
     /// </summary>
@@ -137,8 +220,7 @@ public sealed partial class ListenerJobTests
                     _retried[job.Name] = true;
                 }
 
-                // The first attempt has waited, and a job that fails slowly recovers slowly.
-                if (!_isRepaired || attempts <= 2)
+                if (!_isRepaired)
                 {
                     throw new InvalidOperationException(JobFaults.ReasonOf(job.Name));
                 }

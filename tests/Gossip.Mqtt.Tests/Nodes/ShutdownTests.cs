@@ -79,6 +79,35 @@ public sealed class ShutdownTests
         await Brokers.UntilAsync(() => brokers[0].Parts.Pauses.Check() is null);
     }
 
+    [Fact]
+    public async Task A_listener_that_outlives_its_node_has_a_problem_but_logs_no_warning()
+    {
+        using var log = new LoggedWarnings();
+        await using var brokers = await Brokers.StartAsync(1, logs: log);
+
+        await brokers.Cluster[0].StopAsync();
+
+        await Brokers.UntilAsync(() => brokers[0].Status().Problems is not []);
+        Assert.Contains("its node has stopped", Assert.Single(brokers[0].Status().Problems));
+        await brokers[0].DisposeAsync();
+        Assert.Empty(brokers[0].Status().Problems);
+        Assert.Empty(log.With("MQTT"));
+    }
+
+    [Fact]
+    public async Task An_instance_that_a_deployment_has_shut_down_does_not_count_as_absent()
+    {
+        await using var brokers = await Brokers.StartAsync(2);
+        var node = brokers.Cluster[0].Node;
+        await brokers[1].DisposeAsync();
+        await brokers.Cluster.WaitForConvergenceAsync();
+
+        await brokers.Cluster[1].StopAsync();
+
+        await Brokers.UntilAsync(() => node.ConnectedPeersOf("mqtt.clients") is []);
+        await Brokers.UntilAsync(() => !brokers[0].Parts.Peers.Check());
+    }
+
     /// <summary>Leaves a listener with these options and with a queue that is not saved.</summary>
     private static async Task QueueMessageAsync(Brokers brokers, MqttOptions options)
     {
