@@ -23,10 +23,6 @@ internal readonly record struct LogAnchor(long Seq, long Time, uint? Check)
     /// </summary>
     public bool WasAhead { get; init; }
 
-    /// <summary>Whether a clock that is ahead may have written a time.</summary>
-    public static bool MayBeAhead(long time, ClockVerdict clock) =>
-        time > clock.ExpiredBy + ClockJudge.Tolerance;
-
     /// <summary>Returns the anchor for an entry of this node.</summary>
     public static LogAnchor Of(SignedHeader entry) =>
         Of(entry.Header.Seq, entry.Header.Time, CheckOf(entry.Id));

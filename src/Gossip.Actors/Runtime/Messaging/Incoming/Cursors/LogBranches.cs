@@ -20,8 +20,8 @@ internal sealed class LogBranches(
 
     private TopicLogs Logs => facts.LogsOf(topic);
 
-    /// <inheritdoc cref="LogAnchor.MayBeAhead"/>
-    public bool MayBeAhead(long time) => LogAnchor.MayBeAhead(time, clock.Judge());
+    /// <summary>Whether a clock that is ahead may have written a time.</summary>
+    public bool MayBeAhead(long time) => time > clock.Judge().ExpiredBy + ClockJudge.Tolerance;
 
     /// <summary>
     /// Whether an entry may belong to another branch than an anchor. In an earlier slot, only the
