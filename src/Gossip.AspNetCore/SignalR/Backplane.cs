@@ -1,4 +1,3 @@
-using Gossip.Actors;
 using Gossip.Actors.Packages;
 using Gossip.AspNetCore.SignalR.Clients;
 using Gossip.AspNetCore.SignalR.Instances;
