@@ -24,6 +24,7 @@ public sealed class MqttListener : IMqttClientAdministration, IAsyncDisposable
     private readonly IProblemRegistration _problemSource;
     private readonly CancellationTokenSource _stopping = new();
     private readonly CancellationTokenSource _stoppingQueues = new();
+    private readonly CancellationToken _stopToken;
     private readonly Task _running;
     private readonly Lazy<Task> _stopped;
 
@@ -31,12 +32,13 @@ public sealed class MqttListener : IMqttClientAdministration, IAsyncDisposable
     {
         var (node, options, time, reports) = parts.Context;
         _parts = parts;
+        _stopToken = _stopping.Token;
         _endpoints = options.CreateEndpoints?.Invoke(ServeAsync) ?? new KestrelEndpoints(
             options, time, new PendingConnections(options, time, reports),
             address => AddressAccess.Of(address, options).NeedsCertificate, ServeAsync);
         _problems = parts.CreateProblems();
         _problemSource = node.AddProblemSource(_problems.FindAll, hasOwnHealthCheck);
-        _running = parts.RunJobsAsync(_stoppingQueues.Token, _stopping.Token);
+        _running = parts.RunJobsAsync(_stoppingQueues.Token, _stopToken);
         _stopped = new(StopAsync);
         _meter = new(node, parts.Topic.Values.Topic, Status);
         MqttHooks.Of(node).AddListener(this);
@@ -208,7 +210,7 @@ public sealed class MqttListener : IMqttClientAdministration, IAsyncDisposable
     private async Task ServeAsync(ClientLink link)
     {
         using var connection = _parts.CreateConnection(link);
-        await connection.RunAsync().ConfigureAwait(false);
+        await connection.RunAsync(_stopToken).ConfigureAwait(false);
     }
 
     private async Task StopAsync()

@@ -39,7 +39,7 @@ internal sealed class ClientConnection(
 
     private volatile ClientRegistry.Claim? _claim;
 
-    public async Task RunAsync()
+    public async Task RunAsync(CancellationToken listenerStopped)
     {
         try
         {
@@ -49,7 +49,7 @@ internal sealed class ClientConnection(
             NameInLog(terms.Client);
             using var revocation = revoked.Register(Revoke);
             _admission.FollowUse(() => FindRightsInUse(terms));
-            await RunSessionAsync(terms).ConfigureAwait(false);
+            await RunSessionAsync(terms, listenerStopped).ConfigureAwait(false);
         }
         catch (Exception e)
         {
@@ -83,11 +83,11 @@ internal sealed class ClientConnection(
         _control.Refuse(Reason.NotAuthorized, _admission.Loss ?? "Its access was revoked.");
     }
 
-    private async Task RunSessionAsync(ConnectionTerms terms)
+    private async Task RunSessionAsync(ConnectionTerms terms, CancellationToken listenerStopped)
     {
         context.Reports.Input.Add(packets: 1, terms.ConnectBytes);
         var screen = factory.CreateScreen(_control, link.Input);
-        var stored = await screen.AdmitAsync(terms, link.Dismissed).ConfigureAwait(false);
+        var stored = await AdmitAsync(screen, terms, listenerStopped).ConfigureAwait(false);
         _control.Closing.ThrowIfCancellationRequested();
         var ticket = handover.Begin(terms.Client, _control, stored);
         _claim = ticket.Claim;
@@ -104,6 +104,15 @@ internal sealed class ClientConnection(
         {
             await lifecycle.CloseAsync(expiry).ConfigureAwait(false);
         }
+    }
+
+    /// <summary>A client that waits here is not in the registry, which closes all others.</summary>
+    private async Task<SessionRecord?> AdmitAsync(
+        ConnectScreen screen, ConnectionTerms terms, CancellationToken listenerStopped)
+    {
+        using var stop =
+            CancellationTokenSource.CreateLinkedTokenSource(link.Dismissed, listenerStopped);
+        return await screen.AdmitAsync(terms, stop.Token).ConfigureAwait(false);
     }
 
     /// <summary>
