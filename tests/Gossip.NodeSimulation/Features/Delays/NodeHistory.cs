@@ -23,7 +23,8 @@ internal sealed class NodeHistory(World world, Instance instance)
     {
         var members =
             from peer in instance.Node.Peers()
-            where peer.State == "connected" && !world.Story.Sites.Contains(peer.Name)
+            where peer.State == "connected"
+                && !world.Machines.Exists(machine => machine.IsSite && machine.Name == peer.Name)
             select peer.Did;
         Samples.Add(new(world.Now, ClockBelief.Read(instance), [.. members]));
         return Samples[^1];
