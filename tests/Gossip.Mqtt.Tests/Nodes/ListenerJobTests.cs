@@ -9,6 +9,7 @@ using Gossip.Mqtt.Sessions;
 using Gossip.Mqtt.Topics;
 using Gossip.Tests;
 using Gossip.Tests.Nodes;
+using Microsoft.Extensions.Time.Testing;
 using MQTTnet.Packets;
 
 namespace Gossip.Mqtt.Tests;
@@ -46,6 +47,8 @@ public sealed partial class ListenerJobTests
         });
         await Brokers.UntilAsync(() => !Documented.Except(ListJobs(node)).Any());
         Assert.Equal(Documented, ListJobs(node));
+        Assert.DoesNotContain(
+            node.Jobs.All, running => running.Job is { HasLongPasses: true, HasRecovered: null });
 
         // The jobs fail one by one, because the log summarizes problems that begin together.
         foreach (var job in Documented)
@@ -110,7 +113,7 @@ public sealed partial class ListenerJobTests
     public async Task A_failed_deletion_of_a_queue_fails_every_pass_until_a_retry_has_deleted_it()
     {
         await using var brokers = await Brokers.StartAsync(1);
-        var (parts, time) = (brokers[0].Parts, new SteppedTime());
+        var (parts, time) = (brokers[0].Parts, new FakeTimeProvider());
         var values = DispatchProxy.Create<ILatestValues<ReadOnlyMemory<byte>>, FaultyValues>();
         var faulty = (FaultyValues)values;
         faulty.Real = await parts.Context.Node.OpenLatestAsync("queues");
@@ -128,7 +131,7 @@ public sealed partial class ListenerJobTests
         faulty.CanDelete = true;
 
         await Assert.ThrowsAsync<IOException>(SaveAsync);
-        time.Seconds += 10;
+        time.Advance(TimeSpan.FromSeconds(10));
         await SaveAsync();
         Assert.Null(await values.GetAsync("queue//gone"));
         await SaveAsync();
@@ -145,24 +148,18 @@ public sealed partial class ListenerJobTests
     public async Task A_continuous_job_recovers_soon_but_not_between_repeated_failures(
         int recoverySeconds, params int[] secondsToFailures)
     {
-        await using var brokers = await Brokers.StartAsync(1);
-        var (node, time) = (brokers.Cluster[0].Node, new SteppedTime());
-        await brokers[0].DisposeAsync();
-        await brokers.StartListenerAsync(0, time: time);
-
-        // The test makes the attempts itself, so that no timer decides when they fail.
+        var time = new FakeTimeProvider();
         var failing = MqttJob.Continuous("test", "work", _ => throw new IOException());
-        _ = brokers[0].Parts.StartJob(failing with { FirstDelay = TimeSpan.FromDays(1) }, default);
-        var job = node.Jobs.All.Single(running => running.Job.Name == failing.Name).Job;
+        var job = MqttJob.AddRecovery(failing, time);
         foreach (var seconds in secondsToFailures)
         {
-            time.Seconds += seconds;
+            time.Advance(TimeSpan.FromSeconds(seconds));
             await Assert.ThrowsAsync<IOException>(() => job.Run(default));
         }
 
-        time.Seconds += recoverySeconds - 1;
+        time.Advance(TimeSpan.FromSeconds(recoverySeconds - 1));
         Assert.False(job.HasRecovered?.Invoke());
-        time.Seconds++;
+        time.Advance(TimeSpan.FromSeconds(1));
         Assert.True(job.HasRecovered?.Invoke());
     }
 
@@ -188,13 +185,6 @@ public sealed partial class ListenerJobTests
             targetMethod!.Name == "DeleteAsync" && !CanDelete
                 ? throw new IOException("The disk is full.")
                 : targetMethod.Invoke(Real, args);
-    }
-
-    private sealed class SteppedTime : TimeProvider
-    {
-        public int Seconds { get; set; }
-
-        public override long GetTimestamp() => Seconds * TimestampFrequency;
     }
 
     /// <summary>Holds each job of a listener back, then makes it fail, and then lets it work.
