@@ -92,7 +92,7 @@ internal sealed partial class ListenerParts
         Every(ListenerRoster.CheckInterval, "announce", "announce itself", Roster.CheckAsync),
         Every(
             Context.Options.HeartbeatInterval, "heartbeat", "write its heartbeat",
-            SendHeartbeatAsync),
+            SendHeartbeatAsync) with { FirstDelay = Context.Options.HeartbeatInterval },
         Continuous("read-handovers", "read handovers", Handover.RunAsync),
         Continuous("write-handovers", "write handovers", _channel.WriteAsync),
         Every(PauseWatch.TickInterval, "find-pauses", "look for pauses", () => Pauses.Check()),
