@@ -3,6 +3,7 @@ using Gossip.Actors.Keys;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Storage;
 using Gossip.Actors.Transport;
+using Npgsql;
 
 namespace Gossip.Actors;
 
@@ -30,6 +31,13 @@ public sealed record GossipDependencies
     /// </summary>
     public Passphrase? KeyPassphrase { get; init; }
 
+    /// <summary>
+    /// Replaces <see cref="GossipOptions.SharedDatabase"/>, for example if the password is a token
+    /// that rotates. The node opens its own connections with the source's settings and current
+    /// password. The application disposes of the source, after the node.
+    /// </summary>
+    public NpgsqlDataSource? SharedDatabase { get; init; }
+
     /// <summary>Message types that can be published and read, in addition to bytes.</summary>
     public MessageTypes Messages { get; init; } = new();
 
@@ -56,6 +64,16 @@ public sealed record GossipDependencies
     internal Func<GossipOptions, P256Signer, GossipTimeoutOptions, TimeProvider, ITransport>
         CreateTransport
     { get; init; } = BuiltInTransport.Create;
+
+    /// <summary>The default of <see cref="GossipOptions.ApplicationName"/>, if there is a host.
+    /// </summary>
+    internal string? HostName { get; init; }
+
+    /// <summary>Replaces the connection to the shared database, for a simulation.</summary>
+    internal Func<SeatUser, ISeatRegistry>? CreateSeatRegistry { get; init; }
+
+    /// <summary>Is set if the node only lets another one read a vacant seat.</summary>
+    internal SeatClaim? VacantSeat { get; init; }
 
     /// <summary>The topics to which actors will be attached once the node has started.</summary>
     internal IReadOnlyList<string> ActorTopics { get; init; } = [];

@@ -18,7 +18,8 @@ public sealed partial class GossipNode
     /// <param name="force">
     /// Leaves even if no connected peer holds some of its entries, a durable subscription has not
     /// acknowledged all of them, or this node owns the topic. Only cluster members and invited
-    /// writers count as peers.
+    /// writers count as peers. With a shared database, it is required for every durable topic,
+    /// because all seats of the application leave it.
     /// </param>
     /// <param name="cancellationToken">Cancels the checks; not the deletion.</param>
     /// <exception cref="GossipException">
@@ -29,8 +30,9 @@ public sealed partial class GossipNode
         string topic, bool force = false, CancellationToken cancellationToken = default)
     {
         var joined = JoinedTopic(topic);
-        var removal = await _node.Removal.Leaving.LeaveAsync(joined, force, cancellationToken)
-            .ConfigureAwait(false);
+        var leaving = Seats?.Topics.LeaveAsync(joined, force, cancellationToken)
+            ?? _node.Removal.Leaving.LeaveAsync(joined, force, cancellationToken);
+        var removal = await leaving.ConfigureAwait(false);
         Checkpoints.Forget(joined.Name);
         return removal;
     }

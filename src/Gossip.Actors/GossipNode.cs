@@ -67,6 +67,9 @@ public sealed partial class GossipNode : IAsyncDisposable
 
     internal HandlerTimeLimits HandlerTimeLimits => _node.HandlerTimeLimits;
 
+    /// <inheritdoc cref="NodeCore.Seats"/>
+    internal SeatUpkeep? Seats => _node.Seats;
+
     internal TimeProvider Time => _node.Time;
 
     /// <summary>Identity of this node.</summary>

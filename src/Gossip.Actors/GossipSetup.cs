@@ -55,8 +55,9 @@ public sealed class GossipSetup : Setup, IAsyncDisposable
             {
                 Network = options.Network,
                 Time = clock.Source,
+                Seat = resources.Lease?.Own.Claim ?? parts.VacantSeat,
             },
-            Membership.Of(options),
+            Membership.Of(options, resources.Lease, resources.Lease?.Secret),
             options,
             clock)
         {
@@ -125,6 +126,11 @@ public sealed class GossipSetup : Setup, IAsyncDisposable
     {
         Trimming.ThrowIfTrimmed();
         AkkaVersions.Check(AkkaVersions.Loaded);
+        if (parts.SharedDatabase is { } source)
+        {
+            options = options with { SharedDatabase = source.ConnectionString };
+        }
+
         var refusals = options.Refusals();
         if (refusals.Count > 0)
         {
@@ -135,7 +141,9 @@ public sealed class GossipSetup : Setup, IAsyncDisposable
             .ConfigureAwait(false);
         try
         {
-            return new(resources, options, parts, isOwn, new(time));
+            // The next run can have another seat, so no file may describe this one.
+            var used = options.HasSeat ? options with { DataDirectory = null } : options;
+            return new(resources, used, parts, isOwn, new(time));
         }
         catch (GossipException)
         {

@@ -29,9 +29,14 @@ internal static class OptionKeys
         "none, hub or site",
         ("none", GossipPreset.None), ("hub", GossipPreset.Hub), ("site", GossipPreset.Site)));
 
+    public static readonly OptionKey SharedDatabase =
+        new("shared-database", DatabaseWithPassword.OrNull("the node has its own store"));
+
     public static readonly IReadOnlyList<OptionKey> All =
     [
         Preset,
+        SharedDatabase,
+        new("application-name", Name(SeatSettings.ApplicationNameBytesMax).OrNull("the host's")),
         new("network", Name(ProtocolLimits.NetworkBytesMax)),
         new("node-name", Name(NodeName.BytesMax).OrNull("none")),
         new("data-directory", Folder.OrNull("nothing is kept on disk")),

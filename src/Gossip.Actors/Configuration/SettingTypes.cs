@@ -52,6 +52,11 @@ internal static class SettingTypes
 
     public static readonly SettingType Database = NotEmpty("a PostgreSQL connection string");
 
+    public static readonly SettingType DatabaseWithPassword = Database with
+    {
+        Show = value => Quote(PostgresConnectionString.WithoutSecrets((string)value!)),
+    };
+
     public static readonly SettingType Identity = Of<Did>(
         "a key, did:key:z…",
         text => PastedText.TryParseDid(text, out var did, out var reason)

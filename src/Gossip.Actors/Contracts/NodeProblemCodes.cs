@@ -113,4 +113,13 @@ public static class NodeProblemCodes
 
     /// <summary>An outbox cannot read or publish its messages.</summary>
     public const string OutboxFailed = "outbox-failed";
+
+    /// <summary>The instance can no longer use its seat, and must be restarted.</summary>
+    public const string SeatLost = "seat-lost";
+
+    /// <summary>Another instance uses the shared database, but is not connected.</summary>
+    public const string SeatUnreachable = "seat-unreachable";
+
+    /// <summary>A vacant seat was written by a newer release, and cannot be read.</summary>
+    public const string SeatTooNew = "seat-too-new";
 }

@@ -79,6 +79,7 @@ internal sealed class AkkaNode(OptionsSource source, bool expectsServices) : Set
             var node = await GossipNode.StartAsync(system, logs, CancellationToken.None)
                 .ConfigureAwait(false);
             HostShutdownTimeout.AddTo(node, services);
+            SeatLossShutdown.AddTo(node, services);
             return node;
         }
         catch (Exception e)

@@ -114,7 +114,10 @@ internal sealed class GossipService : IHostedLifecycleService, IAsyncDisposable
         }
 
         var source = sourceOf(_services);
-        var parts = _builder.PartsOf(_services);
+        var parts = _builder.PartsOf(_services) with
+        {
+            HostName = _services.GetService<IHostEnvironment>()?.ApplicationName,
+        };
         var logs = _services.GetService<ILoggerFactory>() ?? NullLoggerFactory.Instance;
         var time = Clocks.Of(_services);
         var logger = logs.CreateLogger(HostingLog.Category);
@@ -125,6 +128,7 @@ internal sealed class GossipService : IHostedLifecycleService, IAsyncDisposable
             () => GossipNode.StartAsync(source.Options, parts, logs, time, _abort.Token),
             CancellationToken.None).ConfigureAwait(false);
         HostShutdownTimeout.AddTo(node, _services);
+        SeatLossShutdown.AddTo(node, _services);
         ActorRegistry.For(node.System).Register<GossipNode>(node.Supervisor);
         return node;
     }

@@ -27,13 +27,15 @@ internal static class KeyPem
         _ => key.ExportEncryptedPkcs8PrivateKeyPem(passphrase.Text, Encryption),
     };
 
+    public static bool IsEncrypted(string pem) => pem.Contains(Encrypted, StringComparison.Ordinal);
+
     /// <summary>Reads a key; the path is used only in error messages.</summary>
     /// <exception cref="GossipException">
     /// key-invalid, key-locked, key-plain, key-passphrase-wrong: with what to do.
     /// </exception>
     public static P256Signer Read(string path, string pem, Passphrase? passphrase)
     {
-        var isEncrypted = pem.Contains(Encrypted, StringComparison.Ordinal);
+        var isEncrypted = IsEncrypted(pem);
         if (isEncrypted && passphrase is null)
         {
             throw new GossipException(

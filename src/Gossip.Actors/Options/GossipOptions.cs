@@ -15,6 +15,10 @@ public sealed record GossipOptions
     private const string NoMembers =
         "there are no cluster members; set gossip.members or gossip.member-secret-file";
 
+    private const string AllInterfaces = "0.0.0.0:7700";
+
+    private readonly ChosenOptions _chosen;
+
     // GossipRetentionOptions, which every instance creates, registers the list of topics.
     static GossipOptions()
     {
@@ -80,6 +84,21 @@ public sealed record GossipOptions
     }
 
     /// <summary>
+    /// The connection string of a PostgreSQL database that identical instances share, so that they
+    /// need no disks. Each instance takes a seat in it: a node's key and store. It may contain a
+    /// password. Unless they are set, <see cref="Listen"/> is then <c>0.0.0.0:7700</c> or a free
+    /// port, <see cref="MembersOnly"/> is true and <see cref="Cluster"/> is false.
+    /// </summary>
+    // It precedes those three, because the binder of .NET reads each option and sets it again.
+    public string? SharedDatabase { get; init; }
+
+    /// <summary>
+    /// The service to which this instance's seat belongs. Only instances with the same name take
+    /// each other's seats. Null: the application name of the host, or the entry assembly's name.
+    /// </summary>
+    public string? ApplicationName { get; init; }
+
+    /// <summary>
     /// Name of the network. Hellos and entries carry it, so a test entry never enters production.
     /// </summary>
     public string Network { get; init; } = "default";
@@ -102,7 +121,11 @@ public sealed record GossipOptions
     public string? KeyPassphraseFile { get; init; }
 
     /// <summary>Address for peers, host:port; port 0: any free one. Null: dial only.</summary>
-    public string? Listen { get; init; } = "127.0.0.1:7700";
+    public string? Listen
+    {
+        get => HasSeat && !_chosen.Listen ? AllInterfaces : field;
+        init => (field, _chosen) = (value, _chosen with { Listen = true });
+    } = "127.0.0.1:7700";
 
     /// <summary>
     /// Address that peers dial, if it differs from <see cref="Listen"/> (NAT, containers).
@@ -147,7 +170,11 @@ public sealed record GossipOptions
     /// Whether the node's actor system joins an Akka cluster, whose members are peers to be
     /// dialled. For some tens of nodes of one operator; larger networks do without.
     /// </summary>
-    public bool Cluster { get; init; } = true;
+    public bool Cluster
+    {
+        get => field && (!HasSeat || _chosen.Cluster);
+        init => (field, _chosen) = (value, _chosen with { Cluster = true });
+    } = true;
 
     /// <summary>
     /// Keys of the cluster members. Without keys and secret, every peer is a member if
@@ -166,7 +193,11 @@ public sealed record GossipOptions
     /// Whether the node connects only to cluster members. Other nodes are disconnected before they
     /// learn anything about its topics, peers or entries. Set it on every member.
     /// </summary>
-    public bool MembersOnly { get; init; }
+    public bool MembersOnly
+    {
+        get => field || (HasSeat && !_chosen.MembersOnly);
+        init => (field, _chosen) = (value, _chosen with { MembersOnly = true });
+    }
 
     /// <summary>
     /// Whether a node with <see cref="MembersOnly"/> also accepts guests: the keys that the policy
@@ -268,6 +299,17 @@ public sealed record GossipOptions
     /// <summary>Whether to push entries; off only to test convergence without push.</summary>
     public bool Push { get; init; } = true;
 
+    /// <summary>Lists the options, without the password of the shared database.</summary>
+    public override string ToString()
+    {
+        var shown = SharedDatabase is { } database
+            ? this with { SharedDatabase = PostgresConnectionString.WithoutSecrets(database) }
+            : this;
+        var members = new System.Text.StringBuilder();
+        shown.PrintMembers(members);
+        return $"{nameof(GossipOptions)} {{ {members} }}";
+    }
+
     /// <summary>Lists every value that is out of range; empty when the node can start.</summary>
     public IReadOnlyList<string> Refusals()
     {
@@ -332,6 +374,7 @@ public sealed record GossipOptions
             + "253, a colon and a port)");
         refusals.AddRange(Database is null ? [] : RefusalsOf("database", Database));
         refusals.AddRange(ActorDatabase is null ? [] : RefusalsOf("actor-database", ActorDatabase));
+        refusals.AddRange(SeatSettings.RefusalsOf(this));
         refusals.AddRange(Times.Refusals());
         refusals.AddRange(Sizes.Refusals());
         refusals.AddRange(Trust.Refusals());
@@ -366,7 +409,7 @@ public sealed record GossipOptions
     /// Whether every peer on this machine is a member. Not by WebSocket: a reverse proxy brings the
     /// whole world to loopback. Nor with guests, which must stay guests on one machine too.
     /// </summary>
-    internal bool TrustsLoopback => Members.Count == 0 && MemberSecretFile is null
+    internal bool TrustsLoopback => Members.Count == 0 && MemberSecretFile is null && !HasSeat
         && Transport != TransportKind.WebSocket && !AdmitInvited
         && Listen is not null && Address.TryParse(Listen) is { IsOnLoopback: true };
 
@@ -378,11 +421,20 @@ public sealed record GossipOptions
     /// </summary>
     internal bool IsSite => Preset != GossipPreset.Hub && JoinOffersFrom.Count > 0;
 
+    internal bool HasSeat => SharedDatabase is not null;
+
+    /// <summary>Whether the node listens on any free port if its default one is taken.</summary>
+    internal bool MayChangePort => HasSeat && !_chosen.Listen;
+
+    /// <summary>Whether a member can be a node that has no seat in this node's database.</summary>
+    internal bool HasSeatlessMembers =>
+        !HasSeat || Bootstrap.Count > 0 || Members.Count > 0 || MemberSecretFile is not null;
+
     internal bool HasMembers =>
-        Members.Count > 0 || MemberSecretFile is not null || TrustsLoopback;
+        Members.Count > 0 || MemberSecretFile is not null || TrustsLoopback || HasSeat;
 
     /// <summary>Whether members can know this node's address before it has started.</summary>
-    internal bool IsKnownToMembers => HasMembers && Listen is not null
+    internal bool IsKnownToMembers => HasMembers && HasSeatlessMembers && Listen is not null
         && Address.TryParse(Advertise ?? Listen) is { Port: not 0 };
 
     internal bool IsHubOfSite(Did peer) => IsSite && JoinOffersFrom.Contains(peer);

@@ -20,6 +20,11 @@ internal static partial class PostgresConnectionString
     private const string WrongSeparator = "must separate its keys with semicolons, as in "
         + "Host=…;Database=…, or begin the parameters of a URL with ?";
 
+    private const string NoHost = "must specify the server with Host=…";
+
+    private const string HiddenError = "has an unknown key or an invalid value, which is not shown "
+        + "because it may be part of the password; put quotes around a password with a semicolon";
+
     private const string TargetSession = "Target Session Attributes";
 
     /// <summary>The parameters of libpq that have another name in Npgsql.</summary>
@@ -45,7 +50,7 @@ internal static partial class PostgresConnectionString
                 : Parse(text) switch
                 {
                     { Password: not null } => HasPassword,
-                    { Host: null or "" } => "must specify the server with Host=…",
+                    { Host: null or "" } => NoHost,
                     _ => null,
                 };
         }
@@ -53,6 +58,38 @@ internal static partial class PostgresConnectionString
         {
             return e.Message;
         }
+    }
+
+    /// <summary>As <see cref="RefusalOf"/>, for a setting that may contain a password.</summary>
+    public static string? RefusalWithPassword(string text)
+    {
+        try
+        {
+            return Parse(text).Host is null or "" ? NoHost : null;
+        }
+        catch (ArgumentException e)
+        {
+            // The rest of a password with a semicolon would be named as a key.
+            return MayHaveSecret().IsMatch(text) ? HiddenError : e.Message;
+        }
+    }
+
+    /// <summary>Returns a text that can be shown. It keeps only the server and the names.</summary>
+    public static string WithoutSecrets(string text)
+    {
+        if (!MayHaveSecret().IsMatch(text))
+        {
+            return text;
+        }
+
+        if (RefusalWithPassword(text) is not null)
+        {
+            return "***";
+        }
+
+        var settings = Parse(text);
+        return $"Host={settings.Host};Port={settings.Port};Database={settings.Database};"
+            + $"Username={settings.Username};Password=***";
     }
 
     /// <exception cref="ArgumentException">The text is neither form, or a key is wrong.</exception>
@@ -119,6 +156,9 @@ internal static partial class PostgresConnectionString
 
     [GeneratedRegex(@"[\s,;&](password|pwd|psw)\s*=", RegexOptions.IgnoreCase)]
     private static partial Regex PasswordInValue();
+
+    [GeneratedRegex(@"password|pwd|psw|://[^@]*:.*@", RegexOptions.IgnoreCase)]
+    private static partial Regex MayHaveSecret();
 
     /// <summary>Returns a URL without its scheme, or null for a connection string.</summary>
     private static string? UrlOf(string text) =>

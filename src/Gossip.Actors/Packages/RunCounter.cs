@@ -8,11 +8,16 @@ namespace Gossip.Actors.Packages;
 /// </summary>
 internal static class RunCounter
 {
-    /// <summary>Returns the number of a new run from 1, or 0 without a data directory.</summary>
+    /// <summary>Returns the number of a new run from 1, or 0 if none is kept.</summary>
     /// <param name="node">The node in whose data directory the last number is kept.</param>
     /// <param name="file">The name of the file with that number.</param>
     public static long Next(GossipNode node, string file)
     {
+        if (node.Seats is { } seats)
+        {
+            return seats.View.Own.Runs;
+        }
+
         if (node.Options.DataDirectory is not { } directory)
         {
             return 0;

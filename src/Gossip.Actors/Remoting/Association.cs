@@ -76,6 +76,9 @@ internal sealed class Association : AssociationHandle
     /// <inheritdoc cref="Greeting.KnownMembers"/>
     public IReadOnlyList<KeyValuePair<Did, long>>? KnownMembers { get; init; }
 
+    /// <inheritdoc cref="Greeting.Seat"/>
+    public SeatClaim? Seat { get; init; }
+
     /// <summary>Whether the peer opened the connection.</summary>
     public required bool IsAccepted { get; init; }
 

@@ -33,6 +33,9 @@ internal sealed record Greeting(AkkaAddress Address, bool IsMember)
     /// </summary>
     public IReadOnlyList<KeyValuePair<Did, long>>? KnownMembers { get; init; }
 
+    /// <summary>The seat that this node's database has confirmed for the peer.</summary>
+    public SeatClaim? Seat { get; init; }
+
     /// <exception cref="TransportException">The peer disconnected, or does not greet.</exception>
     public static Task<Greeting> ExchangeAsync(
         IConnection connection, LocalGreeting self, Membership members, CancellationToken stop) =>
@@ -113,6 +116,8 @@ internal sealed record Greeting(AkkaAddress Address, bool IsMember)
             TimeMs = (ulong)(self.Now() ?? 0),
             ListsMembers = self.KnownMembers is not null,
             ExplainsRefusal = self.Evidence is not null,
+            SeatNumber = (ulong)(self.Seat?.Number ?? 0),
+            SeatInstance = self.Seat?.Instance ?? 0,
         };
         if (!answers)
         {
@@ -139,8 +144,12 @@ internal sealed record Greeting(AkkaAddress Address, bool IsMember)
             };
         }
 
+        var seat = await ConfirmSeatAsync(connection, members, received, answers, stop)
+            .ConfigureAwait(false);
+
         // A connection to the node's own address must get far enough to be recognized as such.
-        var isMember = members.Includes(peer, own, connection.RemoteAddress, received.Proof.Span);
+        var isMember = seat is not null
+            || members.Includes(peer, own, connection.RemoteAddress, received.Proof.Span);
         var isKnown = isMember || isInvited == true;
         var isRefused = members.IsRequired && !isKnown && !peer.Did.Equals(own.Did);
         if (answers)
@@ -178,6 +187,7 @@ internal sealed record Greeting(AkkaAddress Address, bool IsMember)
         isMember &= !isForeign;
         return new(address.Remote, isMember)
         {
+            Seat = seat,
             KnownMembers = self.KnownMembers is { } known && received.ListsMembers
                 ? await ExchangeMembersAsync(connection, isMember, known, stop)
                     .ConfigureAwait(false)
@@ -195,6 +205,42 @@ internal sealed record Greeting(AkkaAddress Address, bool IsMember)
 
         PeerProblem ProblemOf(PeerProblemKind cause, string detail = "") =>
             new(peer.Did, address.Shown, cause, detail) { IsIncoming = isAccepted };
+    }
+
+    /// <summary>
+    /// Returns the peer's seat, or null if either side has none. A copy of the database has the
+    /// same keys and the same secret, so only the claim tells its instances from the real ones.
+    /// </summary>
+    private static async Task<SeatClaim?> ConfirmSeatAsync(
+        IConnection connection, Membership members, Wire.Proto.MembershipProof received,
+        bool answers, CancellationToken stop)
+    {
+        if (members.Seats is not { } seats)
+        {
+            return null;
+        }
+
+        SeatClaim? claim = received.SeatNumber == 0
+            ? null
+            : new((long)received.SeatNumber, received.SeatInstance);
+        var verdict = await seats.JudgeAsync(connection.Peer, claim, stop).ConfigureAwait(false);
+        if (verdict != SeatVerdict.Refused)
+        {
+            return claim;
+        }
+
+        if (answers)
+        {
+            var refusal = new Wire.Proto.MembershipProof { Refused = true };
+            await connection.SendAsync([refusal.ToByteArray()], stop).ConfigureAwait(false);
+        }
+
+        throw new TransportException(
+            $"{connection.RemoteAddress} does not hold its seat in this node's database. It has "
+            + "lost the seat, or it uses another database, such as a copy.")
+        {
+            IsStranger = true,
+        };
     }
 
     /// <summary>A stranger gets an empty list, and its own list is ignored.</summary>
@@ -286,6 +332,9 @@ internal sealed record LocalGreeting(Did Did, string ListenAddress, int Process)
 
     /// <summary>Null unless the node is part of a fleet.</summary>
     public IRefusalEvidence? Evidence { get; init; }
+
+    /// <summary>Null unless the node runs in a seat of a shared database.</summary>
+    public SeatClaim? Seat { get; init; }
 
     public long? Now() => Time?.GetUtcNow().ToUnixTimeMilliseconds();
 

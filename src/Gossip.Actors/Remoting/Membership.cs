@@ -28,18 +28,23 @@ internal sealed class Membership(IReadOnlyCollection<Did> keys, byte[]? secret, 
     /// <summary>Finds the peers that are accepted as guests; null without admit-invited.</summary>
     public Func<Did, bool>? IsInvited { get; set; }
 
+    /// <summary>Null unless this node has a seat in a shared database.</summary>
+    public ISeatAdmission? Seats { get; private init; }
+
     public bool HasSecret => secret is not null;
 
     /// <summary>Whether this node has just created the secret, so that no peer has it.</summary>
     public bool IsSecretNew { get; private init; }
 
     /// <exception cref="GossipException">member-secret: it cannot be used.</exception>
-    public static Membership Of(GossipOptions options)
+    public static Membership Of(
+        GossipOptions options, ISeatAdmission? seats = null, byte[]? sharedSecret = null)
     {
         var isNew = MemberSecret.CreateIfMissing(options.MemberSecretFile);
-        return new(
-            options.Members, MemberSecret.Read(options.MemberSecretFile), options.TrustsLoopback)
+        var secret = MemberSecret.Read(options.MemberSecretFile) ?? sharedSecret;
+        return new(options.Members, secret, options.TrustsLoopback)
         {
+            Seats = seats,
             IsRequired = options.MembersOnly,
             IsSecretNew = isNew,
         };

@@ -30,6 +30,7 @@ internal sealed class PeerConnections(
     private readonly Lock _gate = new();
     private long _last;
     private long _dropped;
+    private volatile string? _refusal;
 
     /// <summary>This node in Akka.Remote.</summary>
     public AkkaAddress Self => self.Address;
@@ -100,6 +101,11 @@ internal sealed class PeerConnections(
     public IEnumerable<AkkaAddress> Members => _associations.Values
         .Where(association => association is { IsOpen: true, IsMember: true })
         .Select(association => association.RemoteAddress);
+
+    /// <summary>The seats with which peers are connected now.</summary>
+    public IEnumerable<SeatClaim> Seats => _associations.Values
+        .Where(association => association.IsOpen).Select(association => association.Seat)
+        .OfType<SeatClaim>();
 
     /// <summary>The key of the member that is connected with this address; else null.</summary>
     public Did? MemberAt(AkkaAddress address) => _associations.Values.FirstOrDefault(
@@ -226,8 +232,23 @@ internal sealed class PeerConnections(
         Counts.Leave(association.Peer, association.IsAccepted);
     }
 
-    public Task CloseAsync() => Task.WhenAll(_associations.Values.Concat(_unclaimed.Values)
-        .Select(association => association.CloseAsync("this node is shutting down")));
+    public Task CloseAsync() => CloseAsync(_ => true, "this node is shutting down");
+
+    /// <summary>Closes the connections of the instances whose seats others have taken.</summary>
+    public Task CloseSupersededAsync(SeatList seats) => CloseAsync(
+        association => association.Seat is { } claim && seats.IsSuperseded(association.Peer, claim),
+        "another instance has taken the peer's seat");
+
+    /// <summary>Closes all connections, and makes no further ones.</summary>
+    public Task RefuseAllAsync(string reason)
+    {
+        _refusal = reason;
+        return CloseAsync(_ => true, reason);
+    }
+
+    private Task CloseAsync(Func<Association, bool> selects, string reason) => Task.WhenAll(
+        _associations.Values.Concat(_unclaimed.Values).Where(selects)
+            .Select(association => association.CloseAsync(reason)));
 
     private async Task<Association> OpenAsync(string address, CancellationToken stop) =>
         await GreetAsync(
@@ -260,6 +281,12 @@ internal sealed class PeerConnections(
                 throw new TransportException(refusal);
             }
 
+            if (_refusal is { } reason)
+            {
+                await Greeting.RefuseAsync(connection, reason, either.Token).ConfigureAwait(false);
+                throw new TransportException(reason);
+            }
+
             var own = self with { KnownMembers = KnownMembers?.Invoke(), Evidence = Evidence };
             var greeting = await Greeting
                 .ExchangeAsync(connection, own, members, readsFirst, isAccepted, either.Token)
@@ -272,6 +299,7 @@ internal sealed class PeerConnections(
                 Allowance = allowance,
                 IsAccepted = isAccepted,
                 KnownMembers = greeting.KnownMembers,
+                Seat = greeting.Seat,
             };
         }
         catch (Exception e)

@@ -32,7 +32,7 @@ internal static class ConfigurationLayers
     {
         var reader = new HoconReader(OpenResource);
         var root = reader.ReadText(ReferenceSource, Reference);
-        root.AssignAll(reader.ReadText(new($"gossip {role.Name}", false), role.Layer));
+        root.AssignAll(reader.ReadText(new(role.LayerName, false), role.Layer));
         var own = file is null ? null : ReadFile(reader, file);
 
         // What a file with syntax errors seems to set, or to lack, would mislead.

@@ -22,6 +22,9 @@ internal sealed record NodeRole(string Name, string Description, GossipOptions O
         }
     }
 
+    /// <summary>The origin that the settings of <see cref="Layer"/> show.</summary>
+    public string LayerName => $"gossip {Name}";
+
     private static readonly Settings Defaults = new(new(), "127.0.0.1:7780");
 
     private const string SeedAddress = "127.0.0.1:7700";
@@ -42,4 +45,7 @@ internal sealed record NodeRole(string Name, string Description, GossipOptions O
             Bootstrap = [SeedAddress],
         },
         "127.0.0.1:7781");
+
+    public static bool IsLayer(string origin) =>
+        origin == Seed.LayerName || origin == Member.LayerName;
 }

@@ -35,6 +35,13 @@ internal sealed class SettingsBinder(Action<HoconException> report)
         }
     }
 
+    /// <summary>A shared database has its own defaults, and makes a seed unnecessary.</summary>
+    private static bool IsReplacedBySeat(SettingKey key, HoconValue.Field field) =>
+        key.Path is "gossip.listen" or "gossip.bootstrap" or "gossip.cluster"
+            or "gossip.members-only"
+        && (field.Location.Source.Name == ReferenceFile
+            || NodeRole.IsLayer(field.Location.Source.Name));
+
     private void Apply(string path, HoconValue.Field field)
     {
         if (Schema.ByPath.TryGetValue(path, out var key))
@@ -73,6 +80,12 @@ internal sealed class SettingsBinder(Action<HoconException> report)
         if (field.Location.Source.Name == ReferenceFile && IsSetByPreset(key))
         {
             _set[key.Path] = _set[$"gossip.{OptionKeys.Preset.Name}"];
+            return;
+        }
+
+        if (Settings.Options.HasSeat && IsReplacedBySeat(key, field))
+        {
+            _set[key.Path] = _set[$"gossip.{OptionKeys.SharedDatabase.Name}"];
             return;
         }
 

@@ -9,10 +9,11 @@ internal static class LanDiscovery
 {
     /// <summary>
     /// Looks for them where the node can be dialled from other machines, and its network has a name
-    /// of its own: nodes that somebody just tries out do not find each other by accident.
+    /// of its own: nodes that somebody just tries out do not find each other by accident. Instances
+    /// with a shared database find each other there.
     /// </summary>
     public static GossipOptions Decide(GossipOptions options) =>
-        options.Discovery.Multicast == MulticastMode.Auto
+        options.Discovery.Multicast == MulticastMode.Auto && !options.HasSeat
             && options.Network != new GossipOptions().Network
             && options.Listen is { } listen && !IsLoopback(listen)
                 ? options with

@@ -35,9 +35,10 @@ internal static class NodeProcess
                 return code;
             }
 
-            terminal.Note(
-                "The Akka cluster removed this node while it was running, so the node is "
-                + "restarting.");
+            terminal.Note(settings.Options.HasSeat
+                ? "This node has lost its seat in the database, so it is restarting."
+                : "The Akka cluster removed this node while it was running, so the node is "
+                    + "restarting.");
             settings = settings with { Api = api };
         }
     }
@@ -107,10 +108,16 @@ internal static class NodeProcess
 
     /// <summary>
     /// Completes when the cluster has removed the running node: it must restart to join again.
-    /// Without a data directory it would lose everything then, so it goes on as it is.
+    /// Without a data directory it would lose everything then, so it goes on as it is. A node
+    /// that has lost its seat restarts to take another.
     /// </summary>
     private static Task RemovedAsync(GossipNode node, GossipOptions options)
     {
+        if (node.Seats is { } seats)
+        {
+            return seats.Lost;
+        }
+
         var removed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         if (options is { Cluster: true, DataDirectory: not null })
         {

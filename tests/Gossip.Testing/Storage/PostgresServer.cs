@@ -26,6 +26,9 @@ public sealed class PostgresServer : IAsyncLifetime
     /// <summary>Only benchmarks need it: tests end the server, and never its machine.</summary>
     public bool UsesFsync { get; init; }
 
+    /// <summary>The database that the server has from its start.</summary>
+    public string DefaultDatabase => ConnectionTo("postgres");
+
     public async Task InitializeAsync()
     {
         if (Programs is not null)

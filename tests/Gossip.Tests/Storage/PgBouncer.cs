@@ -17,7 +17,7 @@ internal sealed class PgBouncer : IDisposable
     public string Url =>
         $"postgres://gossip@{Uri.EscapeDataString(_folder)}:6432/pooled?connect_timeout=120";
 
-    public static async Task<PgBouncer> StartAsync(string database)
+    public static async Task<PgBouncer> StartAsync(string database, string mode = "session")
     {
         var server = new NpgsqlConnectionStringBuilder(database);
         var pooler = new PgBouncer();
@@ -28,7 +28,7 @@ internal sealed class PgBouncer : IDisposable
             [pgbouncer]
             unix_socket_dir = {pooler._folder}
             auth_type = any
-            pool_mode = session
+            pool_mode = {mode}
             """);
         if (!OperatingSystem.IsWindows())
         {

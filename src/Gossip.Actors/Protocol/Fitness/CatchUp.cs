@@ -75,9 +75,10 @@ internal sealed class CatchUp(TimeSpan timeout, TimeSpan quietSince)
     {
         var members = seen.Members;
         _unfinished.ExceptWith(members.Where(HasSentAll).Select(m => m.Did));
+        _unfinished.ExceptWith(seen.VacantSeats);
         AllowTimeForFirstRound(seen, now);
         var senders = members.Where(m => m.IsUnfetched && m.LacksSince is not null).ToList();
-        if (senders.Count > 0)
+        if (senders.Count > 0 || seen.AwaitsVacantSeat)
         {
             Stage = CatchUpStage.Receiving;
             AwaitEntries(senders, now);

@@ -10,6 +10,13 @@ internal sealed record TopicObservation
 
     public MemberSearch Search { get; init; }
 
+    /// <summary>Whether a vacant seat has the topic, and has not been read yet.</summary>
+    public bool AwaitsVacantSeat { get; init; }
+
+    /// <summary>The members whose seats are vacant, so that their entries are read from there.
+    /// </summary>
+    public ImmutableArray<Did> VacantSeats { get; init; } = [];
+
     public bool CannotStore { get; init; }
 
     public bool LacksPolicy { get; init; }

@@ -24,6 +24,9 @@ internal sealed class TopicAdministration(
     /// <summary>The offered topics whose join is being repeated.</summary>
     private readonly ConcurrentDictionary<TopicId, bool> _retried = new();
 
+    /// <summary>Runs before a new topic is stored, and can refuse it.</summary>
+    public Func<TopicName, CancellationToken, Task>? PrepareJoin { get; init; }
+
     /// <summary>Joins a topic; true when it is new here.</summary>
     /// <exception cref="GossipException">topics-too-many, store-…, stopped.</exception>
     public async Task<bool> JoinAsync(TopicRef topic, TopicCommit? first, CancellationToken stop)
@@ -296,6 +299,11 @@ internal sealed class TopicAdministration(
                 "topics-too-many",
                 $"'{topic.Name}' cannot be joined, because this node already replicates the "
                 + $"maximum of {WireLimits.TopicsMax} topics. Run a second node for more topics.");
+        }
+
+        if (PrepareJoin is { } prepare && !topics.Has(topic.Id))
+        {
+            await storage.DoAsync(_ => prepare(topic.Name, stop)).ConfigureAwait(false);
         }
 
         await storage.DoAsync(_ => conditions.StoreAsync(topic, first, origin, stop))

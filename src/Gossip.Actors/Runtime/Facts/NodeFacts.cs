@@ -26,6 +26,10 @@ internal sealed class NodeFacts
 
     public ContactRecord Contact { get; } = new();
 
+    /// <summary>The seats in the shared database; null if the node has a store of its own.
+    /// </summary>
+    public SeatView? Seats { get; set; }
+
     /// <summary>
     /// Addresses at which peers are connected: the cluster's members there are not given up.
     /// </summary>
@@ -76,6 +80,17 @@ internal sealed class NodeFacts
     }
 
     /// <summary>How far a topic has delivered each log.</summary>
+    /// <summary>Whether a key is that of a vacant seat, for which nobody waits.</summary>
+    public bool IsVacant(Did peer) => Seats?.IsVacant(peer) == true;
+
+    /// <summary>Lists the remembered members that may return, unlike vacant and deleted seats.
+    /// </summary>
+    public IEnumerable<Did> FindAwaitedMembers(NodeContext node) =>
+        from key in Members.Remembered
+        where key != node.Self.Did
+        where Seats?.List.Find(key) is null ? node.Options.HasSeatlessMembers : !IsVacant(key)
+        select key;
+
     public StatusView.Delivery? DeliveryOf(TopicId topic) => _deliveries.GetValueOrDefault(topic);
 
     /// <inheritdoc cref="TopicLogs"/>

@@ -57,6 +57,10 @@ internal sealed class ActionGates(
         return verdict;
     }
 
+    /// <inheritdoc cref="SeatView.MayHide"/>
+    public bool AwaitsSeats(TopicName topic) => facts.Seats is { } seats
+        && seats.MayHide(topic, facts.Contact.Read(node.Clock.Pauses), node.Now.Elapsed);
+
     public IEnumerable<NodeProblem> FindProblems()
     {
         var now = node.Now.Elapsed;
@@ -101,15 +105,15 @@ internal sealed class ActionGates(
         var source = CompanionTopics.SourceOf(topics.NameOf(topic)) ?? topic;
         var isPublic = topics.Has(source) && topics.NameOf(source).IsPublic;
         var writers = isPublic ? ReadAccess.Everyone : topics.WritersOf(topic);
-        var isReceiving = conditions.Check(topic).IsSyncing;
-        var contact = facts.Contact.Read(node.Clock.Pauses).Among(writers.Allow);
+        var isReceiving = conditions.Check(topic).IsSyncing || AwaitsSeats(topics.NameOf(topic));
+        var contact = facts.Contact.Read(node.Clock.Pauses)
+            .Among(member => writers.Allow(member) && !facts.IsVacant(member));
         var clock = node.Clock.Judge();
         var unnamed = connections.All
             .Where(link => link.ProbeAnswer is null && contact.Links.ContainsKey(link.Id));
         return new(clock, contact, facts.HoldingsOf(topic)?.Copies ?? [])
         {
-            RemembersMembers =
-                facts.Members.Remembered.Any(key => key != node.Self.Did && writers.Allow(key)),
+            RemembersMembers = facts.FindAwaitedMembers(node).Any(writers.Allow),
             Unnamed = [.. unnamed.Select(link => link.Peer)],
             IsRestored = rollbacks.IsRestored || rollbacks.IsRecovering,
             StoreFailedAt = clock.Reading.Elapsed - faults.MeasureSinceFailure(topic),

@@ -32,7 +32,7 @@ internal sealed class TopicObserver(
             .Where(peer => !options.HasMembers || options.Bootstrap.Contains(peer.Address))
             .Where(peer => peer.IsDialed).Select(peer => peer.Did).ToHashSet();
         var now = node.Now.UnixMilliseconds;
-        var byTrust = connections.All.ToLookup(link =>
+        var byTrust = connections.All.Where(link => !facts.IsVacant(link.Peer)).ToLookup(link =>
             facts.Members.Includes(link.Peer, now) || chosen.Contains(link.Peer.ToString()));
         var answered = ExpectedPeers.FindAnsweredAddresses(dialed, byTrust[true]);
         var silent = dialed.FindAll(peer => peer.IsDialed && !answered.Contains(peer.Address));
@@ -70,6 +70,8 @@ internal sealed class TopicObserver(
             Search = IsKeptFromGuests(name) && !peers.CanHaveOlderMembers ? new()
                 : isNew && peers.AwaitsMembers ? around.Search with { MayHaveMembers = true }
                 : around.Search,
+            AwaitsVacantSeat = facts.Seats?.HasUnread(name) == true,
+            VacantSeats = [.. facts.Seats?.Vacant.Select(seat => seat.Did) ?? []],
             CannotStore = store.Fault is not null || faults.Of(id) is not null,
             IsOwned = !name.IsPublic,
             Owner = policy?.Owner,

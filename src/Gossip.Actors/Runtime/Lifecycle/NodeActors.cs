@@ -13,6 +13,9 @@ internal sealed class NodeActors(ActorSystem system, ActorParts parts, Supervise
     /// </summary>
     public Task Ended => system.WhenTerminated;
 
+    /// <summary>False for a node that must delete nothing.</summary>
+    public bool HasRetention { get; init; } = true;
+
     /// <summary>Starts all state machines; fails with the reason if one cannot start.</summary>
     /// <param name="startTopics">Calls <see cref="StartTopicAsync"/> for each topic.</param>
     public async Task StartAsync(Func<Task> startTopics)
@@ -21,7 +24,11 @@ internal sealed class NodeActors(ActorSystem system, ActorParts parts, Supervise
         await StartAsync(new MachineId.Reputation()).ConfigureAwait(false);
         await StartAsync(new MachineId.VersionVectors()).ConfigureAwait(false);
         await StartAsync(new MachineId.AntiEntropy()).ConfigureAwait(false);
-        await StartAsync(new MachineId.Retention()).ConfigureAwait(false);
+        if (HasRetention)
+        {
+            await StartAsync(new MachineId.Retention()).ConfigureAwait(false);
+        }
+
         await StartAsync(new MachineId.Groups()).ConfigureAwait(false);
         if (parts.Node.Options.Discovery.Exchange)
         {

@@ -6,6 +6,7 @@ using Gossip.Actors.Storage;
 using Gossip.Actors.Threading;
 using Gossip.Actors.Transport;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Gossip.Actors.Runtime;
 
@@ -13,7 +14,7 @@ namespace Gossip.Actors.Runtime;
 /// Builds the parts of a running node, starts them and stops them. Only <see cref="GossipNode"/>
 /// uses this class; every part receives what it needs through its constructor.
 /// </summary>
-internal sealed class NodeCore : IAsyncDisposable
+internal sealed class NodeCore : IVacantSeatNode
 {
     private readonly GossipSetup _setup;
     private readonly NodeResources _resources;
@@ -102,7 +103,7 @@ internal sealed class NodeCore : IAsyncDisposable
             node, StoreAccess, Outputs.Calls, Outputs.Facts, Outputs.PeerHistory, Outputs.Status,
             _router, Topics, _system.Remove);
         PeerExpectations = new PeerExpectations(
-            node, PeerAdministration, Outputs.Facts.Members, Outputs.PeerHistory, _knownPeers,
+            node, PeerAdministration, Outputs.Facts, Outputs.PeerHistory, _knownPeers,
             setup.Parts.PeerSources.Any(), _connections.IsSecretNew);
         Conditions = new TopicConditions(
             node, Topics, Outputs.Facts, _router, CreateObserver(), new CatchUpMarks(Store),
@@ -127,7 +128,10 @@ internal sealed class NodeCore : IAsyncDisposable
         _forgotten = new ForgottenTopics(node, Topics, Outputs.Facts);
         TopicAdministration = new TopicAdministration(
             node, Jobs, StoreAccess, Topics, Conditions, Publisher, Signer, _forgotten,
-            StartTopicAsync);
+            StartTopicAsync)
+        {
+            PrepareJoin = _resources.Lease is { } lease ? lease.PrepareJoinAsync : null,
+        };
         KeyRotation = new KeyRotationProcess(
             node, _resources.PendingKey, Files, Topics, Publisher, Calls, effects.Reports,
             Outputs.Status);
@@ -150,7 +154,10 @@ internal sealed class NodeCore : IAsyncDisposable
         var actorParts = new TopicActorParts(
             node, StoreAccess, Outputs.Watermarks, Outputs.Facts, Outputs.ReaderWatch,
             Outputs.ReplayHolds, Outputs.Events, host, Messages, new StoredActorNames(node, Store),
-            new ActorPersistence(options, system, Files));
+            new ActorPersistence(options, system, Files)
+            {
+                Seat = options.HasSeat ? StoreAccess.Features.Database : null,
+            });
         TopicActors = new TopicActors(actorParts);
         Gates = new ActionGates(
             node, Topics, Outputs.Facts, Outputs.Faults, Conditions, Rollbacks, _connectionTable,
@@ -232,6 +239,7 @@ internal sealed class NodeCore : IAsyncDisposable
         _duplicates = new DuplicateTopics(
             node, StoreAccess, Topics, Outputs.Facts, TopicAdministration, Removal.Leaving, Latest,
             new MessageForwarder(node, StoreAccess, Outputs.Watermarks, withdrawalHost), HubTopics);
+        Seats = _resources.Lease is null ? null : CreateSeats(_resources.Lease);
 
         var parts = new ActorParts
         {
@@ -257,7 +265,7 @@ internal sealed class NodeCore : IAsyncDisposable
             BeforeTrim = TopicActors.SaveAsync,
             ActorPosition = TopicActors.LowestPositionIn,
         };
-        _nodeActors = new NodeActors(system, parts, Machines);
+        _nodeActors = new NodeActors(system, parts, Machines) { HasRetention = !IsVacantSeat };
     }
 
     public ActorSystem System => _system.System;
@@ -362,6 +370,14 @@ internal sealed class NodeCore : IAsyncDisposable
 
     public NodeStatusReader Status { get; }
 
+    /// <summary>Null unless the node runs in a seat of a shared database.</summary>
+    public SeatUpkeep? Seats { get; }
+
+    string IVacantSeatNode.Address => Self.ListenAddress;
+
+    /// <summary>Whether the node only lets another one read a vacant seat.</summary>
+    private bool IsVacantSeat => _setup.Parts.VacantSeat is not null;
+
     private bool IsStopping => StoreAccess.IsStopping || Publisher.IsStopping;
 
     /// <summary>A store that the application has passed in outlives the node.</summary>
@@ -437,8 +453,37 @@ internal sealed class NodeCore : IAsyncDisposable
         Actors = () => TopicActors.All,
     };
 
+    private SeatUpkeep CreateSeats(SeatLease lease)
+    {
+        var (node, facts) = (Context, Outputs.Facts);
+        var watch = new SeatWatch(node, lease, StoreAccess, facts, Topics, Latest, _connections);
+        var topics = new SeatTopics(
+            node, lease, watch, StoreAccess, facts, Topics, TopicAdministration, Removal.Leaving,
+            Latest);
+        var vacant = new VacantSeats(
+            node, lease, watch, Outputs, Topics, PeerAdministration, _connectionTable, Calls,
+            _router, Groups.Directory)
+        {
+            StartNode = StartVacantSeatAsync,
+        };
+        return new(node, watch, new(node, PeerAdministration, _connections), topics, vacant);
+    }
+
+    private async Task<IVacantSeatNode> StartVacantSeatAsync(
+        VacantSeatParts seat, CancellationToken stop)
+    {
+        var setup = await GossipSetup.PrepareAsync(
+            VacantSeatSetup.OptionsFor(Options, Self.Did),
+            VacantSeatSetup.PartsFor(seat, _setup.Parts), isOwn: true, _setup.Clock.Source, stop)
+            .ConfigureAwait(false);
+        var system = NodeSystem.Start(setup, NullLogger.Instance);
+        return await StartAsync(system, GossipSetup.Take(system), NullLogger.Instance, stop)
+            .ConfigureAwait(false);
+    }
+
     private async Task BeginAsync(CancellationToken stop)
     {
+        await (Seats?.BeginAsync(Jobs, stop) ?? Task.CompletedTask).ConfigureAwait(false);
         _resources.Report(_logger, Time);
         AccessLog.Report(_logger, Options, _connections.IsSecretNew);
         FleetSetupLog.ReportOptions(_logger, Options);
@@ -475,7 +520,8 @@ internal sealed class NodeCore : IAsyncDisposable
             .ToList().ForEach(Replayed.Add);
         await _connectionTable.Ages.StartAsync().ConfigureAwait(false);
         await _nodeActors.StartAsync(() => StartTopicsAsync(stop)).ConfigureAwait(false);
-        await Latest.BeginAsync(stop).ConfigureAwait(false);
+        await (IsVacantSeat ? Task.CompletedTask : Latest.BeginAsync(stop)).ConfigureAwait(false);
+        await (Seats?.JoinTopicsAsync(Jobs, stop) ?? Task.CompletedTask).ConfigureAwait(false);
 
         _peerHistory.Start(Jobs);
         Withdrawals.Start();
@@ -498,6 +544,7 @@ internal sealed class NodeCore : IAsyncDisposable
         PeerAdministration.FindPeers(_setup.Parts.PeerSources.Concat(names), Jobs);
         WatchProblems();
         Supervisor.Tell(new NodeSupervisor.NodeStarted());
+        await (Seats?.ConnectAsync(Jobs, stop) ?? Task.CompletedTask).ConfigureAwait(false);
         LogStart();
     }
 
@@ -525,6 +572,7 @@ internal sealed class NodeCore : IAsyncDisposable
         Problems.AddSource(_forgotten.FindProblems);
         Problems.AddSource(_duplicates.FindProblems);
         Problems.AddSource(_sharedKeys.FindProblems);
+        Problems.AddSource(() => Seats?.FindProblems() ?? []);
         foreach (var reserve in DescriptorReserve.All)
         {
             Problems.AddSource(new DescriptorShortage(reserve, Context.Time).FindProblems);
@@ -555,6 +603,7 @@ internal sealed class NodeCore : IAsyncDisposable
     {
         await _duplicates.RenameStoredAsync(stop).ConfigureAwait(false);
         var remembered = await Store.TopicsAsync(stop).ConfigureAwait(false);
+        remembered = remembered.RemoveAll(topic => IsVacantSeat && topic.Name.IsInMemory);
         Rollbacks.AddStored(PeerExpectations.IsStandalone ? [] : remembered);
         await _keyRecovery.BeginAsync(_resources.HasNewKey, remembered.IsEmpty, Context.Stopping)
             .ConfigureAwait(false);
@@ -631,6 +680,8 @@ internal sealed class NodeCore : IAsyncDisposable
         await EndAsync(_system.DisposeAsync().AsTask()).ConfigureAwait(false);
         await _knownPeers.Saved.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await _peerHistory.Ended.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await (Seats?.ReadingEnded ?? Task.CompletedTask).WaitOrAbandonAsync(deadline.Token)
+            .ConfigureAwait(false);
         Files.CheckAll();
         TopicActors.Dispose();
         await _setup.DisposeAsync().ConfigureAwait(false);
@@ -672,7 +723,7 @@ internal sealed class NodeCore : IAsyncDisposable
 
     private async Task HandOverAsync(CancellationToken deadline)
     {
-        if (PeerExpectations.NeedsHandover)
+        if (PeerExpectations.NeedsHandover && !IsVacantSeat)
         {
             var handover = _handover.RunAsync(LosesDataAtExit, deadline).IgnoreFailureAsync();
             await Task.WhenAny(handover, _nodeActors.Ended).ConfigureAwait(false);

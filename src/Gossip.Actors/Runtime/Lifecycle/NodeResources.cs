@@ -57,6 +57,9 @@ internal sealed class NodeResources : IAsyncDisposable
 
     public IEntryStore Store { get; }
 
+    /// <summary>Null unless the key and the store are a seat in a shared database.</summary>
+    public SeatLease? Lease { get; private init; }
+
     /// <summary>The files that must stay in place while the node runs.</summary>
     public FileWatch Files { get; }
 
@@ -85,6 +88,12 @@ internal sealed class NodeResources : IAsyncDisposable
         }
 
         var directory = options.DataDirectory is { } path ? DataDirectory.Open(path) : null;
+        if (options.HasSeat)
+        {
+            return await PrepareSeatAsync(options, parts, directory, isOwn, time, stop)
+                .ConfigureAwait(false);
+        }
+
         var hasNewKey = parts.Signer is null
             && (directory is null || !File.Exists(Path.Combine(directory.Path, KeyFile.Name)));
         var hasLostKey = hasNewKey && directory is not null
@@ -205,7 +214,64 @@ internal sealed class NodeResources : IAsyncDisposable
             await Store.DisposeAsync().ConfigureAwait(false);
         }
 
+        await (Lease?.DisposeAsync() ?? default).ConfigureAwait(false);
         _directory?.Dispose();
+    }
+
+    private static async Task<NodeResources> PrepareSeatAsync(
+        GossipOptions options, GossipDependencies parts, DataDirectory? directory, bool isOwn,
+        TimeProvider time, CancellationToken stop)
+    {
+        SeatLease? lease = null;
+        SqlStore? store = null;
+        try
+        {
+            lease = await SeatSetup
+                .TakeAsync(options, parts, PassphraseOf(options, parts), time, stop)
+                .ConfigureAwait(false);
+            store = await lease.Registry.OpenStoreAsync(lease.Own, SeatUse.Run, stop)
+                .ConfigureAwait(false);
+            var transport = parts.CreateTransport(options, lease.Signer, TimesOf(options), time);
+            var listener = options.Listen is not { } address ? null
+                : options.MayChangePort
+                    ? await ListenOnAnyPortAsync(transport, address, time, stop)
+                        .ConfigureAwait(false)
+                : await ListenAsync(transport, address, null, isOwn, time, stop)
+                    .ConfigureAwait(false);
+            return new(directory, lease.Signer, null, store, true, transport, listener)
+            {
+                Lease = lease,
+                HasNewKey = lease.IsNew,
+            };
+        }
+        catch (Exception e)
+        {
+            await (store?.DisposeAsync() ?? default).ConfigureAwait(false);
+            await (lease?.DisposeAsync() ?? default).ConfigureAwait(false);
+            directory?.Dispose();
+            if (e is StoreException)
+            {
+                throw CallErrors.Of(e);
+            }
+
+            throw;
+        }
+    }
+
+    /// <summary>Prefers the port of an address, which a firewall rule can name.</summary>
+    private static async Task<IListener> ListenOnAnyPortAsync(
+        ITransport transport, string address, TimeProvider time, CancellationToken stop)
+    {
+        try
+        {
+            return await transport.ListenAsync(address, stop).ConfigureAwait(false);
+        }
+        catch (TransportException)
+        {
+            var any = $"{Address.Parse(address) with { Port = 0 }}";
+            return await ListenAsync(transport, any, null, isOwn: true, time, stop)
+                .ConfigureAwait(false);
+        }
     }
 
     private static async Task<IEntryStore> OpenStoreAsync(

@@ -115,6 +115,13 @@ internal sealed class PeerAdministration(
         removeMember(peer);
     }
 
+    /// <summary>Stops expecting a peer that has ended, until it connects again.</summary>
+    public void Forget(Did peer)
+    {
+        peerHistory.MarkRemoved(peer);
+        router.Tell(new Signal.RemovalAsked($"{peer}"));
+    }
+
     public Task<PeerReputation> PardonAsync(Did did, CancellationToken stop) => DoAsync(
         did, new Signal.Pardoned(did),
         store => store.RemoveExclusionAsync(did, DenylistKind.Ban, stop), stop);

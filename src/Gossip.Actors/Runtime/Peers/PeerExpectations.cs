@@ -5,7 +5,7 @@ namespace Gossip.Actors.Runtime;
 /// PeerExpectationsTests has a table of the answers in each situation.
 /// </summary>
 internal sealed class PeerExpectations(
-    NodeContext node, PeerAdministration peers, MemberHistory members, PeerHistory history,
+    NodeContext node, PeerAdministration peers, NodeFacts facts, PeerHistory history,
     KnownPeersFile knownPeers, bool hasPeerSources, bool isSecretNew) : IPeerExpectations
 {
     private readonly GossipOptions _options = node.Options;
@@ -29,13 +29,14 @@ internal sealed class PeerExpectations(
         _options.Discovery.Multicast == MulticastMode.On || hasPeerSources;
 
     public bool KnowsOrSeeksPeers =>
-        HasBootstrap || DiscoversPeers || peers.Discovered.Any() || peers.HasPeers;
+        HasBootstrap || DiscoversPeers || HasOccupiedSeats
+        || (_options.HasSeatlessMembers && (peers.Discovered.Any() || peers.HasPeers));
 
     /// <summary>
     /// Whether the node offers its entries to peers at shutdown. One that never had or sought a
     /// peer, as in a test, is meant to hold the only copy.
     /// </summary>
-    public bool NeedsHandover => KnowsOrSeeksPeers || members.All.Length > 0;
+    public bool NeedsHandover => KnowsOrSeeksPeers || facts.Members.All.Length > 0;
 
     /// <summary>
     /// Whether the node accepts no connections, has no way to find a peer, and remembers none from
@@ -52,21 +53,27 @@ internal sealed class PeerExpectations(
 
     /// <summary>Whether a hub or a member is likely to connect and confirm the clock.</summary>
     public bool ExpectsClockWitness => _options.IsSite
-        || (CanHaveMembers && (HasBootstrap || DiscoversPeers))
-        || members.Remembered.Any(key => key != node.Self.Did);
+        || (CanHaveMembers && (HasBootstrap || DiscoversPeers || HasOccupiedSeats))
+        || facts.FindAwaitedMembers(node).Any();
+
+    private bool HasOccupiedSeats => facts.Seats?.Occupied.Any() == true;
 
     // The file of known peers also has the address of this node.
-    private bool SeeksOrRemembersPeers =>
-        NeedsHandover || knownPeers.Load().Any(peer => peer.Did != node.Self.Did);
+    private bool SeeksOrRemembersPeers => _options.HasSeat
+        || NeedsHandover || knownPeers.Load().Any(peer => peer.Did != node.Self.Did);
 
     /// <summary>
     /// Whether a peer may connect soon. At its first start, a node that listens may replace another
     /// one, whose peers it does not know until they dial it.
     /// </summary>
     public bool MayConnect(bool isFirstStart) =>
-        node.Self.ListenAddress.Length == 0 ? !peers.Peers.IsEmpty : isFirstStart || ExpectsPeers;
+        !_options.HasSeatlessMembers ? HasOccupiedSeats
+        : node.Self.ListenAddress.Length == 0 ? !peers.Peers.IsEmpty
+        : isFirstStart || ExpectsPeers;
 
     // A first start with a prepared identity looks like a replaced store, and must not be slow.
     public bool ExpectsOwnEntries(bool isRestored, bool isInDoubt) =>
-        isRestored ? HasBootstrap || _options.Listen is not null : HasBootstrap && isInDoubt;
+        !_options.HasSeatlessMembers ? HasOccupiedSeats && (isRestored || isInDoubt)
+        : isRestored ? HasBootstrap || _options.Listen is not null
+        : HasBootstrap && isInDoubt;
 }

@@ -185,7 +185,9 @@ internal sealed class NodeReports(NodeContext node, NodeOutputs outputs, Carried
 
     private void CompareClocks(StatusView.Peers peers)
     {
-        var witnesses = ClockJudge.WitnessesAmong(peers.Connected, node.Self.Did, node.Options);
+        // The node of a vacant seat runs in this process, and so has the same clock.
+        var others = peers.Connected.RemoveAll(peer => outputs.Facts.IsVacant(peer.Did));
+        var witnesses = ClockJudge.WitnessesAmong(others, node.Self.Did, node.Options);
         node.Clock.SetWitnesses(witnesses);
 
         // The members were recorded when they connected, by a time that may now prove wrong.

@@ -34,6 +34,9 @@ internal sealed class ActorPersistence(GossipOptions options, ActorSystem system
     private string[] _watched = [];
     private bool _isReady;
 
+    /// <summary>The store of the node's seat, if it has one.</summary>
+    public SqlStore? Seat { get; init; }
+
     /// <summary>Whether the plugins have answered once, and so have finished starting.</summary>
     public bool HasStarted { get; set; }
 
@@ -131,6 +134,11 @@ internal sealed class ActorPersistence(GossipOptions options, ActorSystem system
 
     private Config Configure()
     {
+        if (Seat is not null)
+        {
+            return SeatPersistence.AddTo(system, Seat.Writer);
+        }
+
         if (Postgres is { } postgres)
         {
             return Sql("PostgreSQL.15", postgres, _tables!.Schema, writers: 3);

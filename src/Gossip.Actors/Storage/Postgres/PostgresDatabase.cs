@@ -6,7 +6,7 @@ namespace Gossip.Actors.Storage;
 
 /// <summary>A database of PostgreSQL, and what its errors mean for the person who runs the node.
 /// </summary>
-internal sealed class PostgresDatabase(string connectionString) : ISqlDatabase
+internal class PostgresDatabase(string connectionString) : ISqlDatabase
 {
     private const string Unusable = "cannot be used. Check its server and the connection string";
 
@@ -18,6 +18,33 @@ internal sealed class PostgresDatabase(string connectionString) : ISqlDatabase
     public string Name =>
         $"{_settings.Host}:{_settings.Port}/{_settings.Database ?? _settings.Username}";
 
+    public virtual int ReadersMax => ISqlDatabase.DefaultReadersMax;
+
+    /// <summary>Keeps other nodes from writing. The lock's key is "Goss".</summary>
+    public virtual string WriterLock => "SELECT pg_advisory_lock(1198486387);";
+
+    /// <summary>Poolers refuse or ignore a search path that is sent as a start-up parameter.
+    /// </summary>
+    protected virtual string SessionSetup => $"SET search_path TO {Schema}";
+
+    /// <summary>Adapts a statement of the store to the names that its tables have here.</summary>
+    public virtual string Translate(string sql) => sql;
+
+    /// <summary>
+    /// Returns a statement with which each transaction of a new writer's connection begins, and
+    /// which fails if the node may no longer write. Null if the lock suffices.
+    /// </summary>
+    public virtual string? CreateWriteCheck(NpgsqlConnection connection) => null;
+
+    public void ThrowUnlessUtf8(SqlSession session)
+    {
+        if (session.Scalar("SHOW server_encoding") is not ("UTF8" or "SQL_ASCII"))
+        {
+            throw new StoreException(
+                StoreFault.Io, $"Create the database '{Name}' with ENCODING UTF8.");
+        }
+    }
+
     /// <summary>The writer's session does this by itself, before its next statement.</summary>
     public bool TryRecover(SqlSession writer) => true;
 
@@ -28,9 +55,8 @@ internal sealed class PostgresDatabase(string connectionString) : ISqlDatabase
         var connection = Open();
         try
         {
-            // Poolers refuse or ignore a search path that is sent as a start-up parameter.
-            using var standby = new NpgsqlCommand(
-                $"SET search_path TO {Schema}; SELECT pg_is_in_recovery()", connection);
+            using var standby =
+                new NpgsqlCommand($"{SessionSetup}; SELECT pg_is_in_recovery()", connection);
             if (standby.ExecuteScalar() is true)
             {
                 // It would grant the lock, and answer reads with the past.
@@ -58,7 +84,7 @@ internal sealed class PostgresDatabase(string connectionString) : ISqlDatabase
     public bool IsKnownRollback(Exception e) =>
         e is PostgresException { InvariantSeverity: "ERROR" };
 
-    public Exception Map(Exception e) => e switch
+    public virtual Exception Map(Exception e) => e switch
     {
         PostgresException { SqlState: PostgresErrorCodes.UniqueViolation } =>
             new InvariantException($"An entry or a position is stored twice ({e.Message})."),
@@ -90,6 +116,16 @@ internal sealed class PostgresDatabase(string connectionString) : ISqlDatabase
         _ => e,
     };
 
+    /// <summary>Returns the process of the server that runs a connection's next statement.
+    /// </summary>
+    protected static int BackendOf(NpgsqlConnection connection)
+    {
+        using var command = new NpgsqlCommand("SELECT pg_backend_pid()", connection);
+        return (int)command.ExecuteScalar()!;
+    }
+
+    protected virtual NpgsqlConnection CreateConnection(string settings) => new(settings);
+
     /// <summary>Sessions keep their connections: a pool would keep the writer's lock.</summary>
     private static NpgsqlConnectionStringBuilder Unpooled(string connectionString)
     {
@@ -108,12 +144,12 @@ internal sealed class PostgresDatabase(string connectionString) : ISqlDatabase
     }
 
     /// <summary>What fails here is a setting or the network, and never damaged data.</summary>
-    private NpgsqlConnection Open()
+    protected NpgsqlConnection Open()
     {
         NpgsqlConnection? connection = null;
         try
         {
-            connection = new(_settings.ConnectionString);
+            connection = CreateConnection(_settings.ConnectionString);
             connection.Open();
             return connection;
         }
@@ -135,6 +171,6 @@ internal sealed class PostgresDatabase(string connectionString) : ISqlDatabase
         }
     }
 
-    private StoreException Explain(StoreFault fault, string advice, Exception e) =>
+    protected StoreException Explain(StoreFault fault, string advice, Exception e) =>
         new(fault, $"The database '{Name}' {advice} ({e.Message.Split('\n')[0]}).", inner: e);
 }

@@ -10,6 +10,7 @@ internal static partial class PostgresLog
     {
         ReportTls(logger, "database", options.Database);
         ReportTls(logger, "actor-database", options.ActorDatabase);
+        ReportTls(logger, "shared-database", options.SharedDatabase);
     }
 
     [LoggerMessage(580, LogLevel.Warning, "{notice}")]

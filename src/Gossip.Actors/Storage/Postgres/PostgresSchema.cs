@@ -174,6 +174,9 @@ internal static class PostgresSchema
         ImpliedSlots, EntryAges,
     ];
 
+    /// <summary>The version that this release writes.</summary>
+    public static int Version => Migrations.Length;
+
     /// <summary>Moves and migrates in one transaction, under the writer's lock.</summary>
     /// <returns>The notice is what the operator should know about the place of the tables.
     /// </returns>
@@ -186,16 +189,21 @@ internal static class PostgresSchema
         {
             (database.Schema, notice) = PostgresPlacement.Settle(session, database.Name, epoch);
             version = VersionIn(session, database.Schema, database.Name);
-            if (version == 0)
-            {
-                session.Execute(
-                    "CREATE TABLE IF NOT EXISTS meta(key text PRIMARY KEY, value text)");
-            }
-
-            Array.ForEach(Migrations[version..], session.Execute);
-            session.SetMeta("schema", $"{Migrations.Length}");
+            Upgrade(session, version);
         });
         return (new(version, Migrations.Length), notice);
+    }
+
+    /// <summary>Runs the migrations after a version. Call it in a transaction.</summary>
+    public static void Upgrade(SqlSession session, int version)
+    {
+        if (version == 0)
+        {
+            session.Execute("CREATE TABLE IF NOT EXISTS meta(key text PRIMARY KEY, value text)");
+        }
+
+        Array.ForEach(Migrations[version..], session.Execute);
+        session.SetMeta("schema", $"{Migrations.Length}");
     }
 
     /// <summary>Reads the version of the store in a schema; 0 if there is none.</summary>

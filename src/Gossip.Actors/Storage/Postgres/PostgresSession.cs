@@ -24,10 +24,15 @@ internal class PostgresSession(PostgresDatabase database) : SqlSession
         Open,
     }
 
+    protected PostgresDatabase Database => database;
+
+    /// <inheritdoc cref="PostgresDatabase.CreateWriteCheck"/>
+    protected string? WriteCheck { get; set; }
+
     public override void Execute(string sql)
     {
         Flush();
-        using var command = new NpgsqlCommand(sql, Connection);
+        using var command = new NpgsqlCommand(database.Translate(sql), Connection);
         command.ExecuteNonQuery();
         OnExecuted();
     }
@@ -197,9 +202,16 @@ internal class PostgresSession(PostgresDatabase database) : SqlSession
         var batch = new NpgsqlBatch(Connection);
         foreach (var (sql, values) in _waiting)
         {
-            var command = new NpgsqlBatchCommand(sql.Replace('?', '$'));
+            var command = new NpgsqlBatchCommand(database.Translate(sql).Replace('?', '$'));
             Array.ForEach(values, value => command.Parameters.Add(ParameterOf(value)));
             batch.BatchCommands.Add(command);
+        }
+
+        // A batch without BEGIN is a transaction too.
+        if (WriteCheck is not null && _transaction != Transaction.Open)
+        {
+            var index = _transaction == Transaction.Waiting ? 1 : 0;
+            batch.BatchCommands.Insert(index, new NpgsqlBatchCommand(WriteCheck));
         }
 
         return batch;

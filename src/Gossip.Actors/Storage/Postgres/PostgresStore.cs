@@ -51,9 +51,7 @@ public sealed class PostgresStore : SqlStore
         Task.Run(() => Open(new(connectionString), dataDirectory, hasRunBefore, time), stop);
 
     private protected override Task ConfirmCommitsAsync(CancellationToken stop) =>
-        _writing.IsUnconfirmed
-            ? Writer.DoAsync((_, _) => _writing.Confirm(), stop)
-            : Task.CompletedTask;
+        _writing.ConfirmAsync(Writer, stop);
 
     private protected override Task CloseAsync() => Writer.CloseAsync(session =>
     {
@@ -72,12 +70,7 @@ public sealed class PostgresStore : SqlStore
         };
         try
         {
-            if (session.Scalar("SHOW server_encoding") is not ("UTF8" or "SQL_ASCII"))
-            {
-                throw new StoreException(
-                    StoreFault.Io, $"Create the database '{database.Name}' with ENCODING UTF8.");
-            }
-
+            database.ThrowUnlessUtf8(session);
             var (upgrade, notice) = PostgresSchema.Migrate(session, database, epochs?.Fingerprint);
             var loss = FindLoss(session, epochs, hasRunBefore);
             var reason = loss ?? FindDoubt(session, epochs);

@@ -16,16 +16,16 @@ namespace Gossip.Actors.Storage;
 internal sealed class PostgresWriterSession(PostgresDatabase database) : PostgresSession(database)
 {
     /// <summary>
-    /// The lock's key is "Goss". The wait is for the server to notice a node that was just killed;
-    /// the keep-alives free the lock within 20 s when a node's machine vanishes.
+    /// The wait for a lock lets the server notice a node that was just killed. The keep-alives free
+    /// the lock within 20 s when a node's machine vanishes.
     /// </summary>
-    private const string Lock = $"""
+    public const string Setup = $"""
         {PostgresStandbyWait.EnableWarning};
         SET tcp_keepalives_idle = 10; SET tcp_keepalives_interval = 3; SET tcp_keepalives_count = 3;
         SET tcp_user_timeout = 20000;
         SELECT set_config('synchronous_commit', 'on', false)
             WHERE current_setting('synchronous_commit') = 'off';
-        SET lock_timeout = '3s'; SELECT pg_advisory_lock(1198486387);
+        SET lock_timeout = '3s';
         """;
 
     /// <summary>A transaction waits for standbys only if it has changed a row.</summary>
@@ -37,9 +37,9 @@ internal sealed class PostgresWriterSession(PostgresDatabase database) : Postgre
     /// </summary>
     private static readonly TimeSpan TestPause = TimeSpan.FromSeconds(1);
 
-    private readonly string _name = database.Name;
     private PostgresStandbyWait _standbyWait = new();
     private volatile bool _isUnconfirmed;
+    private volatile bool _hasLostCommits;
     private (long Time, string Reason)? _failedTest;
 
     /// <summary>The last mark that is known to be durable; null before the first.</summary>
@@ -54,8 +54,15 @@ internal sealed class PostgresWriterSession(PostgresDatabase database) : Postgre
     /// <summary>Whether the database may show a commit that is not durable. Thread-safe.</summary>
     public bool IsUnconfirmed => _isUnconfirmed;
 
+    /// <summary>Whether a reconnect has not found the last commit. Thread-safe.</summary>
+    public bool HasLostCommits => _hasLostCommits;
+
     /// <summary>Returns when everything that the database shows is durable.</summary>
     public void Confirm() => Run("SELECT 1");
+
+    /// <summary>Has the store's writer run <see cref="Confirm"/> if that is needed.</summary>
+    public Task ConfirmAsync(SqlWriter writer, CancellationToken stop) =>
+        IsUnconfirmed ? writer.DoAsync((_, _) => Confirm(), stop) : Task.CompletedTask;
 
     public override void Commit()
     {
@@ -92,7 +99,7 @@ internal sealed class PostgresWriterSession(PostgresDatabase database) : Postgre
             throw new StoreException(StoreFault.Io, reason);
         }
 
-        using var command = new NpgsqlCommand(TestWrite, connection);
+        using var command = new NpgsqlCommand(Database.Translate(TestWrite), connection);
         command.ExecuteNonQuery();
         try
         {
@@ -118,24 +125,33 @@ internal sealed class PostgresWriterSession(PostgresDatabase database) : Postgre
     {
         _standbyWait = new();
         connection.Notice += _standbyWait.OnNotice;
-        using var command = new NpgsqlCommand(Lock, connection);
+        using var command = new NpgsqlCommand($"{Setup} {Database.WriterLock}", connection);
         command.ExecuteNonQuery();
+        WriteCheck = Database.CreateWriteCheck(connection);
         if (_committed is null)
         {
             return;
         }
 
+        // A node that has been replaced must not report its successor's commits as a rollback.
+        if (WriteCheck is not null)
+        {
+            command.CommandText = WriteCheck;
+            command.ExecuteNonQuery();
+        }
+
         // The previous connection may have ended while a statement waited for a standby.
         _isUnconfirmed = true;
-        command.CommandText = "SELECT value FROM meta WHERE key = 'commit'";
+        command.CommandText = Database.Translate("SELECT value FROM meta WHERE key = 'commit'");
         var found = (string?)command.ExecuteScalar();
         var isComplete = found == _committed || found == _tried;
-        command.CommandText = PostgresRunMark.Query;
+        _hasLostCommits |= !isComplete;
+        command.CommandText = Database.Translate(PostgresRunMark.Query);
         RunMark?.KeepOnlyFor(isComplete ? command.ExecuteScalar() : null);
         _committed = isComplete ? found : throw new StoreException(
             StoreFault.Io,
-            $"'{_name}' has changed unexpectedly. It lost commits, as in a failover or a restore, "
-            + "or another node used it. Restart the node, and it fetches the entries from its "
-            + "peers.");
+            $"'{Database.Name}' has changed unexpectedly. It lost commits, as in a failover or a "
+            + "restore, or another node used it. Restart the node, and it fetches the entries from "
+            + "its peers.");
     }
 }

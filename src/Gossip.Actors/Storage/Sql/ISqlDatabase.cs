@@ -3,8 +3,14 @@ namespace Gossip.Actors.Storage;
 /// <summary>What differs between the databases under a <see cref="SqlStore"/>.</summary>
 internal interface ISqlDatabase
 {
+    /// <summary>More connections that read would only compete for the same disk and cores.
+    /// </summary>
+    const int DefaultReadersMax = 4;
+
     /// <summary>Where it is, for people.</summary>
     string Name { get; }
+
+    int ReadersMax => DefaultReadersMax;
 
     /// <summary>
     /// After a commit of unknown outcome, makes sure that all that can be read is durable. False

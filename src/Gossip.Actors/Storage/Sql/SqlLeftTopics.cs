@@ -11,7 +11,8 @@ namespace Gossip.Actors.Storage;
 /// </summary>
 internal static class SqlLeftTopics
 {
-    private const string Prefix = "left:";
+    public const string Prefix = "left:";
+
     private const string Deleting = "deleting";
     private const string Deleted = "deleted";
 

@@ -11,10 +11,7 @@ namespace Gossip.Actors.Storage;
 internal sealed class SqlReaders(
     ISqlDatabase database, SqlWriter writer, Action<StoreException> onDamaged) : IAsyncDisposable
 {
-    /// <summary>Most connections: more would only compete for the same disk and cores.</summary>
-    private const int ConnectionsMax = 4;
-
-    private readonly SemaphoreSlim _room = new(ConnectionsMax);
+    private readonly SemaphoreSlim _room = new(database.ReadersMax);
     private readonly ConcurrentBag<SqlSession> _idle = [];
     private volatile bool _isClosed;
 
@@ -22,7 +19,7 @@ internal sealed class SqlReaders(
     public async ValueTask DisposeAsync()
     {
         _isClosed = true;
-        for (var i = 0; i < ConnectionsMax; i++)
+        for (var i = 0; i < database.ReadersMax; i++)
         {
             await _room.WaitAsync().ConfigureAwait(false);
         }
@@ -33,7 +30,7 @@ internal sealed class SqlReaders(
         }
 
         // Reads that still wait find the store closed.
-        _room.Release(ConnectionsMax);
+        _room.Release(database.ReadersMax);
     }
 
     /// <summary>Reads tables that contain every commit, so the tail is merged first.</summary>

@@ -60,6 +60,10 @@ public abstract class SqlStore
 
     internal SchemaUpgrade Upgrade { get; init; }
 
+    /// <summary>Whether the open store was rolled back, so that it refuses all further writes.
+    /// </summary>
+    internal virtual bool HasLostCommits => false;
+
     StoreFeatures StoreFeatures.ISource.Features => _features;
 
     internal SqlWriter Writer { get; }

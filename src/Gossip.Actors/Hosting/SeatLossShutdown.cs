@@ -1,0 +1,30 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+
+namespace Gossip.Actors.Hosting;
+
+/// <summary>
+/// Stops an application whose node has lost its seat. Only a restart helps, and a liveness probe
+/// that runs no health checks notices nothing else.
+/// </summary>
+internal static class SeatLossShutdown
+{
+    public static void AddTo(GossipNode node, IServiceProvider services)
+    {
+        if (node.Seats is { } seats && services.GetService<IHostApplicationLifetime>() is { } host)
+        {
+            _ = StopAfterAsync(seats.Lost, node, host);
+        }
+    }
+
+    private static async Task StopAfterAsync(
+        Task loss, GossipNode node, IHostApplicationLifetime host)
+    {
+        await loss.ConfigureAwait(false);
+
+        // Reading the problems logs the reason, before the stop silences them.
+        node.Problems.Read();
+        Environment.ExitCode = 1;
+        host.StopApplication();
+    }
+}

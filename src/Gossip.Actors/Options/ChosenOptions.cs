@@ -1,0 +1,12 @@
+namespace Gossip.Actors;
+
+/// <summary>
+/// Records which options were set, among those whose default differs with a shared database. It is
+/// equal to every other, because options that have the same values are the same.
+/// </summary>
+internal readonly record struct ChosenOptions(bool Listen, bool Cluster, bool MembersOnly)
+{
+    public bool Equals(ChosenOptions other) => true;
+
+    public override int GetHashCode() => 0;
+}

@@ -1,0 +1,42 @@
+using System.Text;
+
+namespace Gossip.Actors;
+
+/// <summary>Finds the settings that cannot be used with a shared database.</summary>
+internal static class SeatSettings
+{
+    /// <summary>Long enough for the name of any assembly that a file system can store.</summary>
+    public const int ApplicationNameBytesMax = 255;
+
+    public static IEnumerable<string> RefusalsOf(GossipOptions options)
+    {
+        if (options.ApplicationName is { } name
+            && Encoding.UTF8.GetByteCount(name) is < 1 or > ApplicationNameBytesMax)
+        {
+            yield return $"application-name: must have 1 to {ApplicationNameBytesMax} bytes";
+        }
+
+        if (options.SharedDatabase is not { } database)
+        {
+            yield break;
+        }
+
+        if (PostgresConnectionString.RefusalWithPassword(database) is { } reason)
+        {
+            yield return $"shared-database: {reason}";
+        }
+
+        if (options.Database is not null || options.ActorDatabase is not null)
+        {
+            yield return "shared-database: cannot be combined with database or actor-database, "
+                + "because a seat contains everything that its node stores";
+        }
+
+        if (options.Preset != GossipPreset.None || options.AdmitInvited
+            || options.JoinOffersFrom.Count > 0)
+        {
+            yield return "shared-database: cannot be used by a hub or a site, because their owned "
+                + "topics depend on the key of one node";
+        }
+    }
+}

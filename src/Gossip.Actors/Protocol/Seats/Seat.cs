@@ -1,0 +1,64 @@
+namespace Gossip.Actors.Protocol;
+
+/// <summary>One node's identity and store in a shared database, as the list of seats shows it.
+/// </summary>
+/// <param name="Id">Its number in the list, which is never used again.</param>
+/// <param name="Did">The node's key.</param>
+/// <param name="Application">The only application whose instances may run as this node.</param>
+internal sealed record Seat(long Id, Did Did, string Application)
+{
+    /// <summary>Who has taken the seat last, to run in it or to read it.</summary>
+    public SeatClaim Claim { get; init; }
+
+    /// <summary>The instance that has run in the seat last.</summary>
+    public long Occupant { get; init; }
+
+    /// <summary>How many instances have run in the seat.</summary>
+    public long Runs { get; init; }
+
+    /// <summary>Whether the holder has given it back.</summary>
+    public bool IsReleased { get; init; }
+
+    /// <summary>Whether the holder is connected to the database.</summary>
+    public bool IsLocked { get; init; }
+
+    /// <summary>The time since the holder's last renewal, by the database's clock.</summary>
+    public TimeSpan SinceRenewal { get; init; }
+
+    /// <summary>The time since the occupant's last renewal, by the database's clock.</summary>
+    public TimeSpan SinceUse { get; init; }
+
+    /// <summary>Where the occupant can be dialed; empty if it accepts no connections.</summary>
+    public string Address { get; init; } = "";
+
+    /// <summary>The schema version of the seat's tables; 0 until they exist.</summary>
+    public int Format { get; init; }
+
+    /// <summary>Changes when the occupant joins or leaves a topic.</summary>
+    public long TopicsVersion { get; init; }
+}
+
+/// <summary>Identifies one taking of a seat.</summary>
+/// <param name="Number">Rises with each taking.</param>
+/// <param name="Instance">
+/// The random id of the process that took the seat. Numbers can repeat after a restore.
+/// </param>
+internal readonly record struct SeatClaim(long Number, long Instance);
+
+internal enum SeatState
+{
+    /// <summary>An instance runs in it.</summary>
+    Held,
+
+    /// <summary>Its instance has not been heard from, but may still return.</summary>
+    Silent,
+    Vacant,
+
+    /// <summary>It is vacant, and an instance is replicating from it.</summary>
+    BeingRead,
+}
+
+/// <summary>A durable public topic of a seat.</summary>
+/// <param name="Name">The name of the topic.</param>
+/// <param name="IsLatest">Whether the seat keeps it as a latest-value topic.</param>
+internal readonly record struct SeatTopic(TopicName Name, bool IsLatest);

@@ -1,0 +1,100 @@
+using System.Collections.Immutable;
+
+namespace Gossip.Actors.Protocol;
+
+/// <summary>The seats of one network at one moment, and the rules for taking them.</summary>
+/// <param name="Seats">The seats of all applications.</param>
+/// <param name="ServerUptime">For how long the database server has run.</param>
+/// <param name="Format">The schema version that this release writes.</param>
+internal sealed record SeatList(ImmutableArray<Seat> Seats, TimeSpan ServerUptime, int Format)
+{
+    /// <summary>
+    /// How long a seat stays with an instance that does not renew it. It outlasts the pauses of a
+    /// busy process, and the time that instances need to reconnect to a restarted server.
+    /// </summary>
+    public static readonly TimeSpan Lease = TimeSpan.FromSeconds(30);
+
+    /// <summary>A wait for silent seats ends by then, even if their instances keep stalling.
+    /// </summary>
+    public static readonly TimeSpan SilenceWaitMax = Lease + TimeSpan.FromSeconds(10);
+
+    /// <summary>Instances renew every second. Peers drop a silent node after about as long.
+    /// </summary>
+    private static readonly TimeSpan SilentAfter = TimeSpan.FromSeconds(8);
+
+    /// <summary>Most readings take about a second. A starting instance ends a longer one.</summary>
+    private static readonly TimeSpan ReadingWaitMax = TimeSpan.FromSeconds(5);
+
+    /// <summary>The topics that this application has left, and that some seat may still have.
+    /// </summary>
+    public ImmutableHashSet<TopicName> Left { get; init; } = [];
+
+    public Seat? Find(long id) => Seats.FirstOrDefault(seat => seat.Id == id);
+
+    public Seat? Find(Did did) => Seats.FirstOrDefault(seat => seat.Did == did);
+
+    /// <summary>
+    /// The lock alone decides nothing, because a frozen process keeps it and a restart of the
+    /// server frees it.
+    /// </summary>
+    public SeatState StateOf(Seat seat)
+    {
+        var hasExpired = !seat.IsLocked || seat.SinceRenewal >= Lease;
+        var isTakenForReading = seat.Claim.Instance != seat.Occupant;
+        return seat.IsReleased ? SeatState.Vacant
+            : isTakenForReading ? (hasExpired ? SeatState.Vacant : SeatState.BeingRead)
+            : hasExpired && ServerUptime >= Lease ? SeatState.Vacant
+            : seat.IsLocked && seat.SinceRenewal < SilentAfter ? SeatState.Held
+            : SeatState.Silent;
+    }
+
+    public bool IsUnoccupied(Seat seat) => StateOf(seat) is SeatState.Vacant or SeatState.BeingRead;
+
+    public bool IsTooNew(Seat seat) => seat.Format > Format;
+
+    /// <summary>Whether a seat has not been taken since it was seen, and is still unoccupied.
+    /// </summary>
+    public bool IsStillUnoccupied(Seat seen) =>
+        Find(seen.Id) is { } seat && seat.Claim == seen.Claim && IsUnoccupied(seat);
+
+    /// <summary>Whether nobody has taken a seat from its holder.</summary>
+    public bool IsStillHeld(Seat taken) =>
+        Find(taken.Id) is { IsReleased: false } seat && seat.Claim == taken.Claim;
+
+    /// <summary>Whether a later taking has replaced a claim. An old list never says so.</summary>
+    public bool IsSuperseded(Did peer, SeatClaim claim) =>
+        Find(peer) is { } seat && seat.Claim != claim && seat.Claim.Number >= claim.Number;
+
+    /// <summary>Decides what a starting instance does next.</summary>
+    /// <param name="application">The application of the instance.</param>
+    /// <param name="waited">For how long the instance has been asking.</param>
+    public SeatChoice Choose(string application, TimeSpan waited)
+    {
+        var own = Seats.Where(seat => seat.Application == application && !IsTooNew(seat)).ToList();
+        if (own.Where(IsUnoccupied).MinBy(seat => (seat.SinceUse, seat.Id)) is { } lastUsed)
+        {
+            return StateOf(lastUsed) == SeatState.BeingRead && waited < ReadingWaitMax
+                ? new SeatChoice.Wait()
+                : new SeatChoice.Take(lastUsed);
+        }
+
+        // The instance could not become ready before a silent seat is held or vacant.
+        return own.Exists(seat => StateOf(seat) == SeatState.Silent) && waited < SilenceWaitMax
+            ? new SeatChoice.Wait()
+            : new SeatChoice.Create();
+    }
+}
+
+/// <summary>What a starting instance does to get a seat.</summary>
+internal abstract record SeatChoice
+{
+    private SeatChoice()
+    {
+    }
+
+    public sealed record Take(Seat Seat) : SeatChoice;
+
+    public sealed record Create : SeatChoice;
+
+    public sealed record Wait : SeatChoice;
+}

@@ -1,0 +1,193 @@
+using Gossip.Actors.Keys;
+using Gossip.Actors.Protocol;
+using Gossip.Actors.Remoting;
+using Gossip.Actors.Storage;
+using Gossip.Actors.Threading;
+
+namespace Gossip.Actors.Runtime;
+
+/// <summary>
+/// An instance's hold on its seat, from before its node starts until after its store has closed.
+/// Thread-safe.
+/// </summary>
+internal sealed class SeatLease : ISeatAdmission, IAsyncDisposable
+{
+    /// <summary>The wait between two attempts to get a seat.</summary>
+    private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>Anybody can claim a seat, and must not be able to flood the database.</summary>
+    private static readonly TimeSpan LookupInterval = TimeSpan.FromMilliseconds(50);
+
+    /// <summary>A seat that is not released becomes vacant when its lock ends.</summary>
+    private static readonly TimeSpan ReleaseTimeout = TimeSpan.FromSeconds(2);
+
+    private readonly Passphrase? _passphrase;
+    private readonly TimeProvider _time;
+    private readonly Lock _gate = new();
+    private Task<SeatList>? _nextLookup;
+    private volatile SeatList _list = new([], default, 0);
+
+    private SeatLease(
+        ISeatRegistry registry, Seat own, byte[] secret, Passphrase? passphrase,
+        TimeProvider time) =>
+        (Registry, Own, Secret, _passphrase, _time) = (registry, own, secret, passphrase, time);
+
+    public ISeatRegistry Registry { get; }
+
+    /// <summary>The seat as it was taken.</summary>
+    public Seat Own { get; }
+
+    /// <summary>The member secret of the network.</summary>
+    public byte[] Secret { get; }
+
+    public required P256Signer Signer { get; init; }
+
+    /// <summary>Whether this instance has created the seat.</summary>
+    public bool IsNew => Own.Runs == 1;
+
+    /// <summary>The list that was read last.</summary>
+    public SeatList List => _list;
+
+    /// <summary>Takes the seat that was used last, or creates one. It owns the registry.</summary>
+    /// <exception cref="StoreException">The database cannot be used.</exception>
+    /// <exception cref="GossipException">key-…: the passphrase does not fit the seat.</exception>
+    public static async Task<SeatLease> TakeAsync(
+        ISeatRegistry registry, string application, Passphrase? passphrase, TimeProvider time,
+        CancellationToken stop)
+    {
+        try
+        {
+            var secret = await registry.OpenAsync(stop).ConfigureAwait(false);
+            for (var began = time.GetTimestamp(); ;)
+            {
+                var list = await registry.ListAsync(stop).ConfigureAwait(false);
+                var choice = list.Choose(application, time.GetElapsedTime(began));
+                if (await TryFollowAsync(registry, choice, passphrase, stop).ConfigureAwait(false)
+                    is ({ } own, var signer))
+                {
+                    return new(registry, own, secret, passphrase, time) { Signer = signer };
+                }
+
+                await Task.Delay(RetryInterval, time, stop).ConfigureAwait(false);
+            }
+        }
+        catch (Exception)
+        {
+            await registry.DisposeAsync().ConfigureAwait(false);
+            throw;
+        }
+    }
+
+    /// <exception cref="StoreException">The database cannot be read.</exception>
+    public async Task<SeatList> RefreshAsync(CancellationToken stop) =>
+        _list = await Registry.ListAsync(stop).ConfigureAwait(false);
+
+    /// <exception cref="GossipException">key-…: the passphrase does not fit the seat.</exception>
+    public Task<P256Signer> ReadKeyAsync(Seat seat, CancellationToken stop) =>
+        ReadKeyAsync(Registry, seat, _passphrase, stop);
+
+    /// <summary>Instances that know each other can reconnect without the database.</summary>
+    public async Task<SeatVerdict> JudgeAsync(Did peer, SeatClaim? claim, CancellationToken stop)
+    {
+        if (claim is null)
+        {
+            return List.Find(peer) is null ? SeatVerdict.NoSeat : SeatVerdict.Refused;
+        }
+
+        try
+        {
+            var isHeld = List.Find(peer)?.Claim == claim
+                || (await LookUpAsync().WaitAsync(stop).ConfigureAwait(false)).Find(peer)?.Claim
+                    == claim;
+            return isHeld ? SeatVerdict.Confirmed : SeatVerdict.Refused;
+        }
+        catch (StoreException)
+        {
+            // The renewal reports the failure, and the peer dials again.
+            return SeatVerdict.Refused;
+        }
+    }
+
+    /// <summary>Refuses an owned topic, and ends the application's decision to leave another.
+    /// </summary>
+    /// <exception cref="GossipException">options-invalid.</exception>
+    /// <exception cref="StoreException">The database cannot be written.</exception>
+    public Task PrepareJoinAsync(TopicName topic, CancellationToken stop) => topic switch
+    {
+        { IsPublic: false } => throw new GossipException(
+            "options-invalid",
+            $"The owned topic '{topic.Label}' cannot be used with a shared database, because its "
+            + "rights would belong to one seat, in which no instance may be running. Use a public "
+            + "topic, which only cluster members can reach."),
+        { IsInMemory: true } => Task.CompletedTask,
+        _ => Registry.SetLeftAsync(topic, isLeft: false, stop),
+    };
+
+    /// <summary>Gives a seat back, without waiting long for a database that is unreachable.
+    /// </summary>
+    public async Task ReleaseAsync(Seat taken)
+    {
+        using var deadline = new CancellationTokenSource(ReleaseTimeout, _time);
+        await Registry.ReleaseAsync(taken, CancellationToken.None)
+            .WaitOrAbandonAsync(deadline.Token).ConfigureAwait(false);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await ReleaseAsync(Own).ConfigureAwait(false);
+        await Registry.DisposeAsync().ConfigureAwait(false);
+    }
+
+    /// <summary>The key is read first, so that a wrong passphrase disturbs no seat.</summary>
+    private static async Task<(Seat? Taken, P256Signer Signer)?> TryFollowAsync(
+        ISeatRegistry registry, SeatChoice choice, Passphrase? passphrase, CancellationToken stop)
+    {
+        switch (choice)
+        {
+            case SeatChoice.Take(var seat):
+                var key =
+                    await ReadKeyAsync(registry, seat, passphrase, stop).ConfigureAwait(false);
+                var taken =
+                    await registry.TryTakeAsync(seat, SeatUse.Run, stop).ConfigureAwait(false);
+                return (taken, key);
+            case SeatChoice.Create:
+                var signer = P256Signer.Generate();
+                var created = await registry
+                    .CreateAsync(signer.Self, signer.ToPem(passphrase), stop).ConfigureAwait(false);
+                return (created, signer);
+            default:
+                return null;
+        }
+    }
+
+    /// <summary>A key from before the passphrase was set stays usable, and unencrypted.</summary>
+    private static async Task<P256Signer> ReadKeyAsync(
+        ISeatRegistry registry, Seat seat, Passphrase? passphrase, CancellationToken stop)
+    {
+        var pem = await registry.ReadKeyAsync(seat, stop).ConfigureAwait(false);
+        var name = $"The key of seat {seat.Id}";
+        return KeyPem.Read(name, pem, KeyPem.IsEncrypted(pem) ? passphrase : null);
+    }
+
+    /// <summary>Returns a list that is read after this call, and shared with other callers.
+    /// </summary>
+    private Task<SeatList> LookUpAsync()
+    {
+        lock (_gate)
+        {
+            return _nextLookup ??= RefreshSoonAsync().ObserveFailure();
+        }
+    }
+
+    private async Task<SeatList> RefreshSoonAsync()
+    {
+        await Task.Delay(LookupInterval, _time)
+            .ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        lock (_gate)
+        {
+            _nextLookup = null;
+        }
+
+        return await RefreshAsync(CancellationToken.None).ConfigureAwait(false);
+    }
+}

@@ -1,0 +1,69 @@
+using Gossip.Actors.Protocol;
+using Gossip.Actors.Remoting;
+using Gossip.Actors.Transport;
+
+namespace Gossip.Actors.Runtime;
+
+/// <summary>
+/// Makes the node's peers follow the seats: it dials the occupied ones, forgets the vacant ones,
+/// and disconnects an instance that has lost its seat.
+/// </summary>
+internal sealed class SeatPeers(
+    NodeContext node, PeerAdministration peers, PeerConnections connections)
+{
+    private HashSet<string> _dialed = [];
+    private HashSet<(long Seat, SeatClaim Claim)> _forgotten = [];
+
+    /// <summary>Since when each held seat has had no connection with this instance.</summary>
+    private volatile Dictionary<SeatClaim, (Seat Seat, TimeSpan Since)> _unreached = [];
+
+    public async Task FollowAsync(SeatView view)
+    {
+        await connections.CloseSupersededAsync(view.List).ConfigureAwait(false);
+        DialOccupied(view);
+        ForgetVacant(view);
+        _unreached = view.Occupied
+            .Where(seat => !view.IsConnected(seat) && view.List.StateOf(seat) == SeatState.Held)
+            .Where(seat => seat.Address.Length > 0 || node.Self.ListenAddress.Length > 0)
+            .ToDictionary(
+                seat => seat.Claim,
+                seat => (seat, _unreached.TryGetValue(seat.Claim, out var known)
+                    ? known.Since
+                    : view.AsOf));
+    }
+
+    public IEnumerable<NodeProblem> FindProblems() =>
+        from unreached in _unreached.Values
+        where node.Now.Elapsed - unreached.Since > node.Options.Times.PartitionThreshold
+        select new NodeProblem(
+            NodeProblemCodes.SeatUnreachable,
+            $"The instance in seat {unreached.Seat.Id} ({Show(unreached.Seat.Address)}) uses the "
+            + $"database, but has no connection with this one ({Show(node.Self.ListenAddress)}), "
+            + "so neither gets the other's messages.",
+            "Allow connections between these addresses, or set listen and advertise to addresses "
+            + "that the instances can reach.")
+        {
+            Subject = $"seat {unreached.Seat.Id}",
+        };
+
+    private static string Show(string address) => address.Length > 0 ? address : "not listening";
+
+    private void DialOccupied(SeatView view)
+    {
+        var addresses = view.Occupied.Select(seat => seat.Address)
+            .Where(address => Address.TryParse(address) is not null).ToHashSet();
+        _dialed.Except(addresses).ToList().ForEach(address => peers.Vanish(address, this));
+        addresses.Except(_dialed).ToList().ForEach(address => peers.Discover(address, this));
+        _dialed = addresses;
+    }
+
+    /// <summary>A reading connects with the seat's key, so each taking is forgotten again.
+    /// </summary>
+    private void ForgetVacant(SeatView view)
+    {
+        var vacant = view.Vacant.Where(seat => view.List.StateOf(seat) == SeatState.Vacant)
+            .ToDictionary(seat => (seat.Id, seat.Claim), seat => seat.Did);
+        vacant.Keys.Except(_forgotten).ToList().ForEach(key => peers.Forget(vacant[key]));
+        _forgotten = [.. vacant.Keys];
+    }
+}

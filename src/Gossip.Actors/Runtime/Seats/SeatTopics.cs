@@ -1,0 +1,164 @@
+using System.Collections.Concurrent;
+using Gossip.Actors.Protocol;
+using Gossip.Actors.Storage;
+
+namespace Gossip.Actors.Runtime;
+
+/// <summary>Gives all seats of an application the same durable topics.</summary>
+internal sealed class SeatTopics(
+    NodeContext node, SeatLease lease, SeatWatch watch, StoreAccess storage, NodeFacts facts,
+    CarriedTopics topics, TopicAdministration administration, TopicLeaving leaving,
+    LatestTopics latest)
+{
+    /// <summary>A running instance follows within two renewals, unless it is stalled.</summary>
+    private static readonly TimeSpan LeaveTimeout = SeatList.SilenceWaitMax;
+
+    /// <summary>The topics that callers are leaving, which must not be joined again meanwhile.
+    /// </summary>
+    private readonly ConcurrentDictionary<TopicName, bool> _beingLeft = new();
+
+    /// <summary>Whether another seat has a topic that this one has yet to join.</summary>
+    public bool AreMissing =>
+        watch.View.FindWanted(topics.Has).Any(topic => !topics.IsReady(topic.Name));
+
+    /// <summary>Leaves the topics that the application has left, and joins its others.</summary>
+    /// <exception cref="GossipException">topics-too-many, store-…, stopped.</exception>
+    public async Task FollowAsync(CancellationToken stop)
+    {
+        foreach (var name in watch.View.List.Left.Where(name => !_beingLeft.ContainsKey(name)))
+        {
+            await FollowLeaveAsync(name, stop).ConfigureAwait(false);
+        }
+
+        foreach (var topic in watch.View.FindWanted(topics.Has))
+        {
+            await JoinAsync(topic, stop).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Leaves a topic, and waits until the other running instances have left it.</summary>
+    /// <exception cref="GossipException">See <see cref="TopicLeaving.LeaveAsync"/>.</exception>
+    public async Task<TopicRemoval> LeaveAsync(TopicRef topic, bool force, CancellationToken stop)
+    {
+        if (topic.Name.IsInMemory)
+        {
+            return await leaving.LeaveAsync(topic, force, stop).ConfigureAwait(false);
+        }
+
+        if (!force)
+        {
+            throw new GossipException(
+                "force-required",
+                $"Topic '{topic.Name}' was not left, because that deletes it in all seats of the "
+                + "application. To accept this, repeat with --force (force=true in the HTTP API "
+                + "and the library).");
+        }
+
+        _beingLeft[topic.Name] = true;
+        try
+        {
+            var removal = await LeaveHereAsync(topic, stop).ConfigureAwait(false);
+            await storage.DoAsync(_ => lease.Registry.SetLeftAsync(topic.Name, true, stop))
+                .ConfigureAwait(false);
+            await storage.DoAsync(_ => WaitForOthersAsync(topic.Name, stop)).ConfigureAwait(false);
+            return removal;
+        }
+        finally
+        {
+            _beingLeft.TryRemove(topic.Name, out _);
+        }
+    }
+
+    private async Task JoinAsync(SeatTopic wanted, CancellationToken stop)
+    {
+        var topic = TopicRef.Public(wanted.Name);
+        if (_beingLeft.ContainsKey(topic.Name))
+        {
+            return;
+        }
+
+        if (!topics.Has(topic.Id))
+        {
+            await administration.JoinAsync(topic, null, stop).ConfigureAwait(false);
+            if (CompanionTopics.SourceOfSchedules(topic.Name) is { } source)
+            {
+                facts.OfferedSchedules.Writer.TryWrite(source);
+            }
+        }
+
+        // Otherwise retention would delete values that are old, but still the latest.
+        if (wanted.IsLatest && latest.Find(topic.Id) is null)
+        {
+            await latest.OpenAsync(topic, new(), stop).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>
+    /// A join removes the topic from the list first. So a topic that is joined here, and is on a
+    /// list that was read afterwards, has not been joined again since it was left.
+    /// </summary>
+    private async Task FollowLeaveAsync(TopicName name, CancellationToken stop)
+    {
+        if (topics.Find(name) is not { } topic)
+        {
+            if (!watch.View.FindHolders(name).Any())
+            {
+                await lease.Registry.SetLeftAsync(name, false, stop).ConfigureAwait(false);
+            }
+
+            return;
+        }
+
+        try
+        {
+            if ((await lease.RefreshAsync(stop).ConfigureAwait(false)).Left.Contains(name))
+            {
+                await LeaveHereAsync(topic, stop).ConfigureAwait(false);
+            }
+        }
+        catch (GossipException e) when (e.Code is "topic-in-use" or "removal-refused")
+        {
+            await lease.Registry.SetLeftAsync(name, false, stop).ConfigureAwait(false);
+            node.Logger.TopicKept(name, e.Message);
+        }
+    }
+
+    /// <summary>If the topic is joined again, the vacant seats must be read again.</summary>
+    private async Task<TopicRemoval> LeaveHereAsync(TopicRef topic, CancellationToken stop)
+    {
+        TopicName[] names = [topic.Name, .. topics.CompanionsOf(topic.Id).Select(t => t.Name)];
+        foreach (var seat in watch.View.Readings.Keys)
+        {
+            await storage.DoAsync(_ => watch.ChangeReadingAsync(
+                seat, read => read! with { Topics = read.Topics.Except(names) }, stop))
+                .ConfigureAwait(false);
+        }
+
+        return await leaving.LeaveAsync(topic, force: true, stop).ConfigureAwait(false);
+    }
+
+    /// <exception cref="StoreException">The database cannot be read.</exception>
+    private async Task WaitForOthersAsync(TopicName topic, CancellationToken stop)
+    {
+        for (var deadline = node.Now.Elapsed + LeaveTimeout; ;)
+        {
+            await watch.RefreshAsync(stop).ConfigureAwait(false);
+            var view = watch.View;
+            if (view.FindHolders(topic).FirstOrDefault(s => !view.IsVacant(s)) is not { } holder)
+            {
+                return;
+            }
+
+            if (!view.List.Left.Contains(topic) || node.Now.Elapsed > deadline)
+            {
+                await lease.Registry.SetLeftAsync(topic, false, stop).ConfigureAwait(false);
+                throw new GossipException(
+                    "topic-in-use",
+                    $"Topic '{topic}' was not left, because the instance in seat {holder.Id} still "
+                    + "uses it. This instance fetches the topic again from there.");
+            }
+
+            await Task.Delay(SeatWatch.Interval / 4, node.Time, stop).ConfigureAwait(false);
+        }
+    }
+}

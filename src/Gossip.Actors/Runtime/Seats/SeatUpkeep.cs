@@ -1,0 +1,126 @@
+using Gossip.Actors.Protocol;
+using Gossip.Actors.Storage;
+using Microsoft.Extensions.Logging;
+
+namespace Gossip.Actors.Runtime;
+
+/// <summary>Runs the work of an instance that has a seat, at its start and then as jobs.</summary>
+internal sealed class SeatUpkeep(
+    NodeContext node, SeatWatch watch, SeatPeers peers, SeatTopics topics, VacantSeats vacant)
+{
+    /// <summary>How often a starting instance looks at a seat for which it waits.</summary>
+    private static readonly TimeSpan StartInterval = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>Each attempt to read a seat starts a node.</summary>
+    private static readonly TimeSpan ReadRetryDelay = TimeSpan.FromSeconds(5);
+
+    public SeatTopics Topics => topics;
+
+    public SeatView View => watch.View;
+
+    /// <inheritdoc cref="SeatWatch.Lost"/>
+    public Task Lost => watch.Lost;
+
+    /// <summary>Completes when no vacant seat is being read any more, after the stop.</summary>
+    public Task ReadingEnded { get; private set; } = Task.CompletedTask;
+
+    /// <summary>Reads the seats, and renews the own one from now on.</summary>
+    /// <exception cref="StoreException">The database cannot be used.</exception>
+    public async Task BeginAsync(NodeJobs jobs, CancellationToken stop)
+    {
+        await watch.RefreshAsync(stop).ConfigureAwait(false);
+        jobs.Start(new("seat", "The node cannot renew its seat in the database", watch.RefreshAsync)
+        {
+            FirstDelay = SeatWatch.Interval,
+            Interval = SeatWatch.Interval,
+            RetryDelay = SeatWatch.Interval,
+        });
+    }
+
+    /// <summary>Joins the application's topics. Call it before peers can connect.</summary>
+    public async Task JoinTopicsAsync(NodeJobs jobs, CancellationToken stop)
+    {
+        var failure = await TryAsync(topics.FollowAsync(stop)).ConfigureAwait(false);
+        jobs.Start(new(
+            "seat-topics", "The node cannot follow the topics of its application",
+            topics.FollowAsync)
+        {
+            Area = ProblemArea.Topic,
+            NextChange = () => watch.NextView,
+            FirstFailure = failure,
+        });
+    }
+
+    /// <summary>
+    /// Connects to the other instances, and returns when the vacant seats are read, so that no
+    /// handler runs before. After a failure the node starts, and its job reports and retries.
+    /// </summary>
+    public async Task ConnectAsync(NodeJobs jobs, CancellationToken stop)
+    {
+        watch.IsAccepting = true;
+        jobs.Start(new(
+            "seat-peers", "The node cannot connect to the other instances",
+            _ => peers.FollowAsync(watch.View))
+        {
+            NextChange = () => watch.NextView,
+        });
+        var failure = await TryAsync(SettleAsync(stop)).ConfigureAwait(false);
+        ReadingEnded = jobs.Start(new(
+            "vacant-seats", "The node cannot read or delete a vacant seat", ReadAndDeleteAsync)
+        {
+            NextChange = () => watch.NextView,
+            FirstFailure = failure,
+            RetryDelay = ReadRetryDelay,
+        }).Ended;
+    }
+
+    public IEnumerable<NodeProblem> FindProblems() => Lost.IsCompleted
+        ? [DescribeLoss()]
+        : peers.FindProblems().Concat(vacant.FindProblems());
+
+    private static async Task<Exception?> TryAsync(Task work)
+    {
+        try
+        {
+            await work.ConfigureAwait(false);
+            return null;
+        }
+        catch (Exception e) when (e is StoreException or GossipException or TimeoutException)
+        {
+            return e;
+        }
+    }
+
+    private NodeProblem DescribeLoss() => new(
+        NodeProblemCodes.SeatLost,
+        $"This instance can no longer use seat {watch.View.Own.Id}, because another instance has "
+        + "taken it, or the database has lost commits in a failover or a restore.",
+        "Restart the instance. It then takes a seat again.")
+    {
+        StartLevel = LogLevel.Error,
+    };
+
+    private async Task SettleAsync(CancellationToken stop)
+    {
+        var deadline = node.Now.Elapsed + SeatList.SilenceWaitMax;
+        await watch.RefreshAsync(stop).ConfigureAwait(false);
+        while (true)
+        {
+            await vacant.ReadAsync(stop).ConfigureAwait(false);
+            var isOpen = watch.View.HasSilentSeat || topics.AreMissing;
+            if (Lost.IsCompleted || !(vacant.AreUnread || (isOpen && node.Now.Elapsed < deadline)))
+            {
+                return;
+            }
+
+            await Task.Delay(StartInterval, node.Time, stop).ConfigureAwait(false);
+            await watch.RefreshAsync(stop).ConfigureAwait(false);
+        }
+    }
+
+    private async Task ReadAndDeleteAsync(CancellationToken stop)
+    {
+        await vacant.ReadAsync(stop).ConfigureAwait(false);
+        await vacant.DeleteAsync(stop).ConfigureAwait(false);
+    }
+}

@@ -1,0 +1,156 @@
+using System.Collections.Immutable;
+using Gossip.Actors.Protocol;
+using Gossip.Actors.Remoting;
+using Gossip.Actors.Storage;
+using Gossip.Actors.Threading;
+using TopicSet = System.Collections.Immutable.ImmutableDictionary<
+    Gossip.Actors.Protocol.TopicName, Gossip.Actors.Protocol.SeatTopic>;
+
+namespace Gossip.Actors.Runtime;
+
+/// <summary>
+/// Renews the instance's seat, notices its loss, and keeps <see cref="NodeFacts.Seats"/> up to
+/// date. Thread-safe.
+/// </summary>
+internal sealed class SeatWatch(
+    NodeContext node, SeatLease lease, StoreAccess storage, NodeFacts facts, CarriedTopics topics,
+    LatestTopics latest, PeerConnections connections)
+{
+    /// <summary>It bounds how late an instance learns of a new or vacant seat.</summary>
+    public static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
+
+    private readonly SemaphoreSlim _turn = new(1);
+    private readonly Pulse _changes = new();
+    private readonly TaskCompletionSource _lost =
+        new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    /// <summary>The topics of each seat, and the state of the seat in which they were read.
+    /// </summary>
+    private readonly Dictionary<long, (object Stamp, TopicSet Topics)> _topics = [];
+
+    private ImmutableDictionary<long, SeatReading>? _readings;
+    private bool _mustTestStore;
+
+    /// <summary>Is set by the first <see cref="RefreshAsync"/>.</summary>
+    public SeatView View => facts.Seats!;
+
+    /// <summary>Completes when the next view is there.</summary>
+    public Task NextView => _changes.Next;
+
+    /// <summary>Completes if the instance can no longer use its seat, and must be restarted.
+    /// </summary>
+    public Task Lost => _lost.Task;
+
+    /// <summary>The vacant seat that this instance has taken to read it.</summary>
+    public Seat? Read { get; set; }
+
+    /// <summary>Whether the other instances are told to dial this one.</summary>
+    public bool IsAccepting { get; set; }
+
+    /// <exception cref="StoreException">The database cannot be used.</exception>
+    public async Task RefreshAsync(CancellationToken stop)
+    {
+        await _turn.WaitAsync(stop).ConfigureAwait(false);
+        try
+        {
+            if (!Lost.IsCompleted)
+            {
+                await RenewAsync(stop).ConfigureAwait(false);
+                await ReadViewAsync(stop).ConfigureAwait(false);
+            }
+        }
+        finally
+        {
+            _turn.Release();
+        }
+    }
+
+    /// <summary>Changes what this seat has read of the others. A function returns each new record.
+    /// </summary>
+    /// <exception cref="StoreException">The database cannot be written.</exception>
+    public async Task ChangeReadingAsync(
+        long seat, Func<SeatReading?, SeatReading> change, CancellationToken stop)
+    {
+        await _turn.WaitAsync(stop).ConfigureAwait(false);
+        try
+        {
+            var reading = change(_readings!.GetValueOrDefault(seat));
+            await lease.Registry.WriteReadingAsync(lease.Own, seat, reading, stop)
+                .ConfigureAwait(false);
+            _readings = _readings!.SetItem(seat, reading);
+            facts.Seats = View with { Readings = _readings };
+        }
+        finally
+        {
+            _turn.Release();
+        }
+    }
+
+    /// <summary>
+    /// After an interruption, the server can be another one. Only the store's writer can tell
+    /// whether it has all commits, and an idle one would not ask.
+    /// </summary>
+    private async Task RenewAsync(CancellationToken stop)
+    {
+        var address = IsAccepting ? node.Self.ListenAddress : "";
+        var renewal = new SeatRenewal(lease.Own, Read, address, HashTopics());
+        _mustTestStore |= await lease.Registry.RenewAsync(renewal, stop).ConfigureAwait(false);
+        if (_mustTestStore)
+        {
+            var test = storage.Store.TryWriteAsync(stop);
+            await test.ObserveFailure().WaitAsync(Interval, node.Time, stop)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            _mustTestStore = !test.IsCompletedSuccessfully;
+        }
+    }
+
+    /// <summary>The sum does not depend on the order of the topics.</summary>
+    private long HashTopics() => topics.All.Aggregate(0L, (sum, topic) => unchecked(
+        sum + BitConverter.ToInt64(topic.Id.Hash.ToArray())
+        + (latest.Find(topic.Id) is null ? 0 : 1)));
+
+    private async Task ReadViewAsync(CancellationToken stop)
+    {
+        var asOf = node.Now.Elapsed;
+        var list = await lease.RefreshAsync(stop).ConfigureAwait(false);
+        if (!list.IsStillHeld(lease.Own) || storage.Features.Database!.HasLostCommits)
+        {
+            await connections.RefuseAllAsync("this instance has lost its seat")
+                .ConfigureAwait(false);
+            _lost.TrySetResult();
+            facts.Seats ??= new(list, lease.Own, asOf);
+            return;
+        }
+
+        _readings ??= await lease.Registry.ReadReadingsAsync(lease.Own, stop).ConfigureAwait(false);
+        await ReadTopicsAsync(list, stop).ConfigureAwait(false);
+        facts.Seats = new(list, lease.Own, asOf)
+        {
+            Connected = [.. connections.Seats],
+            Topics = _topics.ToImmutableDictionary(seat => seat.Key, seat => seat.Value.Topics),
+            Readings = _readings,
+        };
+        _changes.Beat();
+    }
+
+    /// <summary>
+    /// An occupant can end before it has announced its last topics, so they are read again when its
+    /// seat becomes vacant or is taken.
+    /// </summary>
+    private async Task ReadTopicsAsync(SeatList list, CancellationToken stop)
+    {
+        var relevant = list.Seats.Where(seat => seat.Id != lease.Own.Id && !list.IsTooNew(seat)
+            && (seat.Application == lease.Own.Application || list.IsUnoccupied(seat))).ToList();
+        _topics.Keys.Except(relevant.Select(seat => seat.Id)).ToList()
+            .ForEach(id => _topics.Remove(id));
+        foreach (var seat in relevant)
+        {
+            var stamp = (seat.Claim, seat.Format, seat.TopicsVersion, list.IsUnoccupied(seat));
+            if (!stamp.Equals(_topics.GetValueOrDefault(seat.Id).Stamp))
+            {
+                var found = await lease.Registry.ReadTopicsAsync(seat, stop).ConfigureAwait(false);
+                _topics[seat.Id] = (stamp, found.ToImmutableDictionary(topic => topic.Name));
+            }
+        }
+    }
+}

@@ -1,0 +1,70 @@
+using System.Collections.Immutable;
+using Gossip.Actors.Protocol;
+
+namespace Gossip.Actors.Storage;
+
+/// <summary>
+/// The seats of one network in a shared database, as one instance of an application uses them. It
+/// only stores: <see cref="SeatList"/> and <see cref="SeatView"/> have the rules. Every method can
+/// throw a <see cref="StoreException"/>. Thread-safe.
+/// </summary>
+internal interface ISeatRegistry : IAsyncDisposable
+{
+    /// <summary>Creates the list if it does not exist, and returns the member secret.</summary>
+    Task<byte[]> OpenAsync(CancellationToken stop);
+
+    Task<SeatList> ListAsync(CancellationToken stop);
+
+    /// <summary>Renews the seats that this instance holds, and describes its own.</summary>
+    /// <returns>Whether the connection was interrupted since the last renewal.</returns>
+    Task<bool> RenewAsync(SeatRenewal renewal, CancellationToken stop);
+
+    /// <summary>Adds a seat, in which this instance then runs.</summary>
+    Task<Seat> CreateAsync(Did did, string key, CancellationToken stop);
+
+    /// <summary>
+    /// Takes an unoccupied seat, after which its former holder can commit nothing. Returns null if
+    /// the seat has been taken or renewed meanwhile.
+    /// </summary>
+    Task<Seat?> TryTakeAsync(Seat seen, SeatUse use, CancellationToken stop);
+
+    Task ReleaseAsync(Seat taken, CancellationToken stop);
+
+    /// <summary>Deletes an unoccupied seat. Returns false if it has been taken meanwhile.</summary>
+    Task<bool> TryDeleteAsync(Seat seen, CancellationToken stop);
+
+    /// <summary>Returns the private key of a seat in the PEM format.</summary>
+    Task<string> ReadKeyAsync(Seat seat, CancellationToken stop);
+
+    Task<SqlStore> OpenStoreAsync(Seat taken, SeatUse use, CancellationToken stop);
+
+    Task<ImmutableArray<SeatTopic>> ReadTopicsAsync(Seat seat, CancellationToken stop);
+
+    /// <summary>Returns what a seat has read of others, by their ids.</summary>
+    Task<ImmutableDictionary<long, SeatReading>> ReadReadingsAsync(
+        Seat own, CancellationToken stop);
+
+    Task WriteReadingAsync(Seat own, long seat, SeatReading reading, CancellationToken stop);
+
+    /// <summary>Adds a topic to <see cref="SeatList.Left"/>, or removes it.</summary>
+    Task SetLeftAsync(TopicName topic, bool isLeft, CancellationToken stop);
+}
+
+/// <summary>Why an instance takes a seat.</summary>
+internal enum SeatUse
+{
+    Run,
+    Read,
+}
+
+/// <summary>Names the instance that uses a registry.</summary>
+/// <param name="Network">Only the seats of this network are seen.</param>
+/// <param name="Application">The name under which the instance runs.</param>
+/// <param name="Instance">Its random id.</param>
+internal sealed record SeatUser(string Network, string Application, long Instance);
+
+/// <param name="Own">The seat in which the instance runs.</param>
+/// <param name="Read">The seat that it is reading, if any.</param>
+/// <param name="Address">See <see cref="Seat.Address"/>.</param>
+/// <param name="TopicsVersion">See <see cref="Seat.TopicsVersion"/>.</param>
+internal sealed record SeatRenewal(Seat Own, Seat? Read, string Address, long TopicsVersion);

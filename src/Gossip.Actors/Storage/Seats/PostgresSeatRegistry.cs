@@ -1,0 +1,291 @@
+using System.Collections.Immutable;
+using System.Data.Common;
+using Gossip.Actors.Protocol;
+
+namespace Gossip.Actors.Storage;
+
+/// <summary>The seats in a PostgreSQL database. All calls take turns on one connection.</summary>
+/// <param name="database">The database.</param>
+/// <param name="user">The instance.</param>
+/// <param name="latestHold">The subscription that marks a latest-value topic in a store.</param>
+/// <param name="time">The node's clock.</param>
+internal sealed class PostgresSeatRegistry(
+    SharedDatabase database, SeatUser user, string latestHold, TimeProvider time) : ISeatRegistry
+{
+    private const string Seats = $"{SeatSchema.Name}.seats";
+    private const string Readings = $"{SeatSchema.Name}.readings";
+    private const string LeftTopics = $"{SeatSchema.Name}.left_topics";
+
+    /// <summary>The server shows the key of an advisory lock in two halves.</summary>
+    private const string Columns = """
+        id, did, application, number, holder, occupant, runs, is_released,
+        holder IN (SELECT (classid::bigint << 32) | objid::bigint FROM pg_locks
+            WHERE locktype = 'advisory' AND objsubid = 1 AND granted
+            AND database = (SELECT oid FROM pg_database WHERE datname = current_database())),
+        extract(epoch FROM clock_timestamp() - renewed_at)::float8,
+        extract(epoch FROM clock_timestamp() - used_at)::float8,
+        address, format, topics_version
+        """;
+
+    private const string IsHeld = "id = ?1 AND number = ?2 AND holder = ?3";
+
+    private readonly SeatListSession _session = new(database, user.Instance);
+    private readonly SemaphoreSlim _turn = new(1);
+    private long _list;
+    private int _renewedOn = 1;
+    private bool _isClosed;
+
+    public Task<byte[]> OpenAsync(CancellationToken stop) => RunAsync(
+        () =>
+        {
+            database.ThrowIfSessionsAreShared();
+            database.ThrowUnlessUtf8(_session);
+            (_list, var secret) = SeatSchema.Open(_session, database.Name, user.Network);
+            return secret;
+        },
+        stop);
+
+    public Task<SeatList> ListAsync(CancellationToken stop) => RunAsync(List, stop);
+
+    /// <summary>A renewal that a crash of the server loses does no harm.</summary>
+    public Task<bool> RenewAsync(SeatRenewal renewal, CancellationToken stop) => TransactAsync(
+        () =>
+        {
+            _session.Run("SET LOCAL synchronous_commit = off");
+            if (renewal.Read is { } read)
+            {
+                _session.Run($"UPDATE {Seats} SET renewed_at = now() WHERE {IsHeld}", KeyOf(read));
+            }
+
+            _session.Change(
+                $"UPDATE {Seats} SET renewed_at = now(), used_at = now(), address = ?4, "
+                + $"topics_version = ?5 WHERE {IsHeld}",
+                [.. KeyOf(renewal.Own), renewal.Address, renewal.TopicsVersion]);
+            var wasInterrupted = _renewedOn != _session.Connections;
+            _renewedOn = _session.Connections;
+            return wasInterrupted;
+        },
+        stop);
+
+    public Task<Seat> CreateAsync(Did did, string key, CancellationToken stop) => TransactAsync(
+        () => _session.Rows(
+            $"INSERT INTO {Seats}(network, application, did, private_key, holder, occupant) "
+            + $"VALUES(?1, ?2, ?3, ?4, ?5, ?5) RETURNING {Columns}",
+            user.Network, user.Application, $"{did}", key, user.Instance).Select(SeatOf).Single(),
+        stop);
+
+    public Task<Seat?> TryTakeAsync(Seat seen, SeatUse use, CancellationToken stop)
+    {
+        var occupy = use == SeatUse.Run
+            ? ", occupant = ?2, runs = runs + 1, used_at = now(), address = ''"
+            : "";
+        return TransactAsync(
+            () => !TryLock(seen) ? null : _session.Rows(
+                $"UPDATE {Seats} SET number = number + 1, holder = ?2, is_released = false, "
+                + $"renewed_at = now(){occupy} WHERE id = ?1 RETURNING {Columns}",
+                seen.Id, user.Instance).Select(SeatOf).Single(),
+            stop);
+    }
+
+    public Task ReleaseAsync(Seat taken, CancellationToken stop) => RunAsync(
+        () => _session.Change(
+            $"UPDATE {Seats} SET is_released = true, "
+            + $"used_at = CASE WHEN holder = occupant THEN now() ELSE used_at END WHERE {IsHeld}",
+            KeyOf(taken)),
+        stop);
+
+    public Task<bool> TryDeleteAsync(Seat seen, CancellationToken stop) => TransactAsync(
+        () =>
+        {
+            if (!TryLock(seen))
+            {
+                return false;
+            }
+
+            var tables = SeatSchema.StoreTables
+                .Select(table => $"{SeatSchema.Name}.{SeatSchema.PrefixOf(seen)}{table}");
+            _session.Execute($"DROP TABLE IF EXISTS {string.Join(", ", tables)}");
+            return _session.Change($"DELETE FROM {Seats} WHERE id = ?1", seen.Id) == 1;
+        },
+        stop);
+
+    public Task<string> ReadKeyAsync(Seat seat, CancellationToken stop) => RunAsync(
+        () => (string)_session.Scalar($"SELECT private_key FROM {Seats} WHERE id = ?1", seat.Id)!,
+        stop);
+
+    public Task<SqlStore> OpenStoreAsync(Seat taken, SeatUse use, CancellationToken stop) =>
+        Task.Run<SqlStore>(() => SeatStore.Open(new(database, taken, use, _list), time), stop);
+
+    public Task<ImmutableArray<SeatTopic>> ReadTopicsAsync(Seat seat, CancellationToken stop) =>
+        RunAsync(() => seat.Format == 0 ? [] : ReadTopics(seat), stop);
+
+    public Task<ImmutableDictionary<long, SeatReading>> ReadReadingsAsync(
+        Seat own, CancellationToken stop) => RunAsync(
+        () => _session
+            .Rows($"SELECT seat, occupant, topic_names FROM {Readings} WHERE reader = ?1", own.Id)
+            .Select(row => KeyValuePair.Create(row.GetInt64(0), ReadingOf(row)))
+            .ToImmutableDictionary(),
+        stop);
+
+    /// <summary>Writes nothing if the seat has been deleted.</summary>
+    public Task WriteReadingAsync(
+        Seat own, long seat, SeatReading reading, CancellationToken stop) => RunAsync(
+        () => _session.Change(
+            $"INSERT INTO {Readings} SELECT ?1, id, ?3, ?4 FROM {Seats} WHERE id = ?2 "
+            + "ON CONFLICT(reader, seat) DO UPDATE "
+            + "SET occupant = excluded.occupant, topic_names = excluded.topic_names",
+            own.Id, seat, reading.Occupant, reading.Topics.Select(name => name.Value).ToArray()),
+        stop);
+
+    public Task SetLeftAsync(TopicName topic, bool isLeft, CancellationToken stop) => RunAsync(
+        () => _session.Change(
+            isLeft
+                ? $"INSERT INTO {LeftTopics} VALUES(?1, ?2, ?3) ON CONFLICT DO NOTHING"
+                : $"DELETE FROM {LeftTopics} WHERE network = ?1 AND application = ?2 AND name = ?3",
+            user.Network, user.Application, topic.Value),
+        stop);
+
+    /// <summary>A call that hangs on an unreachable server closes the connection when it ends.
+    /// </summary>
+    public ValueTask DisposeAsync()
+    {
+        Volatile.Write(ref _isClosed, true);
+        CloseIfIdle();
+        return ValueTask.CompletedTask;
+    }
+
+    private static object?[] KeyOf(Seat seat) => [seat.Id, seat.Claim.Number, seat.Claim.Instance];
+
+    private static Seat SeatOf(DbDataReader row) =>
+        new(row.GetInt64(0), Did.Parse(row.GetString(1)), row.GetString(2))
+        {
+            Claim = new(row.GetInt64(3), row.GetInt64(4)),
+            Occupant = row.GetInt64(5),
+            Runs = row.GetInt64(6),
+            IsReleased = row.GetBoolean(7),
+            IsLocked = row.GetBoolean(8),
+            SinceRenewal = TimeSpan.FromSeconds(row.GetDouble(9)),
+            SinceUse = TimeSpan.FromSeconds(row.GetDouble(10)),
+            Address = row.GetString(11),
+            Format = row.GetInt32(12),
+            TopicsVersion = row.GetInt64(13),
+        };
+
+    private static SeatReading ReadingOf(DbDataReader row) => new(
+        row.GetInt64(1), [.. row.GetFieldValue<string[]>(2).Select(name => new TopicName(name))]);
+
+    /// <summary>A list that was restored under this instance is empty for it.</summary>
+    private SeatList List()
+    {
+        ImmutableArray<Seat> seats =
+        [
+            .. _session.Rows(
+                $"SELECT {Columns} FROM {Seats} WHERE network = ?1 AND tableoid::bigint = ?2 "
+                + "ORDER BY id",
+                user.Network, _list).Select(SeatOf),
+        ];
+        var (uptime, left) = _session.Rows(
+                "SELECT extract(epoch FROM clock_timestamp() - pg_postmaster_start_time())::float8,"
+                + $" ARRAY(SELECT name FROM {LeftTopics} WHERE network = ?1 AND application = ?2)",
+                user.Network, user.Application)
+            .Select(row => (row.GetDouble(0), row.GetFieldValue<string[]>(1))).Single();
+        return new(seats, TimeSpan.FromSeconds(uptime), PostgresSchema.Version)
+        {
+            Left = [.. left.Select(name => new TopicName(name))],
+        };
+    }
+
+    /// <summary>
+    /// Waits for the seat's running commit, and keeps later ones waiting until the transaction
+    /// ends. Returns whether the seat is still unoccupied.
+    /// </summary>
+    private bool TryLock(Seat seen)
+    {
+        if (!seen.IsReleased && seen.Claim.Instance == seen.Occupant)
+        {
+            if (!List().IsStillUnoccupied(seen))
+            {
+                return false;
+            }
+
+            EndConnectionsOf(seen.Occupant);
+        }
+
+        _session.Scalar(
+            "SELECT 1 FROM pg_advisory_xact_lock(?1, ?2)", SeatSchema.LockClass, (int)seen.Id);
+        return List().IsStillUnoccupied(seen);
+    }
+
+    /// <summary>
+    /// Only the login role may end its sessions. Those of another service stay, but can commit
+    /// nothing, and the server ends their open transactions.
+    /// </summary>
+    private void EndConnectionsOf(long instance) => _session.Execute($"""
+        DO $$
+        DECLARE former text := current_setting('role');
+        BEGIN
+            PERFORM set_config('role', 'none', true);
+            PERFORM pg_terminate_backend(pid) FROM pg_stat_activity
+                WHERE application_name = '{SharedDatabase.SessionNameOf(instance)}'
+                AND datname = current_database();
+            PERFORM set_config('role', former, true);
+        EXCEPTION WHEN insufficient_privilege THEN NULL;
+        END $$
+        """);
+
+    /// <summary>The mark of a topic that was left is that of <see cref="SqlLeftTopics"/>.</summary>
+    private ImmutableArray<SeatTopic> ReadTopics(Seat seat)
+    {
+        const string Sql = $"""
+            SELECT t.name, EXISTS (
+                SELECT 1 FROM subscriptions s WHERE s.topic = t.number AND s.name = ?1)
+            FROM topics t WHERE NOT EXISTS (
+                SELECT 1 FROM meta m WHERE m.key = '{SqlLeftTopics.Prefix}' || encode(t.id, 'hex'))
+            """;
+        return
+        [
+            .. _session.Rows(SeatDatabase.AddPrefix(Sql, SeatSchema.PrefixOf(seat)), latestHold)
+                .Select(row => new SeatTopic(new(row.GetString(0)), row.GetBoolean(1)))
+                .Where(topic => topic.Name is { IsPublic: true, IsInMemory: false }),
+        ];
+    }
+
+    private Task<T> TransactAsync<T>(Func<T> work, CancellationToken stop) => RunAsync(
+        () =>
+        {
+            T result = default!;
+            _session.Transact(() => result = work());
+            return result;
+        },
+        stop);
+
+    /// <summary>Runs on another thread than the caller's, because the driver blocks it.</summary>
+    private async Task<T> RunAsync<T>(Func<T> work, CancellationToken stop)
+    {
+        await _turn.WaitAsync(stop).ConfigureAwait(false);
+        try
+        {
+            return Volatile.Read(ref _isClosed)
+                ? throw StoreException.Closed(database.Name)
+                : await Task.Run(work, stop).ConfigureAwait(false);
+        }
+        catch (Exception e) when (database.Map(e) is var mapped && mapped != e)
+        {
+            throw mapped;
+        }
+        finally
+        {
+            _turn.Release();
+            CloseIfIdle();
+        }
+    }
+
+    private void CloseIfIdle()
+    {
+        if (Volatile.Read(ref _isClosed) && _turn.Wait(0))
+        {
+            _session.Dispose();
+            _turn.Release();
+        }
+    }
+}

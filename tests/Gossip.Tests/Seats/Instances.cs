@@ -1,0 +1,100 @@
+using System.Collections.Concurrent;
+using Gossip.Actors;
+using Gossip.Tests.Nodes;
+using Gossip.Tests.Storage;
+
+namespace Gossip.Tests.Seats;
+
+/// <summary>Instances without disks that share one database.</summary>
+internal sealed class Instances(string database) : IAsyncDisposable
+{
+    public const string Topic = "orders";
+
+    private readonly ConcurrentBag<GossipNode> _nodes = [];
+
+    public string Database => database;
+
+    public LoggedWarnings Warnings { get; } = new();
+
+    public GossipOptions Options => new()
+    {
+        SharedDatabase = database,
+        ApplicationName = "shop",
+        Listen = "127.0.0.1:0",
+        Times = new() { RoundInterval = TimeSpan.FromSeconds(0.2) },
+    };
+
+    public static async Task<Instances> CreateAsync(PostgresServer server) =>
+        new(await server.CreateDatabaseAsync());
+
+    public static long SeatOf(GossipNode node) => node.Seats!.View.Own.Id;
+
+    public static async Task<List<int>> ReadAsync(GossipNode node, int count, string topic = Topic)
+    {
+        using var deadline = new CancellationTokenSource(TimeSpan.FromMinutes(2));
+        List<int> numbers = [];
+        var options = new SubscribeOptions { Start = StartAt.Beginning };
+        await foreach (var message in node.SubscribeAsync<Order>(topic, options, deadline.Token))
+        {
+            numbers.Add(message.Value.Number);
+            if (numbers.Count == count)
+            {
+                break;
+            }
+        }
+
+        return numbers;
+    }
+
+    public static async Task<long> CountAsync(GossipNode node, string topic = Topic) =>
+        (await node.TopicsAsync()).Where(status => status.Name.Value == topic)
+            .Sum(status => status.Statistics.Payloads);
+
+    public static Task UntilAsync(Func<bool> condition, string what) =>
+        Cluster.UntilAsync(() => Task.FromResult(condition()), () => what);
+
+    public async Task<GossipNode> StartAsync(
+        Func<GossipOptions, GossipOptions>? with = null, GossipDependencies? parts = null,
+        TimeProvider? time = null)
+    {
+        parts ??= new();
+        parts.Messages.Add<Order>("order");
+        parts.Messages.Add<EventWriter.Written>("written");
+        var node = await GossipNode.StartAsync(
+            with?.Invoke(Options) ?? Options, parts, Warnings, time ?? TimeProvider.System);
+        _nodes.Add(node);
+        return node;
+    }
+
+    /// <summary>
+    /// Lets an instance work alone in a seat of its own. The next instance takes another seat,
+    /// which lacks that work.
+    /// </summary>
+    /// <returns>The seat that has the only copy.</returns>
+    public async Task<long> LeaveInVacantSeatAsync(Func<GossipNode, Task> work)
+    {
+        var (worker, other) = (await StartAsync(), await StartAsync());
+        await other.DisposeAsync();
+        await work(worker);
+        await worker.DisposeAsync();
+        await AgeAsync(SeatOf(worker), "1 hour");
+        return SeatOf(worker);
+    }
+
+    /// <summary>Moves the last use of a seat into the past.</summary>
+    public Task AgeAsync(long seat, string interval) => QueryAsync(
+        $"UPDATE gossip_seats.seats SET used_at = now() - interval '{interval}' WHERE id = {seat}");
+
+    public Task<object?> QueryAsync(string sql) => PostgresServer.QueryAsync(database, sql);
+
+    public async Task<long> CountSeatsAsync() =>
+        (long)(await QueryAsync("SELECT count(*) FROM gossip_seats.seats"))!;
+
+    public async Task<long> CountTablesAsync() => (long)(await QueryAsync(
+        "SELECT count(*) FROM pg_tables WHERE schemaname = 'gossip_seats'"))!;
+
+    public async ValueTask DisposeAsync() =>
+        await Task.WhenAll(_nodes.Select(node => node.DisposeAsync().AsTask()));
+}
+
+internal sealed record Order(int Number);

@@ -1,0 +1,63 @@
+using Gossip.Actors;
+using Gossip.Tests.Nodes;
+using Gossip.Tests.Storage;
+using static Gossip.Tests.Seats.Instances;
+
+namespace Gossip.Tests.Seats;
+
+/// <summary>These tests stop the server, so they have one of their own.</summary>
+[Row("G43")]
+[Slow]
+public sealed class SeatOutageTests(PostgresServer server) : IClassFixture<PostgresServer>
+{
+    [StoreFact]
+    public async Task Instances_keep_their_seats_and_memory_topics_through_a_restart_of_the_server()
+    {
+        await using var shop = await CreateAsync(server);
+        var (one, other) = (await shop.StartAsync(), await shop.StartAsync());
+        await one.PublishAsync(Topic, new Order(1));
+        await one.PublishAsync("memory:live", new Order(1));
+        await ReadAsync(other, 1);
+        await ReadAsync(other, 1, "memory:live");
+
+        await server.KillAsync();
+        try
+        {
+            await Assert.ThrowsAsync<GossipException>(() => one.PublishAsync(Topic, new Order(2)));
+            await one.PublishAsync("memory:live", new Order(3));
+            Assert.Contains(3, await ReadAsync(other, 2, "memory:live"));
+        }
+        finally
+        {
+            await server.StartAsync();
+        }
+
+        await Cluster.UntilAsync(
+            async () => await Record.ExceptionAsync(() => one.PublishAsync(Topic, new Order(4)))
+                is null,
+            () => "publishing still fails");
+        Assert.Equal([1, 4], await ReadAsync(other, 2));
+        Assert.False(one.Seats!.Lost.IsCompleted || other.Seats!.Lost.IsCompleted);
+        Assert.Equal(2, await shop.CountSeatsAsync());
+    }
+
+    [StoreFact]
+    public async Task An_idle_instance_notices_that_the_server_has_lost_its_last_commit()
+    {
+        await using var shop = await CreateAsync(server);
+        var node = await shop.StartAsync();
+        await node.PublishAsync(Topic, new Order(1));
+
+        // The writer finds another mark than its last one, as it does after a failover.
+        await shop.QueryAsync($"""
+            BEGIN; LOCK gossip_seats.seat{SeatOf(node)}_meta;
+            UPDATE gossip_seats.seat{SeatOf(node)}_meta SET value = 'earlier' WHERE key = 'commit';
+            SELECT pg_terminate_backend(pid) FROM pg_stat_activity
+                WHERE application_name LIKE 'gossip-%' AND datname = current_database();
+            COMMIT
+            """);
+
+        await node.Seats!.Lost.WaitAsync(TimeSpan.FromMinutes(2));
+        await Assert.ThrowsAsync<GossipException>(() => node.PublishAsync(Topic, new Order(2)));
+    }
+}

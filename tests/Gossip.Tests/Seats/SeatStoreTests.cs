@@ -1,0 +1,35 @@
+using Gossip.Actors.Keys;
+using Gossip.Actors.Protocol;
+using Gossip.Actors.Storage;
+using Gossip.Tests.Storage;
+
+namespace Gossip.Tests.Seats;
+
+/// <summary>Runs every statement of a store on the prefixed tables of a seat.</summary>
+[Row("G43")]
+[Slow]
+public sealed class SeatStoreTests(PostgresServer server)
+    : StoreTestBase, IClassFixture<PostgresServer>, IAsyncLifetime
+{
+    private ISeatRegistry? _registry;
+
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    public async Task DisposeAsync() => await (_registry?.DisposeAsync() ?? default);
+
+    protected override async Task<IEntryStore> OpenAsync()
+    {
+        if (_registry is null)
+        {
+            using var key = P256Signer.Generate();
+            var user = new SeatUser($"{key.Self}", "shop", 1);
+            _registry = new PostgresSeatRegistry(
+                new(server.DefaultDatabase, null, user.Instance), user, "", TimeProvider.System);
+            await _registry.OpenAsync(Go);
+            await _registry.CreateAsync(key.Self, "", Go);
+        }
+
+        Seat seat = Assert.Single((await _registry.ListAsync(Go)).Seats);
+        return await _registry.OpenStoreAsync(seat, SeatUse.Run, Go);
+    }
+}

@@ -1,0 +1,135 @@
+using System.Collections.Concurrent;
+using Gossip.Actors;
+using Gossip.Actors.Storage;
+using Gossip.Tests.Nodes;
+using Gossip.Tests.Storage;
+using static Gossip.Tests.Seats.Instances;
+
+namespace Gossip.Tests.Seats;
+
+[Row("G43")]
+[Slow]
+public sealed class VacantSeatTests(PostgresServer server) : IClassFixture<PostgresServer>
+{
+    [StoreFact]
+    public async Task A_new_instance_starts_with_the_messages_values_and_progress_of_a_vacant_seat()
+    {
+        await using var shop = await CreateAsync(server);
+        var vacant = await shop.LeaveInVacantSeatAsync(async node =>
+        {
+            await node.PublishManyAsync(Topic, [new Order(1), new Order(2)]);
+            await using (await node.Groups.JoinAsync<Order>(Topic, "mail", (_, _) => Done))
+            {
+                await node.Groups.WaitUntilIdleAsync(Topic, "mail");
+            }
+
+            await node.PublishAsync(Topic, new Order(3));
+            var prices = await node.OpenLatestAsync<Order>("prices");
+            await prices.PutAsync("tea", new(7));
+        });
+
+        var next = await shop.StartAsync();
+
+        Assert.NotEqual(vacant, SeatOf(next));
+        Assert.Equal(3, await CountAsync(next));
+        Assert.Contains(next.LatestTopics, topic => topic.Topic == "prices");
+        var handled = new ConcurrentQueue<int>();
+        await using var worker = await next.Groups.JoinAsync<Order>(Topic, "mail", (message, _) =>
+        {
+            handled.Enqueue(message.Value.Number);
+            return Done;
+        });
+        await next.Groups.WaitUntilIdleAsync(Topic, "mail");
+        Assert.Equal([3], handled);
+        var values = await next.OpenLatestAsync<Order>("prices");
+        Assert.Equal(new(7), (await values.GetAsync("tea"))?.Value);
+        await UntilAsync(() => next.Peers().IsEmpty, "the vacant seat is still a peer");
+        Assert.Empty(await next.CheckAsync());
+        Assert.Empty(next.Problems.Read());
+    }
+
+    [StoreFact]
+    public async Task A_schedule_and_a_cancellation_in_a_vacant_seat_both_count()
+    {
+        await using var shop = await CreateAsync(server);
+        var (first, second) = (await shop.StartAsync(), await shop.StartAsync());
+        var hour = TimeSpan.FromHours(1);
+        await first.PublishAsync(Topic, new Order(1), new() { Delay = hour, MessageId = "1" });
+        await Cluster.UntilAsync(
+            async () => (await second.TopicsAsync()).Any(topic => topic.Statistics.Payloads > 0),
+            () => "the schedule has not arrived");
+        await second.DisposeAsync();
+        Assert.True(await first.CancelDelayedAsync(Topic, "1"));
+        await first.PublishAsync(Topic, new Order(2), new() { Delay = hour });
+        await first.DisposeAsync();
+        await shop.AgeAsync(SeatOf(first), "1 hour");
+
+        var later = new ShiftedClock { Shift = TimeSpan.FromMinutes(70) };
+        var next = await shop.StartAsync(time: later);
+
+        Assert.Equal(SeatOf(second), SeatOf(next));
+        Assert.Equal([2], await ReadAsync(next, 1));
+    }
+
+    [StoreFact]
+    public async Task A_running_service_reads_the_seat_that_a_job_of_another_service_has_left()
+    {
+        await using var shop = await CreateAsync(server);
+        var job = await shop.StartAsync(options => options with { ApplicationName = "job" });
+        await job.PublishAsync(Topic, new Order(1));
+        await job.PublishAsync("private-to-job", new Order(2));
+        await job.DisposeAsync();
+
+        var service = await shop.StartAsync();
+        Assert.NotEqual(SeatOf(job), SeatOf(service));
+        Assert.Null(service.Find(new(Topic)));
+        await service.JoinAsync(new(Topic));
+
+        Assert.True(await service.WaitForCatchUpAsync(Topic));
+        Assert.Equal(1, await CountAsync(service));
+        Assert.Null(service.Find(new("private-to-job")));
+    }
+
+    [StoreFact]
+    public async Task A_seat_is_deleted_after_a_day_once_its_messages_are_read()
+    {
+        await using var shop = await CreateAsync(server);
+        var vacant =
+            await shop.LeaveInVacantSeatAsync(node => node.PublishAsync(Topic, new Order(1)));
+        var tables = await shop.CountTablesAsync();
+        await shop.AgeAsync(vacant, "25 hours");
+
+        var next = await shop.StartAsync();
+
+        await Cluster.UntilAsync(
+            async () => await shop.CountSeatsAsync() == 1, () => "the seat remains");
+        Assert.Equal(1, await CountAsync(next));
+        Assert.Equal(tables - SeatSchema.StoreTables.Length, await shop.CountTablesAsync());
+    }
+
+    [StoreFact]
+    public async Task A_seat_of_a_newer_release_is_neither_taken_nor_deleted_but_reported()
+    {
+        await using var shop = await CreateAsync(server);
+        var newer = await shop.StartAsync();
+        await newer.DisposeAsync();
+        await shop.AgeAsync(SeatOf(newer), "25 hours");
+        await shop.QueryAsync("UPDATE gossip_seats.seats SET format = format + 1");
+
+        var older = await shop.StartAsync();
+
+        Assert.NotEqual(SeatOf(newer), SeatOf(older));
+        Assert.Equal(NodeProblemCodes.SeatTooNew, Assert.Single(older.Problems.Read()).Code);
+        Assert.Equal(2, await shop.CountSeatsAsync());
+    }
+
+    /// <summary>
+    /// Reading a seat opens its store, which would migrate it under the instances of the earlier
+    /// release. Before this version rises, reading must learn to leave an older seat as it is.
+    /// </summary>
+    [Fact]
+    public void All_seats_have_the_one_schema_version_that_reading_supports() =>
+        Assert.Equal(13, PostgresSchema.Version);
+
+    private static Task Done => Task.CompletedTask;
+}
