@@ -14,6 +14,7 @@ public sealed partial class DeploymentTests
     [InlineData("Dockerfile", 2)]
     [InlineData("kubernetes.yaml", 5)]
     [InlineData("kubernetes-api.yaml", 3)]
+    [InlineData("kubernetes-deployment.yaml", 4)]
     public void Every_variable_is_a_setting_with_a_right_value(string file, int countMin)
     {
         var variables = Variables(file);
@@ -25,6 +26,20 @@ public sealed partial class DeploymentTests
     public void Only_pods_with_the_secret_can_connect() => Assert.True(
         Read(Variables("kubernetes.yaml")).Settings.Options
             is { MembersOnly: true, MemberSecretFile: [_, ..] });
+
+    [Fact]
+    public void A_shared_database_replaces_the_defaults_of_a_member_but_not_its_own_settings()
+    {
+        var variables = Variables("kubernetes-deployment.yaml");
+        variables["GOSSIP_SHARED_DATABASE"] = "Host=db;Password=hunter2";
+        var settings = ConfigurationLayers.Read(NodeRole.Member, null, variables, []).Settings;
+        variables["GOSSIP_LISTEN"] = "127.0.0.1:7700";
+
+        Assert.True(settings.Options is
+        { Listen: "0.0.0.0:7700", Bootstrap: [], MembersOnly: true, Cluster: false });
+        Assert.DoesNotContain("hunter2", Schema.ByPath["gossip.shared-database"].Show(settings));
+        Assert.Equal("127.0.0.1:7700", Read(variables).Settings.Options.Listen);
+    }
 
     [Fact]
     public void Kustomize_finds_its_files_and_the_target_of_the_patch()

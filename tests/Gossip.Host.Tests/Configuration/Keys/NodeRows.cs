@@ -47,6 +47,19 @@ internal static class NodeRows
         new("database", "\"Host=127.0.0.1;Port=1;Database=gossip\"", "store-io", async s =>
             await Record.ExceptionAsync(() => NodeAsync(s, _ => Task.FromResult("")))
                 is GossipException refusal ? refusal.Code : "starts"),
+        new("shared-database", "\"Host=127.0.0.1;Port=1;Password=x\"", "store-io", async s =>
+            await Record.ExceptionAsync(() => NodeAsync(s, _ => Task.FromResult("")))
+                is GossipException refusal ? refusal.Code : "starts"),
+        new("application-name", "billing", "billing", async s =>
+        {
+            var parts = new GossipDependencies
+            {
+                CreateSeatRegistry = user => throw new GossipException("seen", user.Application),
+            };
+            var refusal = await Record.ExceptionAsync(() => GossipSetup.PrepareAsync(
+                s.Options with { SharedDatabase = "Host=db" }, parts, TimeProvider.System, default));
+            return refusal.Message;
+        }),
         new("listen", "null", "nowhere", s => NodeAsync(s, node =>
             Task.FromResult(node.Address is null ? "nowhere" : "somewhere"))),
         new("topics", "[sports, a/b]", "a/b sports", s => NodeAsync(s, async node =>

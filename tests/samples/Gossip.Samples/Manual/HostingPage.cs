@@ -4,6 +4,7 @@ using Akka.Hosting;
 using Gossip.Actors;
 using Gossip.Actors.Hosting;
 using Microsoft.AspNetCore.Builder;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -29,6 +30,12 @@ public static class HostingPage
     {
         var gossip = builder.Services.AddGossip(builder.Configuration.GetSection("Gossip"));
         gossip.AddMessage<OrderPlaced>("order-placed");
+    }
+
+    public static void WithSharedDatabase(IHostApplicationBuilder builder)
+    {
+        var database = builder.Configuration.GetConnectionString("shop");
+        builder.Services.AddGossip(new GossipOptions { SharedDatabase = database });
     }
 
     public static void MapProbes(WebApplication app)
