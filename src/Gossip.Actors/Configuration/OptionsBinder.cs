@@ -97,7 +97,8 @@ internal sealed class OptionsBinder
         }
 
         foreach (var child in section.Children
-            .OrderByDescending(child => Normalize(child.Key) == OptionKeys.Preset.Name))
+            .OrderByDescending(child => Normalize(child.Key) == OptionKeys.Preset.Name
+                || Normalize(child.Key) == Normalize(OptionKeys.SharedDatabase.Name)))
         {
             var name = prefix + Normalize(child.Key);
             if (_keys.TryGetValue(name, out var key))

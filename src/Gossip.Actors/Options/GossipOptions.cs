@@ -87,7 +87,8 @@ public sealed record GossipOptions
     /// The connection string of a PostgreSQL database that identical instances share, so that they
     /// need no disks. Each instance takes a seat in it: a node's key and store. It may contain a
     /// password. Unless they are set, <see cref="Listen"/> is then <c>0.0.0.0:7700</c> or a free
-    /// port, <see cref="MembersOnly"/> is true and <see cref="Cluster"/> is false.
+    /// port, <see cref="MembersOnly"/> is true and <see cref="Cluster"/> is false. To turn
+    /// <see cref="MembersOnly"/> off, set it after this option.
     /// </summary>
     // It precedes those three, because the binder of .NET reads each option and sets it again.
     public string? SharedDatabase { get; init; }
@@ -124,7 +125,11 @@ public sealed record GossipOptions
     public string? Listen
     {
         get => HasSeat && !_chosen.Listen ? AllInterfaces : field;
-        init => (field, _chosen) = (value, _chosen with { Listen = true });
+        init
+        {
+            var isChosen = _chosen.Listen || !HasSeat || value != AllInterfaces;
+            (field, _chosen) = (value, _chosen with { Listen = isChosen });
+        }
     } = "127.0.0.1:7700";
 
     /// <summary>
@@ -195,8 +200,9 @@ public sealed record GossipOptions
     /// </summary>
     public bool MembersOnly
     {
+        // Options that were bound without a database must not become open when they get one.
         get => field || (HasSeat && !_chosen.MembersOnly);
-        init => (field, _chosen) = (value, _chosen with { MembersOnly = true });
+        init => (field, _chosen) = (value, _chosen with { MembersOnly = HasSeat });
     }
 
     /// <summary>

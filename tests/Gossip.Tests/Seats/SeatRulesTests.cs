@@ -94,6 +94,20 @@ public sealed class SeatRulesTests
     }
 
     [Fact]
+    public void A_seat_that_was_just_taken_hides_writes_until_it_connects_or_a_lease_has_passed()
+    {
+        var seat = Held(2);
+        var taken = ViewOf(seat).After(null);
+        var connected = (taken with { Connected = [seat.Claim] }).After(taken);
+        var late = (taken with { AsOf = Now + SeatList.Lease }).After(taken);
+
+        Assert.True(taken.MayHide(Orders, new(), Now));
+        Assert.False(connected.MayHide(Orders, new(), Now));
+        Assert.False(ViewOf(seat).After(connected).MayHide(Orders, new(), Now));
+        Assert.False(late.MayHide(Orders, new(), late.AsOf));
+    }
+
+    [Fact]
     public void Only_an_old_seat_of_the_same_application_that_was_read_entirely_is_deleted()
     {
         var old = Vacant(2, minutes: 24 * 60);
@@ -139,7 +153,7 @@ public sealed class SeatRulesTests
 
     private static SeatView ViewOf(Seat other)
     {
-        var topics = ImmutableDictionary<TopicName, SeatTopic>.Empty.Add(Orders, new(Orders, false));
+        var topics = ImmutableDictionary<TopicName, SeatTopic>.Empty.Add(Orders, new(Orders, null));
         var view = new SeatView(ListOf(other), Own, Now);
         return view with { Topics = view.Topics.Add(other.Id, topics) };
     }

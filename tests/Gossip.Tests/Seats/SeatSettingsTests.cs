@@ -16,8 +16,8 @@ public sealed class SeatSettingsTests
         {
             Listen = "127.0.0.1:7700",
             Cluster = true,
-            MembersOnly = false,
             SharedDatabase = Database,
+            MembersOnly = false,
         };
 
         Assert.Empty(plain.Refusals());
@@ -32,7 +32,14 @@ public sealed class SeatSettingsTests
         var configuration = new ConfigurationBuilder()
             .AddInMemoryCollection([new("SharedDatabase", Database)]).Build();
 
-        Assert.Equal(("0.0.0.0:7700", false, true), Describe(configuration.Get<GossipOptions>()!));
+        var bound = configuration.Get<GossipOptions>()!;
+        configuration["SharedDatabase"] = null;
+        configuration["Listen"] = "0.0.0.0:7701";
+        var extended = configuration.Get<GossipOptions>()! with { SharedDatabase = Database };
+
+        Assert.Equal(("0.0.0.0:7700", false, true), Describe(bound));
+        Assert.True(bound.MayChangePort);
+        Assert.True(extended is { MembersOnly: true, MayChangePort: false });
     }
 
     [Theory]

@@ -142,8 +142,7 @@ public sealed class SharedDatabaseTests(PostgresServer server) : IClassFixture<P
         var secret = await shop.QueryAsync("SELECT member_secret FROM gossip_seats.networks");
         Gossip.Actors.Storage.PrivateFile.Write(file, $"{secret}\n", replaces: false);
 
-        var member =
-            await disks.StartAsync("a", options => options with { MemberSecretFile = file }, seated);
+        var member = await disks.StartAsync("a", o => o with { MemberSecretFile = file }, seated);
         await Cluster.PublishAsync(member, "from a disk");
 
         await Cluster.ConvergeAsync(1, member, seated);
@@ -193,7 +192,7 @@ public sealed class SharedDatabaseTests(PostgresServer server) : IClassFixture<P
         await using var source = NpgsqlDataSource.Create(shop.Database);
         var node = await shop.StartAsync(
             options => options with { SharedDatabase = null },
-            new() { SharedDatabase = source, KeyPassphrase = new Passphrase("long enough to use") });
+            new() { SharedDatabase = source, KeyPassphrase = new Passphrase("long enough, too") });
 
         await node.PublishAsync(Topic, new Order(1));
         var owned = await Assert.ThrowsAsync<GossipException>(

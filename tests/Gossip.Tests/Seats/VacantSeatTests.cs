@@ -24,7 +24,7 @@ public sealed class VacantSeatTests(PostgresServer server) : IClassFixture<Postg
             }
 
             await node.PublishAsync(Topic, new Order(3));
-            var prices = await node.OpenLatestAsync<Order>("prices");
+            var prices = await node.OpenLatestAsync<Order>("prices", new() { KeepBytes = 12345 });
             await prices.PutAsync("tea", new(7));
         });
 
@@ -32,7 +32,8 @@ public sealed class VacantSeatTests(PostgresServer server) : IClassFixture<Postg
 
         Assert.NotEqual(vacant, SeatOf(next));
         Assert.Equal(3, await CountAsync(next));
-        Assert.Contains(next.LatestTopics, topic => topic.Topic == "prices");
+        var latest = next.Latest.Find(next.GetTopic(new("prices")).Id);
+        Assert.Equal(12345, latest?.Compactor.Options.KeepBytes);
         var handled = new ConcurrentQueue<int>();
         await using var worker = await next.Groups.JoinAsync<Order>(Topic, "mail", (message, _) =>
         {

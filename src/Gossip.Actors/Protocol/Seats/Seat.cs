@@ -60,5 +60,5 @@ internal enum SeatState
 
 /// <summary>A durable public topic of a seat.</summary>
 /// <param name="Name">The name of the topic.</param>
-/// <param name="IsLatest">Whether the seat keeps it as a latest-value topic.</param>
-internal readonly record struct SeatTopic(TopicName Name, bool IsLatest);
+/// <param name="Latest">The stored options of a latest-value topic; null for any other.</param>
+internal readonly record struct SeatTopic(TopicName Name, string? Latest);

@@ -27,6 +27,10 @@ internal sealed record SeatView(SeatList List, Seat Own, TimeSpan AsOf)
     /// <summary>What this seat has read of the others.</summary>
     public ImmutableDictionary<long, SeatReading> Readings { get; init; } = [];
 
+    /// <summary>Since when each occupant has not been connected; see <see cref="After"/>.</summary>
+    public ImmutableDictionary<SeatClaim, (TimeSpan Since, bool WasMet)> Unreached
+    { get; private init; } = [];
+
     /// <summary>The other seats in which an instance runs, or may still run.</summary>
     public IEnumerable<Seat> Occupied => Others.Where(seat => !IsVacant(seat));
 
@@ -37,6 +41,17 @@ internal sealed record SeatView(SeatList List, Seat Own, TimeSpan AsOf)
         Occupied.Any(seat => !IsConnected(seat) && List.StateOf(seat) == SeatState.Silent);
 
     private IEnumerable<Seat> Others => List.Seats.Where(seat => seat.Id != Own.Id);
+
+    /// <summary>Returns this view with what the previous one knew about absent occupants.</summary>
+    public SeatView After(SeatView? previous) => this with
+    {
+        Unreached = Occupied.Where(seat => !IsConnected(seat)).Select(seat => seat.Claim)
+            .Distinct().ToImmutableDictionary(
+                claim => claim,
+                claim => previous is not null && previous.Unreached.TryGetValue(claim, out var old)
+                    ? old
+                    : (AsOf, previous?.Connected.Contains(claim) == true)),
+    };
 
     /// <summary>
     /// An occupant that is connected has only lost the database. It still replicates, so its seat
@@ -56,12 +71,14 @@ internal sealed record SeatView(SeatList List, Seat Own, TimeSpan AsOf)
     public bool HasUnread(TopicName topic) => Vacant.Any(seat => IsUnread(seat, topic));
 
     /// <summary>
-    /// Whether a seat can have a write that this node will learn of only by reading it. An instance
-    /// that has renewed its seat since it disconnected is behind a partition instead.
+    /// Whether a seat can have a write that this node will soon learn of, by reading the seat or
+    /// from the instance that has just taken it. An instance that has renewed its seat since it
+    /// disconnected, or that does not connect within a lease, is behind a partition instead.
     /// </summary>
     public bool MayHide(TopicName topic, MemberContact contact, TimeSpan now) =>
         !topic.IsInMemory
         && (now - AsOf > AgeMax || HasUnread(topic) || HasSilentSeat
+            || Unreached.Values.Any(seat => !seat.WasMet && now - seat.Since < SeatList.Lease)
             || Occupied.Any(seat => contact.FindAbsence(seat.Did) > AsOf - seat.SinceRenewal));
 
     /// <summary>Lists the vacant seats with unread topics that this node has joined.</summary>

@@ -16,9 +16,8 @@ internal sealed class LatestMarks(IEntryStore store, TopicId topic)
 
     /// <summary>After a crash during a change, both versions exist and the larger limits apply.
     /// </summary>
-    public async Task<LatestOptions> ReadOptionsAsync()
+    public static LatestOptions ParseOptions(params string[] marks)
     {
-        var marks = await ReadAsync(OptionsPrefix).ConfigureAwait(false);
         return new()
         {
             Keep = Largest(0) is { } keep ? new TimeSpan(keep) : null,
@@ -28,6 +27,9 @@ internal sealed class LatestMarks(IEntryStore store, TopicId topic)
 
         long? Largest(int index) => marks.Max(mark => NumberIn(mark.Split('/')[index]));
     }
+
+    public async Task<LatestOptions> ReadOptionsAsync() =>
+        ParseOptions(await ReadAsync(OptionsPrefix).ConfigureAwait(false));
 
     public Task WriteOptionsAsync(LatestOptions options) => ReplaceAsync(
         OptionsPrefix,

@@ -22,7 +22,7 @@ internal static class SeatSetup
         var user = new SeatUser(options.Network, application, (long)RandomSource.NextNumber());
         var registry = parts.CreateSeatRegistry?.Invoke(user) ?? new PostgresSeatRegistry(
             new(options.SharedDatabase!, parts.SharedDatabase, user.Instance), user,
-            LatestHolds.Name, time);
+            LatestHolds.OptionsPrefix, time);
         return SeatLease.TakeAsync(registry, application, passphrase, time, stop);
     }
 

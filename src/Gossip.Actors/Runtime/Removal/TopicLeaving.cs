@@ -21,6 +21,13 @@ internal sealed class TopicLeaving(
     /// </exception>
     public async Task<TopicRemoval> LeaveAsync(TopicRef topic, bool force, CancellationToken stop)
     {
+        var all = await CheckAsync(topic, force, stop).ConfigureAwait(false);
+        return await LeaveInTurnAsync(all, force, stop).ConfigureAwait(false);
+    }
+
+    /// <summary>Refuses as <see cref="LeaveAsync"/> would, or lists the topics to leave.</summary>
+    public async Task<TopicRef[]> CheckAsync(TopicRef topic, bool force, CancellationToken stop)
+    {
         if (CompanionTopics.SourceOfSchedules(topic.Name) is { } source && topics.Has(source))
         {
             throw new GossipException(
@@ -29,9 +36,9 @@ internal sealed class TopicLeaving(
                 + $"'{topics.NameOf(source)}'. Cancel them, or leave that topic.");
         }
 
-        TopicRef[] companions = [.. topics.CompanionsOf(topic.Id)];
-        await checks.CheckLeaveAsync([topic, .. companions], force, stop).ConfigureAwait(false);
-        return await LeaveInTurnAsync([topic, .. companions], force, stop).ConfigureAwait(false);
+        TopicRef[] all = [topic, .. topics.CompanionsOf(topic.Id)];
+        await checks.CheckLeaveAsync(all, force, stop).ConfigureAwait(false);
+        return all;
     }
 
     /// <summary>

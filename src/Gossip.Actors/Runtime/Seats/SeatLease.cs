@@ -12,6 +12,9 @@ namespace Gossip.Actors.Runtime;
 /// </summary>
 internal sealed class SeatLease : ISeatAdmission, IAsyncDisposable
 {
+    /// <summary>It bounds how late an instance learns of a new or vacant seat.</summary>
+    public static readonly TimeSpan RenewalInterval = TimeSpan.FromSeconds(1);
+
     /// <summary>The wait between two attempts to get a seat.</summary>
     private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(100);
 
@@ -24,13 +27,21 @@ internal sealed class SeatLease : ISeatAdmission, IAsyncDisposable
     private readonly Passphrase? _passphrase;
     private readonly TimeProvider _time;
     private readonly Lock _gate = new();
+
+    /// <summary>A migration or a slow host can outlast the lease before any job runs.</summary>
+    private readonly ITimer _renewals;
+
+    private Task _renewal = Task.CompletedTask;
     private Task<SeatList>? _nextLookup;
     private volatile SeatList _list = new([], default, 0);
 
     private SeatLease(
         ISeatRegistry registry, Seat own, byte[] secret, Passphrase? passphrase,
-        TimeProvider time) =>
+        TimeProvider time)
+    {
         (Registry, Own, Secret, _passphrase, _time) = (registry, own, secret, passphrase, time);
+        _renewals = time.CreateTimer(_ => Renew(), null, RenewalInterval, RenewalInterval);
+    }
 
     public ISeatRegistry Registry { get; }
 
@@ -78,12 +89,15 @@ internal sealed class SeatLease : ISeatAdmission, IAsyncDisposable
         }
     }
 
+    /// <summary>Leaves further renewals to the caller.</summary>
+    public void EndRenewals() => _renewals.Dispose();
+
     /// <exception cref="StoreException">The database cannot be read.</exception>
     public async Task<SeatList> RefreshAsync(CancellationToken stop) =>
         _list = await Registry.ListAsync(stop).ConfigureAwait(false);
 
     /// <exception cref="GossipException">key-…: the passphrase does not fit the seat.</exception>
-    public Task<P256Signer> ReadKeyAsync(Seat seat, CancellationToken stop) =>
+    public Task<P256Signer?> ReadKeyAsync(Seat seat, CancellationToken stop) =>
         ReadKeyAsync(Registry, seat, _passphrase, stop);
 
     /// <summary>Instances that know each other can reconnect without the database.</summary>
@@ -134,6 +148,7 @@ internal sealed class SeatLease : ISeatAdmission, IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
+        EndRenewals();
         await ReleaseAsync(Own).ConfigureAwait(false);
         await Registry.DisposeAsync().ConfigureAwait(false);
     }
@@ -147,9 +162,9 @@ internal sealed class SeatLease : ISeatAdmission, IAsyncDisposable
             case SeatChoice.Take(var seat):
                 var key =
                     await ReadKeyAsync(registry, seat, passphrase, stop).ConfigureAwait(false);
-                var taken =
-                    await registry.TryTakeAsync(seat, SeatUse.Run, stop).ConfigureAwait(false);
-                return (taken, key);
+                return key is null ? null
+                    : (await registry.TryTakeAsync(seat, SeatUse.Run, stop).ConfigureAwait(false),
+                        key);
             case SeatChoice.Create:
                 var signer = P256Signer.Generate();
                 var created = await registry
@@ -161,12 +176,23 @@ internal sealed class SeatLease : ISeatAdmission, IAsyncDisposable
     }
 
     /// <summary>A key from before the passphrase was set stays usable, and unencrypted.</summary>
-    private static async Task<P256Signer> ReadKeyAsync(
+    private static async Task<P256Signer?> ReadKeyAsync(
         ISeatRegistry registry, Seat seat, Passphrase? passphrase, CancellationToken stop)
     {
         var pem = await registry.ReadKeyAsync(seat, stop).ConfigureAwait(false);
         var name = $"The key of seat {seat.Id}";
-        return KeyPem.Read(name, pem, KeyPem.IsEncrypted(pem) ? passphrase : null);
+        return pem is null
+            ? null
+            : KeyPem.Read(name, pem, KeyPem.IsEncrypted(pem) ? passphrase : null);
+    }
+
+    /// <summary>The start of the node reports a database that stays unreachable.</summary>
+    private void Renew()
+    {
+        if (_renewal.IsCompleted)
+        {
+            _renewal = Registry.RenewAsync(new(Own, null, "", 0), default).IgnoreFailureAsync();
+        }
     }
 
     /// <summary>Returns a list that is read after this call, and shared with other callers.

@@ -14,36 +14,27 @@ internal sealed class SeatPeers(
     private HashSet<string> _dialed = [];
     private HashSet<(long Seat, SeatClaim Claim)> _forgotten = [];
 
-    /// <summary>Since when each held seat has had no connection with this instance.</summary>
-    private volatile Dictionary<SeatClaim, (Seat Seat, TimeSpan Since)> _unreached = [];
-
     public async Task FollowAsync(SeatView view)
     {
         await connections.CloseSupersededAsync(view.List).ConfigureAwait(false);
         DialOccupied(view);
         ForgetVacant(view);
-        _unreached = view.Occupied
-            .Where(seat => !view.IsConnected(seat) && view.List.StateOf(seat) == SeatState.Held)
-            .Where(seat => seat.Address.Length > 0 || node.Self.ListenAddress.Length > 0)
-            .ToDictionary(
-                seat => seat.Claim,
-                seat => (seat, _unreached.TryGetValue(seat.Claim, out var known)
-                    ? known.Since
-                    : view.AsOf));
     }
 
-    public IEnumerable<NodeProblem> FindProblems() =>
-        from unreached in _unreached.Values
-        where node.Now.Elapsed - unreached.Since > node.Options.Times.PartitionThreshold
+    public IEnumerable<NodeProblem> FindProblems(SeatView view) =>
+        from seat in view.Occupied
+        where view.List.StateOf(seat) == SeatState.Held && view.Unreached.ContainsKey(seat.Claim)
+        where view.AsOf - view.Unreached[seat.Claim].Since > node.Options.Times.PartitionThreshold
+        where seat.Address.Length > 0 || node.Self.ListenAddress.Length > 0
         select new NodeProblem(
             NodeProblemCodes.SeatUnreachable,
-            $"The instance in seat {unreached.Seat.Id} ({Show(unreached.Seat.Address)}) uses the "
+            $"The instance in seat {seat.Id} ({Show(seat.Address)}) uses the "
             + $"database, but has no connection with this one ({Show(node.Self.ListenAddress)}), "
             + "so neither gets the other's messages.",
             "Allow connections between these addresses, or set listen and advertise to addresses "
             + "that the instances can reach.")
         {
-            Subject = $"seat {unreached.Seat.Id}",
+            Subject = $"seat {seat.Id}",
         };
 
     private static string Show(string address) => address.Length > 0 ? address : "not listening";

@@ -17,6 +17,9 @@ internal sealed class SeatTopics(
     /// </summary>
     private readonly ConcurrentDictionary<TopicName, bool> _beingLeft = new();
 
+    /// <summary>An operator who makes one of these an ordinary topic is not overruled.</summary>
+    private readonly HashSet<TopicName> _wereLatest = [];
+
     /// <summary>Whether another seat has a topic that this one has yet to join.</summary>
     public bool AreMissing =>
         watch.View.FindWanted(topics.Has).Any(topic => !topics.IsReady(topic.Name));
@@ -30,13 +33,11 @@ internal sealed class SeatTopics(
             await FollowLeaveAsync(name, stop).ConfigureAwait(false);
         }
 
-        foreach (var topic in watch.View.FindWanted(topics.Has))
-        {
-            await JoinAsync(topic, stop).ConfigureAwait(false);
-        }
+        await Attempts.RunEachAsync(watch.View.FindWanted(topics.Has), t => JoinAsync(t, stop))
+            .ConfigureAwait(false);
     }
 
-    /// <summary>Leaves a topic, and waits until the other running instances have left it.</summary>
+    /// <summary>Leaves a topic after the other running instances, which can refuse.</summary>
     /// <exception cref="GossipException">See <see cref="TopicLeaving.LeaveAsync"/>.</exception>
     public async Task<TopicRemoval> LeaveAsync(TopicRef topic, bool force, CancellationToken stop)
     {
@@ -57,11 +58,10 @@ internal sealed class SeatTopics(
         _beingLeft[topic.Name] = true;
         try
         {
-            var removal = await LeaveHereAsync(topic, stop).ConfigureAwait(false);
-            await storage.DoAsync(_ => lease.Registry.SetLeftAsync(topic.Name, true, stop))
+            await leaving.CheckAsync(topic, force, stop).ConfigureAwait(false);
+            await storage.DoAsync(_ => AskOthersToLeaveAsync(topic.Name, stop))
                 .ConfigureAwait(false);
-            await storage.DoAsync(_ => WaitForOthersAsync(topic.Name, stop)).ConfigureAwait(false);
-            return removal;
+            return await LeaveHereAsync(topic, stop).ConfigureAwait(false);
         }
         finally
         {
@@ -79,6 +79,7 @@ internal sealed class SeatTopics(
 
         if (!topics.Has(topic.Id))
         {
+            _wereLatest.Remove(topic.Name);
             await administration.JoinAsync(topic, null, stop).ConfigureAwait(false);
             if (CompanionTopics.SourceOfSchedules(topic.Name) is { } source)
             {
@@ -87,9 +88,16 @@ internal sealed class SeatTopics(
         }
 
         // Otherwise retention would delete values that are old, but still the latest.
-        if (wanted.IsLatest && latest.Find(topic.Id) is null)
+        if (wanted.Latest is { } options && latest.Find(topic.Id) is null
+            && !_wereLatest.Contains(topic.Name))
         {
-            await latest.OpenAsync(topic, new(), stop).ConfigureAwait(false);
+            await latest.OpenAsync(topic, LatestMarks.ParseOptions(options), stop)
+                .ConfigureAwait(false);
+        }
+
+        if (latest.Find(topic.Id) is not null)
+        {
+            _wereLatest.Add(topic.Name);
         }
     }
 
@@ -138,8 +146,11 @@ internal sealed class SeatTopics(
     }
 
     /// <exception cref="StoreException">The database cannot be read.</exception>
-    private async Task WaitForOthersAsync(TopicName topic, CancellationToken stop)
+    private async Task AskOthersToLeaveAsync(TopicName topic, CancellationToken stop)
     {
+        // The others keep the request only while they see a seat that has the topic.
+        await watch.RefreshAsync(stop).ConfigureAwait(false);
+        await lease.Registry.SetLeftAsync(topic, true, stop).ConfigureAwait(false);
         for (var deadline = node.Now.Elapsed + LeaveTimeout; ;)
         {
             await watch.RefreshAsync(stop).ConfigureAwait(false);
@@ -155,10 +166,11 @@ internal sealed class SeatTopics(
                 throw new GossipException(
                     "topic-in-use",
                     $"Topic '{topic}' was not left, because the instance in seat {holder.Id} still "
-                    + "uses it. This instance fetches the topic again from there.");
+                    + "uses it. Instances that have left it meanwhile fetch it again, but have "
+                    + "lost their named subscriptions to it.");
             }
 
-            await Task.Delay(SeatWatch.Interval / 4, node.Time, stop).ConfigureAwait(false);
+            await Task.Delay(SeatLease.RenewalInterval / 4, node.Time, stop).ConfigureAwait(false);
         }
     }
 }

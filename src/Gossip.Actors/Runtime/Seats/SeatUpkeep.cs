@@ -28,19 +28,19 @@ internal sealed class SeatUpkeep(
     /// <exception cref="StoreException">The database cannot be used.</exception>
     public async Task BeginAsync(NodeJobs jobs, CancellationToken stop)
     {
-        await watch.RefreshAsync(stop).ConfigureAwait(false);
+        await watch.BeginAsync(stop).ConfigureAwait(false);
         jobs.Start(new("seat", "The node cannot renew its seat in the database", watch.RefreshAsync)
         {
-            FirstDelay = SeatWatch.Interval,
-            Interval = SeatWatch.Interval,
-            RetryDelay = SeatWatch.Interval,
+            FirstDelay = SeatLease.RenewalInterval,
+            Interval = SeatLease.RenewalInterval,
+            RetryDelay = SeatLease.RenewalInterval,
         });
     }
 
     /// <summary>Joins the application's topics. Call it before peers can connect.</summary>
     public async Task JoinTopicsAsync(NodeJobs jobs, CancellationToken stop)
     {
-        var failure = await TryAsync(topics.FollowAsync(stop)).ConfigureAwait(false);
+        var failure = await Attempts.CatchAsync(topics.FollowAsync(stop)).ConfigureAwait(false);
         jobs.Start(new(
             "seat-topics", "The node cannot follow the topics of its application",
             topics.FollowAsync)
@@ -64,9 +64,9 @@ internal sealed class SeatUpkeep(
         {
             NextChange = () => watch.NextView,
         });
-        var failure = await TryAsync(SettleAsync(stop)).ConfigureAwait(false);
+        var failure = await Attempts.CatchAsync(SettleAsync(stop)).ConfigureAwait(false);
         ReadingEnded = jobs.Start(new(
-            "vacant-seats", "The node cannot read or delete a vacant seat", ReadAndDeleteAsync)
+            "vacant-seats", "The node cannot read or delete a vacant seat", DeleteAndReadAsync)
         {
             NextChange = () => watch.NextView,
             FirstFailure = failure,
@@ -76,20 +76,7 @@ internal sealed class SeatUpkeep(
 
     public IEnumerable<NodeProblem> FindProblems() => Lost.IsCompleted
         ? [DescribeLoss()]
-        : peers.FindProblems().Concat(vacant.FindProblems());
-
-    private static async Task<Exception?> TryAsync(Task work)
-    {
-        try
-        {
-            await work.ConfigureAwait(false);
-            return null;
-        }
-        catch (Exception e) when (e is StoreException or GossipException or TimeoutException)
-        {
-            return e;
-        }
-    }
+        : peers.FindProblems(watch.View).Concat(vacant.FindProblems());
 
     private NodeProblem DescribeLoss() => new(
         NodeProblemCodes.SeatLost,
@@ -118,9 +105,9 @@ internal sealed class SeatUpkeep(
         }
     }
 
-    private async Task ReadAndDeleteAsync(CancellationToken stop)
+    private async Task DeleteAndReadAsync(CancellationToken stop)
     {
-        await vacant.ReadAsync(stop).ConfigureAwait(false);
         await vacant.DeleteAsync(stop).ConfigureAwait(false);
+        await vacant.ReadAsync(stop).ConfigureAwait(false);
     }
 }

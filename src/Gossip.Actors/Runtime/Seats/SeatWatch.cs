@@ -16,9 +16,6 @@ internal sealed class SeatWatch(
     NodeContext node, SeatLease lease, StoreAccess storage, NodeFacts facts, CarriedTopics topics,
     LatestTopics latest, PeerConnections connections)
 {
-    /// <summary>It bounds how late an instance learns of a new or vacant seat.</summary>
-    public static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
-
     private readonly SemaphoreSlim _turn = new(1);
     private readonly Pulse _changes = new();
     private readonly TaskCompletionSource _lost =
@@ -46,6 +43,14 @@ internal sealed class SeatWatch(
 
     /// <summary>Whether the other instances are told to dial this one.</summary>
     public bool IsAccepting { get; set; }
+
+    /// <summary>Takes over the renewals from the lease, and reads the first view.</summary>
+    /// <exception cref="StoreException">The database cannot be used.</exception>
+    public Task BeginAsync(CancellationToken stop)
+    {
+        lease.EndRenewals();
+        return RefreshAsync(stop);
+    }
 
     /// <exception cref="StoreException">The database cannot be used.</exception>
     public async Task RefreshAsync(CancellationToken stop)
@@ -98,7 +103,7 @@ internal sealed class SeatWatch(
         if (_mustTestStore)
         {
             var test = storage.Store.TryWriteAsync(stop);
-            await test.ObserveFailure().WaitAsync(Interval, node.Time, stop)
+            await test.ObserveFailure().WaitAsync(SeatLease.RenewalInterval, node.Time, stop)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             _mustTestStore = !test.IsCompletedSuccessfully;
         }
@@ -124,12 +129,13 @@ internal sealed class SeatWatch(
 
         _readings ??= await lease.Registry.ReadReadingsAsync(lease.Own, stop).ConfigureAwait(false);
         await ReadTopicsAsync(list, stop).ConfigureAwait(false);
-        facts.Seats = new(list, lease.Own, asOf)
+        var view = new SeatView(list, lease.Own, asOf)
         {
             Connected = [.. connections.Seats],
             Topics = _topics.ToImmutableDictionary(seat => seat.Key, seat => seat.Value.Topics),
             Readings = _readings,
         };
+        facts.Seats = view.After(facts.Seats);
         _changes.Beat();
     }
 

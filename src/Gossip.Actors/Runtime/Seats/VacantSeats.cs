@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Runtime.ExceptionServices;
 using Akka.Actor;
 using Gossip.Actors.Keys;
 using Gossip.Actors.Protocol;
@@ -34,27 +33,12 @@ internal sealed class VacantSeats(
 
     /// <summary>Reads the seats that no other instance is reading, even if one of them fails.
     /// </summary>
-    public async Task ReadAsync(CancellationToken stop)
+    public Task ReadAsync(CancellationToken stop)
     {
-        Exception? failure = null;
         var view = watch.View;
-        foreach (var seat in view.FindUnread(IsJoined).ToList()
-            .Where(seat => view.List.StateOf(seat) == SeatState.Vacant))
-        {
-            try
-            {
-                await TryReadAsync(seat, stop).ConfigureAwait(false);
-            }
-            catch (Exception e) when (e is StoreException or GossipException or TimeoutException)
-            {
-                failure ??= e;
-            }
-        }
-
-        if (failure is not null)
-        {
-            ExceptionDispatchInfo.Throw(failure);
-        }
+        var free = view.FindUnread(IsJoined)
+            .Where(seat => view.List.StateOf(seat) == SeatState.Vacant);
+        return Attempts.RunEachAsync(free, seat => TryReadAsync(seat, stop));
     }
 
     public async Task DeleteAsync(CancellationToken stop)
@@ -85,8 +69,9 @@ internal sealed class VacantSeats(
     private async Task TryReadAsync(Seat seen, CancellationToken stop)
     {
         using var key = await lease.ReadKeyAsync(seen, stop).ConfigureAwait(false);
-        if (await lease.Registry.TryTakeAsync(seen, SeatUse.Read, stop).ConfigureAwait(false)
-            is not { } seat)
+        if (key is null
+            || await lease.Registry.TryTakeAsync(seen, SeatUse.Read, stop).ConfigureAwait(false)
+                is not { } seat)
         {
             return;
         }

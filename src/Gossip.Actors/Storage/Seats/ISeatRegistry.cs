@@ -33,8 +33,8 @@ internal interface ISeatRegistry : IAsyncDisposable
     /// <summary>Deletes an unoccupied seat. Returns false if it has been taken meanwhile.</summary>
     Task<bool> TryDeleteAsync(Seat seen, CancellationToken stop);
 
-    /// <summary>Returns the private key of a seat in the PEM format.</summary>
-    Task<string> ReadKeyAsync(Seat seat, CancellationToken stop);
+    /// <summary>Returns the private key of a seat as PEM, or null if it was deleted.</summary>
+    Task<string?> ReadKeyAsync(Seat seat, CancellationToken stop);
 
     Task<SqlStore> OpenStoreAsync(Seat taken, SeatUse use, CancellationToken stop);
 

@@ -1,16 +1,17 @@
 using System.Collections.Immutable;
 using System.Data.Common;
 using Gossip.Actors.Protocol;
+using Npgsql;
 
 namespace Gossip.Actors.Storage;
 
 /// <summary>The seats in a PostgreSQL database. All calls take turns on one connection.</summary>
 /// <param name="database">The database.</param>
 /// <param name="user">The instance.</param>
-/// <param name="latestHold">The subscription that marks a latest-value topic in a store.</param>
+/// <param name="latestMark">Begins the subscription with the options of latest values.</param>
 /// <param name="time">The node's clock.</param>
 internal sealed class PostgresSeatRegistry(
-    SharedDatabase database, SeatUser user, string latestHold, TimeProvider time) : ISeatRegistry
+    SharedDatabase database, SeatUser user, string latestMark, TimeProvider time) : ISeatRegistry
 {
     private const string Seats = $"{SeatSchema.Name}.seats";
     private const string Readings = $"{SeatSchema.Name}.readings";
@@ -109,8 +110,8 @@ internal sealed class PostgresSeatRegistry(
         },
         stop);
 
-    public Task<string> ReadKeyAsync(Seat seat, CancellationToken stop) => RunAsync(
-        () => (string)_session.Scalar($"SELECT private_key FROM {Seats} WHERE id = ?1", seat.Id)!,
+    public Task<string?> ReadKeyAsync(Seat seat, CancellationToken stop) => RunAsync(
+        () => (string?)_session.Scalar($"SELECT private_key FROM {Seats} WHERE id = ?1", seat.Id),
         stop);
 
     public Task<SqlStore> OpenStoreAsync(Seat taken, SeatUse use, CancellationToken stop) =>
@@ -237,17 +238,25 @@ internal sealed class PostgresSeatRegistry(
     private ImmutableArray<SeatTopic> ReadTopics(Seat seat)
     {
         const string Sql = $"""
-            SELECT t.name, EXISTS (
-                SELECT 1 FROM subscriptions s WHERE s.topic = t.number AND s.name = ?1)
+            SELECT t.name, (SELECT max(substr(s.name, length(?1) + 1)) FROM subscriptions s
+                WHERE s.topic = t.number AND starts_with(s.name, ?1))
             FROM topics t WHERE NOT EXISTS (
                 SELECT 1 FROM meta m WHERE m.key = '{SqlLeftTopics.Prefix}' || encode(t.id, 'hex'))
             """;
-        return
-        [
-            .. _session.Rows(SeatDatabase.AddPrefix(Sql, SeatSchema.PrefixOf(seat)), latestHold)
-                .Select(row => new SeatTopic(new(row.GetString(0)), row.GetBoolean(1)))
-                .Where(topic => topic.Name is { IsPublic: true, IsInMemory: false }),
-        ];
+        try
+        {
+            return
+            [
+                .. _session.Rows(SeatDatabase.AddPrefix(Sql, SeatSchema.PrefixOf(seat)), latestMark)
+                    .Select(row => new SeatTopic(new(row.GetString(0)), row.GetValue(1) as string))
+                    .Where(topic => topic.Name is { IsPublic: true, IsInMemory: false }),
+            ];
+        }
+        catch (PostgresException e) when (e.SqlState == PostgresErrorCodes.UndefinedTable)
+        {
+            // Another instance has deleted the seat since the list was read.
+            return [];
+        }
     }
 
     private Task<T> TransactAsync<T>(Func<T> work, CancellationToken stop) => RunAsync(

@@ -18,6 +18,11 @@ internal static class StorageCheck
     /// <summary>A node that waits longer for each commit is slow to publish one by one.</summary>
     private static readonly TimeSpan WriteTimeMax = TimeSpan.FromMilliseconds(50);
 
+    public static Finding OfSeat => new(
+        Name, FindingLevel.Ok,
+        "The key and the messages are in the shared database, so the node needs no disk. Its "
+        + "readiness shows whether that database accepts writes.");
+
     public static IEnumerable<Finding> Run(string? directory)
     {
         if (directory is null)

@@ -56,8 +56,9 @@ internal static class NodeRows
             {
                 CreateSeatRegistry = user => throw new GossipException("seen", user.Application),
             };
-            var refusal = await Record.ExceptionAsync(() => GossipSetup.PrepareAsync(
-                s.Options with { SharedDatabase = "Host=db" }, parts, TimeProvider.System, default));
+            var options = s.Options with { SharedDatabase = "Host=db" };
+            var refusal = await Record.ExceptionAsync(
+                () => GossipSetup.PrepareAsync(options, parts, TimeProvider.System, default));
             return refusal.Message;
         }),
         new("listen", "null", "nowhere", s => NodeAsync(s, node =>

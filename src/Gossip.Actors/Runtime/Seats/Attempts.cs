@@ -1,0 +1,38 @@
+using System.Runtime.ExceptionServices;
+using Gossip.Actors.Storage;
+
+namespace Gossip.Actors.Runtime;
+
+/// <summary>Lets the work on seats and topics continue after one of them has failed.</summary>
+internal static class Attempts
+{
+    /// <summary>Returns a failure that a later attempt may not have, or null.</summary>
+    public static async Task<Exception?> CatchAsync(Task work)
+    {
+        try
+        {
+            await work.ConfigureAwait(false);
+            return null;
+        }
+        catch (Exception e) when (e is StoreException or GossipException or TimeoutException)
+        {
+            return e;
+        }
+    }
+
+    /// <summary>Works on every item in turn, and then throws the first failure.</summary>
+    public static async Task RunEachAsync<T>(IEnumerable<T> items, Func<T, Task> work)
+    {
+        Exception? first = null;
+        foreach (var item in items)
+        {
+            var failure = await CatchAsync(work(item)).ConfigureAwait(false);
+            first ??= failure;
+        }
+
+        if (first is not null)
+        {
+            ExceptionDispatchInfo.Throw(first);
+        }
+    }
+}
