@@ -333,7 +333,8 @@ public sealed class ConsumerGroups
             return status;
         }
 
-        var backlog = _node.Backlogs.MeasureAsync(view.Id, WaitingFor(view.Id, view.State), stop);
+        var waiting = _groups.WaitingFor(view.Id, view.State);
+        var backlog = _node.Backlogs.MeasureAsync(view.Id, waiting, stop);
         return status with { Backlog = await backlog.ConfigureAwait(false) };
     }
 
@@ -381,7 +382,8 @@ public sealed class ConsumerGroups
     private async Task<Task?> FindWorkAsync(IEnumerable<GroupId> ids, CancellationToken stop)
     {
         // Those with a lag come first, because only the others need a look at the store.
-        foreach (var id in ids.OrderByDescending(id => LagOf(id, _groups.Directory[id].View.State)))
+        foreach (var id in ids
+            .OrderByDescending(id => _groups.LagOf(id, _groups.Directory[id].View.State)))
         {
             if (await FindWorkAsync(id, stop).ConfigureAwait(false) is { } changed)
             {
@@ -398,7 +400,7 @@ public sealed class ConsumerGroups
     {
         var (reader, changed) = (_groups.Reader, _groups.Directory.NextChange);
         var state = _groups.Directory[id].View.State;
-        if (!state.Exists || LagOf(id, state) > 0)
+        if (!state.Exists || _groups.LagOf(id, state) > 0)
         {
             return changed;
         }
@@ -418,11 +420,6 @@ public sealed class ConsumerGroups
         return null;
     }
 
-    private long LagOf(GroupId id, GroupState state) => WaitingFor(id, state).CountEntries();
-
-    private MessageFrontier WaitingFor(GroupId id, GroupState state) =>
-        _groups.Reader.Readable(id.Topic).Except(state.Progress);
-
     private ConsumerGroupStatus StatusOf(GroupView view) =>
         new(_topics.NameOf(view.Id.Topic).Value, view.Id.Name)
         {
@@ -435,7 +432,7 @@ public sealed class ConsumerGroups
                         EnumText<WorkerRole>.Of(worker.Role),
                         BitOperations.PopCount(worker.Granted))),
             ],
-            Lag = LagOf(view.Id, view.State),
+            Lag = _groups.LagOf(view.Id, view.State),
             Duplicates = view.State.Duplicates,
             LostEntries = view.State.LostEntries,
             DeadLetters = _groups.DeadLetters.Count(view.Id, view.State),

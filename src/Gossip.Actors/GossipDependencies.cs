@@ -69,7 +69,7 @@ public sealed record GossipDependencies
     /// </summary>
     internal string? HostName { get; init; }
 
-    /// <summary>Replaces the connection to the shared database, for a simulation.</summary>
+    /// <summary>Replaces the connection to the shared database, in a test.</summary>
     internal Func<SeatUser, ISeatRegistry>? CreateSeatRegistry { get; init; }
 
     /// <summary>Is set if the node only lets another one read a vacant seat.</summary>

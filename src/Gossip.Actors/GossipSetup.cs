@@ -46,7 +46,7 @@ public sealed class GossipSetup : Setup, IAsyncDisposable
                 : "")
         {
             Region = options.Region ?? "",
-            HasNoDisk = StoreFeatures.Of(resources.Store).IsInMemory,
+            HasNoDisk = options.EphemeralDisk || StoreFeatures.Of(resources.Store).IsInMemory,
         };
         Connections = new(
             resources.Transport,
@@ -142,7 +142,9 @@ public sealed class GossipSetup : Setup, IAsyncDisposable
         try
         {
             // The next run can have another seat, so no file may describe this one.
-            var used = options.HasSeat ? options with { DataDirectory = null } : options;
+            var used = options.HasSeat
+                ? options with { DataDirectory = null, EphemeralDisk = false }
+                : options;
             return new(resources, used, parts, isOwn, new(time));
         }
         catch (GossipException)

@@ -71,6 +71,11 @@ internal static class SettingTypes
             : throw Refused(reason),
         topic => Quote($"{topic}"));
 
+    public static readonly SettingType TopicOrPattern = Topic with
+    {
+        Parse = text => TopicRef.IsPattern(text) ? TopicRef.AllOfMembers : Topic.Parse(text),
+    };
+
     public static readonly SettingType Method = NameOf(GossipAntiEntropyOptions.MethodNames);
 
     public static readonly SettingType Partners = NameOf(GossipAntiEntropyOptions.PartnerNames);

@@ -159,6 +159,10 @@ public readonly record struct Acks
 /// </summary>
 public sealed class AcknowledgementException : GossipException
 {
+    private const string NobodyHasJoined =
+        "No connected peer has joined the topic. Check that another node is connected, and add the "
+        + "topic to its gossip.topics. ";
+
     public AcknowledgementException(ImmutableArray<Receipt> receipts, int asked)
         : this(receipts, asked, UncountedPeers.None)
     {
@@ -187,6 +191,7 @@ public sealed class AcknowledgementException : GossipException
         return $"The publish is stored on this node, but only {holders.Length} of {asked} peers "
             + "acknowledged "
             + $"it{(holders.IsEmpty ? "" : ": ")}{string.Join(", ", holders.Select(h => h.Tail))}. "
+            + (uncounted.HasNobodyJoined ? NobodyHasJoined : "")
             + DescribeShorter([.. uncounted.Shorter.Except(holders)])
             + DescribeWithoutDisk([.. uncounted.WithoutDisk.Except(holders)])
             + "Nodes that join the topic later still receive the message. To retry without "
@@ -201,7 +206,7 @@ public sealed class AcknowledgementException : GossipException
 
     private static string DescribeWithoutDisk(Did[] peers) => peers.Length == 0
         ? ""
-        : "These connected peers do not count, because they keep their messages only in memory: "
-            + $"{string.Join(", ", peers.Select(peer => peer.Tail))}. Give them a data directory "
-            + "or a database. ";
+        : "These connected peers do not count, because they keep their messages on an ephemeral "
+            + $"disk or only in memory: {string.Join(", ", peers.Select(peer => peer.Tail))}. Give "
+            + "them a data directory that lasts, or a database. ";
 }

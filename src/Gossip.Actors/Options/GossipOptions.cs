@@ -116,6 +116,14 @@ public sealed record GossipOptions
     public string? DataDirectory { get; init; }
 
     /// <summary>
+    /// Whether the node's data is deleted when the node is replaced, as in a container without a
+    /// volume. The node is then treated like one whose store is in memory: it does not count as a
+    /// copy for nodes with a lasting disk, its peers forget it after it has vanished, and it warns
+    /// of what is lost when it stops.
+    /// </summary>
+    public bool EphemeralDisk { get; init; }
+
+    /// <summary>
     /// File with the passphrase of the key in the data directory, in its first line; only its owner
     /// may read it. Null: the key is not encrypted.
     /// </summary>
@@ -239,7 +247,7 @@ public sealed record GossipOptions
 
     /// <summary>
     /// Topics to carry, besides those in the store: public ones by name, others by the reference
-    /// that their owner gave.
+    /// that their owner gave. <see cref="TopicRef.AllOfMembers"/> adds those of cluster members.
     /// </summary>
     public IReadOnlyList<TopicRef> Topics { get; init; } = [];
 
@@ -348,9 +356,9 @@ public sealed record GossipOptions
 
         const string TopicForm = "a topic name or label@owner/id";
         CheckEach("topics", Topics, topic => topic.Name != default, TopicForm);
-        CheckEach("latest-topics", LatestTopics, topic => topic.Name != default, TopicForm);
+        CheckEach("latest-topics", LatestTopics, topic => topic.IsSingleTopic, TopicForm);
         CheckEach(
-            "retention.protected", Retention.Protected, topic => topic.Name != default, TopicForm);
+            "retention.protected", Retention.Protected, topic => topic.IsSingleTopic, TopicForm);
         CheckDurable("latest-topics", LatestTopics, DurableFeature.LatestValues);
         CheckDurable("retention.protected", Retention.Protected, DurableFeature.Protection);
         CheckEach(
@@ -442,6 +450,9 @@ public sealed record GossipOptions
     /// <summary>Whether members can know this node's address before it has started.</summary>
     internal bool IsKnownToMembers => HasMembers && HasSeatlessMembers && Listen is not null
         && Address.TryParse(Advertise ?? Listen) is { Port: not 0 };
+
+    /// <summary>Whether <see cref="Topics"/> has <see cref="TopicRef.AllOfMembers"/>.</summary>
+    internal bool JoinsMemberTopics => Topics.Contains(TopicRef.AllOfMembers);
 
     internal bool IsHubOfSite(Did peer) => IsSite && JoinOffersFrom.Contains(peer);
 
@@ -545,6 +556,12 @@ public sealed record GossipTimeoutOptions
     /// </summary>
     public TimeSpan PartitionThreshold { get; init; } = TimeSpan.FromSeconds(30);
 
+    /// <summary>
+    /// Absence after which a peer without a lasting disk is forgotten, and no longer reported as
+    /// unreachable: long enough for an alert to fire, and for a short outage of the network to end.
+    /// </summary>
+    public TimeSpan ForgetEphemeral { get; init; } = TimeSpan.FromMinutes(10);
+
     /// <summary>Time that a publish with acks waits for peers: a few pulls, or one round.</summary>
     public TimeSpan AcksTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
@@ -600,6 +617,7 @@ public sealed record GossipTimeoutOptions
             ("ping-interval", PingInterval),
             ("idle-timeout", IdleTimeout),
             ("partition-threshold", PartitionThreshold),
+            ("forget-ephemeral", ForgetEphemeral),
             ("acks-timeout", AcksTimeout),
             ("actor-retry", ActorRetry),
             ("key-recovery-timeout", KeyRecoveryTimeout),

@@ -213,6 +213,9 @@ public abstract record Effect
     /// <summary>Joins the schedules that a cluster member has for a carried topic.</summary>
     internal sealed record JoinSchedules(TopicId Topic) : Effect;
 
+    /// <summary>Joins the topic of a <see cref="TopicOffer"/>.</summary>
+    internal sealed record JoinMemberTopic(TopicRef Topic, Did Sender) : Effect;
+
     /// <summary>Returns receive credit to a link: a message is stored or refused.</summary>
     public sealed record Credit(Link Link, int Bytes) : Effect;
 

@@ -151,6 +151,9 @@ public abstract record GossipMessage
         /// <inheritdoc cref="LocalNode.HasNoDisk"/>
         internal bool HasNoDisk { get; init; }
 
+        /// <summary>Whether it wants <see cref="Subscribe.Offer"/> from cluster members.</summary>
+        internal bool JoinsMemberTopics { get; init; }
+
         /// <summary>The sender's wall clock in Unix milliseconds; 0 if not given.</summary>
         internal long Time { get; init; }
     }
@@ -183,6 +186,9 @@ public abstract record GossipMessage
         /// The sender's limits for this single topic. It subscribes again when they change.
         /// </summary>
         internal KeepBounds Limits { get; init; }
+
+        /// <summary>Null unless the receiver is a member that may want to join the topic.</summary>
+        internal TopicOffer? Offer { get; init; }
     }
 
     /// <summary>

@@ -8,7 +8,7 @@ public sealed record LocalNode(Did Did, ulong Instance, string Network, string L
     /// <summary>Name of its region; empty for none.</summary>
     public string Region { get; init; } = "";
 
-    /// <summary>Whether the node's store is in memory, and so ends with its process.</summary>
+    /// <summary>Whether the node's store is in memory, or on a disk that does not last.</summary>
     internal bool HasNoDisk { get; init; }
 
     /// <summary>Whether both are in one region. Nodes without a region are in none.</summary>

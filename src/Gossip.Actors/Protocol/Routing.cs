@@ -78,7 +78,8 @@ public static class Routing
             [new MachineId.PeerBook(), new MachineId.AntiEntropy()], Everyone.Topics),
         Signal.DialFailed or Signal.RedialDue or Signal.MemberAddresses or Signal.Discovered
             or Signal.AddressExpired or Signal.PeersKnown or Signal.VisitOver
-            or Signal.RemovalAsked or Signal.ProbeDue => To(new MachineId.PeerBook()),
+            or Signal.RemovalAsked or Signal.ProbeDue or Signal.AbsenceCheckDue =>
+                To(new MachineId.PeerBook()),
         Signal.PeerForgotten => To(new MachineId.AntiEntropy(), new MachineId.PeerExchange()),
         Signal.PeerExchangeDue or Signal.PeerUnreachable => To(new MachineId.PeerExchange()),
 

@@ -51,7 +51,9 @@ internal abstract class SettingConverter : TypeConverter
     internal sealed class OfTopic : SettingConverter
     {
         protected override object Read(string text) =>
-            TopicRef.TryParse(text, out var topic, out _) ? topic : default(TopicRef);
+            TopicRef.IsPattern(text) ? TopicRef.AllOfMembers
+            : TopicRef.TryParse(text, out var topic, out _) ? topic
+            : default;
     }
 
     internal sealed class OfDid : SettingConverter

@@ -238,6 +238,9 @@ public abstract record Signal : Akka.Event.IDeadLetterSuppression
     /// <summary>The operator removes the node with this DID or address, on all members.</summary>
     internal sealed record RemovalAsked(string Peer) : Signal;
 
+    /// <summary>A peer without a lasting disk may have been away for too long.</summary>
+    internal sealed record AbsenceCheckDue : Signal;
+
     /// <summary>Discovery, for example by a cluster, found the address of a peer.</summary>
     /// <param name="Address">HOST:PORT.</param>
     /// <param name="Holder">Who listens there, if the source can be trusted to know.</param>

@@ -30,7 +30,11 @@ public abstract record StatusView
 
     /// <summary>From the peer book: a peer was removed or replaced, and so has no problems.
     /// </summary>
-    internal sealed record Departure(Did Peer) : StatusView;
+    internal sealed record Departure(Did Peer) : StatusView
+    {
+        /// <summary>Whether it has no lasting disk, and has only been away for too long.</summary>
+        public bool IsPresumed { get; init; }
+    }
 
     /// <summary>
     /// From the peer exchange: this node and the others whose addresses are known; complete.

@@ -149,6 +149,7 @@ internal static class LinkMessageDecoder
             ReadsLimits = NumberIn(body, Proto.Hello.ReadsLimitsFieldNumber) != 0,
             ReadsKeyUse = NumberIn(body, Proto.Hello.ReadsKeyUseFieldNumber) != 0,
             HasNoDisk = NumberIn(body, Proto.Hello.HasNoDiskFieldNumber) != 0,
+            JoinsMemberTopics = NumberIn(body, Proto.Hello.JoinsMemberTopicsFieldNumber) != 0,
             ReadsAnchoredCursors =
                 NumberIn(body, Proto.Hello.ReadsAnchoredCursorsFieldNumber) != 0,
             AsksForHeads = asksForHeads,
@@ -208,6 +209,32 @@ internal static class LinkMessageDecoder
                 ? (CatchUpStage)stage
                 : CatchUpStage.Searching,
     };
+
+    /// <summary>
+    /// Reads the offer in a subscription. One that this release would not make is ignored, so that
+    /// a later release can offer other topics.
+    /// </summary>
+    public static TopicOffer? OfferIn(ReadOnlyMemory<byte> body)
+    {
+        ReadOnlyMemory<byte> bytes = default;
+        var reader = new ProtobufReader(body);
+        while (reader.Next())
+        {
+            bytes = reader.Field == Proto.Subscribe.NameFieldNumber ? reader.Bytes : bytes;
+        }
+
+        if (bytes.Length is 0 or > TopicName.BytesMax)
+        {
+            return null;
+        }
+
+        var name = Encoding.UTF8.GetString(bytes.Span);
+        var scope = NumberIn(body, Proto.Subscribe.ScopeFieldNumber);
+        return TopicName.Refusal(name) is null && TopicOffer.IsOffered(new(name))
+            && scope <= (ulong)TopicScope.Cluster
+                ? new(new(name), (TopicScope)scope)
+                : null;
+    }
 
     /// <summary>Reads the sender's time. One that is no date counts as not given.</summary>
     private static long TimeIn(ReadOnlyMemory<byte> body, int field) =>

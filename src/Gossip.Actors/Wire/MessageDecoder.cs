@@ -93,6 +93,7 @@ internal sealed class MessageDecoder(
             Field.Subscribe => new GossipMessage.Subscribe(LinkMessageDecoder.Topic(body))
             {
                 Limits = LimitFormat.LimitsIn(body, Proto.Subscribe.LimitsFieldNumber),
+                Offer = LinkMessageDecoder.OfferIn(body),
             },
             Field.Unsubscribe => new GossipMessage.Unsubscribe(LinkMessageDecoder.Topic(body)),
             Field.Announcement => Announcement(body),

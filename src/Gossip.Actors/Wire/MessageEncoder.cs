@@ -92,6 +92,8 @@ internal static class MessageEncoder
             {
                 Topic = EntryFormat.ToBytes(token.Hash),
                 Limits = LimitFormat.Encode(subscribe.Limits),
+                Name = ByteString.CopyFromUtf8(subscribe.Offer?.Name.Value ?? ""),
+                Scope = (uint)(subscribe.Offer?.Scope ?? TopicScope.Global),
             },
         },
         GossipMessage.Unsubscribe(var token) => new Proto.Frame
@@ -179,6 +181,7 @@ internal static class MessageEncoder
         ReadsLimits = hello.ReadsLimits,
         ReadsKeyUse = hello.ReadsKeyUse,
         HasNoDisk = hello.HasNoDisk,
+        JoinsMemberTopics = hello.JoinsMemberTopics,
         ReadsAnchoredCursors = hello.ReadsAnchoredCursors,
         AsksForHeads = hello.AsksForHeads,
         ReportsDelivery = hello.ReportsDelivery,

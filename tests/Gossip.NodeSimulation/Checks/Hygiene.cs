@@ -23,7 +23,8 @@ internal sealed class Hygiene(World world)
 
     public void CheckWarning(Instance instance, string name, string text)
     {
-        if (world.Accidents.Kinds == FaultKinds.None
+        // All nodes stop at the end of a story, so a peer can be gone before it has confirmed.
+        if (world.Accidents.Kinds == FaultKinds.None && name != "SoleCopiesKept"
             && !world.Features.Any(feature => feature.ExpectsWarning(name, text)))
         {
             world.Ledger.Add(new($"node.warning.{name}", $"{instance} logged: {text}"));

@@ -63,11 +63,12 @@ public sealed class ConfigurationSectionTests
             ("GOSSIP:LISTEN", "none"),
             ("Gossip:Bootstrap", "b:1, c:1"),
             ("Gossip:Topics:0", "orders"),
+            ("Gossip:Topics:1", "*"),
             ("GOSSIP:ANTI_ENTROPY:FANOUT", "Adaptive"));
 
         Assert.Null(options.Listen);
         Assert.Equal(["b:1", "c:1"], options.Bootstrap);
-        Assert.Equal([new TopicRef("orders")], options.Topics);
+        Assert.Equal([new TopicRef("orders"), TopicRef.AllOfMembers], options.Topics);
         Assert.Equal(GossipAntiEntropyOptions.AdaptiveFanout, options.AntiEntropy.Fanout);
         Assert.StartsWith("Gossip:Bootstrap", Assert.Single(warnings), StringComparison.Ordinal);
     }

@@ -4,6 +4,7 @@ using Gossip.Actors.Remoting;
 using Gossip.Actors.Runtime;
 using Gossip.Actors.Transport;
 using Gossip.Tests.Protocol;
+using Microsoft.Extensions.Logging;
 
 namespace Gossip.Tests.Nodes;
 
@@ -56,6 +57,39 @@ public sealed class DepartedMemberTests
                 () => PeerConnections.Of(node.System)!.AssociateAsync(oldAddress, default));
             Assert.Contains("is not dialed", refusal.Message, StringComparison.Ordinal);
         }
+    }
+
+    [Fact]
+    public async Task A_killed_ephemeral_member_is_forgotten_and_then_removed_by_a_majority()
+    {
+        using var logs = new LoggedWarnings { Level = LogLevel.Information };
+        await using var cluster = new Cluster
+        {
+            Akka = $"{Quick}{Pause} = 1h\nakka.cluster.seed-node-timeout = 1m",
+            Logs = logs,
+            Tune = (_, options) => options with
+            {
+                EphemeralDisk = true,
+                Times = options.Times with
+                {
+                    PartitionThreshold = TimeSpan.FromMilliseconds(50),
+                    ForgetEphemeral = TimeSpan.FromMilliseconds(500),
+                },
+            },
+        };
+        var a = await StartAsync(cluster, "a");
+        await WaitForMembersAsync(a);
+        var killed = await StartAsync(cluster, "killed", a);
+        await WaitForMembersAsync(a, killed);
+        await Cluster.CompareAsync(a, peers: 1);
+
+        await cluster.KillAsync(killed);
+
+        await Cluster.UntilAsync(
+            () => Task.FromResult(
+                logs.With($"Forgot {killed.Did}").Length > 0 && a.Status().Partitions.IsEmpty),
+            () => "The killed member is still reported.");
+        await WaitForMembersAsync(a, await StartAsync(cluster, "next", a));
     }
 
     [Fact]

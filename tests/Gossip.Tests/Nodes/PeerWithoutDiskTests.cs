@@ -5,7 +5,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Gossip.Tests.Nodes;
 
-/// <summary>When a peer whose store is in memory counts as a copy.</summary>
+/// <summary>When a peer without a lasting disk counts as a copy.</summary>
 [Row("G11")]
 [Slow]
 public sealed class PeerWithoutDiskTests : IAsyncLifetime, IDisposable
@@ -24,11 +24,15 @@ public sealed class PeerWithoutDiskTests : IAsyncLifetime, IDisposable
 
     public void Dispose() => _log.Dispose();
 
-    [Fact]
-    public async Task A_publisher_with_a_disk_waits_for_a_peer_with_a_disk()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_publisher_with_a_disk_waits_for_a_peer_with_a_disk(bool isEphemeral)
     {
         var node = await Nodes.StartAsync("node", OnDisk);
-        var worker = await Nodes.StartAsync("worker", InMemory, node);
+        var worker = await Nodes.StartAsync(
+            "worker", o => isEphemeral ? OnDisk(o) with { EphemeralDisk = true } : InMemory(o),
+            node);
         await ReplicateAsync(node, worker);
 
         var missing = await ExpectMissingAsync(node, peers: 1);
@@ -36,7 +40,19 @@ public sealed class PeerWithoutDiskTests : IAsyncLifetime, IDisposable
         var receipt = await node.PublishAsync(News, "a", OnePeer);
 
         Assert.Contains($"in memory: {worker.Did.Tail}", missing.Message, StringComparison.Ordinal);
+        Assert.DoesNotContain("has joined", missing.Message, StringComparison.Ordinal);
         Assert.Equal([$"{peer.Did}"], receipt.Holders);
+    }
+
+    [Fact]
+    public async Task The_error_says_when_no_peer_has_joined_the_topic()
+    {
+        var node = await Nodes.StartAsync("node", OnDisk);
+        await Nodes.StartAsync("member", options => OnDisk(options) with { Topics = [] }, node);
+
+        var missing = await ExpectMissingAsync(node, peers: 1);
+
+        Assert.Contains("No connected peer has joined", missing.Message, StringComparison.Ordinal);
     }
 
     [Fact]

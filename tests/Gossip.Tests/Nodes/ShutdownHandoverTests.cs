@@ -116,7 +116,7 @@ public sealed class ShutdownHandoverTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_lone_node_and_a_node_with_a_data_directory_raise_no_alarm()
+    public async Task A_node_with_a_disk_warns_of_its_only_copies_if_it_has_had_a_member()
     {
         var lone = await _cluster.StartAsync("lone", null);
         var a = await _cluster.StartAsync(
@@ -126,9 +126,71 @@ public sealed class ShutdownHandoverTests : IAsyncLifetime
         await Cluster.PublishAsync(a, "stored");
 
         await _cluster.StopAsync(lone);
+        Assert.Empty(_warnings.With("in 'news'"));
         await _cluster.StopAsync(a);
 
-        Assert.Empty(_warnings.With("in 'news'"));
+        Assert.Contains(
+            "in gossip.topics", Assert.Single(_warnings.With("1 in 'news'. They remain")),
+            StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_job_that_has_never_met_its_members_warns_of_its_only_copies()
+    {
+        var gone = await _cluster.StartAsync("gone", null);
+        await _cluster.StopAsync(gone);
+        var job = await _cluster.StartAsync(
+            "job",
+            options => options with { DataDirectory = _cluster.DirectoryOf("job"), Listen = null },
+            gone);
+        await Cluster.PublishAsync(job, "unsent");
+
+        await _cluster.StopAsync(job);
+
+        Assert.Single(_warnings.With("1 in 'news'. They remain"));
+    }
+
+    [Fact]
+    public async Task Only_the_last_node_with_an_ephemeral_disk_warns_of_entries_and_groups()
+    {
+        var rig = new GroupRig();
+        var a = await _cluster.StartAsync("a", options => Ephemeral(options, "a"));
+        var worker = await rig.JoinAsync(a, "a");
+        await rig.PublishAsync(a, "handled");
+        await rig.FinishedAsync(1, a);
+        await worker.DisposeAsync();
+        await rig.PublishAsync(a, "waiting");
+        var b = await _cluster.StartAsync("b", options => Ephemeral(options, "b"), a);
+        await SettleAsync(a, b);
+        await rig.UntilAsync(b, status => status.Lag == 1);
+
+        await _cluster.StopAsync(a);
+        Assert.Empty(_warnings.With("'news'"));
+        await _cluster.StopAsync(b);
+
+        Assert.Single(_warnings.With("2 in 'news'. They are lost with the disk"));
+        Assert.Single(_warnings.With("'invoicing' of 'news' (1 entries, 0 dead letters)"));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_single_node_with_an_ephemeral_disk_warns_of_dead_letters(bool fails)
+    {
+        var rig = new GroupRig
+        {
+            Before = (_, _) => fails ? throw new InvalidOperationException() : Task.CompletedTask,
+        };
+        var node = await _cluster.StartAsync("a", options => Ephemeral(options, "a"));
+        await rig.JoinAsync(node, "a");
+        await rig.DividedAsync(node, 1);
+        await rig.PublishAsync(node, "order");
+        await rig.UntilAsync(
+            node, status => status.Lag == 0 && status.DeadLetters + rig.Handled.Count == 1);
+
+        await _cluster.StopAsync(node);
+
+        Assert.Equal(fails ? 1 : 0, _warnings.With("unfinished work").Length);
     }
 
     [Fact]
@@ -148,6 +210,34 @@ public sealed class ShutdownHandoverTests : IAsyncLifetime
         await rig.FinishedAsync(2, b);
 
         Assert.Equal([("a", "old"), ("b", "new")], rig.Handled);
+    }
+
+    [Fact]
+    public async Task A_stopping_node_waits_for_a_member_that_is_slow_to_join_its_topic()
+    {
+        var store = DispatchProxy.Create<IEntryStore, ScriptedStore>();
+        var other = new TopicName("sales");
+        var a = await _cluster.StartAsync("a", null);
+        var b = await _cluster.StartAsync(
+            "b", o => o with { Topics = [Cluster.Topic, TopicRef.AllOfMembers] }, store, a);
+        await SettleAsync(a, b);
+        var resumed = new TaskCompletionSource();
+        ((ScriptedStore)store).Script[nameof(IEntryStore.JoinAsync)] = JoinLaterAsync;
+        await a.PublishAsync(other.Value, "sold");
+
+        var stopped = _cluster.StopAsync(a);
+        await Task.WhenAny(stopped, Task.Delay(TimeSpan.FromSeconds(0.5), TimeProvider.System));
+        resumed.SetResult();
+        await stopped;
+
+        Assert.Empty(_warnings.With(Lost));
+        Assert.Single(await b.ReadAsync(other, 0, 9, default));
+
+        async Task JoinLaterAsync(Func<object?> join)
+        {
+            await resumed.Task;
+            await (Task)join()!;
+        }
     }
 
     [Fact]
@@ -228,6 +318,9 @@ public sealed class ShutdownHandoverTests : IAsyncLifetime
                 () => "the nodes are not equal");
         }
     }
+
+    private GossipOptions Ephemeral(GossipOptions options, string name) =>
+        options with { DataDirectory = _cluster.DirectoryOf(name), EphemeralDisk = true };
 
     private async Task<GossipNode> ConnectAsync(string name, GossipNode to)
     {

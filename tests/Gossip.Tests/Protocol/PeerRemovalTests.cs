@@ -85,6 +85,34 @@ public sealed class PeerRemovalTests
     }
 
     [Fact]
+    public void A_peer_without_a_lasting_disk_is_forgotten_after_a_long_absence()
+    {
+        var (time, later) = (new GossipTimeoutOptions().ForgetEphemeral, Member(4, "d:1"));
+        Ask(new Signal.Discovered("c:1"));
+        Ask(Up(2, B), Up(3, C with { HasNoDisk = true, DialedAddress = "c:1" }), Down(2), Down(3));
+        _now += time / 2;
+        Ask(Up(4, later with { HasNoDisk = true }), Down(4));
+        _now += time / 2;
+
+        var effects = Ask(new Signal.AbsenceCheckDue());
+
+        Assert.Equal([C.Did], Forgotten(effects));
+        Assert.Equal("c:1", Assert.Single(Shown(effects).All).Address);
+        _now += time;
+        Assert.Equal([later.Did], Forgotten(Ask(new Signal.AbsenceCheckDue())));
+    }
+
+    [Fact]
+    public void A_peer_without_a_lasting_disk_that_has_returned_is_not_forgotten()
+    {
+        var peer = C with { HasNoDisk = true };
+        Ask(Up(3, peer), Down(3), Up(4, peer));
+        _now += TimeSpan.FromHours(1);
+
+        Assert.Empty(Forgotten(Ask(new Signal.AbsenceCheckDue())));
+    }
+
+    [Fact]
     public void A_replacement_may_connect_before_the_old_node_is_missed()
     {
         Assert.Empty(Forgotten(Ask(Up(3, C), Up(9, Member(9, "c:1")))));

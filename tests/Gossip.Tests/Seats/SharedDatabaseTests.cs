@@ -49,6 +49,7 @@ public sealed class SharedDatabaseTests(PostgresServer server) : IClassFixture<P
         actor = await next.AttachAsync(Topic, "counter", () => new Counter());
         Assert.Equal(2, await Counter.AddAsync(actor));
         Assert.Empty(shop.Warnings.With("may lack"));
+        Assert.Empty(shop.Warnings.With("has confirmed"));
     }
 
     [StoreFact]

@@ -43,7 +43,10 @@ public readonly record struct TopicName
         Value = value;
     }
 
-    public string Value { get; }
+    public string Value { get; private init; }
+
+    /// <summary>The name of <see cref="TopicRef.AllOfMembers"/>, which no topic can have.</summary>
+    internal static TopicName Wildcard => new() { Value = "*" };
 
     /// <summary>Whether anyone may read and write the topic: it has no owner.</summary>
     public bool IsPublic => !Value.Contains(At, StringComparison.Ordinal);
@@ -117,6 +120,15 @@ public readonly record struct TopicRef(TopicId Id, TopicName Name)
     public TopicRef(string text)
         : this(default, default) => this = Parse(text);
 
+    /// <summary>
+    /// In <see cref="GossipOptions.Topics"/>, stands for every durable public topic that a cluster
+    /// member has. Settings write it as <c>*</c>. It is not valid anywhere else.
+    /// </summary>
+    public static TopicRef AllOfMembers => new(default, TopicName.Wildcard);
+
+    /// <summary>Whether it is neither empty nor <see cref="AllOfMembers"/>.</summary>
+    internal bool IsSingleTopic => Name != default && Name != TopicName.Wildcard;
+
     /// <exception cref="FormatException">The topic has an owner: its id is no hash of its name.
     /// </exception>
     public static TopicRef Public(TopicName name) => name.IsPublic
@@ -164,4 +176,7 @@ public readonly record struct TopicRef(TopicId Id, TopicName Name)
     }
 
     public override string ToString() => Name.IsPublic ? Name.Value : $"{Name}/{Id}";
+
+    /// <summary>Whether the text of a setting means <see cref="AllOfMembers"/>.</summary>
+    internal static bool IsPattern(string text) => text.Trim() == TopicName.Wildcard.Value;
 }

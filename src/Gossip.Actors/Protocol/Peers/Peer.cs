@@ -32,4 +32,10 @@ public sealed record Peer(Did Did, ulong Instance, string ListenAddress, string?
 
     /// <inheritdoc cref="GossipMessage.Hello.ReadsAnchoredCursors"/>
     internal bool ReadsAnchoredCursors { get; init; }
+
+    /// <inheritdoc cref="GossipMessage.Hello.HasNoDisk"/>
+    internal bool HasNoDisk { get; init; }
+
+    /// <summary>Whether it is a cluster member that joins the topics that it is offered.</summary>
+    internal bool JoinsMemberTopics { get; init; }
 }

@@ -38,6 +38,7 @@ public sealed class PeerBook(
     private readonly DuplicateIdentities _duplicates = new(self);
     private readonly DialCandidates _candidates = new(self, options, random);
     private readonly PeerDepartures _departures = new(self, options.Times);
+    private bool _isAbsenceCheckDue;
 
     private Peer[] Connected => [.. _links.Values.Select(l => l.Peer)];
 
@@ -81,6 +82,9 @@ public sealed class PeerBook(
             case Signal.Received(var link, _, GossipMessage.PeerRemovals(var all), var bytes):
                 Remove(all, link, now, outbox);
                 outbox.Add(new Effect.Credit(link, bytes));
+                break;
+            case Signal.AbsenceCheckDue:
+                ForgetVanished(now, outbox);
                 break;
             case Signal.PeersKnown(var peers):
                 _candidates.Known = peers;
@@ -146,13 +150,35 @@ public sealed class PeerBook(
         }
     }
 
-    /// <summary>Forgets a peer. Its address is dialled on only if the settings name it.</summary>
-    private void Forget(Did peer, Outbox outbox)
+    private void ForgetVanished(ClockReading now, Outbox outbox)
+    {
+        _isAbsenceCheckDue = false;
+        Array.ForEach(_departures.TakeVanished(now), did => Forget(did, outbox, isPresumed: true));
+        CheckAbsencesLater(now, outbox);
+    }
+
+    /// <summary>One timer serves all peers, because anybody can connect with many keys.</summary>
+    private void CheckAbsencesLater(ClockReading now, Outbox outbox)
+    {
+        if (!_isAbsenceCheckDue && _departures.FindNextVanishing() - now.Elapsed is { } wait)
+        {
+            _isAbsenceCheckDue = true;
+            outbox.After(
+                wait > GossipTimeoutOptions.Shortest ? wait : GossipTimeoutOptions.Shortest,
+                new Signal.AbsenceCheckDue());
+        }
+    }
+
+    /// <summary>
+    /// Forgets a peer. Its address is dialled on only if the settings name it. A peer that is only
+    /// presumed to be gone may be behind a partition, so a discovered address stays as well.
+    /// </summary>
+    private void Forget(Did peer, Outbox outbox, bool isPresumed = false)
     {
         foreach (var target in _targets.Values.Where(t => peer.Equals(t.Peer?.Did)).ToArray())
         {
             target.Peer = null;
-            if (!IsInUse(target.Address))
+            if (!isPresumed && !IsInUse(target.Address))
             {
                 Expire(target.Address);
             }
@@ -160,7 +186,7 @@ public sealed class PeerBook(
 
         _candidates.Known = _candidates.Known.RemoveAll(k => k.Did.Equals(peer));
         outbox.Tell(new Signal.PeerForgotten(peer));
-        outbox.Add(new Effect.Show(new StatusView.Departure(peer)));
+        outbox.Add(new Effect.Show(new StatusView.Departure(peer) { IsPresumed = isPresumed }));
     }
 
     private bool IsInUse(string address) => _links.Values.Any(
@@ -425,6 +451,8 @@ public sealed class PeerBook(
         {
             Forget(gone.Peer.Did, outbox);
         }
+
+        CheckAbsencesLater(now, outbox);
     }
 
     private void Fail(Signal.DialFailed failed, Outbox outbox)

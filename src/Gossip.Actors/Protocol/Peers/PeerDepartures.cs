@@ -4,7 +4,8 @@ namespace Gossip.Actors.Protocol;
 
 /// <summary>
 /// Decides which absent peers are gone for good: those that an operator removed on any cluster
-/// member, and those whose address another node has taken over.
+/// member, those whose address another node has taken over, and those without a lasting disk that
+/// have been away for long.
 /// </summary>
 internal sealed class PeerDepartures(LocalNode self, GossipTimeoutOptions times)
 {
@@ -74,8 +75,18 @@ internal sealed class PeerDepartures(LocalNode self, GossipTimeoutOptions times)
            select new PeerRemoval(removal.Id, removal.Peer, now.Elapsed - removal.At),
     ];
 
+    /// <summary>Returns the peers without a lasting disk that have been away too long.</summary>
+    public Did[] TakeVanished(ClockReading now) => Take(visit => VanishesAt(visit) <= now.Elapsed);
+
+    /// <summary>When <see cref="TakeVanished"/> will find the next peer; null if there is none.
+    /// </summary>
+    public TimeSpan? FindNextVanishing() => _visits.Values.Min(VanishesAt);
+
     /// <summary>Whether a peer has been connected here, and no decision has removed it.</summary>
     public bool Expects(Did peer) => _visits.ContainsKey(peer);
+
+    private TimeSpan? VanishesAt(Visit visit) =>
+        visit.Peer.HasNoDisk ? visit.Ended + times.ForgetEphemeral : null;
 
     /// <summary>
     /// Nodes notice the loss of a peer up to an idle timeout apart. One that stayed connected for

@@ -35,6 +35,7 @@ internal static class Handshake
             HasMemoryTopics = true,
             ReadsAnchoredCursors = true,
             HasNoDisk = self.HasNoDisk,
+            JoinsMemberTopics = options.JoinsMemberTopics,
         };
 
     public static string NetworkMismatch(string theirs, string own) =>

@@ -324,6 +324,8 @@ public sealed class PeerSession(
             IsMember = isMember,
             RemovesPeers = isMember && hello.RemovesPeers,
             ReadsAnchoredCursors = hello.ReadsAnchoredCursors,
+            HasNoDisk = hello.HasNoDisk,
+            JoinsMemberTopics = isMember && hello.JoinsMemberTopics,
         };
         var established = new State.Established(peer, new(nonce, hello.Nonce));
         _state = established;
@@ -342,6 +344,7 @@ public sealed class PeerSession(
         _topics.ReportsDelivery = hello.ReportsDelivery;
         _topics.HasMemoryTopics = hello.HasMemoryTopics;
         _topics.HasNoDisk = hello.HasNoDisk;
+        _topics.JoinsMemberTopics = peer.JoinsMemberTopics;
         _topics.GuardingInstance = hello.GuardsLogs ? hello.Instance : null;
         outbox.Tell(new Signal.PeerUp(link, peer));
         _topics.Open(peer.Did, established.Names, outbox);
@@ -451,6 +454,13 @@ public sealed class PeerSession(
             outbox.Add(new Effect.RecordLimitReached(
                 LimitKind.TopicsPerPeer, 1,
                 $"{proven.Tail}: it announced too many topics that this node has not joined"));
+        }
+
+        if (said.Offer is { } offer && isMember && options.JoinsMemberTopics
+            && !_topics.Carries(offer.Topic.Id)
+            && offer.Suits(options.ScopeOf(offer.Name), _topics.Locality))
+        {
+            outbox.Add(new Effect.JoinMemberTopic(offer.Topic, proven));
         }
 
         _topics.HearLimits(said, established.Names);

@@ -48,6 +48,9 @@ internal sealed class SharedTopics(Link link, bool isOutbound, int topicsMax)
     /// <inheritdoc cref="GossipMessage.Hello.HasNoDisk"/>
     public bool HasNoDisk { get; set; }
 
+    /// <inheritdoc cref="Peer.JoinsMemberTopics"/>
+    public bool JoinsMemberTopics { get; set; }
+
     /// <inheritdoc cref="GossipMessage.Hello.ReadsPartialStatuses"/>
     public bool ReadsPartialStatuses { get; set; }
 
@@ -207,7 +210,7 @@ internal sealed class SharedTopics(Link link, bool isOutbound, int topicsMax)
         if (!names.Knows(topic))
         {
             names.Learn(topic);
-            Say(Limits.Subscribe(names.TokenOf(topic), carried.Limits), names, outbox);
+            Subscribe(carried, names, outbox);
             if (_tokens.Contains(names.TokenOf(topic).Hash))
             {
                 _subscribed.Add(topic);
@@ -216,7 +219,7 @@ internal sealed class SharedTopics(Link link, bool isOutbound, int topicsMax)
         }
         else if (Limits.AreUntold(names.TokenOf(topic), carried.Limits))
         {
-            Say(Limits.Subscribe(names.TokenOf(topic), carried.Limits), names, outbox);
+            Subscribe(carried, names, outbox);
         }
 
         if (_subscribed.Contains(topic))
@@ -263,7 +266,7 @@ internal sealed class SharedTopics(Link link, bool isOutbound, int topicsMax)
 
         if (isCarried && _forgotten.Remove(topic))
         {
-            Say(Limits.Subscribe(token, _carried[topic].Limits), names, outbox);
+            Subscribe(_carried[topic], names, outbox);
         }
 
         return true;
@@ -436,6 +439,14 @@ internal sealed class SharedTopics(Link link, bool isOutbound, int topicsMax)
         }
 
         names.Forget(topic);
+    }
+
+    private void Subscribe(Signal.TopicCarried carried, TopicTokens names, Outbox outbox)
+    {
+        var message = Limits.Subscribe(names.TokenOf(carried.Topic), carried.Limits);
+        var isOffered = JoinsMemberTopics && TopicOffer.IsOffered(carried.Name);
+        TopicOffer? offer = isOffered ? new(carried.Name, carried.Scope) : null;
+        Say(message with { Offer = offer }, names, outbox);
     }
 
     private void Say(GossipMessage message, TopicTokens names, Outbox outbox) =>

@@ -28,9 +28,16 @@ internal sealed class TopicAdministration(
     public Func<TopicName, CancellationToken, Task>? PrepareJoin { get; init; }
 
     /// <summary>Joins a topic; true when it is new here.</summary>
+    /// <exception cref="ArgumentException">It is a pattern.</exception>
     /// <exception cref="GossipException">topics-too-many, store-…, stopped.</exception>
     public async Task<bool> JoinAsync(TopicRef topic, TopicCommit? first, CancellationToken stop)
     {
+        if (topic.Name == TopicName.Wildcard)
+        {
+            throw new ArgumentException(
+                "The pattern * is valid only in the option Topics.", nameof(topic));
+        }
+
         var isNew = await topics
             .ChangeAsync(topic.Id, () => StoreAndCarryAsync(topic, first, stop), stop)
             .ConfigureAwait(false);
@@ -71,6 +78,15 @@ internal sealed class TopicAdministration(
             return false;
         }
     }
+
+    /// <summary>Joins the topics that cluster members offer, until the node stops.</summary>
+    public void FollowMembers(OfferedMemberTopics offers) => jobs.Start(new(
+        "member-topics", "The node cannot join the topics of its cluster members",
+        stop => JoinMemberTopicsAsync(offers, stop))
+    {
+        Area = ProblemArea.Topic,
+        NextChange = () => offers.NextOffer,
+    });
 
     /// <summary>Lists a topic of this node's own key that a refused peer has shown.</summary>
     /// <exception cref="GossipException">store-…, stopped.</exception>
@@ -195,6 +211,27 @@ internal sealed class TopicAdministration(
             FirstFailure = failure,
             Finish = Job.Step(() => _retried.TryRemove(offer.Topic, out _)),
         });
+
+    /// <summary>An offer stays until it is settled, so a failure is followed by a retry.</summary>
+    private async Task JoinMemberTopicsAsync(OfferedMemberTopics offers, CancellationToken stop)
+    {
+        foreach (var (topic, sender) in offers.All)
+        {
+            if (await topics.ChangeAsync(topic.Id, () => StoreMemberTopicAsync(topic, stop), stop)
+                .ConfigureAwait(false))
+            {
+                OfferLog.ReportJoined(node, topic.Name, sender);
+            }
+
+            offers.Remove(topic);
+        }
+    }
+
+    /// <summary>The label of an owned topic must not silently come to mean a public one.</summary>
+    private async Task<bool> StoreMemberTopicAsync(TopicRef topic, CancellationToken stop) =>
+        !topics.Has(topic.Id) && !topics.IsOnlyLabel(topic.Name)
+        && !await HasLeftAsync(topic).ConfigureAwait(false)
+        && await StoreAndCarryAsync(topic, null, stop).ConfigureAwait(false);
 
     private async Task<bool> StoreOfferedAsync(Did sender, GossipMessage.PolicyOffer offer)
     {

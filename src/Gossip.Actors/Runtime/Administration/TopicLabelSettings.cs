@@ -14,7 +14,8 @@ internal sealed class TopicLabelSettings(
     /// </summary>
     public IEnumerable<TopicRef> ToJoin(IEnumerable<TopicRef> stored)
     {
-        var listed = options.Topics.Concat(options.LatestTopics).ToArray();
+        var listed = options.Topics.Where(topic => topic.IsSingleTopic)
+            .Concat(options.LatestTopics).ToArray();
         var unlisted = new TopicLabels();
         foreach (var topic in stored.Except(listed))
         {

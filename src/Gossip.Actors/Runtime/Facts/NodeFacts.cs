@@ -63,6 +63,8 @@ internal sealed class NodeFacts
     public Channel<TopicId> OfferedSchedules { get; } =
         Channel.CreateBounded<TopicId>(WireLimits.TopicsMax);
 
+    public OfferedMemberTopics OfferedTopics { get; } = new();
+
     /// <summary>
     /// Pages of this node's withdrawn entries that peers have returned; at most a few megabytes.
     /// </summary>

@@ -40,6 +40,12 @@ internal sealed class GroupParts
 
     public GroupDirectory Directory { get; }
 
+    /// <summary>The messages that are delivered here, and that a group has not finished.</summary>
+    public MessageFrontier WaitingFor(GroupId id, GroupState state) =>
+        Reader.Readable(id.Topic).Except(state.Progress);
+
+    public long LagOf(GroupId id, GroupState state) => WaitingFor(id, state).CountEntries();
+
     /// <summary>Calls the <see cref="GroupCoordinator"/>.</summary>
     /// <exception cref="GossipException">groups-too-many, topic-busy, stopped.</exception>
     public Task<T> CallAsync<T>(Func<CallId, GroupCall> call) =>

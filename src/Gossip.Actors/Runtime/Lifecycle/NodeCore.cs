@@ -87,6 +87,7 @@ internal sealed class NodeCore : IVacantSeatNode
         _connections.RefusedFirstRelease = effects.Reports.RefuseFirstRelease;
         _connections.RefusedStranger = effects.Reports.RefuseStranger;
         _connections.Greeted = effects.Reports.Greeted;
+        effects.Reports.Vanished = _system.RemoveVanished;
         _connections.KnownMembers = () => Outputs.Facts.Members.All;
         if (options.HasGuests)
         {
@@ -232,7 +233,8 @@ internal sealed class NodeCore : IVacantSeatNode
             Readiness, _resources.Listener, () => _system.IsMember, CountersOfParts, TopicActors,
             _unsent);
 
-        _handover = new ShutdownHandover(node, Topics, Calls, tracer, copies);
+        _handover = new ShutdownHandover(
+            node, Outputs.Facts, Topics, Calls, tracer, copies, PeerExpectations, Groups);
         Removal = new RemovalParts(
             node, StoreAccess, Outputs, Topics, _router, Machines, TopicAdministration, Publisher,
             TopicActors, Groups, copies, Latest);
@@ -534,6 +536,11 @@ internal sealed class NodeCore : IVacantSeatNode
         _connections.Accept();
         Conditions.Start(Jobs);
         Jobs.Start(_duplicates.Job);
+        if (Options.JoinsMemberTopics)
+        {
+            TopicAdministration.FollowMembers(Outputs.Facts.OfferedTopics);
+        }
+
         SiteValueSets.Start(Jobs);
         if (Options.IsSite)
         {
@@ -723,11 +730,17 @@ internal sealed class NodeCore : IVacantSeatNode
 
     private async Task HandOverAsync(CancellationToken deadline)
     {
-        if (PeerExpectations.NeedsHandover && !IsVacantSeat)
+        if (IsVacantSeat)
         {
-            var handover = _handover.RunAsync(LosesDataAtExit, deadline).IgnoreFailureAsync();
-            await Task.WhenAny(handover, _nodeActors.Ended).ConfigureAwait(false);
+            return;
         }
+
+        var store = LosesDataAtExit ? StoreLifetime.Process
+            : Options.HasSeat ? StoreLifetime.Shared
+            : Options.EphemeralDisk ? StoreLifetime.Deployment
+            : StoreLifetime.Lasting;
+        var handover = _handover.RunAsync(store, deadline).IgnoreFailureAsync();
+        await Task.WhenAny(handover, _nodeActors.Ended).ConfigureAwait(false);
     }
 
     /// <summary>The counters that parts keep themselves, and not in the read model.</summary>

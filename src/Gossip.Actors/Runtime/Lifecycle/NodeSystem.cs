@@ -85,6 +85,10 @@ internal sealed class NodeSystem : IAsyncDisposable
     public void Remove(string member) =>
         _membership?.Tell(new ClusterMembership.Remove(member));
 
+    /// <summary>Removes a member that is presumed to be gone, as soon as that is safe.</summary>
+    public void RemoveVanished(Did member) =>
+        _membership?.Tell(new ClusterMembership.Vanished(member));
+
     /// <summary>
     /// Leaves the cluster and ends the system. Without a coordinated shutdown, since a system can
     /// have only one in its lifetime.

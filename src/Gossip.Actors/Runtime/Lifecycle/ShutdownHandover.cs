@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Gossip.Actors.Protocol;
+using Microsoft.Extensions.Logging;
 
 namespace Gossip.Actors.Runtime;
 
@@ -8,14 +9,20 @@ namespace Gossip.Actors.Runtime;
 /// what remains. It uses what peers have claimed anyway, so it sends nothing for each log.
 /// </summary>
 internal sealed class ShutdownHandover(
-    NodeContext node, CarriedTopics topics, MachineCalls calls, EntryTracer tracer,
-    PeerCopies copies)
+    NodeContext node, NodeFacts facts, CarriedTopics topics, MachineCalls calls, EntryTracer tracer,
+    PeerCopies copies, PeerExpectations expectations, GroupParts groups)
 {
     /// <summary>After so many rounds without progress, members do not want the rest.</summary>
     private const int IdleRoundsMax = 3;
 
-    /// <summary>More topics would make a log line unreadable, so the others are counted.</summary>
-    private const int TopicsNamedMax = 10;
+    /// <summary>More names would make a log line unreadable, so the others are counted.</summary>
+    private const int NamesMax = 10;
+
+    /// <summary>
+    /// Members get this part of the stop timeout to join an offered topic. A join takes one commit,
+    /// and a member that declines the offer does not say so.
+    /// </summary>
+    private const int JoinTimeDivisor = 5;
 
     private static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(50);
 
@@ -36,6 +43,12 @@ internal sealed class ShutdownHandover(
 
     private IEnumerable<SoleCopies> Fetchable => _awaited.Values.Where(IsFetchable);
 
+    /// <summary>A site's bootstrap address is that of its hub, which may be away for long.
+    /// </summary>
+    private bool HasOrExpectsMembers => copies.KnownMembers.Any(key => key != node.Self.Did)
+        || (expectations.HasBootstrap && !node.Options.IsSite)
+        || (expectations.DiscoversPeers && expectations.CanHaveMembers);
+
     /// <summary>
     /// The time for which running writes delay the handover. A commit takes milliseconds, and one
     /// that hangs must not use up the time of all other entries. A late entry is still pushed.
@@ -43,9 +56,30 @@ internal sealed class ShutdownHandover(
     public static TimeSpan WaitForWrites(TimeSpan stopTimeout) =>
         TimeSpan.FromSeconds(Math.Min(1, stopTimeout.TotalSeconds / 10));
 
-    /// <param name="isInMemory">Whether the entries end with this node.</param>
+    /// <param name="store">Whether the entries outlive this node.</param>
     /// <param name="deadline">Ends the wait for members.</param>
-    public async Task RunAsync(bool isInMemory, CancellationToken deadline)
+    public async Task RunAsync(StoreLifetime store, CancellationToken deadline)
+    {
+        if (expectations.NeedsHandover)
+        {
+            await HandOverAsync(store, deadline).ConfigureAwait(false);
+        }
+
+        // A node in memory that can have no peers, as in a test, is meant to lose its work.
+        if (store == StoreLifetime.Deployment
+            || (store == StoreLifetime.Process && !expectations.IsStandalone))
+        {
+            ReportUnfinishedGroups();
+        }
+    }
+
+    private static bool IsFetchable(SoleCopies sole) => !sole.Peers.IsEmpty && !sole.Slots.IsEmpty;
+
+    private static string Join(List<string> names, string kind) =>
+        string.Join(", ", names.Take(NamesMax))
+        + (names.Count > NamesMax ? $", and those in {names.Count - NamesMax} more {kind}" : "");
+
+    private async Task HandOverAsync(StoreLifetime store, CancellationToken deadline)
     {
         try
         {
@@ -55,27 +89,28 @@ internal sealed class ShutdownHandover(
             }
 
             await CountAsync().ConfigureAwait(false);
-            await ServeAsync(isInMemory, deadline).ConfigureAwait(false);
-            await ReportAsync(isInMemory).ConfigureAwait(false);
+            await ServeAsync(store, deadline).ConfigureAwait(false);
+            await ReportAsync(store).ConfigureAwait(false);
         }
         catch (GossipException)
         {
             // The state machine has failed, which is logged. The node must stop nevertheless.
-            Report(isInMemory, _remaining);
+            Report(store, _remaining);
         }
     }
 
-    private static bool IsFetchable(SoleCopies sole) => !sole.Peers.IsEmpty && !sole.Slots.IsEmpty;
-
-    private async Task ServeAsync(bool isInMemory, CancellationToken deadline)
+    private async Task ServeAsync(StoreLifetime store, CancellationToken deadline)
     {
+        var joinsEnd = node.Now.Elapsed + (node.Options.Times.StopTimeout / JoinTimeDivisor);
         try
         {
             do
             {
                 await WaitForMembersAsync(deadline).ConfigureAwait(false);
             }
-            while (isInMemory && await ExcludeStoppingAsync(deadline).ConfigureAwait(false));
+            while (await WaitForJoinAsync(joinsEnd, deadline).ConfigureAwait(false)
+                || (store is StoreLifetime.Deployment or StoreLifetime.Process
+                    && await ExcludeStoppingAsync(deadline).ConfigureAwait(false)));
         }
         catch (OperationCanceledException) when (deadline.IsCancellationRequested)
         {
@@ -108,6 +143,40 @@ internal sealed class ShutdownHandover(
 
             idle = Fetchable.Sum(sole => sole.Entries) < before ? 0 : idle + 1;
         }
+    }
+
+    /// <summary>
+    /// Waits for members to join the topics that nobody shares yet, and returns true as soon as
+    /// there are fewer of them. The sessions have offered each topic when this node joined it.
+    /// </summary>
+    private async Task<bool> WaitForJoinAsync(TimeSpan until, CancellationToken deadline)
+    {
+        var unjoined = _remaining.Keys.Count(AwaitsJoin);
+        while (unjoined > 0 && node.Now.Elapsed < until)
+        {
+            await Task.Delay(CheckInterval, node.Time, deadline).ConfigureAwait(false);
+            await CountAsync().ConfigureAwait(false);
+            if (_remaining.Keys.Count(AwaitsJoin) < unjoined)
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    /// <summary>Dead letters and schedules are joined after the topic to which they belong.
+    /// </summary>
+    private bool AwaitsJoin(TopicId topic)
+    {
+        var (name, awaited) = (topics.NameOf(topic), _awaited[topic]);
+        return awaited.Peers.IsEmpty && !name.IsInMemory
+            && topics.FindReport(CompanionTopics.SourceOf(name) ?? topic) is { } source
+            && TopicOffer.IsOffered(source.Name)
+            && facts.Connected.Any(peer => peer.JoinsMemberTopics
+                && !_stopping.Contains(peer.Did) && !awaited.Uncounted.Shorter.Contains(peer.Did)
+                && new PeerLocality(node.Self.IsInRegion(peer.Region), peer.IsMember)
+                    .IsWithin(source.Scope));
     }
 
     private async Task CompareAsync(Did peer)
@@ -186,7 +255,7 @@ internal sealed class ShutdownHandover(
     }
 
     /// <summary>Nobody waits for a stranger, but what it holds is not reported as lost.</summary>
-    private async Task ReportAsync(bool isInMemory)
+    private async Task ReportAsync(StoreLifetime store)
     {
         var unconfirmed = new Dictionary<TopicId, SoleCopies>();
         foreach (var topic in _remaining.Keys)
@@ -198,29 +267,29 @@ internal sealed class ShutdownHandover(
             }
         }
 
-        Report(isInMemory, unconfirmed);
+        Report(store, unconfirmed);
     }
 
     /// <summary>Leaves out memory topics, whose entries are expected to end with their nodes.
     /// </summary>
-    private void Report(bool isInMemory, Dictionary<TopicId, SoleCopies> all)
+    private void Report(StoreLifetime store, Dictionary<TopicId, SoleCopies> all)
     {
         var unconfirmed = all.Where(topic => !topics.NameOf(topic.Key).IsInMemory).ToDictionary();
-        if (unconfirmed.Count == 0)
+        if (unconfirmed.Count == 0 || store == StoreLifetime.Shared)
         {
             return;
         }
 
-        var text = string.Join(", ", unconfirmed.Take(TopicsNamedMax)
-            .Select(topic => $"{topic.Value.Entries} in '{topics.NameOf(topic.Key)}'"));
-        if (unconfirmed.Count > TopicsNamedMax)
-        {
-            text += $", and those in {unconfirmed.Count - TopicsNamedMax} more topics";
-        }
-
-        if (isInMemory)
+        var text = Join(
+            [.. unconfirmed.Select(sole => $"{sole.Value.Entries} in '{topics.NameOf(sole.Key)}'")],
+            "topics");
+        if (store == StoreLifetime.Process)
         {
             node.Logger.SoleCopiesLost(text);
+        }
+        else if (store == StoreLifetime.Deployment)
+        {
+            node.Logger.SoleCopiesOnEphemeralDisk(text);
         }
         else if (unconfirmed.Keys.Any(topic => IsFetchable(_awaited[topic])))
         {
@@ -228,9 +297,37 @@ internal sealed class ShutdownHandover(
         }
         else
         {
-            node.Logger.SoleCopiesKept(text);
+            var level = HasOrExpectsMembers ? LogLevel.Warning : LogLevel.Information;
+            node.Logger.SoleCopiesKept(level, text);
         }
     }
+
+    /// <summary>Names the groups whose work no member can continue.</summary>
+    private void ReportUnfinishedGroups()
+    {
+        List<string> unfinished =
+        [
+            .. from known in groups.Directory.All
+               let id = known.Id
+               let state = known.View.State
+               where state.Exists && topics.FindReport(id.Topic) is { Name.IsInMemory: false }
+               where !HasStayingMember(id.Topic)
+                   && !HasStayingMember(groups.DeadLetters.TopicOf(id).Id)
+               let lag = groups.LagOf(id, state)
+               let letters = groups.DeadLetters.Count(id, state)
+               where lag > 0 || letters > 0
+               select $"'{id.Name}' of '{topics.NameOf(id.Topic)}' ({lag} entries, {letters} dead "
+                   + "letters)",
+        ];
+        if (unfinished.Count > 0)
+        {
+            unfinished.Sort(StringComparer.Ordinal);
+            node.Logger.GroupsUnfinished(Join(unfinished, "groups"));
+        }
+    }
+
+    private bool HasStayingMember(TopicId topic) =>
+        _awaited.GetValueOrDefault(topic) is { Peers.IsEmpty: false };
 
     private Task<SoleCopies> FindAsync(
         TopicId topic, IEnumerable<Did> peers, bool countsPeersWithoutDisk = false) =>

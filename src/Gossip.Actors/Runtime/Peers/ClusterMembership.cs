@@ -39,6 +39,7 @@ internal sealed class ClusterMembership : ReceiveActor, IWithTimers
 
     /// <summary>The last process that was removed at each address.</summary>
     private readonly Dictionary<AkkaAddress, RemovalNotice> _removed = [];
+    private readonly HashSet<Did> _vanished = [];
     private readonly NodeContext _node;
     private readonly PeerAdministration _peers;
     private readonly Action<StatusView> _report;
@@ -72,12 +73,14 @@ internal sealed class ClusterMembership : ReceiveActor, IWithTimers
             blocked.Check(_cluster.State);
             NotifyOutsiders();
             DownReplaced();
+            DownVanished();
             StopMonitoringDialers();
         });
         Receive<MemberGoodbye>(goodbye => _departed.NoteGoodbye(
             new(goodbye.Address.WithProtocol(_cluster.SelfAddress.Protocol), goodbye.Uid),
             node.Now.Elapsed));
         Receive<Remove>(remove => Down(remove.Peer));
+        Receive<Vanished>(vanished => { _vanished.Add(vanished.Peer); });
         Receive<ClusterEvent.IMemberEvent>(changed => Follow(changed.Member));
         Receive<ClusterEvent.UnreachableMember>(gone => Show(gone.Member, isGone: true));
         Receive<ClusterEvent.ReachableMember>(back => Show(back.Member, isGone: false));
@@ -347,6 +350,29 @@ internal sealed class ClusterMembership : ReceiveActor, IWithTimers
         }
     }
 
+    /// <summary>
+    /// Removes the members that are presumed to be gone, while this node is connected to most of
+    /// the cluster. Otherwise both sides of a long partition would remove each other.
+    /// </summary>
+    private void DownVanished()
+    {
+        if (_vanished.Count == 0 || _cluster.IsTerminated)
+        {
+            return;
+        }
+
+        var live = Connected().Append(_cluster.SelfAddress).ToHashSet();
+        var byPresence = _cluster.State.Members.Where(member => member.Status != MemberStatus.Down)
+            .Select(member => member.Address).ToLookup(live.Contains);
+        var absent = byPresence[false].ToList();
+        _vanished.RemoveWhere(peer => !absent.Exists(member => RemoteAddress.IsOf(member, peer)));
+        if (byPresence[true].Count() > absent.Count)
+        {
+            absent.FindAll(member => _vanished.Any(peer => RemoteAddress.IsOf(member, peer)))
+                .ForEach(_cluster.Down);
+        }
+    }
+
     private long? GoneSince(Member member) => _members.GetValueOrDefault(member.Address)?.GoneSince;
 
     private void Show(Member member, bool isGone)
@@ -383,6 +409,9 @@ internal sealed class ClusterMembership : ReceiveActor, IWithTimers
 
     /// <summary>Removes the member with this DID or address from the list.</summary>
     public sealed record Remove(string Peer);
+
+    /// <summary>A peer without a lasting disk has been away for too long.</summary>
+    public sealed record Vanished(Did Peer);
 
     /// <summary>Tells a process that the cluster has removed it.</summary>
     private readonly record struct RemovalNotice(int ProcessUid);

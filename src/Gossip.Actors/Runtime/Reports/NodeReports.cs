@@ -18,6 +18,9 @@ internal sealed class NodeReports(NodeContext node, NodeOutputs outputs, Carried
 
     public PeerEventLog PeerEvents { get; } = new(node, outputs.PeerHistory);
 
+    /// <summary>Is told of each peer that is presumed to be gone for good.</summary>
+    public Action<Did>? Vanished { get; set; }
+
     /// <summary>Performs an effect that only reports; false when it does more.</summary>
     public bool TryReport(Effect effect)
     {
@@ -40,9 +43,15 @@ internal sealed class NodeReports(NodeContext node, NodeOutputs outputs, Carried
             case Effect.Show(StatusView.Problem(var problem)):
                 Report(problem);
                 return true;
-            case Effect.Show(StatusView.Departure(var peer)):
+            case Effect.Show(StatusView.Departure(var peer) departure):
                 outputs.PeerProblems.ClearAll(peer);
                 outputs.PeerHistory.MarkRemoved(peer);
+                if (departure.IsPresumed)
+                {
+                    PeerEvents.WriteForgotten(peer);
+                    Vanished?.Invoke(peer);
+                }
+
                 return true;
             case Effect.Show(StatusView.Peers peers):
                 outputs.PeerHistory.Update(peers.Connected, node.Now.UnixMilliseconds);

@@ -39,6 +39,13 @@ internal sealed partial class PeerEventLog(NodeContext node, PeerHistory history
         }
     }
 
+    public void WriteForgotten(Did peer) => PeerForgotten(
+        node.Logger, Describe(peer), node.Options.Times.ForgetEphemeral.TotalSeconds);
+
+    [LoggerMessage(765, LogLevel.Information,
+        "Forgot {peer}, which has no lasting disk and has been away for {seconds:0} s.")]
+    private static partial void PeerForgotten(ILogger logger, string peer, double seconds);
+
     [LoggerMessage(LogLevel.Information, "Connected to {peer} at {address}.")]
     private static partial void PeerAdded(ILogger logger, string peer, string address);
 

@@ -8,5 +8,9 @@ internal sealed class MissingAcksReport(NodeReadModel shown)
 {
     public AcknowledgementException Explain(
         TopicId topic, ImmutableArray<Receipt> receipts, int asked) => new(
-        receipts, asked, shown.Latest<StatusView.Topic>(topic)?.Uncounted ?? UncountedPeers.None);
+        receipts,
+        asked,
+        shown.Latest<StatusView.Topic>(topic) is { } view
+            ? view.Uncounted with { HasNobodyJoined = view.Lags.IsEmpty }
+            : UncountedPeers.None);
 }

@@ -39,7 +39,8 @@ internal static class TopicLimitsTable
         if (withoutDisk.Count > 0)
         {
             terminal.Print(
-                "These peers keep their messages only in memory, so their copies do not count: "
+                "These peers keep their messages on an ephemeral disk or only in memory, so their "
+                + "copies do not count: "
                 + string.Join(", ", withoutDisk.Distinct().Select(call.Names.Node)));
         }
     }

@@ -38,6 +38,13 @@ internal static class MachineRows
         new("times.partition-threshold", "77 ms", "77 ms", s => Rounds(s)
             .Ask(Now, Subscribed, new Signal.PeerDown(Bench.Link, "gone"))
             .Timer<Signal.PartitionTimeout>()),
+        new("times.forget-ephemeral", "77 ms", "77 ms", s => Book(s)
+            .Ask(
+                Now,
+                new Signal.PeerUp(
+                    Bench.Link, new(Bench.Theirs.Self, 1, "", null) { HasNoDisk = true }),
+                new Signal.PeerDown(Bench.Link, "gone"))
+            .Timer<Signal.AbsenceCheckDue>()),
         new("times.pull-grace", "77 ms", "77 ms", s => Replica(s)
             .Ask(
                 Now,

@@ -134,6 +134,7 @@ internal static class NodeRows
             return logs.CreateLogger("Gossip").IsEnabled(LogLevel.Debug) ? "each dial" : "less";
         }),
         new("data-directory", $"\"{Folder}\"", "on disk", DataDirectoryAsync),
+        new("ephemeral-disk", "on", "no disk", EphemeralDiskAsync),
         new("api", "\"127.0.0.2:0\"", "127.0.0.2", s => NodeAsync(s, async node =>
         {
             await using var api = await ApiServer.StartAsync(
@@ -301,6 +302,20 @@ internal static class NodeRows
             {
                 Directory.Delete(Folder, recursive: true);
             }
+        }
+    }
+
+    private static async Task<string> EphemeralDiskAsync(Settings s)
+    {
+        try
+        {
+            return await NodeAsync(
+                s with { Options = s.Options with { DataDirectory = Folder } },
+                async node => (await HelloAsync(node)).HasNoDisk ? "no disk" : "a disk");
+        }
+        finally
+        {
+            Directory.Delete(Folder, recursive: true);
         }
     }
 

@@ -150,7 +150,7 @@ const limitsOf = (limits, model) => [
   limits.shorterPeers.length && `Copies on these peers do not count, because they keep less: ${
     limits.shorterPeers.map((did) => model.name(did)).join(', ')}`,
   limits.peersWithoutDisk?.length
-    && `Copies on these peers do not count, because they have no disk: ${
+    && `Copies on these peers do not count, because they have no lasting disk: ${
       limits.peersWithoutDisk.map((did) => model.name(did)).join(', ')}`,
 ];
 
