@@ -86,11 +86,8 @@ public sealed partial class GossipNode : IGossipPublisher
     /// <exception cref="GossipException">
     /// A publish would refuse the message, or the topic is a memory topic (topic-in-memory).
     /// </exception>
-    public SerializedMessage Serialize(string topic, OutgoingMessage message)
-    {
-        DurableFeature.Outboxes.ThrowIfInMemory(topic);
-        return _node.Outgoing.Serialize(TopicText.Validate(topic), message);
-    }
+    public SerializedMessage Serialize(string topic, OutgoingMessage message) =>
+        _node.Outgoing.Serialize(topic, message);
 
     /// <summary>
     /// Publishes bytes, which are durable on this node when the task completes. In new code, use

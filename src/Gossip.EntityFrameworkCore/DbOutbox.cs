@@ -13,6 +13,7 @@ internal sealed class DbOutbox
     private readonly Type _context;
     private readonly IServiceProvider _services;
     private readonly TimeProvider? _time;
+    private readonly Lazy<NodelessSerializer?> _nodeless;
 
     public DbOutbox(string name, Type context, DbOutboxOptions options, IServiceProvider services)
     {
@@ -21,18 +22,25 @@ internal sealed class DbOutbox
         Name = name;
         Options = options;
         _time = services.GetService<TimeProvider>();
+        _nodeless = new(services.GetService<NodelessSerializer>);
         Logger = services.GetRequiredService<ILoggerFactory>().CreateLogger(OutboxLog.Category);
         Commits = new(this);
         Monitor = new(this);
         Clock = new(this);
+        Tokens = new(this);
     }
 
     public string Name { get; }
 
     public DbOutboxOptions Options { get; }
 
-    /// <summary>The time that <see cref="Node"/> trusts.</summary>
-    public TimeProvider Time => field ??= Clocks.Of(Node, _time);
+    /// <summary>Whether this process only saves rows, which other processes publish.</summary>
+    /// <exception cref="InvalidOperationException">Its registrations conflict.</exception>
+    public bool IsNodeless => _nodeless.Value is not null;
+
+    /// <summary>The time that <see cref="Node"/> trusts, or else that of the process.</summary>
+    public TimeProvider Time =>
+        field ??= IsNodeless ? Clocks.Of(_services) : Clocks.Of(Node, _time);
 
     public ILogger Logger { get; }
 
@@ -41,9 +49,11 @@ internal sealed class DbOutbox
     public OutboxMonitor Monitor { get; }
 
     /// <summary>The first use starts the node, which a migration must not do.</summary>
-    public GossipNode Node => field ??= _services.GetRequiredService<GossipNode>();
+    public GossipNode Node => field ??= RequireOfNode<GossipNode>();
 
     public OutboxClock Clock { get; }
+
+    public TokenAges Tokens { get; }
 
     public DatabaseWatch Databases { get; } = new();
 
@@ -66,6 +76,17 @@ internal sealed class DbOutbox
                 + "DbContextOptions to the base class.");
     }
 
+    /// <summary>Returns a service that is registered with the node.</summary>
+    /// <exception cref="InvalidOperationException">There is no node.</exception>
+    public T RequireOfNode<T>() => _services.GetService<T>() ?? throw new InvalidOperationException(
+        $"The outbox of {Name} has no node. Call services.AddGossip(…), or AddGossipNode() with "
+        + "Akka.Hosting. In a job that leaves its messages to other instances, call "
+        + "services.AddGossipMessages() instead.");
+
+    /// <inheritdoc cref="GossipNode.Serialize"/>
+    public SerializedMessage Serialize(string topic, OutgoingMessage message) =>
+        _nodeless.Value?.Serialize(topic, message) ?? Node.Serialize(topic, message);
+
     /// <summary>Runs background work with a context of its own.</summary>
     public async Task<T> UseContextAsync<T>(Func<DbContext, Task<T>> work)
     {
@@ -77,6 +98,13 @@ internal sealed class DbOutbox
             return await new SingleAttempt(db).ExecuteAsync(() => work(db)).ConfigureAwait(false);
         }
     }
+
+    /// <summary>The same for work without a result.</summary>
+    public Task UseContextAsync(Func<DbContext, Task> work) => UseContextAsync(async db =>
+    {
+        await work(db).ConfigureAwait(false);
+        return true;
+    });
 
     /// <summary>The same for work that must not fall behind the application's writes.</summary>
     public Task<T> UseWritingContextAsync<T>(Func<DbContext, Task<T>> work) =>

@@ -7,7 +7,8 @@ public sealed record DbOutboxOptions
 {
     /// <summary>
     /// Where every message must be stored before its row is deleted. A message can ask for more
-    /// peers. The default is this node's disk, which also works without peers.
+    /// peers. The default is this node's disk. While peers are missing, messages are still
+    /// published, and their rows stay in the table.
     /// </summary>
     public Acks Acks { get; init; } = Acks.Local;
 
@@ -25,9 +26,10 @@ public sealed record DbOutboxOptions
 
     /// <summary>
     /// How long an instance waits for the last messages that another instance has published to a
-    /// topic. It then continues with a warning, and those messages may arrive out of order. The
-    /// default of 1 minute outlasts a restart. <see cref="Timeout.InfiniteTimeSpan"/> always keeps
-    /// the order.
+    /// topic. It then continues with a warning, and those messages may arrive out of order. All
+    /// topics share this time, and a clean stop of the other instance can shorten it. The default
+    /// of 1 minute outlasts a restart. <see cref="Timeout.InfiniteTimeSpan"/> always keeps the
+    /// order.
     /// </summary>
     public TimeSpan HandoverTimeout { get; init; } = TimeSpan.FromMinutes(1);
 

@@ -1,3 +1,4 @@
+using Gossip.Actors.Hosting;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Update;
 using Microsoft.Extensions.DependencyInjection;
@@ -11,7 +12,8 @@ public static class GossipOutboxServiceExtensions
 {
     /// <summary>
     /// Lets a context publish and handle messages in its transactions, and adds the relay and its
-    /// health check. Register the context and the node as usual, before or after this call.
+    /// health check. Register the context and the node as usual, before or after this call. A
+    /// process that calls <c>AddGossipMessages</c> instead of adding a node has no relay.
     /// </summary>
     /// <typeparam name="TContext">A context whose model has <c>AddGossipTables</c>.</typeparam>
     /// <exception cref="ArgumentOutOfRangeException">An option is not valid.</exception>
@@ -32,8 +34,7 @@ public static class GossipOutboxServiceExtensions
 
         var name = others.Exists(other => other.Name == type.Name) ? type.ToString() : type.Name;
         services.AddKeyedSingleton(type, (all, _) => new DbOutbox(name, type, options, all));
-        services.AddSingleton<IHostedService>(
-            all => ActivatorUtilities.CreateInstance<RelayService>(all, OutboxIn(all)));
+        services.AddSingleton(all => CreateRelay(all, OutboxIn(all)));
         services.ConfigureDbContext<TContext>((all, context) => context
             .AddInterceptors(OutboxIn(all).Commits)
             .ReplaceService<ICommandBatchPreparer, OutboxLastPreparer>());
@@ -43,4 +44,10 @@ public static class GossipOutboxServiceExtensions
 
         DbOutbox OutboxIn(IServiceProvider all) => all.GetRequiredKeyedService<DbOutbox>(type);
     }
+
+    private static IHostedService CreateRelay(IServiceProvider services, DbOutbox outbox) =>
+        outbox.IsNodeless
+            ? new AbsentRelay(outbox)
+            : ActivatorUtilities.CreateInstance<RelayService>(
+                services, outbox, outbox.RequireOfNode<HostedGossip>());
 }

@@ -23,17 +23,17 @@ internal sealed class OutboxClock(DbOutbox outbox)
 
     /// <summary>The time from which the lifetime of a new record is counted.</summary>
     public long Latest =>
-        _sample is null ? Clocks.Latest(outbox.Node, Time).ToUnixTimeMilliseconds() : Now;
+        FollowsNode ? Clocks.Latest(outbox.Node, Time).ToUnixTimeMilliseconds() : Now;
 
     /// <summary>The time by which a row is certainly due.</summary>
     public long DueBy =>
-        _sample is null ? Clocks.Earliest(outbox.Node, Time).ToUnixTimeMilliseconds() : Now;
+        FollowsNode ? Clocks.Earliest(outbox.Node, Time).ToUnixTimeMilliseconds() : Now;
 
     /// <summary>
     /// Whether the instance has just started, and neither its database nor a member has shown a
     /// clock yet. Until then, no delayed row is due and no record is old.
     /// </summary>
-    public bool AwaitsWitness => _sample is null && Clocks.AwaitsWitness(outbox.Node);
+    public bool AwaitsWitness => FollowsNode && Clocks.AwaitsWitness(outbox.Node);
 
     /// <summary>Whether the database has shown its clock.</summary>
     public bool IsFromDatabase => _sample is not null;
@@ -46,6 +46,8 @@ internal sealed class OutboxClock(DbOutbox outbox)
         _sample?.Origin + Elapsed - LocalNow is { } offset && Math.Abs(offset) > Tolerance
             ? offset
             : null;
+
+    private bool FollowsNode => _sample is null && !outbox.IsNodeless;
 
     private TimeProvider Time => outbox.Time;
 

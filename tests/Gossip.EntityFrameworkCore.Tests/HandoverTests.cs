@@ -1,6 +1,10 @@
+using System.Net;
+using System.Net.Sockets;
+using Gossip.Actors;
 using Gossip.EntityFrameworkCore.Trials;
 using Gossip.Tests;
 using Gossip.Tests.Storage;
+using Microsoft.EntityFrameworkCore;
 
 namespace Gossip.EntityFrameworkCore.Tests;
 
@@ -8,6 +12,12 @@ namespace Gossip.EntityFrameworkCore.Tests;
 [Row("G28")]
 public sealed class HandoverTests(PostgresServer server) : DatabaseTests(server)
 {
+    private const string Waiting = "^Degraded.*another instance has published";
+
+    /// <summary>With these options, a test fails if it depends on the timeout.</summary>
+    private static readonly DbOutboxOptions Patient =
+        FastPolling with { HandoverTimeout = TimeSpan.FromHours(1) };
+
     private static readonly DbOutboxOptions Strict =
         FastPolling with { HandoverTimeout = Timeout.InfiniteTimeSpan };
 
@@ -15,38 +25,100 @@ public sealed class HandoverTests(PostgresServer server) : DatabaseTests(server)
     public async Task An_instance_waits_for_the_messages_of_the_previous_one(Provider provider)
     {
         await using var shop = await CreateShopAsync(provider);
-        var previous = await shop.StartAsync(Strict);
-        await previous.SaveAsync("1", SameKey);
-        await shop.WaitForRowsAsync(0);
-        var witness = shop.Add();
-        await witness.ConnectAsync(previous);
-        await witness.ReadAsync<string>(1);
-        await previous.DisposeAsync();
+        var witness = await PublishBeforeWitnessAsync(shop);
 
         var next = await shop.StartAsync(Strict);
         await next.SaveAsync("2", SameKey);
-        await WaitForHealthAsync(next, "^Degraded.*another instance has published");
+        await WaitForHealthAsync(next, Waiting);
         await next.ConnectAsync(witness);
 
         await AssertPublishedAsync(next, "1", "2");
     }
 
     [Theory, On(Provider.Sqlite)]
-    public async Task After_the_timeout_an_instance_continues_with_one_warning(Provider provider)
+    public async Task All_topics_share_one_wait_for_a_killed_instance(Provider provider)
     {
         await using var shop = await CreateShopAsync(provider);
-        var lost = await shop.StartAsync();
-        await lost.SaveAsync("1", SameKey);
+        var killed = await shop.StartAsync();
+        await killed.SaveAsync("1", SameKey);
+        await killed.SaveAsync("1", topic: "audit");
         await shop.WaitForRowsAsync(0);
-        await lost.DisposeAsync();
+        await killed.DisposeAsync();
 
-        var next = await shop.StartAsync(new() { HandoverTimeout = TimeSpan.FromSeconds(1) });
+        // A killed process would not have noted its stop.
+        await using var db = shop.Open();
+        await db.Set<OutboxTopic>()
+            .ExecuteUpdateAsync(set => set.SetProperty(row => row.Owner, (string?)null));
+        var clock = new ShiftedClock();
+        var next = await shop.StartAsync(Patient, clock.AddTo);
         await next.SaveAsync("2", SameKey);
+        await WaitForHealthAsync(next, Waiting);
+        clock.Skip(Patient.HandoverTimeout);
         await shop.WaitForRowsAsync(0);
         await next.SaveAsync("3", SameKey);
+        await next.SaveAsync("2", topic: "audit");
 
+        await shop.WaitForRowsAsync(0);
         await AssertPublishedAsync(next, "2", "3");
-        Assert.Single(next.Log.With("HandoverTimeout"));
+        Assert.Equal(2, next.Log.With("HandoverTimeout").Length);
+    }
+
+    [Theory, On(Provider.Sqlite), On(Provider.Postgres)]
+    public async Task A_replacement_does_not_wait_for_an_instance_that_has_stopped(
+        Provider provider)
+    {
+        await using var shop = await CreateShopAsync(provider);
+        var stopped = await shop.StartAsync();
+        await stopped.SaveAsync("1", SameKey);
+        await shop.WaitForRowsAsync(0);
+        await stopped.DisposeAsync();
+
+        var next = await shop.StartAsync(Patient with { LeaseDuration = TimeSpan.FromHours(1) });
+        await next.SaveAsync("2", SameKey);
+
+        await AssertPublishedAsync(next, "2");
+        Assert.Single(next.Log.With("an instance that has stopped"));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task An_instance_waits_for_a_stopped_peer_only_if_that_has_a_disk(bool onDisk)
+    {
+        await using var shop = await CreateShopAsync(Provider.Sqlite);
+        var stopped = await shop.Add(onDisk: onDisk).StartAsync();
+        var brief = new GossipTimeoutOptions { CatchUpTimeout = TimeSpan.FromSeconds(1) };
+        var next = shop.Add(Patient, settings: new() { Times = brief });
+        await next.ConnectAsync(stopped);
+        await stopped.SaveAsync("1", topic: "audit");
+        await shop.WaitForRowsAsync(0);
+        await stopped.DisposeAsync();
+
+        await next.StartAsync();
+        await next.SaveAsync("2", topic: "audit");
+
+        await (onDisk ? WaitForHealthAsync(next, Waiting) : shop.WaitForRowsAsync(0));
+    }
+
+    [Theory, On(Provider.Sqlite)]
+    public async Task A_replacement_first_looks_for_the_messages_at_its_peers(Provider provider)
+    {
+        await using var shop = await CreateShopAsync(provider);
+        var witness = await PublishBeforeWitnessAsync(shop);
+        using var silent = new TcpListener(IPAddress.Loopback, 0);
+        silent.Start();
+        var searching = new GossipOptions
+        {
+            Bootstrap = [$"{silent.LocalEndpoint}"],
+            Times = new() { CatchUpTimeout = TimeSpan.FromMinutes(10) },
+        };
+
+        var next = await shop.Add(Patient, settings: searching).StartAsync();
+        await next.SaveAsync("2", SameKey);
+        await WaitForHealthAsync(next, Waiting);
+        await next.ConnectAsync(witness);
+
+        await AssertPublishedAsync(next, "1", "2");
     }
 
     [Theory, On(Provider.Sqlite), On(Provider.Postgres)]
@@ -109,5 +181,18 @@ public sealed class HandoverTests(PostgresServer server) : DatabaseTests(server)
         }
 
         await AssertPublishedAsync(apps[0], texts);
+    }
+
+    /// <summary>Returns a node that has the message "1" of an instance that has stopped.</summary>
+    private static async Task<ShopInstance> PublishBeforeWitnessAsync(Shop shop)
+    {
+        var previous = await shop.StartAsync(Strict);
+        await previous.SaveAsync("1", SameKey);
+        await shop.WaitForRowsAsync(0);
+        var witness = shop.Add();
+        await witness.ConnectAsync(previous);
+        await witness.ReadAsync<string>(1);
+        await previous.DisposeAsync();
+        return witness;
     }
 }

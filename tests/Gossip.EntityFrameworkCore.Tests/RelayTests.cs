@@ -99,37 +99,6 @@ public sealed class RelayTests(PostgresServer server) : DatabaseTests(server)
     }
 
     [Theory, On(Provider.Sqlite)]
-    public async Task A_row_stays_until_a_peer_has_its_message(Provider provider)
-    {
-        await using var shop = await CreateShopAsync(provider);
-        var app = await shop.StartAsync(FastPolling);
-        await using var db = app.Open();
-        db.Publish("orders", "safe", SameKey with { Acks = Acks.Peers(1) });
-        db.Publish("orders", "local");
-        await db.SaveChangesAsync();
-        await Cluster.UntilAsync(
-            () => db.Outbox.AnyAsync(row => row.Failures > 0), () => "No row has failed.");
-        Assert.Matches("acks-missing", (await db.Outbox.AsNoTracking().SingleAsync()).LastError);
-
-        var peer = shop.Add();
-        await peer.ConnectAsync(app);
-        await shop.WaitForRowsAsync(0);
-        await app.DisposeAsync();
-        await AssertPublishedAsync(peer, "safe", "local");
-    }
-
-    [Theory, On(Provider.Sqlite)]
-    public async Task The_acks_of_the_outbox_apply_to_every_row(Provider provider)
-    {
-        await using var shop = await CreateShopAsync(provider);
-        var app = await shop.StartAsync(FastPolling with { Acks = Acks.Peers(1) });
-
-        await app.SaveAsync("safe");
-
-        await WaitForHealthAsync(app, "^Degraded.*acks-missing");
-    }
-
-    [Theory, On(Provider.Sqlite)]
     public async Task A_site_that_is_not_enrolled_is_told_so(Provider provider)
     {
         await using var shop = await CreateShopAsync(provider);

@@ -53,11 +53,12 @@ internal sealed class ShopInstance : IAsyncDisposable
             () => Task.FromResult(Node.Status().PeersConnected > 0), () => "There is no peer.");
     }
 
-    /// <summary>Publishes a text to the topic of orders, in a transaction of its own.</summary>
-    public async Task SaveAsync(string text, PublishOptions? options = null)
+    /// <summary>Publishes a text in a transaction of its own.</summary>
+    public async Task SaveAsync(
+        string text, PublishOptions? options = null, string topic = "orders")
     {
         await using var db = Open();
-        db.Publish("orders", text, options);
+        db.Publish(topic, text, options);
         await db.SaveChangesAsync();
     }
 

@@ -26,6 +26,9 @@ public sealed class GossipBuilder
 
     internal IEnumerable<HostedOutbox> Outboxes => _outboxes;
 
+    /// <summary>Whether something is registered that only a node can run.</summary>
+    internal bool NeedsNode => _actors.Count > 0;
+
     /// <summary>Registers a type of message, which is sent as JSON.</summary>
     /// <param name="name">
     /// Letters, digits, '-', '_' and '.'. It is stored with every message, so keep it when you

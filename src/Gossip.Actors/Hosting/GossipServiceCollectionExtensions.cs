@@ -2,12 +2,14 @@ using System.Runtime.CompilerServices;
 using Akka.Actor;
 using Akka.Hosting;
 using Gossip.Actors.Entities;
+using Gossip.Actors.Packages;
 using Gossip.Actors.Platform;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
 
 namespace Gossip.Actors.Hosting;
 
@@ -45,6 +47,29 @@ public static class GossipServiceCollectionExtensions
     public static GossipBuilder AddGossip(
         this IServiceCollection services, Func<IServiceProvider, GossipOptions> options) =>
         services.AddOwnNode((provider, builder) => OptionsSource.Of(options(provider), builder));
+
+    /// <summary>
+    /// Registers types of messages in a process that has no node, such as a short job. It can then
+    /// add messages to an outbox of Entity Framework Core, which other processes publish.
+    /// </summary>
+    /// <param name="services">The application's services.</param>
+    /// <param name="sizes">The limits of the nodes that publish, if they are not the defaults.
+    /// </param>
+    /// <returns>A builder for message types, partition keys and serializers.</returns>
+    /// <exception cref="InvalidOperationException">The method was called before.</exception>
+    public static GossipBuilder AddGossipMessages(
+        this IServiceCollection services, GossipLimitOptions? sizes = null)
+    {
+        if (services.Any(service => service.ServiceType == typeof(NodelessSerializer)))
+        {
+            throw new InvalidOperationException(
+                "AddGossipMessages was called twice. Register all types with its first result.");
+        }
+
+        var builder = new GossipBuilder();
+        services.AddLogging().AddSingleton(p => CreateSerializer(p, builder, sizes ?? new()));
+        return builder;
+    }
 
     /// <summary>
     /// Registers the services of the node that <c>WithGossip</c> adds. That method cannot do so
@@ -86,6 +111,28 @@ public static class GossipServiceCollectionExtensions
             p.GetRequiredService<HostedMessaging>(), set, options));
         services.TryAddSingleton(p => p.GetRequiredKeyedService<ISiteValues<T>>(set));
         return services;
+    }
+
+    private static NodelessSerializer CreateSerializer(
+        IServiceProvider provider, GossipBuilder builder, GossipLimitOptions sizes)
+    {
+        if (provider.GetService<HostedGossip>() is not null)
+        {
+            throw new InvalidOperationException(
+                "AddGossipMessages is for a process without a node, but this one has a node. "
+                + "Remove the call, and register the message types with the node.");
+        }
+
+        if (builder.NeedsNode)
+        {
+            throw new InvalidOperationException(
+                "AddGossipMessages registers only message types. For consumer groups, responders, "
+                + "actors or reading latest values, call AddGossip instead.");
+        }
+
+        var logger =
+            provider.GetRequiredService<ILoggerFactory>().CreateLogger(HostingLog.Category);
+        return new(builder.PartsOf(provider).Messages, sizes, Clocks.Of(provider), logger);
     }
 
     private static ActorSystem SystemOf(IServiceProvider provider) =>

@@ -20,7 +20,7 @@ internal static class IrreversibleActions
         bool needsReliableTime)
     {
         var clock = needsReliableTime ? ActionClock.Shared : ActionClock.None;
-        return node.Find(new(topic)) is { } joined
+        return node.Find(node.Resolve(topic).Name) is { } joined
             && node.Gates.Judge(joined.Id, steps).Allows(new(waitAlone, waitIfRestored, clock));
     }
 }

@@ -48,6 +48,9 @@ internal static class NodePeers
     /// </summary>
     public static TimeSpan FindLastLoss(GossipNode node) => node.Contact.LostAt;
 
+    /// <summary>The same for a member that has announced its end.</summary>
+    public static TimeSpan FindLastStop(GossipNode node) => node.Contact.StoppedAt;
+
     /// <summary>Whether a cluster member has announced its end, and has not returned.</summary>
     public static bool HasLeft(GossipNode node, string did) =>
         node.Contact.Among(member => $"{member}" == did) is { Links.IsEmpty: true } contact

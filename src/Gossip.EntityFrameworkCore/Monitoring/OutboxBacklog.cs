@@ -22,6 +22,7 @@ internal sealed record OutboxBacklog(List<OutboxBacklog.Topic> Topics, List<stri
                 rows.Count(row => row.NotBefore <= now || row.Failures > 0),
                 rows.Count(row => row.NotBefore > now && row.Failures == 0),
                 rows.Count(row => row.Failures >= FailuresMin),
+                rows.Count(row => row.Failures == 0 && row.LastError != null),
                 rows.Min(row => row.DueAt),
                 rows.Max(row => row.Failures > 0 ? row.NotBefore : 0)))
             .ToListAsync(stop).ConfigureAwait(false);
@@ -40,5 +41,6 @@ internal sealed record OutboxBacklog(List<OutboxBacklog.Topic> Topics, List<stri
     }
 
     public sealed record Topic(
-        string Name, int Waiting, int Delayed, int Failing, long FirstDueAt, long LastRetryAt);
+        string Name, int Waiting, int Delayed, int Failing, int Unacknowledged, long FirstDueAt,
+        long LastRetryAt);
 }

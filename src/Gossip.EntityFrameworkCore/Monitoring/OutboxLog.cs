@@ -26,8 +26,8 @@ internal static partial class OutboxLog
 
     [LoggerMessage(904, LogLevel.Warning,
         "The outbox of {context} continues in '{topic}' without the last messages of another "
-        + "instance, after waiting for {timeout} (HandoverTimeout). If they arrive later, they "
-        + "will be out of order.")]
+        + "instance, after waiting for {timeout} (HandoverTimeout). They are lost if no disk "
+        + "has them, and out of order if they arrive later.")]
     public static partial void HandoverTimedOut(
         this ILogger logger, string context, string topic, TimeSpan timeout);
 
@@ -53,4 +53,21 @@ internal static partial class OutboxLog
         + "DelayKey instead of a message id.")]
     public static partial void DelayedRowRepeated(
         this ILogger logger, string context, string topic);
+
+    [LoggerMessage(909, LogLevel.Warning,
+        "The outbox of {context} continues to publish to '{topic}', but keeps the rows until peers "
+        + "have acknowledged their messages. {reason}")]
+    public static partial void RowsUnacknowledged(
+        this ILogger logger, string context, string topic, string reason);
+
+    [LoggerMessage(910, LogLevel.Warning,
+        "The outbox of {context} continues in '{topic}' without the last messages of an instance "
+        + "that has stopped, because no connected peer has them. They are lost if no disk has "
+        + "them, and out of order if they arrive later.")]
+    public static partial void HandoverSkipped(this ILogger logger, string context, string topic);
+
+    [LoggerMessage(911, LogLevel.Information,
+        "The outbox of {context} has no node in this process. Its rows wait for an instance that "
+        + "has one.")]
+    public static partial void RelayAbsent(this ILogger logger, string context);
 }

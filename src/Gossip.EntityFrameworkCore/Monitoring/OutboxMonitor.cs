@@ -66,7 +66,7 @@ internal sealed class OutboxMonitor(DbOutbox outbox) : IHealthCheck
     {
         var meter = new Meter(new MeterOptions(GossipNode.MeterName) { Scope = outbox.Node });
         var context = new KeyValuePair<string, object?>("context", outbox.Name);
-        AddGauge("backlog", "Rows that are due and not yet published.", () => Waiting);
+        AddGauge("backlog", "Rows that are due and not yet deleted.", () => Waiting);
         AddGauge("age.seconds", "How long the oldest row has been due.", () => AgeSeconds);
         AddGauge("delayed", "Rows that are not yet due.", () => Sum(topic => topic.Delayed));
         AddGauge("failing", "Rows that keep failing.", () => Sum(topic => topic.Failing));
@@ -144,9 +144,13 @@ internal sealed class OutboxMonitor(DbOutbox outbox) : IHealthCheck
 
         if (AgeSeconds >= outbox.Options.StuckAfter.TotalSeconds)
         {
+            var ofPeers = _backlog.Topics.Sum(topic => topic.Unacknowledged) is > 0 and var count
+                ? $" {count} row(s) are published, and wait only for peers "
+                    + $"({GossipErrorCodes.AcksMissing})."
+                : "";
             yield return Describe(
                 OutboxProblemCodes.Stuck,
-                $"is behind. The oldest row has waited for {AgeSeconds} seconds.",
+                $"is behind. The oldest row has waited for {AgeSeconds} seconds.{ofPeers}",
                 "Look for errors in the logs of all instances, and check the peers that must "
                 + "acknowledge the messages.");
         }

@@ -1,18 +1,20 @@
 using System.Text.Json;
 using Gossip.Actors;
+using Gossip.Actors.Packages;
 
 namespace Gossip.EntityFrameworkCore;
 
 /// <summary>
-/// One attempt to publish a batch. Afterwards, each row is published, has failed, or stays as it is
-/// because an earlier row of its key has failed.
+/// One attempt to publish a batch. Afterwards, each row is published with or without its
+/// acknowledgements, has failed, or stays as it is because an earlier row of its key has failed.
 /// </summary>
 /// <param name="publisher">Publishes ordinary messages.</param>
-/// <param name="node">Writes latest values.</param>
+/// <param name="outbox">Has the options, and the node that writes latest values.</param>
 /// <param name="topic">The topic of all rows.</param>
 /// <param name="readAt">When the rows were read, in Unix milliseconds.</param>
+/// <param name="waitsForPeers">False if no peer could acknowledge a message.</param>
 internal sealed class BatchAttempt(
-    IGossipPublisher publisher, GossipNode node, string topic, long readAt)
+    IGossipPublisher publisher, DbOutbox outbox, string topic, long readAt, bool waitsForPeers)
 {
     /// <summary>
     /// The wait is short because the topic's next batch waits too. Slower peers lose nothing: the
@@ -21,17 +23,23 @@ internal sealed class BatchAttempt(
     private static readonly TimeSpan AcksTimeout = TimeSpan.FromSeconds(2);
 
     private readonly HashSet<long?> _failedKeys = [];
-    private bool _lacksPeers;
 
     /// <summary>The rows that can be deleted.</summary>
-    public List<long> Published { get; } = [];
+    public List<long> Acknowledged { get; } = [];
 
+    /// <summary>The receipts of those rows.</summary>
     public List<PublishReceipt> Receipts { get; } = [];
+
+    /// <summary>The rows that wait for peers, each with its <see cref="PublishedMark"/>.</summary>
+    public List<(OutboxMessage Row, string Mark)> Unacknowledged { get; } = [];
+
+    /// <summary>Why a wait for peers has failed; null if none has.</summary>
+    public string? MissingAcks { get; private set; }
 
     public List<(OutboxMessage Row, string Error)> Failed { get; } = [];
 
     /// <summary>Whether an instance with other connections might have more success.</summary>
-    public bool SeemsCutOff => _lacksPeers && Published.Count == 0;
+    public bool SeemsCutOff => MissingAcks is not null && Acknowledged.Count == 0;
 
     /// <summary>Fails as a publish does for a topic of a fleet, for which a read would wait.
     /// </summary>
@@ -47,22 +55,13 @@ internal sealed class BatchAttempt(
             return;
         }
 
-        var peers = rows.Max(row => row.Peers);
         try
         {
-            var options = new PublishOptions
-            {
-                Acks = peers == 0 ? Acks.Local : Acks.Peers(peers),
-                AcksTimeout = AcksTimeout,
-            };
-            var writes = rows.ConvertAll(row => RowContent.Parse(row.Headers).ToWrite(row.Data));
-            var receipts = await WriteAsync(writes, options, stop).ConfigureAwait(false);
-            CheckReceipts(rows, receipts);
-        }
-        catch (AcknowledgementException e)
-        {
-            _lacksPeers = true;
-            CheckReceipts(rows, e.Published);
+            var contents = rows.ConvertAll(row => RowContent.Parse(row.Headers));
+            List<LatestWrite> writes = [.. contents.Zip(rows, (c, row) => c.ToWrite(row.Data))];
+            var options = ChooseOptions(rows, contents);
+            var receipts = await WriteAsync(rows, writes, options, stop).ConfigureAwait(false);
+            CheckReceipts(rows, writes, receipts);
         }
         catch (Exception e) when (IsCausedByMessage(e) && rows is [var row])
         {
@@ -84,54 +83,93 @@ internal sealed class BatchAttempt(
             or GossipErrorCodes.LatestFull or GossipErrorCodes.LatestKeyInvalid
             or GossipErrorCodes.LatestVersionInvalid or GossipErrorCodes.LatestTopicConflict;
 
-    private async Task<IReadOnlyList<PublishReceipt>> WriteAsync(
-        List<LatestWrite> writes, PublishOptions options, CancellationToken stop)
+    /// <summary>A job that has saved the row may not have the options of the service.</summary>
+    private int PeersOf(OutboxMessage row) => Math.Max(row.Peers, outbox.Options.Acks.PeerCount);
+
+    private PublishOptions ChooseOptions(List<OutboxMessage> rows, List<RowContent> contents)
     {
-        if (writes.TrueForAll(write => write.Key is null))
+        var peers = waitsForPeers ? rows.Max(PeersOf) : 0;
+        var options = new PublishOptions
         {
-            var messages = writes.ConvertAll(write => write.Message);
-            return await publisher.PublishBatchAsync(topic, messages, options, stop)
-                .ConfigureAwait(false);
-        }
+            Acks = peers == 0 ? Acks.Local : Acks.Peers(peers),
+            AcksTimeout = AcksTimeout,
+        };
 
-        await ThrowIfMissingAsync(node, topic, stop).ConfigureAwait(false);
-        var values = await node.OpenLatestAsync(topic, null, stop).ConfigureAwait(false);
-
-        // The node has the topic's earlier rows. With the time of the write instead of the read,
-        // a relay that was frozen would also win over rows that another has published since.
-        for (var i = 0; i < writes.Count; i++)
-        {
-            if (writes[i].Key is { } key)
-            {
-                var current = await values.GetVersionAsync(key, stop).ConfigureAwait(false);
-                writes[i] = writes[i] with { Version = Math.Max(readAt * 1000, current + 1 ?? 0) };
-            }
-        }
-
-        return await values.WriteAsync(writes, options, stop).ConfigureAwait(false);
+        // A row can wait for a peer for longer than the window in which an id counts as a retry.
+        return rows.Exists(PublishedMark.IsOn) && contents.TrueForAll(each => each.HasRandomId)
+            ? RepeatedPublishes.WithPermanentIds(options)
+            : options;
     }
 
-    private void CheckReceipts(List<OutboxMessage> rows, IReadOnlyList<PublishReceipt> receipts)
+    private async Task<IReadOnlyList<PublishReceipt>> WriteAsync(
+        List<OutboxMessage> rows, List<LatestWrite> writes, PublishOptions options,
+        CancellationToken stop)
     {
-        foreach (var (row, receipt) in rows.Zip(receipts))
+        try
         {
-            if (IsBehindFailure(row))
+            if (writes.TrueForAll(write => write.Key is null))
+            {
+                var messages = writes.ConvertAll(write => write.Message);
+                return await publisher.PublishBatchAsync(topic, messages, options, stop)
+                    .ConfigureAwait(false);
+            }
+
+            await ThrowIfMissingAsync(outbox.Node, topic, stop).ConfigureAwait(false);
+            var values = await outbox.Node.OpenLatestAsync(topic, null, stop).ConfigureAwait(false);
+            await SetVersionsAsync(rows, writes, key => values.GetVersionAsync(key, stop))
+                .ConfigureAwait(false);
+            return await values.WriteAsync(writes, options, stop).ConfigureAwait(false);
+        }
+        catch (AcknowledgementException e)
+        {
+            MissingAcks = OutboxLog.Describe(e);
+            return e.Published;
+        }
+    }
+
+    /// <summary>
+    /// Gives each write a higher version than the earlier ones of its key. A row that is repeated
+    /// keeps its version, so that it cannot replace what a later row has written meanwhile.
+    /// </summary>
+    private async Task SetVersionsAsync(
+        List<OutboxMessage> rows, List<LatestWrite> writes,
+        Func<string, ValueTask<long?>> readVersion)
+    {
+        Dictionary<string, long> highest = [];
+        for (var i = 0; i < writes.Count; i++)
+        {
+            if (writes[i].Key is not { } key)
             {
                 continue;
             }
 
-            if (receipt.Holders.Count < row.Peers)
+            if (!highest.TryGetValue(key, out var current))
             {
-                AddFailure(
-                    row,
-                    $"{GossipErrorCodes.AcksMissing}: Only {receipt.Holders.Count} of {row.Peers} "
-                    + "peers have acknowledged the message. To list the peers that do not count, "
-                    + "such as those without a disk, run: gossip topics");
-                continue;
+                current = await readVersion(key).ConfigureAwait(false) ?? 0;
             }
 
-            Published.Add(row.Id);
-            Receipts.Add(receipt);
+            // The node has the topic's earlier rows. With the time of the write instead of the
+            // read, a relay that was frozen would also win over rows that another has published.
+            var version = PublishedMark.VersionOf(rows[i]) ?? Math.Max(readAt * 1000, current + 1);
+            writes[i] = writes[i] with { Version = version };
+            highest[key] = Math.Max(current, version);
+        }
+    }
+
+    private void CheckReceipts(
+        List<OutboxMessage> rows, List<LatestWrite> writes, IReadOnlyList<PublishReceipt> receipts)
+    {
+        foreach (var (row, write, receipt) in rows.Zip(writes, receipts))
+        {
+            if (receipt.Holders.Count < PeersOf(row))
+            {
+                Unacknowledged.Add((row, PublishedMark.Create(write.Version)));
+            }
+            else
+            {
+                Acknowledged.Add(row.Id);
+                Receipts.Add(receipt);
+            }
         }
     }
 

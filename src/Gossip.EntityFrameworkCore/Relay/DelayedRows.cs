@@ -61,13 +61,14 @@ internal sealed class DelayedRows(DbOutbox outbox, string topic)
             ? all.Where(row => EF.Parameter(names).Contains(row.MessageId))
             : all.Where(row => names.Contains(row.MessageId));
         var rows = await named
-            .Select(r => new { r.Id, r.Topic, r.MessageId, r.NotBefore, r.Failures, r.Headers })
+            .Select(r =>
+                new { r.Id, r.Topic, r.MessageId, r.NotBefore, r.Failures, r.LastError, r.Headers })
             .ToListAsync(stop).ConfigureAwait(false);
         return
         [
             .. from row in rows
                where row.Topic == topic
-               let isWaiting = row.NotBefore > 0 && row.Failures == 0
+               let isWaiting = row is { NotBefore: > 0, Failures: 0, LastError: null }
                select new Rival(
                    row.Id, row.MessageId, isWaiting, RowContent.InstructionsIn(row.Headers)),
         ];

@@ -1,3 +1,6 @@
+using Gossip.Actors.Packages;
+using Microsoft.EntityFrameworkCore;
+
 namespace Gossip.EntityFrameworkCore;
 
 /// <summary>Waits for the messages that another instance has published to a topic.</summary>
@@ -10,10 +13,13 @@ internal sealed class Handover(DbOutbox outbox, string topic)
     private string? _givenUp;
     private long _missingSince;
 
+    private TimeSpan Limit => outbox.Options.HandoverTimeout;
+
     /// <exception cref="TimeoutException">The relay must not publish yet.</exception>
-    public async Task WaitAsync(string token, CancellationToken stop)
+    public async Task WaitAsync(DbContext db, OutboxTopic state, CancellationToken stop)
     {
         // Without a token, only a missing topic could cause a wait, and the publish reports that.
+        var token = state.OrderToken;
         if (token.Length == 0 || token == _givenUp)
         {
             return;
@@ -24,27 +30,62 @@ internal sealed class Handover(DbOutbox outbox, string topic)
             _missingSince = outbox.Time.GetTimestamp();
         }
 
+        if (await TryReachAsync(token, stop).ConfigureAwait(false))
+        {
+            return;
+        }
+
+        _missing = token;
+        if (Limit == Timeout.InfiniteTimeSpan)
+        {
+            throw CreateRefusal();
+        }
+
+        var age = await outbox.Tokens.MeasureAsync(db, token, stop).ConfigureAwait(false);
+        if (IsGoneForGood(state.Owner) && HasCaughtUp())
+        {
+            outbox.Logger.HandoverSkipped(outbox.Name, topic);
+        }
+        else if (outbox.Time.GetElapsedTime(_missingSince) >= Limit
+            || (age >= Limit && HasCaughtUp()))
+        {
+            outbox.Logger.HandoverTimedOut(outbox.Name, topic, Limit);
+        }
+        else
+        {
+            throw CreateRefusal();
+        }
+
+        _givenUp = token;
+    }
+
+    private static TimeoutException CreateRefusal() => new(
+        "This node has not yet received the last messages that another instance has published. "
+        + "Check that the instances are connected as peers.");
+
+    private async Task<bool> TryReachAsync(string token, CancellationToken stop)
+    {
         using var deadline = new CancellationTokenSource(WaitMax, outbox.Time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(stop, deadline.Token);
         try
         {
             await outbox.Node.WaitForOrderTokenAsync(topic, token, either.Token)
                 .ConfigureAwait(false);
+            return true;
         }
         catch (OperationCanceledException) when (!stop.IsCancellationRequested)
         {
-            _missing = token;
-            var timeout = outbox.Options.HandoverTimeout;
-            if (timeout == Timeout.InfiniteTimeSpan
-                || outbox.Time.GetElapsedTime(_missingSince) < timeout)
-            {
-                throw new TimeoutException(
-                    "This node has not yet received the last messages that another instance has "
-                    + "published. Check that the instances are connected as peers.");
-            }
-
-            _givenUp = token;
-            outbox.Logger.HandoverTimedOut(outbox.Name, topic, timeout);
+            return false;
         }
     }
+
+    /// <summary>An instance with a disk that has run beside this one is probably restarting.
+    /// </summary>
+    private bool IsGoneForGood(string? owner) => StopMark.Matches(owner)
+        && !NodePeers.ListMet(outbox.Node).Any(peer => owner == StopMark.Naming(peer));
+
+    /// <summary>Until then, the messages can still come from a member that has a copy.</summary>
+    private bool HasCaughtUp() => IrreversibleActions.AreAllowed(
+        outbox.Node, topic, $"the rows of the outbox of {outbox.Name}",
+        waitAlone: Limit, waitIfRestored: Limit, needsReliableTime: false);
 }

@@ -5,7 +5,7 @@ namespace Gossip.EntityFrameworkCore;
 
 /// <summary>
 /// The rows of one topic that the relay has attempted, until the database has the outcome: the new
-/// order token, the deletions and the failures. Only the topic's relay calls it.
+/// order token, the deletions, the marks and the failures. Only the topic's relay calls it.
 /// </summary>
 /// <remarks>
 /// Rows whose outcome cannot be recorded are forgotten, together with all later ones. The relay
@@ -38,7 +38,7 @@ internal sealed class PublishedRows(
 
     public bool IsEmpty => _parts.Count == 0;
 
-    public List<long> Ids => [.. _parts.SelectMany(part => part.Attempt.Published)];
+    public List<long> Ids => [.. _parts.SelectMany(part => part.Attempt.Acknowledged)];
 
     /// <summary>Whether the last recording has thrown.</summary>
     public bool HasFailed { get; private set; }
@@ -48,7 +48,7 @@ internal sealed class PublishedRows(
     /// in one call, so that an old value of a key never replaces a newer one.
     /// </summary>
     public bool HasRoomFor(List<OutboxMessage> rows) => TopicRows.FitsBatch(
-        rows.Count + _parts.Sum(part => part.Attempt.Published.Count),
+        rows.Count + _parts.Sum(part => part.Attempt.Acknowledged.Count),
         rows.Sum(TopicRows.SizeOf) + _parts.Sum(part => part.Bytes));
 
     /// <param name="attempt">An attempt that has ended.</param>
@@ -115,6 +115,11 @@ internal sealed class PublishedRows(
         finally
         {
             HasFailed = !written.IsCompletedSuccessfully;
+            foreach (var part in _parts.Take(token is null ? 0 : count))
+            {
+                table.Unacknowledged.Update(part.Attempt);
+            }
+
             _parts.RemoveRange(0, token is null ? _parts.Count : count);
             _token = token ?? "";
         }
@@ -152,9 +157,12 @@ internal sealed class PublishedRows(
             return null;
         }
 
-        List<long> published = [.. attempts.SelectMany(attempt => attempt.Published)];
+        List<long> published = [.. attempts.SelectMany(attempt => attempt.Acknowledged)];
         var deleted = await db.DeleteMessagesAsync(published, stop).ConfigureAwait(false);
         outbox.Monitor.CountPublished(deleted);
+        await TopicRows
+            .MarkPublishedAsync(db, attempts.SelectMany(attempt => attempt.Unacknowledged), stop)
+            .ConfigureAwait(false);
         await table.PostponeAsync(db, [.. attempts.SelectMany(attempt => attempt.Failed)], stop)
             .ConfigureAwait(false);
         return token;

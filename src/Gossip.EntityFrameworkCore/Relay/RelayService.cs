@@ -106,6 +106,8 @@ internal sealed class RelayService(
         DatabaseCheck check, CancellationToken stop)
     {
         await outbox.UseContextAsync(db => ReadBacklogAsync(db, stop)).ConfigureAwait(false);
+        await outbox.UseContextAsync(db => outbox.Tokens.NoteAllAsync(db, stop))
+            .ConfigureAwait(false);
         try
         {
             return await outbox.UseContextAsync(db => check.CheckRoundTripAsync(db, stop))

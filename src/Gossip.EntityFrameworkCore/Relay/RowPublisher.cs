@@ -18,7 +18,7 @@ internal sealed class RowPublisher(DbOutbox outbox, string topic)
             ? 0
             : await FindEndAsync(stop).ConfigureAwait(false);
         await attempt.PublishAsync(rows, stop).ConfigureAwait(false);
-        if (attempt.Published.Zip(attempt.Receipts)
+        if (attempt.Acknowledged.Zip(attempt.Receipts)
             .Any(row => timers.Contains(row.First) && row.Second.Position.Position < end))
         {
             _hasWarned = true;
@@ -27,7 +27,8 @@ internal sealed class RowPublisher(DbOutbox outbox, string topic)
     }
 
     private static bool IsTimerWithOwnId(OutboxMessage row) =>
-        row is { NotBefore: > 0, Failures: 0 } && !Guid.TryParseExact(row.MessageId, "N", out _)
+        row is { NotBefore: > 0, Failures: 0, LastError: null }
+        && !RowContent.IsRandomId(row.MessageId)
         && !RowContent.InstructionsIn(row.Headers).Replaces;
 
     private async Task<long> FindEndAsync(CancellationToken stop)

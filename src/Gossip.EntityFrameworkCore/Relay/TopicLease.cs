@@ -15,6 +15,10 @@ internal sealed class TopicLease(DbOutbox outbox, string topic)
     private readonly string _self = outbox.Node.Did.ToString();
 
     private string? _alias;
+
+    /// <summary>The order token as this relay left it after its last batch.</summary>
+    private string _lastToken = "";
+
     private long _seenVersion;
     private long _seenAt;
 
@@ -34,7 +38,7 @@ internal sealed class TopicLease(DbOutbox outbox, string topic)
 
         IsHeld = state.Owner == _self;
         var hasExpired = outbox.Time.GetElapsedTime(_seenAt) >= outbox.Options.LeaseDuration;
-        return state.Owner is null || IsHeld || hasExpired ? state : null;
+        return !HasOwner(state) || IsHeld || hasExpired ? state : null;
     }
 
     /// <summary>Fails if the row has changed since it was read.</summary>
@@ -49,9 +53,9 @@ internal sealed class TopicLease(DbOutbox outbox, string topic)
         IsHeld = seen.Version == 0
             ? await TryInsertAsync(db, stop).ConfigureAwait(false)
             : await SetOwnerAsync(unchanged, _self, stop).ConfigureAwait(false) == 1;
-        if (IsHeld && seen.Owner is { } silent)
+        if (IsHeld && HasOwner(seen))
         {
-            outbox.Logger.LeaseTakenOver(outbox.Name, topic, silent);
+            outbox.Logger.LeaseTakenOver(outbox.Name, topic, seen.Owner!);
         }
 
         return IsHeld;
@@ -62,12 +66,16 @@ internal sealed class TopicLease(DbOutbox outbox, string topic)
     /// the owner, so that batches that take longer than a lease still make progress.
     /// </summary>
     public async Task<bool> TryAdvanceAsync(
-        DbContext db, string previous, string token, CancellationToken stop) =>
-        await RowIn(db).Where(row => row.OrderToken == previous).ExecuteUpdateAsync(
+        DbContext db, string previous, string token, CancellationToken stop)
+    {
+        var changed = await RowIn(db).Where(row => row.OrderToken == previous).ExecuteUpdateAsync(
             set => set
                 .SetProperty(row => row.OrderToken, token)
                 .SetProperty(row => row.Version, row => row.Version + 1),
-            stop).ConfigureAwait(false) == 1;
+            stop).ConfigureAwait(false);
+        _lastToken = changed == 1 ? token : "";
+        return changed == 1;
+    }
 
     /// <summary>Returns whether this instance was still the owner.</summary>
     public async Task<bool> ReleaseAsync(DbContext db, CancellationToken stop)
@@ -77,6 +85,19 @@ internal sealed class TopicLease(DbOutbox outbox, string topic)
         IsHeld = false;
         return wasOwner;
     }
+
+    /// <summary>Leaves a <see cref="StopMark"/>, unless another relay has published since.
+    /// </summary>
+    public async Task<bool> MarkStoppedAsync(DbContext db, CancellationToken stop)
+    {
+        var mark = StopMark.Of(outbox.Node);
+        var unchanged = RowIn(db).Where(row => row.Owner == null && row.OrderToken == _lastToken);
+        return _lastToken.Length > 0
+            && await SetOwnerAsync(unchanged, mark, stop).ConfigureAwait(false) == 1;
+    }
+
+    private static bool HasOwner(OutboxTopic state) =>
+        state.Owner is not null && !StopMark.Matches(state.Owner);
 
     private static Task<int> SetOwnerAsync(
         IQueryable<OutboxTopic> rows, string? owner, CancellationToken stop) =>

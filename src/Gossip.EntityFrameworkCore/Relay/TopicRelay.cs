@@ -13,7 +13,7 @@ namespace Gossip.EntityFrameworkCore;
 /// also holds for a relay that has lost its lease, which merely saves work and copies.
 /// No transaction spans several statements, so a relay that freezes holds no lock for long.
 /// On SQLite, where a write can wait long, the next rows are published before the last ones are
-/// deleted.
+/// deleted. So they are behind <see cref="UnacknowledgedRows"/>, whose messages are on the node.
 /// </remarks>
 internal sealed class TopicRelay
 {
@@ -71,6 +71,10 @@ internal sealed class TopicRelay
 
         /// <summary>Like <see cref="Sleep"/>, but briefly and with the lease.</summary>
         Linger,
+
+        /// <summary>Like <see cref="CollectRows"/>, but an instance with peers can take over.
+        /// </summary>
+        OfferLease,
         StepAside,
     }
 
@@ -80,7 +84,7 @@ internal sealed class TopicRelay
         Topic = _topic,
         Interval = TimeSpan.Zero,
         RetryDelay = TimeSpan.Zero,
-        Finish = TryReleaseAsync,
+        Finish = () => TryReleaseAsync(isStopping: true),
     };
 
     public void Wake() => _wakeUps.Writer.TryWrite(true);
@@ -102,6 +106,10 @@ internal sealed class TopicRelay
                     await _wakeUps.Reader.WaitToReadAsync(stop).ConfigureAwait(false);
                 }
 
+                break;
+            case Next.OfferLease:
+                await TryReleaseAsync().ConfigureAwait(false);
+                await Task.Delay(BatchPause, _outbox.Time, stop).ConfigureAwait(false);
                 break;
             case Next.StepAside:
                 await TryReleaseAsync().ConfigureAwait(false);
@@ -161,7 +169,7 @@ internal sealed class TopicRelay
             return Next.Sleep;
         }
 
-        await _handover.WaitAsync(state.OrderToken, stop).ConfigureAwait(false);
+        await _handover.WaitAsync(db, state, stop).ConfigureAwait(false);
         if (!await _lease.TryAcquireAsync(db, state, stop).ConfigureAwait(false))
         {
             await _published.RecordAllAsync(db, stop).ConfigureAwait(false);
@@ -169,20 +177,24 @@ internal sealed class TopicRelay
         }
 
         rows = await _delayed.ResolveAsync(db, rows, stop).ConfigureAwait(false);
-        var attempt = new BatchAttempt(_publisher, _outbox.Node, _topic, readAt);
+        var lacksPeers = _rows.Unacknowledged.LacksPeers;
+        var attempt = new BatchAttempt(_publisher, _outbox, _topic, readAt, !lacksPeers);
         await _rowPublisher.PublishAsync(attempt, rows, stop).ConfigureAwait(false);
         _publishedAt = _outbox.Time.GetTimestamp();
         _published.Add(attempt, rows, state.OrderToken);
 
-        // The next batch must see failed rows, and a failure is cleared only by a write that works.
-        if (isFull || attempt.Failed.Count > 0 || _published.HasFailed
-            || !_outbox.DefersDeletions)
+        // The next batch must know the rows that stay, and only a write that works ends a failure.
+        if (isFull || attempt.Failed.Count > 0 || attempt.Unacknowledged.Count > 0
+            || _published.HasFailed || !_outbox.DefersDeletions)
         {
             await _published.RecordAllAsync(db, stop).ConfigureAwait(false);
         }
 
         _published.RecordInBackground(stop);
-        return attempt.SeemsCutOff ? Next.StepAside : isFull ? Next.Continue : Next.CollectRows;
+        return attempt.SeemsCutOff ? Next.StepAside
+            : lacksPeers ? Next.OfferLease
+            : isFull ? Next.Continue
+            : Next.CollectRows;
     }
 
     /// <summary>Decides what follows a read that has found no rows of this topic.</summary>
@@ -202,14 +214,16 @@ internal sealed class TopicRelay
     }
 
     /// <summary>Ignores failures, because rows can be repeated and the lease expires.</summary>
-    private async Task TryReleaseAsync()
+    private async Task TryReleaseAsync(bool isStopping = false)
     {
         using var deadline = new CancellationTokenSource(ReleaseTimeout, _outbox.Time);
         Task release = _outbox.UseWritingContextAsync(async db =>
         {
             await _published.RecordAllAsync(db, deadline.Token)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            return await _lease.ReleaseAsync(db, deadline.Token).ConfigureAwait(false);
+            await _lease.ReleaseAsync(db, deadline.Token).ConfigureAwait(false);
+            return isStopping
+                && await _lease.MarkStoppedAsync(db, deadline.Token).ConfigureAwait(false);
         });
         await release.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }

@@ -23,6 +23,12 @@ internal sealed class TopicRows(DbOutbox outbox, string topic)
     /// </summary>
     private int _foreign;
 
+    public UnacknowledgedRows Unacknowledged { get; } = new(outbox, topic);
+
+    /// <summary>The pause before the next attempt doubles with each failure.</summary>
+    public static TimeSpan PauseAfter(int failures) =>
+        TimeSpan.FromSeconds(Math.Min(Math.Pow(2, failures - 1), RetrySecondsMax));
+
     public static int SizeOf(OutboxMessage row) => row.Data.Length + row.Headers.Length;
 
     public static bool FitsBatch(int rows, int bytes) =>
@@ -30,7 +36,8 @@ internal sealed class TopicRows(DbOutbox outbox, string topic)
 
     /// <summary>
     /// Reads the first rows that are due. It leaves out those behind a failed row of their key, so
-    /// that they cannot fill the batch. It has no offset, which would skip a late commit.
+    /// that they cannot fill the batch. It has no offset, which would skip a late commit. The
+    /// <see cref="Unacknowledged"/> rows have batches of their own.
     /// </summary>
     public async Task<(List<OutboxMessage> Rows, bool IsFull)> ReadBatchAsync(
         DbContext db, List<long> published, CancellationToken stop)
@@ -70,19 +77,49 @@ internal sealed class TopicRows(DbOutbox outbox, string topic)
 
         var unblocked = due.Where(row => row.Failures > 0 || row.KeyHash == null
             || !failedKeys.Contains(row.KeyHash ?? 0));
-        (var rows, _wasFull) = await ReadFirstAsync(unblocked, stop).ConfigureAwait(false);
+        if (await ReadUnacknowledgedAsync(db, unblocked, stop).ConfigureAwait(false)
+            is { Rows.Count: > 0 } repeated)
+        {
+            return repeated;
+        }
+
+        var fresh = await WithoutUnacknowledgedAsync(db, unblocked, stop).ConfigureAwait(false);
+        (var rows, _wasFull) = await ReadFirstAsync(fresh, stop).ConfigureAwait(false);
         return (rows, _wasFull);
     }
 
-    /// <summary>Records failures. The pause before a row's next attempt doubles.</summary>
+    /// <summary>Gives each row its <see cref="PublishedMark"/>.</summary>
+    public static async Task MarkPublishedAsync(
+        DbContext db, IEnumerable<(OutboxMessage Row, string Mark)> rows, CancellationToken stop)
+    {
+        var changed = rows.Where(each => each.Row.Failures > 0 || each.Row.LastError != each.Mark);
+        foreach (var alike in changed.GroupBy(
+            each => (HasFailed: each.Row.Failures > 0, each.Mark), each => each.Row.Id))
+        {
+            var (hasFailed, mark) = alike.Key;
+            await db.MessagesWithIds([.. alike]).ExecuteUpdateAsync(
+                set =>
+                {
+                    set.SetProperty(row => row.LastError, mark);
+                    if (hasFailed)
+                    {
+                        // With the time of its retry, it would sort behind later rows of its key.
+                        set.SetProperty(row => row.Failures, 0)
+                            .SetProperty(row => row.NotBefore, 0L);
+                    }
+                },
+                stop).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Records failures, and the time of each row's next attempt.</summary>
     public async Task PostponeAsync(
         DbContext db, List<(OutboxMessage Row, string Error)> failed, CancellationToken stop)
     {
         foreach (var alike in failed.GroupBy(f => (f.Row.Failures, f.Error), f => f.Row.Id))
         {
             var (failures, error) = alike.Key;
-            var seconds = (long)Math.Min(Math.Pow(2, failures), RetrySecondsMax);
-            var next = outbox.Clock.DueBy + (1000 * seconds);
+            var next = outbox.Clock.DueBy + (long)PauseAfter(failures + 1).TotalMilliseconds;
             await db.MessagesWithIds([.. alike]).ExecuteUpdateAsync(
                 set => set
                     .SetProperty(row => row.Failures, failures + 1)
@@ -118,12 +155,52 @@ internal sealed class TopicRows(DbOutbox outbox, string topic)
             .ConfigureAwait(false);
     }
 
+    private static IQueryable<OutboxMessage> InOrder(IQueryable<OutboxMessage> rows) =>
+        rows.OrderBy(row => row.NotBefore).ThenBy(row => row.Id);
+
+    private async Task<(List<OutboxMessage> Rows, bool IsFull)> ReadUnacknowledgedAsync(
+        DbContext db, IQueryable<OutboxMessage> candidates, CancellationToken stop)
+    {
+        if (Unacknowledged.ChooseRetries(BatchRowsMax) is not [_, ..] ids)
+        {
+            return ([], false);
+        }
+
+        var (rows, isFull) =
+            await ReadFirstAsync(candidates.WithIds(db, ids), stop).ConfigureAwait(false);
+        if (!isFull)
+        {
+            // Another relay has usually deleted the rest. If not, they count as new rows.
+            Unacknowledged.Forget(ids.Except(rows.Select(row => row.Id)));
+        }
+
+        return (rows, isFull);
+    }
+
+    /// <summary>The rows to leave out can be too many for a statement, so it lists the others.
+    /// </summary>
+    private async Task<IQueryable<OutboxMessage>> WithoutUnacknowledgedAsync(
+        DbContext db, IQueryable<OutboxMessage> candidates, CancellationToken stop)
+    {
+        if (Unacknowledged.Count == 0)
+        {
+            return candidates;
+        }
+
+        // The id of a deleted row can be used again, so a row must also have its mark.
+        var count = BatchRowsMax + _foreign;
+        var first = await InOrder(candidates).Take(Unacknowledged.Count + count)
+            .Select(row => new { row.Id, IsMarked = row.Failures == 0 && row.LastError != null })
+            .ToListAsync(stop).ConfigureAwait(false);
+        var fresh = first.Where(row => !row.IsMarked || !Unacknowledged.Contains(row.Id));
+        return candidates.WithIds(db, [.. fresh.Take(count).Select(row => row.Id)]);
+    }
+
     private async Task<(List<OutboxMessage> Rows, bool IsFull)> ReadFirstAsync(
         IQueryable<OutboxMessage> candidates, CancellationToken stop)
     {
         var count = _limit + _foreign;
-        var first = candidates.OrderBy(row => row.NotBefore).ThenBy(row => row.Id).Take(count)
-            .AsAsyncEnumerable();
+        var first = InOrder(candidates).Take(count).AsAsyncEnumerable();
         List<OutboxMessage> rows = [];
         HashSet<string> others = [];
         var bytes = 0;

@@ -26,7 +26,7 @@ internal static class OutboxWriter
         if (options.DelayKey is { } key)
         {
             // This only validates the key, which the row keeps apart from the headers.
-            outbox.Node.Serialize(topic, OutgoingMessage.Of("") with { DelayKey = key });
+            outbox.Serialize(topic, OutgoingMessage.Of("") with { DelayKey = key });
             instructions = instructions with { Replaces = true };
         }
 
@@ -53,7 +53,7 @@ internal static class OutboxWriter
         var isDelayed = options.Delay > TimeSpan.Zero;
         var delay = isDelayed ? options.Delay!.Value : TimeSpan.Zero;
         var dueAt = outbox.Clock.Now + (long)Math.Ceiling(delay.TotalMilliseconds);
-        var serialized = outbox.Node.Serialize(topic, message with
+        var serialized = outbox.Serialize(topic, message with
         {
             MessageId = id,
             PartitionKey = options.PartitionKey,

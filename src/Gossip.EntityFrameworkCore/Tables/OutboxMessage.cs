@@ -33,7 +33,10 @@ public class OutboxMessage : ImmutableRow
     /// <summary>The number of attempts that have failed.</summary>
     public virtual int Failures { get; init; }
 
-    /// <summary>Why the last attempt has failed.</summary>
+    /// <summary>
+    /// Why the last attempt has failed. In a row without failures, it says that the message is
+    /// published and waits for peers.
+    /// </summary>
     public virtual string? LastError { get; init; }
 
     /// <summary>

@@ -6,7 +6,10 @@ public class OutboxTopic : ImmutableRow
     /// <summary>The topic, as the application has named it.</summary>
     public virtual required string Topic { get; init; }
 
-    /// <summary>The DID of the node that is publishing, or null.</summary>
+    /// <summary>
+    /// The DID of the node that is publishing, or null. It begins with "stopped" if the last
+    /// publisher has stopped cleanly.
+    /// </summary>
     public virtual string? Owner { get; init; }
 
     /// <summary>Rises with every change, which shows that the owner is making progress.</summary>

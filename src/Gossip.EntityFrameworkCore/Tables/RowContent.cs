@@ -36,6 +36,13 @@ internal sealed record RowContent(
         UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow,
     };
 
+    /// <summary>Whether the message has an id that no other message has, however old.</summary>
+    public bool HasRandomId => IsRandomId(Headers.GetValueOrDefault("message-id"));
+
+    /// <summary>Whether an id has the form that the outbox gives to a message without one.
+    /// </summary>
+    public static bool IsRandomId(string? id) => Guid.TryParseExact(id, "N", out _);
+
     /// <exception cref="JsonException">The text was changed in the table.</exception>
     public static RowContent Parse(string text)
     {

@@ -16,9 +16,13 @@ internal static class TableAccess
         where T : class => db.Set<T>().IgnoreQueryFilters().IgnoreAutoIncludes().AsNoTracking();
 
     public static IQueryable<OutboxMessage> MessagesWithIds(this DbContext db, List<long> ids) =>
+        db.Rows<OutboxMessage>().WithIds(db, ids);
+
+    public static IQueryable<OutboxMessage> WithIds(
+        this IQueryable<OutboxMessage> rows, DbContext db, List<long> ids) =>
         Providers.HasListParameters(db)
-            ? db.Rows<OutboxMessage>().Where(row => EF.Parameter(ids).Contains(row.Id))
-            : db.Rows<OutboxMessage>().Where(row => ids.Contains(row.Id));
+            ? rows.Where(row => EF.Parameter(ids).Contains(row.Id))
+            : rows.Where(row => ids.Contains(row.Id));
 
     public static Task<int> DeleteMessagesAsync(
         this DbContext db, List<long> ids, CancellationToken stop) =>

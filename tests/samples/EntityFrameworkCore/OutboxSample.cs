@@ -21,6 +21,15 @@ public static class OutboxSample
         gossip.WithConsumerGroup<ReceiptWriter, SaleRecorded>("sales", "receipts");
     }
 
+    public static void RegisterJob(HostApplicationBuilder builder, string connectionString)
+    {
+        builder.Services.AddDbContext<SalesContext>(db => db.UseSqlite(connectionString));
+        builder.Services.AddGossipOutbox<SalesContext>();
+        builder.Services.AddGossipMessages()
+            .AddMessage<SaleRecorded>("sale-recorded")
+            .PartitionBy<SaleRecorded>(sale => sale.Customer);
+    }
+
     public static async Task RecordAsync(SalesContext db)
     {
         var sale = new Sale(Guid.CreateVersion7(), "Ada", 12.50m);

@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Gossip.NodeSimulation;
 
-/// <summary>Looks for the warning with which a relay gives up the order of messages.</summary>
+/// <summary>Looks for the warnings with which a relay gives up the order of messages.</summary>
 internal sealed class HandoverWatch(Action onTimeout) : ILoggerProvider, ILogger
 {
     public ILogger CreateLogger(string categoryName) => this;
@@ -16,7 +16,7 @@ internal sealed class HandoverWatch(Action onTimeout) : ILoggerProvider, ILogger
         LogLevel logLevel, EventId eventId, TState state, Exception? exception,
         Func<TState, Exception?, string> formatter)
     {
-        if (eventId.Name == "HandoverTimedOut")
+        if (eventId.Name is "HandoverTimedOut" or "HandoverSkipped")
         {
             onTimeout();
         }

@@ -25,8 +25,16 @@ internal sealed class OutgoingPipeline(
 
     /// <summary>Returns a message as it would be committed now.</summary>
     /// <exception cref="GossipException">The message could not be published.</exception>
-    public SerializedMessage Serialize(TopicName topic, OutgoingMessage message)
+    public SerializedMessage Serialize(string topic, OutgoingMessage message) =>
+        Serialize(topic, message, writer, headers);
+
+    /// <summary>The same with only the steps that need no running node.</summary>
+    public static SerializedMessage Serialize(
+        string name, OutgoingMessage message, BatchWriter writer, HeaderReview headers)
     {
+        DurableFeature.Outboxes.ThrowIfInMemory(name);
+        var topic = TopicText.Validate(name);
+
         // An id from a handler would later count as the caller's, and could then conflict.
         var batch = writer.WriteEach(topic, [message], PublishOptions.Default, handler: null);
         var written = batch.Messages[0];
