@@ -35,6 +35,35 @@ public sealed class HandoverTests(PostgresServer server) : DatabaseTests(server)
         await AssertPublishedAsync(next, "1", "2");
     }
 
+    [Theory, On(Provider.Postgres)]
+    [Row("G43")]
+    public async Task Rows_wait_until_a_vacant_seat_with_their_topic_is_read(Provider provider)
+    {
+        await using var shop = await CreateShopAsync(provider);
+        var job = await AddSeated("job").StartAsync();
+        await job.Node.PublishAsync("orders", "1");
+        await job.DisposeAsync();
+        await ReverseKeyAsync();
+
+        var service = await AddSeated("service").StartAsync();
+        await service.SaveAsync("2");
+        await service.SaveAsync("elsewhere", topic: "audit");
+        await service.ReadAsync<string>(1, "audit");
+        await shop.WaitForRowsAsync(1);
+        await ReverseKeyAsync();
+
+        await AssertPublishedAsync(service, "1", "2");
+
+        ShopInstance AddSeated(string name) => shop.Add(
+            FastPolling, onDisk: false,
+            settings: new() { SharedDatabase = shop.Connection, ApplicationName = name });
+
+        // A seat whose key is damaged cannot be read.
+        Task ReverseKeyAsync() => PostgresServer.QueryAsync(
+            shop.Connection,
+            "UPDATE gossip_seats.seats SET private_key = reverse(private_key) WHERE id = 1");
+    }
+
     [Theory, On(Provider.Sqlite)]
     public async Task All_topics_share_one_wait_for_a_killed_instance(Provider provider)
     {

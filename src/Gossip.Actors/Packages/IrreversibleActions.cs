@@ -23,4 +23,8 @@ internal static class IrreversibleActions
         return node.Find(node.Resolve(topic).Name) is { } joined
             && node.Gates.Judge(joined.Id, steps).Allows(new(waitAlone, waitIfRestored, clock));
     }
+
+    /// <inheritdoc cref="SeatView.MayHide"/>
+    public static bool AwaitSeats(GossipNode node, string topic) =>
+        node.Seats is not null && node.Gates.AwaitsSeats(node.Resolve(topic).Name);
 }

@@ -141,6 +141,12 @@ internal sealed class TopicRelay
     private async Task<Next> RelayBatchAsync(DbContext db, CancellationToken stop)
     {
         await _published.CollectAsync().ConfigureAwait(false);
+        if (IrreversibleActions.AwaitSeats(_outbox.Node, _topic))
+        {
+            // A vacant seat can have messages whose rows its instance did not delete any more.
+            return Next.CollectRows;
+        }
+
         if (!_lease.IsHeld && await _lease.ReadIfFreeAsync(db, stop).ConfigureAwait(false) is null)
         {
             // Without the pause, every commit of this instance would cause a query.
