@@ -6,6 +6,10 @@ internal static class NodeStore
     /// <summary>Whether the store has no disk, so that its entries end with the process.</summary>
     public static bool IsInMemory(GossipNode node) => node.StoreFeatures.IsInMemory;
 
+    /// <summary>Whether the store is in memory, or on a disk that does not last.</summary>
+    public static bool IsEphemeral(GossipNode node) =>
+        IsInMemory(node) || node.Options.EphemeralDisk;
+
     /// <inheritdoc cref="GossipNode.IsRestored"/>
     public static bool IsRestored(GossipNode node) =>
         node.Rollbacks.IsRestored || node.Rollbacks.IsRecovering;

@@ -14,7 +14,7 @@ internal static class StopMark
 
     /// <summary>The mark names the node only if it can return with its messages.</summary>
     public static string Of(GossipNode node) =>
-        NodeStore.IsInMemory(node) ? Prefix : Naming($"{node.Did}");
+        NodeStore.IsEphemeral(node) ? Prefix : Naming($"{node.Did}");
 
     public static string Naming(string did) => $"{Prefix} {did}";
 

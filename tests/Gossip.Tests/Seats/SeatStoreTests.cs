@@ -1,5 +1,4 @@
 using Gossip.Actors.Keys;
-using Gossip.Actors.Protocol;
 using Gossip.Actors.Storage;
 using Gossip.Tests.Storage;
 
@@ -11,11 +10,17 @@ namespace Gossip.Tests.Seats;
 public sealed class SeatStoreTests(PostgresServer server)
     : StoreTestBase, IClassFixture<PostgresServer>, IAsyncLifetime
 {
-    private ISeatRegistry? _registry;
+    private PostgresSeatRegistry? _registry;
 
     public Task InitializeAsync() => Task.CompletedTask;
 
-    public async Task DisposeAsync() => await (_registry?.DisposeAsync() ?? default);
+    public async Task DisposeAsync()
+    {
+        if (_registry is not null)
+        {
+            await _registry.DisposeAsync();
+        }
+    }
 
     protected override async Task<IEntryStore> OpenAsync()
     {
@@ -29,7 +34,7 @@ public sealed class SeatStoreTests(PostgresServer server)
             await _registry.CreateAsync(key.Self, "", Go);
         }
 
-        Seat seat = Assert.Single((await _registry.ListAsync(Go)).Seats);
+        var seat = Assert.Single((await _registry.ListAsync(Go)).Seats);
         return await _registry.OpenStoreAsync(seat, SeatUse.Run, Go);
     }
 }

@@ -214,8 +214,16 @@ internal sealed class NodeResources : IAsyncDisposable
             await Store.DisposeAsync().ConfigureAwait(false);
         }
 
-        await (Lease?.DisposeAsync() ?? default).ConfigureAwait(false);
+        await CloseAsync(Lease).ConfigureAwait(false);
         _directory?.Dispose();
+    }
+
+    private static async Task CloseAsync(IAsyncDisposable? resource)
+    {
+        if (resource is not null)
+        {
+            await resource.DisposeAsync().ConfigureAwait(false);
+        }
     }
 
     private static async Task<NodeResources> PrepareSeatAsync(
@@ -246,8 +254,8 @@ internal sealed class NodeResources : IAsyncDisposable
         }
         catch (Exception e)
         {
-            await (store?.DisposeAsync() ?? default).ConfigureAwait(false);
-            await (lease?.DisposeAsync() ?? default).ConfigureAwait(false);
+            await CloseAsync(store).ConfigureAwait(false);
+            await CloseAsync(lease).ConfigureAwait(false);
             directory?.Dispose();
             if (e is StoreException)
             {
