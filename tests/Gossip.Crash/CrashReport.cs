@@ -107,6 +107,7 @@ internal sealed record CrashReport(
 [JsonSerializable(typeof(EntityRunReport))]
 [JsonSerializable(typeof(GroupRunReport))]
 [JsonSerializable(typeof(ReplacementReport))]
+[JsonSerializable(typeof(SeatReport))]
 [JsonSerializable(typeof(PowerCutReport))]
 [JsonSerializable(typeof(EarlyPushReport))]
 internal sealed partial class CrashJson : JsonSerializerContext
