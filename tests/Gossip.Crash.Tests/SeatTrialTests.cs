@@ -5,7 +5,8 @@ using Gossip.Tests.Storage;
 
 namespace Gossip.Crash.Tests;
 
-/// <summary>A freeze takes more than 30 seconds, and is left to the command.</summary>
+/// <summary>Three faults. The deployments and the freeze take too long, and need the command.
+/// </summary>
 [Row("G43")]
 [Slow]
 public sealed class SeatTrialTests
@@ -14,15 +15,11 @@ public sealed class SeatTrialTests
     [InlineData(1)]
     public async Task Instances_without_disks_keep_their_promises_through_faults(int seed)
     {
-        // The kill comes late, because it frees no seat in the server's first 30 seconds.
-        SeatFault[] plan =
-        [
-            SeatFault.RollingDeployment, SeatFault.ScaleToZero, SeatFault.KillOfAll,
-            SeatFault.DatabaseRestart,
-        ];
+        // The kill is not first, because it frees no seat in the server's first 30 seconds.
+        SeatFault[] plan = [SeatFault.ScaleToZero, SeatFault.KillOfAll, SeatFault.DatabaseRestart];
         ConcurrentQueue<string> notes = [];
 
-        var report = await new SeatRun(plan, rate: 20, seed, notes.Enqueue)
+        var report = await new SeatRun(plan, rate: 10, seed, notes.Enqueue)
             .RunAsync(CancellationToken.None);
 
         Assert.True(

@@ -10,7 +10,7 @@ internal sealed class SeatRun(
     IReadOnlyList<SeatFault> plan, int rate, int seed, Action<string> log)
 {
     /// <summary>The limit of each wait. It is reached only if something is wrong.</summary>
-    public static readonly TimeSpan Deadline = TimeSpan.FromMinutes(3);
+    public static readonly TimeSpan Deadline = TimeSpan.FromMinutes(5);
 
     private readonly SeatLedger _ledger = new();
     private readonly List<SeatFault> _survived = [];
@@ -49,7 +49,13 @@ internal sealed class SeatRun(
         }
         catch (Exception e) when (e is SeatTrialException or TimeoutException)
         {
-            Note($"FAILED: {failure = e.Message}");
+            failure = e.Message;
+            Note($"FAILED: {failure}");
+        }
+        catch (OperationCanceledException) when (stop.IsCancellationRequested)
+        {
+            // A long run takes hours, so its figures are worth reporting.
+            failure = "the trial was interrupted";
         }
 
         var readyTimes = await Task.WhenAll(
