@@ -131,6 +131,13 @@ internal sealed record Greeting(AkkaAddress Address, bool IsMember)
 
         // A node without a secret may be a site of this peer, and must not be told to copy one.
         var mayBeGuest = received.ExplainsRefusal && !members.HasSecret;
+        if (received.SeatRefused)
+        {
+            throw new TransportException(
+                $"{connection.RemoteAddress} does not find this node's seat in its database. This "
+                + "node has lost the seat, or the two use different databases, such as a copy.");
+        }
+
         if (received.Refused)
         {
             await ExchangeEvidenceAsync(isRefusedHere: false).ConfigureAwait(false);
@@ -231,16 +238,13 @@ internal sealed record Greeting(AkkaAddress Address, bool IsMember)
 
         if (answers)
         {
-            var refusal = new Wire.Proto.MembershipProof { Refused = true };
+            var refusal = new Wire.Proto.MembershipProof { Refused = true, SeatRefused = true };
             await connection.SendAsync([refusal.ToByteArray()], stop).ConfigureAwait(false);
         }
 
         throw new TransportException(
             $"{connection.RemoteAddress} does not hold its seat in this node's database. It has "
-            + "lost the seat, or it uses another database, such as a copy.")
-        {
-            IsStranger = true,
-        };
+            + "lost the seat, or it uses another database, such as a copy.");
     }
 
     /// <summary>A stranger gets an empty list, and its own list is ignored.</summary>

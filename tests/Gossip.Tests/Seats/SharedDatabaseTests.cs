@@ -127,9 +127,28 @@ public sealed class SharedDatabaseTests(PostgresServer server) : IClassFixture<P
 
         Assert.DoesNotContain(production.Peers(), view => view.IsConnected);
         Assert.NotEmpty(staging.Warnings.With("may lack recent writes"));
+        Assert.Empty(staging.Warnings.With("member secret"));
 
         Task<GossipNode> StartCopyAsync() => staging.StartAsync(options =>
             options with { Bootstrap = [production.Address!], Topics = [new(Topic)] });
+    }
+
+    [StoreFact]
+    public async Task Instances_that_cannot_connect_report_their_addresses()
+    {
+        await using var shop = await CreateAsync(server);
+        await shop.StartAsync(options => options with { Advertise = "127.0.0.1:1" });
+        var dialer = await shop.StartAsync(options => options with
+        {
+            Listen = null,
+            Times = options.Times with { PartitionThreshold = TimeSpan.FromSeconds(1) },
+        });
+
+        await UntilAsync(
+            () => dialer.Problems.Read().Any(problem =>
+                problem.Code == NodeProblemCodes.SeatUnreachable
+                && problem.Message.Contains("127.0.0.1:1", StringComparison.Ordinal)),
+            "no problem names the address");
     }
 
     [StoreFact]

@@ -14,6 +14,9 @@ internal sealed class SeatPeers(
     private HashSet<string> _dialed = [];
     private HashSet<(long Seat, SeatClaim Claim)> _forgotten = [];
 
+    private string OwnAddress =>
+        node.Self.ListenAddress is { Length: > 0 } address ? address : "not listening";
+
     public async Task FollowAsync(SeatView view)
     {
         await connections.CloseSupersededAsync(view.List).ConfigureAwait(false);
@@ -21,23 +24,22 @@ internal sealed class SeatPeers(
         ForgetVacant(view);
     }
 
+    /// <summary>An instance without an address is starting, or reports this itself.</summary>
     public IEnumerable<NodeProblem> FindProblems(SeatView view) =>
         from seat in view.Occupied
         where view.List.StateOf(seat) == SeatState.Held && view.Unreached.ContainsKey(seat.Claim)
         where view.AsOf - view.Unreached[seat.Claim].Since > node.Options.Times.PartitionThreshold
-        where seat.Address.Length > 0 || node.Self.ListenAddress.Length > 0
+        where seat.Address.Length > 0
         select new NodeProblem(
             NodeProblemCodes.SeatUnreachable,
-            $"The instance in seat {seat.Id} ({Show(seat.Address)}) uses the "
-            + $"database, but has no connection with this one ({Show(node.Self.ListenAddress)}), "
+            $"The instance in seat {seat.Id} ({seat.Address}) uses the "
+            + $"database, but has no connection with this one ({OwnAddress}), "
             + "so neither gets the other's messages.",
             "Allow connections between these addresses, or set listen and advertise to addresses "
             + "that the instances can reach.")
         {
             Subject = $"seat {seat.Id}",
         };
-
-    private static string Show(string address) => address.Length > 0 ? address : "not listening";
 
     private void DialOccupied(SeatView view)
     {
