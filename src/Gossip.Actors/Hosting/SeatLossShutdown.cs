@@ -13,17 +13,13 @@ internal static class SeatLossShutdown
     {
         if (node.Seats is { } seats && services.GetService<IHostApplicationLifetime>() is { } host)
         {
-            _ = StopAfterAsync(seats.Lost, node, host);
+            _ = StopAfterAsync(seats.Lost, host);
         }
     }
 
-    private static async Task StopAfterAsync(
-        Task loss, GossipNode node, IHostApplicationLifetime host)
+    private static async Task StopAfterAsync(Task loss, IHostApplicationLifetime host)
     {
         await loss.ConfigureAwait(false);
-
-        // Reading the problems logs the reason, before the stop silences them.
-        node.Problems.Read();
         Environment.ExitCode = 1;
         host.StopApplication();
     }

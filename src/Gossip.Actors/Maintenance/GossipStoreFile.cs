@@ -129,7 +129,7 @@ public static class GossipStoreFile
             "store-missing",
             $"'{dataDirectory}' does not contain {SqliteStore.FileName}. If the node uses "
             + "PostgreSQL, copy the directory and use pg_dump, gossip topics and gossip verify "
-            + "instead.");
+            + "instead. With shared-database, back up only the schema gossip_seats.");
 
     private static (long Entries, long Missing) Salvage(
         string file, string target, bool force, IProgress<string>? progress, CancellationToken stop)

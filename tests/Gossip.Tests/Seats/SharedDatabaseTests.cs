@@ -94,6 +94,7 @@ public sealed class SharedDatabaseTests(PostgresServer server) : IClassFixture<P
             await Assert.ThrowsAsync<GossipException>(() => old.PublishAsync(Topic, new Order(1)));
         Assert.Contains("lost its seat", refusal.Message, StringComparison.Ordinal);
         await old.Seats!.Lost.WaitAsync(TimeSpan.FromMinutes(2));
+        Assert.Single(shop.Warnings.With("can no longer use seat"));
         Assert.Contains(old.Problems.Read(), problem => problem.Code == NodeProblemCodes.SeatLost);
         Assert.NotEmpty(await old.CheckAsync());
         await UntilAsync(() => !peer.Peers().Any(view => view.IsConnected), "still connected");

@@ -29,9 +29,9 @@ internal sealed class KeyRotationProcess(
     {
         var files = next ?? throw new GossipException(
             "key-given",
-            "This node's key cannot be rotated, because the application supplied it or it exists "
-            + "only in memory. Only a key that the node keeps in its data directory can be "
-            + "rotated.");
+            "This node's key cannot be rotated, because the application supplied it, it exists "
+            + "only in memory, or it belongs to a seat in a shared database. Only a key that the "
+            + "node keeps in its data directory can be rotated.");
         await _one.WaitAsync(stop).ConfigureAwait(false);
         try
         {

@@ -468,7 +468,8 @@ internal sealed class NodeCore : IVacantSeatNode
         {
             StartNode = StartVacantSeatAsync,
         };
-        return new(node, watch, new(node, PeerAdministration, _connections), topics, vacant);
+        var peers = new SeatPeers(node, PeerAdministration, _connections);
+        return new(node, Problems, watch, peers, topics, vacant);
     }
 
     private async Task<IVacantSeatNode> StartVacantSeatAsync(

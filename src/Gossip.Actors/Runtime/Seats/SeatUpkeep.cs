@@ -6,7 +6,8 @@ namespace Gossip.Actors.Runtime;
 
 /// <summary>Runs the work of an instance that has a seat, at its start and then as jobs.</summary>
 internal sealed class SeatUpkeep(
-    NodeContext node, SeatWatch watch, SeatPeers peers, SeatTopics topics, VacantSeats vacant)
+    NodeContext node, NodeProblems problems, SeatWatch watch, SeatPeers peers, SeatTopics topics,
+    VacantSeats vacant)
 {
     /// <summary>How often a starting instance looks at a seat for which it waits.</summary>
     private static readonly TimeSpan StartInterval = TimeSpan.FromMilliseconds(100);
@@ -19,7 +20,7 @@ internal sealed class SeatUpkeep(
     public SeatView View => watch.View;
 
     /// <inheritdoc cref="SeatWatch.Lost"/>
-    public Task Lost => watch.Lost;
+    public Task Lost => field ??= LogLossAsync();
 
     /// <summary>Completes when no vacant seat is being read any more, after the stop.</summary>
     public Task ReadingEnded { get; private set; } = Task.CompletedTask;
@@ -74,9 +75,16 @@ internal sealed class SeatUpkeep(
         }).Ended;
     }
 
-    public IEnumerable<NodeProblem> FindProblems() => Lost.IsCompleted
+    public IEnumerable<NodeProblem> FindProblems() => watch.Lost.IsCompleted
         ? [DescribeLoss()]
         : peers.FindProblems(watch.View).Concat(vacant.FindProblems());
+
+    /// <summary>Reading the problems logs the reason, before a stop silences them.</summary>
+    private async Task LogLossAsync()
+    {
+        await watch.Lost.ConfigureAwait(false);
+        problems.Read();
+    }
 
     private NodeProblem DescribeLoss() => new(
         NodeProblemCodes.SeatLost,
@@ -95,7 +103,8 @@ internal sealed class SeatUpkeep(
         {
             await vacant.ReadAsync(stop).ConfigureAwait(false);
             var isOpen = watch.View.HasSilentSeat || topics.AreMissing;
-            if (Lost.IsCompleted || !(vacant.AreUnread || (isOpen && node.Now.Elapsed < deadline)))
+            var mustWait = vacant.AreUnread || (isOpen && node.Now.Elapsed < deadline);
+            if (watch.Lost.IsCompleted || !mustWait)
             {
                 return;
             }

@@ -20,8 +20,8 @@ internal static class StorageCheck
 
     public static Finding OfSeat => new(
         Name, FindingLevel.Ok,
-        "The key and the messages are in the shared database, so the node needs no disk. Its "
-        + "readiness shows whether that database accepts writes.");
+        "The key and the messages are in the shared database, so the node needs no disk. This "
+        + "check does not connect to the database; a running node is ready only if it can write.");
 
     public static IEnumerable<Finding> Run(string? directory)
     {
