@@ -41,18 +41,20 @@ public sealed class HandoverTests(PostgresServer server) : DatabaseTests(server)
     {
         await using var shop = await CreateShopAsync(provider);
         var job = await AddSeated("job").StartAsync();
-        await job.Node.PublishAsync("orders", "1");
+        await job.Node.PublishAsync("sales", "1");
         await job.DisposeAsync();
         await ReverseKeyAsync();
 
         var service = await AddSeated("service").StartAsync();
-        await service.SaveAsync("2");
+        await service.SaveAsync("2", topic: "sales");
         await service.SaveAsync("elsewhere", topic: "audit");
         await service.ReadAsync<string>(1, "audit");
         await shop.WaitForRowsAsync(1);
         await ReverseKeyAsync();
 
-        await AssertPublishedAsync(service, "1", "2");
+        await shop.WaitForRowsAsync(0);
+        var sales = await service.ReadAsync<string>(2, "sales");
+        Assert.Equal(["1", "2"], sales.Select(message => message.Value));
 
         ShopInstance AddSeated(string name) => shop.Add(
             FastPolling, onDisk: false,

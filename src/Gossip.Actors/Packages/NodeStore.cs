@@ -3,12 +3,9 @@ namespace Gossip.Actors.Packages;
 /// <summary>Tells a package how its node stores messages, and within which limits.</summary>
 internal static class NodeStore
 {
-    /// <summary>Whether the store has no disk, so that its entries end with the process.</summary>
-    public static bool IsInMemory(GossipNode node) => node.StoreFeatures.IsInMemory;
-
     /// <summary>Whether the store is in memory, or on a disk that does not last.</summary>
     public static bool IsEphemeral(GossipNode node) =>
-        IsInMemory(node) || node.Options.EphemeralDisk;
+        node.StoreFeatures.IsInMemory || node.Options.EphemeralDisk;
 
     /// <inheritdoc cref="GossipNode.IsRestored"/>
     public static bool IsRestored(GossipNode node) =>

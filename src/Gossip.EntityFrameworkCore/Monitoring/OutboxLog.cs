@@ -13,9 +13,9 @@ internal static partial class OutboxLog
         : failure.GetBaseException().Message;
 
     [LoggerMessage(900, LogLevel.Warning,
-        "The outbox of {context} deletes a row when the only copy of its message is in memory. "
-        + "Give the node a DataDirectory or a Database, or set DbOutboxOptions.Acks to wait for a "
-        + "peer that has one.")]
+        "The outbox of {context} deletes a row when the only copy of its message is in memory, "
+        + "or on an ephemeral disk. Give the node a DataDirectory that lasts or a database, or set "
+        + "DbOutboxOptions.Acks to wait for a peer.")]
     public static partial void OnlyCopyInMemory(this ILogger logger, string context);
 
     [LoggerMessage(903, LogLevel.Warning,

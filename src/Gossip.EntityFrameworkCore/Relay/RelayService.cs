@@ -41,7 +41,7 @@ internal sealed class RelayService(
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         var node = await hosted.NodeAsync(stoppingToken).ConfigureAwait(false);
-        if (outbox.Options.Acks == Acks.Local && NodeStore.IsInMemory(node))
+        if (outbox.Options.Acks == Acks.Local && NodeStore.IsEphemeral(node))
         {
             outbox.Logger.OnlyCopyInMemory(outbox.Name);
         }

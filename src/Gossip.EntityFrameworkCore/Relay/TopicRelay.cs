@@ -23,6 +23,9 @@ internal sealed class TopicRelay
     /// <summary>After a failure, this pause lets a healthier instance take the lease.</summary>
     private static readonly TimeSpan FailurePause = TimeSpan.FromSeconds(2);
 
+    /// <summary>Reading a vacant seat takes about a second, and each look reads a batch.</summary>
+    private static readonly TimeSpan SeatPause = TimeSpan.FromMilliseconds(250);
+
     /// <summary>An unreachable database must not hold up the shutdown.</summary>
     private static readonly TimeSpan ReleaseTimeout = TimeSpan.FromSeconds(2);
 
@@ -75,6 +78,7 @@ internal sealed class TopicRelay
         /// <summary>Like <see cref="CollectRows"/>, but an instance with peers can take over.
         /// </summary>
         OfferLease,
+        AwaitSeats,
         StepAside,
     }
 
@@ -111,6 +115,9 @@ internal sealed class TopicRelay
                 await TryReleaseAsync().ConfigureAwait(false);
                 await Task.Delay(BatchPause, _outbox.Time, stop).ConfigureAwait(false);
                 break;
+            case Next.AwaitSeats:
+                await Task.Delay(SeatPause, _outbox.Time, stop).ConfigureAwait(false);
+                break;
             case Next.StepAside:
                 await TryReleaseAsync().ConfigureAwait(false);
                 await Task.Delay(FailurePause, _outbox.Time, stop).ConfigureAwait(false);
@@ -141,12 +148,6 @@ internal sealed class TopicRelay
     private async Task<Next> RelayBatchAsync(DbContext db, CancellationToken stop)
     {
         await _published.CollectAsync().ConfigureAwait(false);
-        if (IrreversibleActions.AwaitSeats(_outbox.Node, _topic))
-        {
-            // A vacant seat can have messages whose rows its instance did not delete any more.
-            return Next.CollectRows;
-        }
-
         if (!_lease.IsHeld && await _lease.ReadIfFreeAsync(db, stop).ConfigureAwait(false) is null)
         {
             // Without the pause, every commit of this instance would cause a query.
@@ -160,6 +161,14 @@ internal sealed class TopicRelay
         if (rows.Count == 0)
         {
             return await RestAsync(db, isFull, stop).ConfigureAwait(false);
+        }
+
+        // A vacant seat can have messages whose rows its instance did not delete any more.
+        if (await IrreversibleActions.MustAwaitSeatsAsync(_outbox.Node, _topic, stop)
+            .ConfigureAwait(false))
+        {
+            await _published.RecordAllAsync(db, stop).ConfigureAwait(false);
+            return Next.AwaitSeats;
         }
 
         if (!_published.IsEmpty && !_published.HasRoomFor(rows))

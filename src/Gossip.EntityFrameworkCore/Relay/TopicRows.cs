@@ -166,8 +166,10 @@ internal sealed class TopicRows(DbOutbox outbox, string topic)
             return ([], false);
         }
 
-        var (rows, isFull) =
-            await ReadFirstAsync(candidates.WithIds(db, ids), stop).ConfigureAwait(false);
+        // A new row that has the id of a deleted one must not overtake the rows before it.
+        var marked =
+            candidates.WithIds(db, ids).Where(row => row.Failures == 0 && row.LastError != null);
+        var (rows, isFull) = await ReadFirstAsync(marked, stop).ConfigureAwait(false);
         if (!isFull)
         {
             // Another relay has usually deleted the rest. If not, they count as new rows.

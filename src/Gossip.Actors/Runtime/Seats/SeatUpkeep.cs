@@ -67,7 +67,7 @@ internal sealed class SeatUpkeep(
         });
         var failure = await Attempts.CatchAsync(SettleAsync(stop)).ConfigureAwait(false);
         ReadingEnded = jobs.Start(new(
-            "vacant-seats", "The node cannot read or delete a vacant seat", DeleteAndReadAsync)
+            "vacant-seats", "The node cannot read or delete a vacant seat", ReadAndDeleteAsync)
         {
             NextChange = () => watch.NextView,
             FirstFailure = failure,
@@ -114,9 +114,8 @@ internal sealed class SeatUpkeep(
         }
     }
 
-    private async Task DeleteAndReadAsync(CancellationToken stop)
-    {
-        await vacant.DeleteAsync(stop).ConfigureAwait(false);
-        await vacant.ReadAsync(stop).ConfigureAwait(false);
-    }
+    /// <summary>A running backup blocks deletions, and must not hold up readings.</summary>
+    private Task ReadAndDeleteAsync(CancellationToken stop) =>
+        Attempts.RunEachAsync<Func<CancellationToken, Task>>(
+            [vacant.ReadAsync, vacant.DeleteAsync], step => step(stop));
 }
