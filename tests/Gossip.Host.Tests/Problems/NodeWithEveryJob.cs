@@ -75,7 +75,10 @@ internal sealed partial class NodeWithEveryJob : IAsyncDisposable
     private async Task UseAllFeaturesAsync()
     {
         var hub = await _cluster.StartHubAsync(new() { CommonTopic = false });
-        var options = FleetNodes.SiteOptions(hub) with { Topics = [new("news")] };
+        var options = FleetNodes.SiteOptions(hub) with
+        {
+            Topics = [new("news"), TopicRef.AllOfMembers],
+        };
         var parts = new GossipDependencies { Store = _store, PeerSources = [new NoPeers()] };
         App = await ServedApplication.StartAsync(services => services
             .AddGossip(options with

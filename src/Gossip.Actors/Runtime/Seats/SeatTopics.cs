@@ -153,7 +153,7 @@ internal sealed class SeatTopics(
         await lease.Registry.SetLeftAsync(topic, true, stop).ConfigureAwait(false);
         for (var deadline = node.Now.Elapsed + LeaveTimeout; ;)
         {
-            await watch.RefreshAsync(stop).ConfigureAwait(false);
+            await watch.RefreshAsync(readsAllTopics: true, stop).ConfigureAwait(false);
             var view = watch.View;
             if (view.FindHolders(topic).FirstOrDefault(s => !view.IsVacant(s)) is not { } holder)
             {

@@ -28,7 +28,7 @@ internal sealed class SeatWatch(
     private ImmutableDictionary<long, SeatReading>? _readings;
     private bool _mustTestStore;
 
-    /// <summary>Is set by the first <see cref="RefreshAsync"/>.</summary>
+    /// <summary>Is set by <see cref="BeginAsync"/>.</summary>
     public SeatView View => facts.Seats!;
 
     /// <summary>Completes when the next view is there.</summary>
@@ -53,11 +53,21 @@ internal sealed class SeatWatch(
     }
 
     /// <exception cref="StoreException">The database cannot be used.</exception>
-    public async Task RefreshAsync(CancellationToken stop)
+    public Task RefreshAsync(CancellationToken stop) => RefreshAsync(readsAllTopics: false, stop);
+
+    /// <param name="readsAllTopics">Whether to include topics that are not yet announced.</param>
+    /// <param name="stop">Cancels the wait.</param>
+    /// <exception cref="StoreException">The database cannot be used.</exception>
+    public async Task RefreshAsync(bool readsAllTopics, CancellationToken stop)
     {
         await _turn.WaitAsync(stop).ConfigureAwait(false);
         try
         {
+            if (readsAllTopics)
+            {
+                _topics.Clear();
+            }
+
             if (!Lost.IsCompleted)
             {
                 await RenewAsync(stop).ConfigureAwait(false);
