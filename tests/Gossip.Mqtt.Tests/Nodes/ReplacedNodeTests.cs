@@ -81,6 +81,9 @@ public sealed class ReplacedNodeTests : IDisposable
         await member.Node.DisposeAsync();
         await member.Listener.DisposeAsync();
         await Brokers.UntilAsync(() => !roster.ReachesAll);
+
+        // The list of peers learns of the loss independently of the listener's topic.
+        await Brokers.UntilAsync(() => !seed.Node.Peers().Any(peer => peer.IsConnected));
         seed.Node.RemovePeer(address);
 
         await Brokers.UntilAsync(() => roster.ReachesAll);
