@@ -103,6 +103,8 @@ internal sealed class PostgresSeatRegistry(
                 return false;
             }
 
+            // A backup can lock the tables for hours, and no renewal runs during this wait.
+            _session.Run("SET LOCAL lock_timeout = '1s'");
             var tables = SeatSchema.StoreTables
                 .Select(table => $"{SeatSchema.Name}.{SeatSchema.PrefixOf(seen)}{table}");
             _session.Execute($"DROP TABLE IF EXISTS {string.Join(", ", tables)}");

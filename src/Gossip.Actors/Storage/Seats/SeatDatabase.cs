@@ -32,9 +32,6 @@ internal sealed partial class SeatDatabase(SharedDatabase shared, Seat seat, Sea
     /// </summary>
     public override int ReadersMax => use == SeatUse.Run ? 3 : 1;
 
-    /// <summary>The seat is locked by the connection that renews it.</summary>
-    public override string WriterLock => "";
-
     /// <summary>A statement that names a table in another way fails, because there is none.
     /// </summary>
     public static string AddPrefix(string sql, string prefix) => Names().Replace(sql, match =>

@@ -21,7 +21,8 @@ internal sealed class SeatListSession(SharedDatabase database, long instance)
     {
         var sql = string.Create(
             CultureInfo.InvariantCulture,
-            $"{PostgresWriterSession.Setup} SELECT pg_advisory_lock_shared({instance})");
+            $"{PostgresWriterSession.Setup} {Database.WriterLock} "
+            + $"SELECT pg_advisory_lock_shared({instance})");
         using var command = new NpgsqlCommand(sql, connection);
         command.ExecuteNonQuery();
         Connections++;

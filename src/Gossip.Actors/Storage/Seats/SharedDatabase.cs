@@ -26,6 +26,12 @@ internal class SharedDatabase(string connectionString, NpgsqlDataSource? source,
     }
 
     /// <summary>
+    /// A writer takes no lock, because the seat is locked by the connection that renews it. Other
+    /// instances hold locks only within transactions, so a wait outlasts even a frozen one.
+    /// </summary>
+    public override string WriterLock => "SET lock_timeout = '25s';";
+
+    /// <summary>
     /// A frozen instance must not hold row locks for longer than its lease. The checks of a seat
     /// need statements that see the latest commits.
     /// </summary>
