@@ -3,6 +3,8 @@ using Gossip.Actors.Keys;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Storage;
 using Gossip.Actors.Transport;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
 using Npgsql;
 
 namespace Gossip.Actors;
@@ -71,6 +73,15 @@ public sealed record GossipDependencies
 
     /// <summary>Replaces the connection to the shared database, in a test.</summary>
     internal Func<SeatUser, ISeatRegistry>? CreateSeatRegistry { get; init; }
+
+    /// <summary>
+    /// Replaces <see cref="Akka"/> for the nodes of vacant seats, because an application's own
+    /// settings can name ports and extensions that must not be started twice.
+    /// </summary>
+    internal string AkkaOfVacantSeats { get; init; } = "";
+
+    /// <summary>Gets the messages from before the node exists.</summary>
+    internal ILogger StartLogger { get; init; } = NullLogger.Instance;
 
     /// <summary>Is set if the node only lets another one read a vacant seat.</summary>
     internal SeatClaim? VacantSeat { get; init; }

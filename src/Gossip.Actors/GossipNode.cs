@@ -106,12 +106,13 @@ public sealed partial class GossipNode : IAsyncDisposable
         TimeProvider time,
         CancellationToken stop = default)
     {
+        parts = parts with { StartLogger = logs.CreateLogger(LogName) };
         var setup = await GossipSetup.PrepareAsync(options, parts, isOwn: true, time, stop)
             .ConfigureAwait(false);
         ActorSystem? system = null;
         try
         {
-            system = NodeSystem.Start(setup, logs.CreateLogger(LogName));
+            system = NodeSystem.Start(setup, parts.StartLogger);
             return await StartAsync(system, logs, stop).ConfigureAwait(false);
         }
         catch (Exception)

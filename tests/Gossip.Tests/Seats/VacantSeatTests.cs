@@ -3,6 +3,7 @@ using Gossip.Actors;
 using Gossip.Actors.Storage;
 using Gossip.Tests.Nodes;
 using Gossip.Tests.Storage;
+using Npgsql;
 using static Gossip.Tests.Seats.Instances;
 
 namespace Gossip.Tests.Seats;
@@ -124,13 +125,68 @@ public sealed class VacantSeatTests(PostgresServer server) : IClassFixture<Postg
         Assert.Equal(2, await shop.CountSeatsAsync());
     }
 
-    /// <summary>
-    /// Reading a seat opens its store, which would migrate it under the instances of the earlier
-    /// release. Before this version rises, reading must learn to leave an older seat as it is.
-    /// </summary>
-    [Fact]
-    public void All_seats_have_the_one_schema_version_that_reading_supports() =>
-        Assert.Equal(13, PostgresSchema.Version);
+    [StoreFact]
+    public async Task A_seat_of_an_earlier_release_is_read_as_it_is_and_migrated_only_when_taken()
+    {
+        const int Count = 600;
+        await using var shop = await CreateAsync(server);
+        var older = await shop.LeaveInVacantSeatAsync(async node =>
+        {
+            for (var number = 1; number <= Count; number++)
+            {
+                await node.PublishAsync(Topic, new Order(number));
+            }
+        });
+        var tablesOfOlder = $"gossip_seats.seat{older}_";
+        await shop.QueryAsync($"""
+            DROP TABLE {tablesOfOlder}entry_ages, {tablesOfOlder}clock_leaps;
+            UPDATE {tablesOfOlder}meta SET value = '12' WHERE key = 'schema';
+            UPDATE gossip_seats.seats SET format = 12 WHERE id = {older}
+            """);
+        var (tables, before) = (await shop.CountTablesAsync(), await DescribeAsync());
+
+        var reader = await shop.StartAsync();
+
+        Assert.Equal(Enumerable.Range(1, Count), await ReadAsync(reader, Count));
+        Assert.Equal((tables, before), (await shop.CountTablesAsync(), await DescribeAsync()));
+        Assert.Empty(reader.Problems.Read());
+        var taker = await shop.StartAsync();
+        Assert.Equal((older, Count), (SeatOf(taker), await CountAsync(taker)));
+        Assert.StartsWith($"{PostgresSchema.Version} ", await DescribeAsync());
+
+        async Task<string> DescribeAsync() => (string)(await shop.QueryAsync($"""
+            SELECT format || ' ' || (SELECT string_agg(key || coalesce(value, ''), ' ' ORDER BY key)
+                FROM {tablesOfOlder}meta)
+            FROM gossip_seats.seats WHERE id = {older}
+            """))!;
+    }
+
+    [StoreFact]
+    public async Task A_backup_that_blocks_a_deletion_does_not_hold_up_the_reading_of_another_seat()
+    {
+        await using var shop = await CreateAsync(server);
+        var (stays, old, leaves) =
+            (await shop.StartAsync(), await shop.StartAsync(), await shop.StartAsync());
+        await stays.JoinAsync(new(Topic));
+        await old.DisposeAsync();
+        await using var backup = new NpgsqlConnection(shop.Database);
+        await backup.OpenAsync();
+        await using var locking = new NpgsqlCommand(
+            $"BEGIN; LOCK gossip_seats.seat{SeatOf(old)}_topics IN ACCESS SHARE MODE", backup);
+        await locking.ExecuteNonQueryAsync();
+        await shop.AgeAsync(SeatOf(old), "25 hours");
+        await UntilAsync(() => stays.Problems.Read().Any(), "the deletion has not failed");
+
+        await leaves.PublishAsync(Topic, new Order(1));
+        await leaves.DisposeAsync();
+
+        await UntilAsync(
+            () => stays.Seats!.View.Readings.ContainsKey(SeatOf(leaves)), "the seat is not read");
+        Assert.Equal(3, await shop.CountSeatsAsync());
+        await backup.CloseAsync();
+        await Cluster.UntilAsync(
+            async () => await shop.CountSeatsAsync() == 2, () => "the seat remains");
+    }
 
     private static Task Done => Task.CompletedTask;
 }

@@ -475,11 +475,8 @@ internal sealed class NodeCore : IVacantSeatNode
     private async Task<IVacantSeatNode> StartVacantSeatAsync(
         VacantSeatParts seat, CancellationToken stop)
     {
-        var setup = await GossipSetup.PrepareAsync(
-            VacantSeatSetup.OptionsFor(Options, Self.Did),
-            VacantSeatSetup.PartsFor(seat, _setup.Parts), isOwn: true, _setup.Clock.Source, stop)
-            .ConfigureAwait(false);
-        var system = NodeSystem.Start(setup, NullLogger.Instance);
+        var system =
+            await VacantSeatSetup.StartSystemAsync(seat, _setup, stop).ConfigureAwait(false);
         return await StartAsync(system, GossipSetup.Take(system), NullLogger.Instance, stop)
             .ConfigureAwait(false);
     }

@@ -23,7 +23,8 @@ internal static class SeatSetup
         var registry = parts.CreateSeatRegistry?.Invoke(user) ?? new PostgresSeatRegistry(
             new(options.SharedDatabase!, parts.SharedDatabase, user.Instance), user,
             LatestHolds.OptionsPrefix, time);
-        return SeatLease.TakeAsync(registry, application, passphrase, time, stop);
+        return SeatLease.TakeAsync(
+            registry, application, passphrase, time, parts.StartLogger, stop);
     }
 
     /// <summary>The node would silently go on without the messages of that store.</summary>

@@ -3,6 +3,7 @@ using Gossip.Actors.Protocol;
 using Gossip.Actors.Remoting;
 using Gossip.Actors.Storage;
 using Gossip.Actors.Threading;
+using Microsoft.Extensions.Logging;
 
 namespace Gossip.Actors.Runtime;
 
@@ -64,11 +65,12 @@ internal sealed class SeatLease : ISeatAdmission, IAsyncDisposable
     /// <exception cref="GossipException">key-…: the passphrase does not fit the seat.</exception>
     public static async Task<SeatLease> TakeAsync(
         ISeatRegistry registry, string application, Passphrase? passphrase, TimeProvider time,
-        CancellationToken stop)
+        ILogger logger, CancellationToken stop)
     {
         try
         {
             var secret = await registry.OpenAsync(stop).ConfigureAwait(false);
+            var wait = new SilentSeatNotice(logger);
             for (var began = time.GetTimestamp(); ;)
             {
                 var list = await registry.ListAsync(stop).ConfigureAwait(false);
@@ -79,6 +81,7 @@ internal sealed class SeatLease : ISeatAdmission, IAsyncDisposable
                     return new(registry, own, secret, passphrase, time) { Signer = signer };
                 }
 
+                wait.LogOnce(list);
                 await Task.Delay(RetryInterval, time, stop).ConfigureAwait(false);
             }
         }

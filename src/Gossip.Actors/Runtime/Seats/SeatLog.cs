@@ -18,4 +18,9 @@ internal static partial class SeatLog
     [LoggerMessage(1602, LogLevel.Warning,
         "Another instance has left topic '{topic}', but the application keeps it. {reason}")]
     public static partial void TopicKept(this ILogger logger, TopicName topic, string reason);
+
+    [LoggerMessage(1603, LogLevel.Information,
+        "The instance in seat {seat} has stopped renewing it. The start waits for up to {seconds} "
+        + "seconds, until that instance returns or its seat becomes vacant.")]
+    public static partial void WaitingForSeat(this ILogger logger, long seat, double seconds);
 }

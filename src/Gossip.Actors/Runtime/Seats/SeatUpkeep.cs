@@ -98,6 +98,7 @@ internal sealed class SeatUpkeep(
     private async Task SettleAsync(CancellationToken stop)
     {
         var deadline = node.Now.Elapsed + SeatList.SilenceWaitMax;
+        var wait = new SilentSeatNotice(node.Logger);
         await watch.RefreshAsync(stop).ConfigureAwait(false);
         while (true)
         {
@@ -109,6 +110,7 @@ internal sealed class SeatUpkeep(
                 return;
             }
 
+            wait.LogOnce(watch.View.List);
             await Task.Delay(StartInterval, node.Time, stop).ConfigureAwait(false);
             await watch.RefreshAsync(stop).ConfigureAwait(false);
         }

@@ -199,11 +199,18 @@ internal static class PostgresSchema
     {
         if (version == 0)
         {
-            session.Execute("CREATE TABLE IF NOT EXISTS meta(key text PRIMARY KEY, value text)");
+            CreateTables(session, version);
         }
 
         Array.ForEach(Migrations[version..], session.Execute);
         session.SetMeta("schema", $"{Migrations.Length}");
+    }
+
+    /// <summary>Creates the tables of a version, without any rows.</summary>
+    public static void CreateTables(SqlSession session, int version)
+    {
+        session.Execute("CREATE TABLE IF NOT EXISTS meta(key text PRIMARY KEY, value text)");
+        Array.ForEach(Migrations[..version], session.Execute);
     }
 
     /// <summary>Reads the version of the store in a schema; 0 if there is none.</summary>

@@ -105,9 +105,8 @@ internal sealed class PostgresSeatRegistry(
 
             // A backup can lock the tables for hours, and no renewal runs during this wait.
             _session.Run("SET LOCAL lock_timeout = '1s'");
-            var tables = SeatSchema.StoreTables
-                .Select(table => $"{SeatSchema.Name}.{SeatSchema.PrefixOf(seen)}{table}");
-            _session.Execute($"DROP TABLE IF EXISTS {string.Join(", ", tables)}");
+            SeatSchema.DropTables(_session, SeatSchema.PrefixOf(seen));
+            SeatCopy.Drop(_session, seen);
             return _session.Change($"DELETE FROM {Seats} WHERE id = ?1", seen.Id) == 1;
         },
         stop);
@@ -117,7 +116,8 @@ internal sealed class PostgresSeatRegistry(
         stop);
 
     public Task<SqlStore> OpenStoreAsync(Seat taken, SeatUse use, CancellationToken stop) =>
-        Task.Run<SqlStore>(() => SeatStore.Open(new(database, taken, use, _list), time), stop);
+        Task.Run<SqlStore>(
+            () => SeatStore.Open(new(database, taken, use, _list), time, stop), stop);
 
     public Task<ImmutableArray<SeatTopic>> ReadTopicsAsync(Seat seat, CancellationToken stop) =>
         RunAsync(() => seat.Format == 0 ? [] : ReadTopics(seat), stop);

@@ -22,9 +22,11 @@ internal sealed partial class SeatDatabase(SharedDatabase shared, Seat seat, Sea
     private const int StatementsMax = 1024;
 
     private readonly ConcurrentDictionary<string, string> _translated = new(StringComparer.Ordinal);
-    private readonly string _prefix = SeatSchema.PrefixOf(seat);
 
     public Seat Seat => seat;
+
+    /// <summary>Whether the statements use a <see cref="SeatCopy"/> instead of the seat.</summary>
+    public bool IsCopy => use == SeatUse.Read && seat.Format < PostgresSchema.Version;
 
     /// <summary>
     /// With both writers and the list, an instance has seven connections, which leaves one for a
@@ -47,7 +49,8 @@ internal sealed partial class SeatDatabase(SharedDatabase shared, Seat seat, Sea
     {
         if (!_translated.TryGetValue(sql, out var translated))
         {
-            translated = AddPrefix(sql, _prefix);
+            var prefix = IsCopy ? SeatCopy.PrefixOf(seat) : SeatSchema.PrefixOf(seat);
+            translated = AddPrefix(sql, prefix);
             if (_translated.Count < StatementsMax)
             {
                 _translated[sql] = translated;

@@ -73,7 +73,7 @@ internal static class SeatSchema
         END $$;
         """;
 
-    /// <summary>The tables that a seat has, without their prefix.</summary>
+    /// <summary>The tables that a seat has or has had, without their prefix.</summary>
     public static string[] StoreTables { get; } =
         [.. PostgresSchema.TablesOf(PostgresSchema.Version), .. SqlActorRows.Tables];
 
@@ -122,6 +122,19 @@ internal static class SeatSchema
         }
 
         return new(seat.Format, PostgresSchema.Version);
+    }
+
+    /// <summary>Asks the catalog, because another release may have created the tables.</summary>
+    public static void DropTables(SqlSession session, string prefix)
+    {
+        var tables = session.Scalar(
+            "SELECT string_agg(format('%I.%I', schemaname, tablename), ', ') FROM pg_tables "
+            + "WHERE schemaname = ?1 AND starts_with(tablename, ?2)",
+            Name, prefix);
+        if (tables is not null)
+        {
+            session.Execute($"DROP TABLE {tables}");
+        }
     }
 
     /// <summary>

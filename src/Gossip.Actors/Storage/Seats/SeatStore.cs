@@ -11,13 +11,14 @@ internal sealed class SeatStore : SqlStore
 {
     private const string MarkKey = "run_mark";
 
+    private readonly SeatDatabase _database;
     private readonly PostgresWriterSession _writing;
 
     private SeatStore(
         SeatDatabase database, PostgresWriterSession writing, object? version, string? movedReason)
         : base(database, writing, new(), movedReason)
     {
-        _writing = writing;
+        (_database, _writing) = (database, writing);
         Description = $"seat {database.Seat.Id} in {database.Name}, PostgreSQL {version}";
     }
 
@@ -26,12 +27,12 @@ internal sealed class SeatStore : SqlStore
     internal override bool HasLostCommits => _writing.HasLostCommits;
 
     /// <exception cref="StoreException">Says what is wrong and what to do.</exception>
-    public static SeatStore Open(SeatDatabase database, TimeProvider time)
+    public static SeatStore Open(SeatDatabase database, TimeProvider time, CancellationToken stop)
     {
         var session = new PostgresWriterSession(database);
         try
         {
-            var upgrade = SeatSchema.Migrate(session, database.Seat);
+            var upgrade = PrepareTables(session, database, stop);
             var moved = IsAsLeft(session) ? null : DescribeDoubt(database.Seat);
             session.Transact(() =>
             {
@@ -59,8 +60,23 @@ internal sealed class SeatStore : SqlStore
 
     /// <summary>A writer that has reconnected has found its last commit, so nothing was lost.
     /// </summary>
-    private protected override Task CloseAsync() =>
-        Writer.CloseAsync(session => session.Transact(() => WriteMark(session)));
+    private protected override Task CloseAsync() => _database.IsCopy
+        ? Writer.CloseAsync(session => SeatCopy.Drop(session, _database.Seat))
+        : Writer.CloseAsync(session => session.Transact(() => WriteMark(session)));
+
+    /// <summary>A reader that was interrupted leaves its copy behind.</summary>
+    private static SchemaUpgrade PrepareTables(
+        SqlSession session, SeatDatabase database, CancellationToken stop)
+    {
+        SeatCopy.Drop(session, database.Seat);
+        if (!database.IsCopy)
+        {
+            return SeatSchema.Migrate(session, database.Seat);
+        }
+
+        SeatCopy.Create(session, database.Seat, stop);
+        return new(database.Seat.Format, PostgresSchema.Version);
+    }
 
     private static bool IsAsLeft(SqlSession session) => session.GetMeta(MarkKey) is not { } mark
         || mark.Equals(session.Scalar(PostgresRunMark.Query));

@@ -125,6 +125,7 @@ internal static class KeyCommand
 
     private static CommandException Missing(string directory) => CommandException.Failed(
         "key-missing",
-        $"There is no node key in {directory}. Create one with: gossip key new"
+        $"There is no node key in {directory}. A node with a shared database keeps its key there, "
+        + "and gossip status shows its DID. For any other node, create one with: gossip key new"
         + ShellCommand.Option("--data", directory));
 }
