@@ -62,6 +62,7 @@ internal sealed class StoryRun(World world)
             feature.OnFinished();
         }
 
+        world.IsFinished = true;
         world.Accidents.BeginFinalStop(world.Machines);
         var running = world.Machines.Count;
         world.Machines.ForEach(machine => machine.HoldDown(Ending.Stop, () => running--));

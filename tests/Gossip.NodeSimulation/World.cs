@@ -23,6 +23,8 @@ internal sealed class World : IDisposable
         Clocks = new(this);
         Health = new(this);
         Hygiene = new(this);
+        Seats = new(this);
+        Database = story.HasSeats ? new(this) : null;
         Machines = [.. story.Nodes.Select(name => new Machine(this, name))];
         Clients = CreateProcess(new("clients", new(PathOf("clients"))), "clients");
         Network.Attach(Clients.Hardware);
@@ -50,9 +52,21 @@ internal sealed class World : IDisposable
 
     public Hygiene Hygiene { get; }
 
+    public SeatChecks Seats { get; }
+
     public Network Network { get; }
 
-    /// <summary>The machines of the story, followed by the clones that faults have made.</summary>
+    /// <summary>Null unless the members run in seats.</summary>
+    public SimulatedDatabase? Database { get; }
+
+    /// <summary>All places that can have a store.</summary>
+    public IEnumerable<Disk> Disks =>
+        Database?.Seats.Select(seat => seat.Disk) ?? Machines.Select(machine => machine.Disk);
+
+    /// <summary>Whether the final shutdown has begun.</summary>
+    public bool IsFinished { get; set; }
+
+    /// <summary>The machines of the story, followed by those that faults have added.</summary>
     public List<Machine> Machines { get; }
 
     /// <summary>The process of devices and other clients. No fault affects it or its routes.

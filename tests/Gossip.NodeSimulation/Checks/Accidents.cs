@@ -54,8 +54,8 @@ internal sealed class Accident(EventLoop loop, FaultKinds kind, IReadOnlyList<Ma
     public TimeSpan? Until { get; private set; }
 
     /// <summary>A clone shares the network of its original.</summary>
-    public bool Involves(Machine machine) => machines.Contains(
-        kind is FaultKinds.Partition or FaultKinds.Delay ? machine.Original : machine);
+    public bool Involves(Machine machine) => machines.Contains(machine)
+        || ((kind & FaultKinds.OfLocation) != 0 && machines.Contains(machine.Original));
 
     public void End() => Until = loop.Now;
 }

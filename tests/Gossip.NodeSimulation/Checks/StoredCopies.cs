@@ -23,23 +23,19 @@ internal sealed partial class StoredCopies(World world)
     public bool WasDestroyed(string marker, TimeSpan since = default) =>
         _destroyedAt.TryGetValue(marker, out var at) && at >= since;
 
-    /// <summary>Replaces the content of a disk, and records what was lost with it.</summary>
-    public void ReplaceDisk(Machine machine, Action replace)
+    /// <summary>Replaces the content of disks or seats, and records what was lost.</summary>
+    public void ReplaceDisks(string place, Action replace)
     {
-        var lost = FindMarkers(machine.Disk);
+        var lost = world.Disks.SelectMany(FindMarkers).ToHashSet();
         replace();
-        foreach (var other in world.Machines)
-        {
-            lost.ExceptWith(FindMarkers(other.Disk));
-        }
-
+        lost.ExceptWith(world.Disks.SelectMany(FindMarkers));
         foreach (var marker in lost)
         {
             _destroyedAt[marker] = world.Now;
         }
 
         world.Ledger.Count(LastCopyDestroyed, lost.Count > 0);
-        world.Trace.Add(machine.Name, $"has another disk; destroyed: [{string.Join(' ', lost)}]");
+        world.Trace.Add(place, $"has another disk; destroyed: [{string.Join(' ', lost)}]");
     }
 
     [GeneratedRegex(@"~[a-z-]+\d+~")]

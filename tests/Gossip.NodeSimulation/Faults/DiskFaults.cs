@@ -3,7 +3,7 @@ namespace Gossip.NodeSimulation;
 /// <summary>Makes all writes to the data directory fail.</summary>
 internal sealed class FullDiskFault() : Fault("full-disk", FaultKinds.FullDisk)
 {
-    public override int WeightIn(Planner plan) => 2;
+    public override int WeightIn(Planner plan) => plan.HasSeats ? 0 : 2;
 
     protected override void Begin(Injection fault)
     {

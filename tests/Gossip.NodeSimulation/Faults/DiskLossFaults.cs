@@ -9,7 +9,7 @@ namespace Gossip.NodeSimulation;
 /// </summary>
 internal sealed class ReplacementFault() : Fault("replace", FaultKinds.Replacement)
 {
-    public override int WeightIn(Planner plan) => 2;
+    public override int WeightIn(Planner plan) => plan.HasSeats ? 0 : 2;
 
     public override string Plan(Planner plan) =>
         $"{base.Plan(plan)} {plan.Maybe(0.3, "keep-key")} {plan.Maybe(0.3, "planned")}";
@@ -24,7 +24,7 @@ internal sealed class ReplacementFault() : Fault("replace", FaultKinds.Replaceme
         machine.HoldDown(fault.Step.Has("planned") ? Ending.Stop : Ending.PowerLoss, () =>
         {
             var kept = disk.CreateImage().Where(file => keepsKey && file.Name == KeyFile.Name);
-            fault.World.Copies.ReplaceDisk(machine, () => disk.Load(kept));
+            fault.World.Copies.ReplaceDisks(machine.Name, () => disk.Load(kept));
             fault.UndoLater(machine.Release);
         });
     }
@@ -33,6 +33,8 @@ internal sealed class ReplacementFault() : Fault("replace", FaultKinds.Replaceme
 /// <summary>Makes a backup with the product's own tool, and later restores it.</summary>
 internal sealed class BackupFault() : Fault("backup", FaultKinds.Backup)
 {
+    public override int WeightIn(Planner plan) => plan.HasSeats ? 0 : 1;
+
     public override string Plan(Planner plan) => $"at={plan.PickGroup()}";
 
     protected override void Begin(Injection fault)
@@ -61,7 +63,7 @@ internal sealed class BackupFault() : Fault("backup", FaultKinds.Backup)
 /// </summary>
 internal sealed class ImageFault() : Fault("image", FaultKinds.Image)
 {
-    public override int WeightIn(Planner plan) => 3;
+    public override int WeightIn(Planner plan) => plan.HasSeats ? 0 : 3;
 
     public override string Plan(Planner plan)
     {
@@ -117,6 +119,8 @@ internal sealed class ImageFault() : Fault("image", FaultKinds.Image)
 /// </summary>
 internal sealed class CloneFault() : Fault("clone", FaultKinds.Clone)
 {
+    public override int WeightIn(Planner plan) => plan.HasSeats ? 0 : 1;
+
     protected override void Begin(Injection fault)
     {
         var (world, original) = (fault.World, fault.Machine);

@@ -11,7 +11,8 @@ internal abstract class Fault(string name, FaultKinds kind)
         new PartitionFault(), new DelayFault(), new StopFault(), new KillFault(), new PauseFault(),
         new SuspendFault(), new ClockFault(), new FullDiskFault(), new SlowDiskFault(),
         new ReplacementFault(), new BackupFault(), new ImageFault(), new CloneFault(),
-        new SiteRemovalFault(),
+        new SiteRemovalFault(), new DatabaseCutFault(), new DatabaseRestartFault(),
+        new DatabaseRestoreFault(), new DatabaseClockFault(), new ScaleUpFault(),
     ];
 
     public string Name => name;

@@ -20,16 +20,29 @@ internal enum FaultKinds
     Image = 1 << 11,
     Clone = 1 << 12,
     SiteRemoval = 1 << 13,
+    DatabaseCut = 1 << 14,
+    DatabaseRestart = 1 << 15,
+    DatabaseRestore = 1 << 16,
+    DatabaseClock = 1 << 17,
+    ScaleUp = 1 << 18,
     Any = ~None,
+
+    DatabaseOutage = DatabaseCut | DatabaseRestart,
+
+    /// <summary>The node's store refuses all writes.</summary>
+    StoreFailure = FullDisk | DatabaseOutage,
+
+    /// <summary>These also affect a machine that is added at the same location.</summary>
+    OfLocation = Partition | Delay | DatabaseOutage | DatabaseRestore | DatabaseClock,
 
     /// <summary>The node's own work can take any time.</summary>
     Slowdown = Pause | Suspend | SlowDisk,
 
     /// <summary>The node's own work can fail or time out.</summary>
-    Hindrance = Slowdown | FullDisk,
+    Hindrance = Slowdown | StoreFailure,
 
     /// <summary>A node forgets what it had stored.</summary>
-    DiskLoss = Replacement | Backup | Image | Clone,
+    DiskLoss = Replacement | Backup | Image | Clone | DatabaseRestore,
 
     /// <summary>A log can get two histories, whose messages are then withdrawn.</summary>
     Fork = Image | Clone,

@@ -36,7 +36,7 @@ internal sealed class Injection
     public void EndWithOtherDisk(Machine machine, Ending ending, Action replace) =>
         machine.HoldDown(ending, () =>
         {
-            World.Copies.ReplaceDisk(machine, replace);
+            World.Copies.ReplaceDisks(machine.Name, replace);
             machine.Release();
             End();
         });

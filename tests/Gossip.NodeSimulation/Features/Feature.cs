@@ -23,6 +23,9 @@ internal abstract class Feature
     /// <summary>Whether it takes part in all stories with sites, and in no others.</summary>
     public virtual bool IsForSites => false;
 
+    /// <summary>Whether the product offers it to instances that share a database.</summary>
+    public virtual bool WorksInSeats => true;
+
     /// <summary>It is not available while the steps are planned.</summary>
     public World World { get; private set; } = null!;
 

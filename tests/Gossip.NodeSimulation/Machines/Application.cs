@@ -30,6 +30,8 @@ internal static class Application
         gossip.WithParts(_ => new()
         {
             Akka = Akka,
+            AkkaOfVacantSeats = Akka,
+            CreateSeatRegistry = user => world.Database!.Connect(instance, user),
             CreateTransport = (options, key, times, time) =>
                 new SimulatedTransport(world.Network, key.Self, times, options.Sizes, time),
         });

@@ -21,8 +21,8 @@ internal sealed class Instance
 
     public Instance(World world, Machine machine, int number)
     {
-        (_world, Machine, CreatedAt) = (world, machine, world.Now);
-        DiskGeneration = machine.Disk.Generation;
+        (_world, Machine, Number, CreatedAt) = (world, machine, number, world.Now);
+        Store = new(machine.Disk, machine.Disk.Generation);
         Process = world.CreateProcess(machine.Hardware, $"{machine} {number}");
         Process.Exited += () => ExitedAt = world.Now;
         Process.Start(RunAsync);
@@ -30,7 +30,11 @@ internal sealed class Instance
 
     public Machine Machine { get; }
 
-    public int DiskGeneration { get; }
+    /// <summary>Counts the starts on the machine.</summary>
+    public int Number { get; }
+
+    /// <summary>The disk or the seat of its node.</summary>
+    public StoreId Store { get; private set; }
 
     /// <summary>The names of the warnings that it has logged.</summary>
     public HashSet<string> Warnings { get; } = [];
@@ -53,6 +57,8 @@ internal sealed class Instance
     public bool IsServing => _hasStarted && !Stopping.IsCancellationRequested && !Process.HasExited;
 
     public override string ToString() => Machine.Name;
+
+    public void MoveTo(Disk seat) => Store = new(seat, seat.Generation);
 
     /// <summary>
     /// Starts application code in this process. An exception fails the run, unless it is a
@@ -106,6 +112,16 @@ internal sealed class Instance
         }
     }
 
+    /// <summary>An application whose node has lost its seat stops by itself.</summary>
+    private void StopUnlessStopping()
+    {
+        if (!_stopRequest.Task.IsCompleted)
+        {
+            _world.Seats.CheckEviction(this);
+            End(Ending.Stop);
+        }
+    }
+
     private void KillIfStillStopping()
     {
         if (!Process.HasExited)
@@ -122,6 +138,8 @@ internal sealed class Instance
         Services = host.Services;
         if (await TryStartAsync(host))
         {
+            Services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping
+                .Register(StopUnlessStopping);
             await _stopRequest.Task;
             Note("is shutting down");
             await _stopping.CancelAsync();

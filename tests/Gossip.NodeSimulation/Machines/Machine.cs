@@ -23,7 +23,6 @@ internal sealed class Machine
     private readonly World _world;
     private readonly Queue<Action> _whenDown = [];
     private int _holds;
-    private int _starts;
 
     public Machine(World world, string name, Machine? original = null)
     {
@@ -35,7 +34,7 @@ internal sealed class Machine
 
     public string Name => Hardware.Name;
 
-    /// <summary>The machine of which this one is a clone, or else itself.</summary>
+    /// <summary>The machine beside which a fault has added this one, or else itself.</summary>
     public Machine Original { get; }
 
     public bool IsSite => _world.Story.Sites.Contains(Original.Name);
@@ -48,6 +47,8 @@ internal sealed class Machine
     public string Host { get; }
 
     public string PeerAddress => $"{Host}:7700";
+
+    public int Starts { get; private set; }
 
     /// <summary>The application, also while it starts or stops; null while it is down.</summary>
     public Instance? Instance { get; private set; }
@@ -66,7 +67,7 @@ internal sealed class Machine
         }
 
         Hardware.HasPower = true;
-        Instance = new(_world, this, ++_starts);
+        Instance = new(_world, this, ++Starts);
         Instance.Process.Exited += OnExited;
         _world.Clocks.RecordStart(Instance);
     }

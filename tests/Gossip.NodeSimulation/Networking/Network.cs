@@ -3,10 +3,14 @@ namespace Gossip.NodeSimulation;
 /// <summary>Connects processes by byte streams that behave like TCP connections.</summary>
 internal sealed class Network(EventLoop loop, Trace trace, long seed)
 {
+    private const string Loopback = "127.0.0.1";
+
     private readonly Dictionary<string, Hardware> _hosts = [];
     private readonly Dictionary<(string From, string To), Route> _routes = [];
     private readonly Dictionary<string, Listener> _listeners = [];
     private readonly List<SimulatedSocket> _sockets = [];
+    private readonly Route _loopback = new(loop, trace, seed, "loopback");
+    private int _lastPort = 10_000;
 
     /// <summary>Returns the machine's IP address, from the range for documentation.</summary>
     public string Attach(Hardware machine)
@@ -31,6 +35,10 @@ internal sealed class Network(EventLoop loop, Trace trace, long seed)
     public void Listen(string address, Action<SimulatedSocket> accept) =>
         _listeners[address] = new(SimulatedProcess.Running!, accept);
 
+    /// <summary>Replaces port 0 with one that no machine has used.</summary>
+    public string ChoosePort(string address) =>
+        address.Split(':') is [var host, "0"] ? $"{host}:{++_lastPort}" : address;
+
     public void StopListening(string address) => _listeners.Remove(address);
 
     /// <summary>
@@ -39,15 +47,19 @@ internal sealed class Network(EventLoop loop, Trace trace, long seed)
     public SimulatedSocket Connect(string address)
     {
         var process = SimulatedProcess.Running!;
-        var (from, to) = (process.Hardware, _hosts[address.Split(':')[0]]);
-        var host = _hosts.First(pair => pair.Value == from).Key;
-        var client = new SimulatedSocket(from, GetRoute(from, to), address);
+        var (from, target) = (process.Hardware, address.Split(':')[0]);
+        var isLocal = target == Loopback;
+        var to = isLocal ? from : _hosts[target];
+        var host = isLocal ? Loopback : _hosts.First(pair => pair.Value == from).Key;
+        var there = isLocal ? _loopback : GetRoute(from, to);
+        var back = isLocal ? _loopback : GetRoute(to, from);
+        var client = new SimulatedSocket(from, there, address);
         var port = 32_768 + (_sockets.Count % 28_000);
-        var server = new SimulatedSocket(to, GetRoute(to, from), $"{host}:{port}");
+        var server = new SimulatedSocket(to, back, $"{host}:{port}");
         (client.Peer, server.Peer) = (server, client);
         _sockets.AddRange(client, server);
         client.AssignTo(process);
-        GetRoute(from, to).Send(() => Accept(address, server));
+        there.Send(() => Accept(address, server));
         return client;
     }
 
@@ -63,7 +75,8 @@ internal sealed class Network(EventLoop loop, Trace trace, long seed)
 
     private void Accept(string address, SimulatedSocket socket)
     {
-        if (_listeners.GetValueOrDefault(address) is { Process.HasExited: false } listener)
+        if (_listeners.GetValueOrDefault(address) is { Process.HasExited: false } listener
+            && listener.Process.Hardware == socket.Machine)
         {
             socket.AssignTo(listener.Process);
             listener.Process.Post(() => listener.Accept(socket));

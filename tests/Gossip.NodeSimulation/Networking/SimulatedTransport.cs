@@ -17,6 +17,7 @@ internal sealed class SimulatedTransport(
 
     public Task<IListener> ListenAsync(string address, CancellationToken stop)
     {
+        address = network.ChoosePort(address);
         var listener = new Listener(network, address, new(sizes.HandshakesMax));
         network.Listen(address, socket => _ = AcceptAsync(socket, listener));
         return Task.FromResult<IListener>(listener);

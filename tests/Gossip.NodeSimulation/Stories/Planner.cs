@@ -21,6 +21,8 @@ internal sealed class Planner(Story story, double duration, Dice dice, string pr
 
     public IReadOnlyList<string> Nodes => story.Nodes;
 
+    public bool HasSeats => story.HasSeats;
+
     /// <summary>The settings of the feature that is being planned.</summary>
     public Command Settings => story.Features[^1];
 

@@ -28,5 +28,7 @@ internal sealed record Story
     /// <summary>The checks that the story fails, because of a fault that is not fixed.</summary>
     public IReadOnlyList<KnownFault> Expected { get; init; } = [];
 
+    public bool HasSeats => Features.Any(feature => feature.Name == SeatsFeature.FeatureName);
+
     public IReadOnlyList<string> Nodes => [.. Members, .. Sites];
 }

@@ -13,6 +13,10 @@ internal sealed record StoryGenerator(IReadOnlyList<string> Features, IReadOnlyL
     private static readonly string[] MemberNames = ["A", "B", "C", "D", "E"];
     private static readonly string[] SiteNames = ["S", "T", "U"];
 
+    /// <summary>Most members keep their disks, which needs no feature.</summary>
+    private static readonly string[] Deployments =
+        ["", "", "", "", "", "", "", "ephemeral", "seats", "seats", "seats"];
+
     /// <summary>These are so common that they also happen during any other fault.</summary>
     private static readonly string[] Everyday = ["partition", "partition", "stop", "kill"];
 
@@ -29,9 +33,10 @@ internal sealed record StoryGenerator(IReadOnlyList<string> Features, IReadOnlyL
             Seed = seed,
             Members = MemberNames[..(hasSites ? dice.Pick(1, 2) : dice.Pick(2, 2, 3, 3, 3, 4, 5))],
             Sites = hasSites ? SiteNames[..dice.Next(1, 4)] : [],
+            Features = [.. features.OfType<DeploymentFeature>().Select(f => Command.Parse(f.Name))],
         };
         story = AddFaults(new(story, duration, new(seed, "faults"), ""), dice.Chance(0.4));
-        foreach (var feature in features)
+        foreach (var feature in features.Where(feature => feature is not DeploymentFeature))
         {
             var own = new Dice(seed, feature.Name);
             var settings = Command.Parse($"{feature.Name} {feature.PlanSettings(own)}");
@@ -54,8 +59,13 @@ internal sealed record StoryGenerator(IReadOnlyList<string> Features, IReadOnlyL
 
         var hasSites = dice.Chance(0.15);
         var count = dice.Pick(2, 3, 4, 5, 6, all.Count);
-        var chosen = dice.PickSeveral(all.Where(feature => !feature.IsForSites), count);
-        return all.FindAll(feature => feature.IsForSites ? hasSites : chosen.Contains(feature));
+        var chosen = dice.PickSeveral(
+            all.Where(feature => feature is { IsForSites: false } and not DeploymentFeature), count);
+        var deployment = hasSites ? "" : dice.Pick(Deployments);
+        var hasSeats = deployment == SeatsFeature.FeatureName;
+        return all.FindAll(feature => feature.IsForSites ? hasSites
+            : feature.Name == deployment
+                || (chosen.Contains(feature) && (feature.WorksInSeats || !hasSeats)));
     }
 
     /// <summary>In a harsh story, faults outlast the node's timeouts, and overlap more.</summary>

@@ -28,6 +28,8 @@ internal sealed class AccessFeature : Feature
 
     public override string Name => "access";
 
+    public override bool WorksInSeats => false;
+
     public TopicOwner Owner { get; }
 
     public PrivateWriters Writers { get; }

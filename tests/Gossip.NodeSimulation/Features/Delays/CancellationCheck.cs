@@ -39,7 +39,8 @@ internal sealed class CancellationCheck(DelaysFeature delays)
 
         var informed = FindInformed(publication, cancellations);
         var source = informed.Find(node.SharesDiskWith)
-            ?? informed.Find(other => CouldAsk(publication, other));
+            ?? informed.Find(other => CouldAsk(publication, other))
+            ?? informed.Find(IsInVacantSeat);
         if (source is null)
         {
             World.Ledger.Count(TooLate);
@@ -49,6 +50,7 @@ internal sealed class CancellationCheck(DelaysFeature delays)
         var hadFullDisk = World.Accidents.Include(FaultKinds.FullDisk, node.Machine, first.At);
         var circumstance = source.SharesDiskWith(node) ? "stored"
             : hadFullDisk ? "after-full-disk"
+            : IsInVacantSeat(source) ? "vacant-seat"
             : "connected";
         delays.Fail($"canceled-published.{circumstance}", $"{text}, and {source} had stored that.");
     }
@@ -56,7 +58,7 @@ internal sealed class CancellationCheck(DelaysFeature delays)
     /// <summary>Finds the node or a connected member, if it has taken a removal back.</summary>
     private static ScheduleHolder? FindRelisting(DelayedPublication publication) =>
         publication.Message.RelistedBy.Find(holder => holder.SharesDiskWith(publication.By)
-            || (holder.Machine.Disk.Generation == holder.Instance.DiskGeneration
+            || (holder.Instance.Store.IsCurrent
                 && publication.States[^1].Members.Contains(holder.Did)));
 
     /// <summary>Lists the instances that had stored the end of the schedule in good time.</summary>
@@ -75,11 +77,15 @@ internal sealed class CancellationCheck(DelaysFeature delays)
         return [.. callers, .. receivers];
     }
 
+    /// <summary>A held seat that cannot be reached is a partition instead.</summary>
+    private bool IsInVacantSeat(ScheduleHolder holder) =>
+        holder.Instance.Store.IsCurrent && World.Seats.IsVacant(holder.Instance.Store.Disk, Notice);
+
     private bool CouldAsk(DelayedPublication publication, ScheduleHolder other)
     {
         var (own, since) = (publication.By.Machine, publication.At - Aftermath);
         var isConnected = publication.States[^1].Members.Contains(other.Did)
-            && other.Machine.Serving?.DiskGeneration == other.Instance.DiskGeneration;
+            && other.Machine.Serving?.Store == other.Instance.Store;
         var wasCut = World.Accidents.All.Any(accident => accident.Kind == FaultKinds.Partition
             && accident.Involves(own) && accident.Involves(other.Machine)
             && (accident.Until ?? World.Now) >= publication.At - Notice);

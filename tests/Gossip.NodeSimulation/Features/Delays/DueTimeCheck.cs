@@ -68,7 +68,7 @@ internal sealed class DueTimeCheck(DelaysFeature delays)
         && first.Clock.RawError == error && last.Clock.RawError == error
         && node.History.KnewOfError(first.Clock)
         && !Accidents.All.Any(accident =>
-            accident.Kind is FaultKinds.FullDisk or FaultKinds.SlowDisk
+            (accident.Kind & (FaultKinds.StoreFailure | FaultKinds.SlowDisk)) != 0
             && accident.Involves(node.Machine)
             && accident.From <= last.At && !(accident.Until < first.At));
 

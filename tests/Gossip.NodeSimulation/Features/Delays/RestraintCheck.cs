@@ -16,7 +16,7 @@ internal sealed class RestraintCheck(DelaysFeature delays)
     {
         // With such a disk, the node may have decided long before it published.
         if (World.Accidents.Include(
-            FaultKinds.SlowDisk | FaultKinds.FullDisk,
+            FaultKinds.SlowDisk | FaultKinds.StoreFailure,
             publication.By.Machine,
             publication.At - OwnWait))
         {

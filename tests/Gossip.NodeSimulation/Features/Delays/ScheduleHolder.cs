@@ -26,8 +26,7 @@ internal sealed class ScheduleHolder(DelaysFeature delays, Instance instance)
 
     public override string ToString() => $"{instance}";
 
-    public bool SharesDiskWith(ScheduleHolder other) =>
-        other.Machine == Machine && other.Instance.DiskGeneration == instance.DiskGeneration;
+    public bool SharesDiskWith(ScheduleHolder other) => other.Instance.Store == instance.Store;
 
     /// <summary>A node also becomes the author if it republishes a withdrawn schedule.</summary>
     public bool IsAuthorOf(DelayedMessage message) =>

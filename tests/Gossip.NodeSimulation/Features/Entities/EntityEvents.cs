@@ -76,7 +76,7 @@ internal sealed class EntityEvents(EntitiesFeature feature)
     public IEnumerable<Finding> FindMissingEffects() =>
         from stored in _events.Values
         where stored is { IsAcknowledged: true, EffectKey: null }
-        where stored.Attempts.TrueForAll(at => at.DiskGeneration == at.Machine.Disk.Generation)
+        where stored.Attempts.TrueForAll(at => at.Store.IsCurrent)
         select feature.Describe("effect-missing", $"{stored.Marker} had no side effect.");
 
     private sealed record Event(string Entity, string Marker)
@@ -90,6 +90,6 @@ internal sealed class EntityEvents(EntitiesFeature feature)
 
         public bool IsAcknowledged => Causes is not null;
 
-        public int Disks => Attempts.DistinctBy(at => (at.Machine, at.DiskGeneration)).Count();
+        public int Disks => Attempts.DistinctBy(at => at.Store).Count();
     }
 }

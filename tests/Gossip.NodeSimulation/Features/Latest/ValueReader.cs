@@ -14,11 +14,11 @@ internal sealed class ValueReader(LatestFeature latest)
 {
     private static readonly Situation Expired = new("latest: a read found an expired value");
 
-    private readonly Dictionary<(Machine, int Disk, string Key), ValueWrite?> _shown = [];
+    private readonly Dictionary<(StoreId, string Key), ValueWrite?> _shown = [];
 
     public async Task<ValueState> ReadAsync(Instance instance, string key)
     {
-        var place = (instance.Machine, instance.DiskGeneration, key);
+        var place = (instance.Store, key);
         var earlier = _shown.GetValueOrDefault(place);
         var state = await ReadConsistentlyAsync(instance, key);
         _shown[place] = state.Winner;

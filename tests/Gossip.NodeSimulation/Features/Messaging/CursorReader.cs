@@ -36,7 +36,8 @@ internal sealed class CursorReader(TopicFeature topic)
     {
         _instance = instance;
         var move = ++_moves;
-        topic.World.Ledger.Count(AfterDiskLoss, instance.DiskGeneration > 0 && _cursor is not null);
+        topic.World.Ledger.Count(
+            AfterDiskLoss, instance.Store.Generation > 0 && _cursor is not null);
         instance.KeepRunningReliably("cursor", () => ReadAsync(instance, move));
     }
 
@@ -54,7 +55,7 @@ internal sealed class CursorReader(TopicFeature topic)
 
             instance.Note($"cursor passed {delivery.Value}");
             _cursor = delivery.Cursor;
-            _mayMisjudgeTimes |= (instance.DiskGeneration > 0 && HadWrongClock)
+            _mayMisjudgeTimes |= (instance.Store.Generation > 0 && HadWrongClock)
                 || topic.World.Clocks.IsAhead(delivery.Time + instance.Node.Clock.Uncertainty);
             _wasWarnedOfRepeats |=
                 _mayMisjudgeTimes && instance.Warnings.Contains("LogOtherBranch");

@@ -51,7 +51,7 @@ internal sealed class Inbox(TopicFeature topic, string reader)
         foreach (var message in owed.Where(message => !Contains(message)))
         {
             var hasReachedAll = topic.Machines.All(
-                machine => message.ReadFrom.Contains((machine, machine.Disk.Generation)));
+                machine => machine.Instance is { } node && message.ReadFrom.Contains(node.Store));
             if (topic.KeepsAll || hasReachedAll)
             {
                 yield return topic.Describe(check, $"{reader} never got {message}.");

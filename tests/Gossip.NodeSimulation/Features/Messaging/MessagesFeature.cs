@@ -1,8 +1,13 @@
+using Gossip.Actors.Protocol;
+
 namespace Gossip.NodeSimulation;
 
 /// <summary>A topic that keeps all messages, with a consumer group.</summary>
 internal sealed class MessagesFeature : TopicFeature
 {
+    private static readonly Situation VacantSeatChecked =
+        new("seats: an instance had the messages of a vacant seat");
+
     private readonly WorkerGroup _group;
     private readonly Dictionary<Machine, Inbox> _stored = [];
 
@@ -29,6 +34,11 @@ internal sealed class MessagesFeature : TopicFeature
         if (World.Accidents.Include(FaultKinds.Replacement, instance.Machine, instance.CreatedAt))
         {
             instance.Start(() => Calls.TryAsync(() => CheckReadinessAsync(instance)));
+        }
+
+        if (World.Database is not null)
+        {
+            instance.Start(() => WatchVacantSeatsAsync(instance));
         }
     }
 
@@ -62,6 +72,32 @@ internal sealed class MessagesFeature : TopicFeature
         plan.Maybe(0.5, $"partition={plan.Dice.Pick("x", "y")}"),
         plan.Maybe(0.3, $"work={plan.Dice.Pick(0.05, 2)}"),
         plan.Maybe(0.15, $"fails={plan.Dice.Pick(1, 1, 99)}"));
+
+    /// <summary>
+    /// An instance has what the vacant seats had when it started. Later ones follow within a lease.
+    /// </summary>
+    private async Task WatchVacantSeatsAsync(Instance instance)
+    {
+        for (var time = World.Now - instance.CreatedAt; ; time = Accidents.Aftermath)
+        {
+            var owed = base.Owed.Where(message => message.Acknowledged!.Instance.Store
+                is { IsCurrent: true } store && World.Seats.IsVacant(store.Disk, time)).ToList();
+            var since = World.Now - time - SeatList.Lease;
+            Inbox? stored = null;
+            if (owed.Count > 0 && !World.Accidents.Include(FaultKinds.Hindrance, since: since))
+            {
+                await Calls.TryAsync(async () => stored = await ReadAllAsync(instance));
+            }
+
+            World.Ledger.Count(VacantSeatChecked, stored is not null);
+            if (instance.IsServing && owed.Find(m => stored?.Contains(m) == false) is { } lacking)
+            {
+                Fail("vacant-seat-unread", $"{instance} lacks {lacking}.");
+            }
+
+            await Task.Delay(10.Seconds(), instance.Process.Clock, instance.Stopping);
+        }
+    }
 
     /// <summary>A deployment replaces the next node as soon as this one reports good health.
     /// </summary>

@@ -25,7 +25,7 @@ internal sealed class SentMessage(string marker, Command step, IReadOnlyList<Sen
     public string? IdempotencyKey { get; set; }
 
     /// <summary>The disks from which a subscription has read it.</summary>
-    public HashSet<(Machine Machine, int Generation)> ReadFrom { get; } = [];
+    public HashSet<StoreId> ReadFrom { get; } = [];
 
     public bool WasRetried => Attempts.Count > 1;
 

@@ -6,24 +6,31 @@ internal sealed class Subscriptions(TopicFeature topic)
     private static readonly Situation Redelivered =
         new("messages: a named subscription got an unacknowledged message again");
 
-    private readonly Dictionary<Machine, Inbox> _named = [];
-    private readonly Dictionary<Machine, Inbox> _unnamed = [];
-    private readonly HashSet<(Machine, int Disk, string Id)> _acknowledged = [];
+    private readonly Dictionary<Disk, Inbox> _named = [];
+    private readonly Dictionary<Disk, Inbox> _unnamed = [];
+    private readonly HashSet<(StoreId, string Id)> _acknowledged = [];
+
+    /// <summary>The subscriptions in a vacant seat get nothing.</summary>
+    private IEnumerable<Instance> Readers =>
+        topic.Machines.Select(machine => machine.Serving).OfType<Instance>();
 
     public void Start(Instance instance)
     {
-        _named.TryAdd(instance.Machine, new(topic, $"The named subscription at {instance}"));
+        _named.TryAdd(instance.Store.Disk, new(topic, $"The named subscription at {instance}"));
         instance.KeepRunningReliably("named subscription", () => ReadWithNameAsync(instance));
         instance.KeepRunningReliably("subscription", () => ReadWithoutNameAsync(instance));
     }
 
     public IEnumerable<Finding> FindUnmet() =>
-        _named.Values.Concat(_unnamed.Values.Where(_ => topic.KeepsAll))
+        Readers.Select(instance => _named[instance.Store.Disk])
+            .Concat(Readers.Where(_ => topic.KeepsAll).Select(at => _unnamed[at.Store.Disk]))
             .SelectMany(inbox => inbox.FindMissing("subscription-skipped"));
 
     /// <summary>Lists the machines whose running reader lacks a message.</summary>
     public IEnumerable<Machine> FindLacking(SentMessage message) =>
-        _named.Keys.Where(machine => !_named[machine].Contains(message));
+        from instance in Readers
+        where !_named[instance.Store.Disk].Contains(message)
+        select instance.Machine;
 
     private async Task ReadWithNameAsync(Instance instance)
     {
@@ -32,9 +39,9 @@ internal sealed class Subscriptions(TopicFeature topic)
         {
             var missed = delivery.MissedEntries > 0 ? $", missed {delivery.MissedEntries}" : "";
             instance.Note($"read {delivery.Value}{missed}");
-            var isNew = _named[instance.Machine].Add(delivery);
+            var isNew = _named[instance.Store.Disk].Add(delivery);
             topic.World.Ledger.Count(Redelivered, !isNew);
-            var progress = (instance.Machine, instance.DiskGeneration, delivery.Id);
+            var progress = (instance.Store, delivery.Id);
             if (_acknowledged.Contains(progress) && topic.IsDurable && !delivery.IsLate)
             {
                 topic.Fail("acknowledged-again", $"{instance} read {delivery.Value} again.");
@@ -47,15 +54,15 @@ internal sealed class Subscriptions(TopicFeature topic)
 
     private async Task ReadWithoutNameAsync(Instance instance)
     {
-        var earlier = _unnamed.GetValueOrDefault(instance.Machine)?.Messages ?? [];
+        var earlier = _unnamed.GetValueOrDefault(instance.Store.Disk)?.Messages ?? [];
         var inbox = new Inbox(topic, $"The subscription at {instance}");
-        _unnamed[instance.Machine] = inbox;
+        _unnamed[instance.Store.Disk] = inbox;
         var reached = -1;
         await foreach (var delivery in instance.Node.SubscribeAsync<string>(
             topic.Topic, new(), instance.Stopping))
         {
             var message = topic.Identify(delivery);
-            message.ReadFrom.Add((instance.Machine, instance.DiskGeneration));
+            message.ReadFrom.Add(instance.Store);
             topic.Publisher.AddCause(instance, message);
             if (!inbox.Add(delivery))
             {

@@ -191,7 +191,7 @@ internal abstract class TopicFeature : Feature
     {
         var own = Publisher.Messages.Values
             .Where(message => message is { WasRetried: false, Acknowledged: { } call }
-                && call.Instance.Machine == instance.Machine
+                && call.Instance.Store.Disk == instance.Store.Disk
                 && (IsDurable || call.Instance == instance))
             .ToList();
         var inbox = await ReadAllAsync(instance);

@@ -93,7 +93,7 @@ internal sealed class TopicPublisher(TopicFeature topic)
         }
 
         if (topic.IsDurable && receipt.Id != message.Acknowledged!.Receipt!.Id
-            && message.Attempts.TrueForAll(other => other.Instance.Machine == instance.Machine)
+            && message.Attempts.TrueForAll(call => call.Instance.Store.Disk == instance.Store.Disk)
             && !(message.Step.Has("id") && message.WasRetriedByLaterClock)
             && MustRemember(instance.Machine, message))
         {

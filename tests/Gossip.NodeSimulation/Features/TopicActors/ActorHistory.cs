@@ -4,7 +4,7 @@ using Change = Gossip.NodeSimulation.ListActor.Change;
 namespace Gossip.NodeSimulation;
 
 /// <summary>What the actor on one disk has done across restarts, and the checks of that.</summary>
-internal sealed class ActorHistory(ActorsFeature feature, Machine machine, int disk)
+internal sealed class ActorHistory(ActorsFeature feature, StoreId store)
 {
     private static readonly Situation Replayed = new("actors: a message was replayed");
     private static readonly Situation Retrying = new("actors: a failing actor was parked");
@@ -21,10 +21,13 @@ internal sealed class ActorHistory(ActorsFeature feature, Machine machine, int d
     /// <summary>Whether an operator has given up the state, as the manual says.</summary>
     public bool WasDiscarded { get; private set; }
 
+    /// <summary>The machines on which the actor has run. A seat can have several.</summary>
+    public HashSet<Machine> Machines { get; } = [];
+
     private World World => feature.World;
 
     /// <summary>The output has no marker, because it is not a copy of the message.</summary>
-    public string OutputFor(Change change) => $"{machine} {disk} {change.Id}";
+    public string OutputFor(Change change) => $"{store} {change.Id}";
 
     public (TimeSpan Work, bool Fails) BeginAttempt(string marker)
     {
@@ -52,7 +55,7 @@ internal sealed class ActorHistory(ActorsFeature feature, Machine machine, int d
         if (!state.Take(Answer.Count).SequenceEqual(Answer)
             && !World.Accidents.Include(FaultKinds.Fork))
         {
-            feature.Fail("state-regressed", $"{machine} had {List(Answer)}, then {List(state)}.");
+            feature.Fail("state-regressed", $"{store} had {List(Answer)}, then {List(state)}.");
         }
 
         CheckRepeats(state);
@@ -68,7 +71,7 @@ internal sealed class ActorHistory(ActorsFeature feature, Machine machine, int d
         if (status.NextRetry is null && !MayNeedDeletedMessages())
         {
             var check = _failing is null ? "parked" : "parked-while-failing";
-            feature.Fail(check, $"The actor at {machine} is parked: {status.LastError}");
+            feature.Fail(check, $"The actor at {store} is parked: {status.LastError}");
         }
     }
 
@@ -88,17 +91,17 @@ internal sealed class ActorHistory(ActorsFeature feature, Machine machine, int d
     private void CheckReplayFlag(Change change, bool isReplaying)
     {
         // A restored disk remembers what an earlier history has handled.
-        if (isReplaying && !_handled.Contains(change) && disk == 0)
+        if (isReplaying && !_handled.Contains(change) && store.Generation == 0)
         {
-            feature.Fail("false-replay", $"{machine} replays the new {change.Marker}.");
+            feature.Fail("false-replay", $"{store} replays the new {change.Marker}.");
         }
 
         // An entry counts as handled only once its output is stored.
         if (!isReplaying && _handled.Contains(change) && !MayHaveLostOutput(change)
-            && !World.Accidents.Include(FaultKinds.Kill | FaultKinds.Hindrance, machine)
+            && !HasSuffered(FaultKinds.Kill | FaultKinds.Hindrance)
             && !World.Accidents.Include(FaultKinds.Fork))
         {
-            feature.Fail("replay-not-marked", $"{machine} handles {change.Marker} as new again.");
+            feature.Fail("replay-not-marked", $"{store} handles {change.Marker} as new again.");
         }
     }
 
@@ -107,8 +110,11 @@ internal sealed class ActorHistory(ActorsFeature feature, Machine machine, int d
     /// publish keys from its peers. A shutdown cannot wait for a peer that does not answer.
     /// </summary>
     private bool MayHaveLostOutput(Change change) => change == _handled.Last()
-        && (disk > 0 || World.Story.Sites.Count > 0)
-        && World.Accidents.Include(FaultKinds.Stop, machine);
+        && (store.Generation > 0 || World.Story.Sites.Count > 0)
+        && HasSuffered(FaultKinds.Stop);
+
+    private bool HasSuffered(FaultKinds kinds) =>
+        Machines.Any(machine => World.Accidents.Include(kinds, machine));
 
     /// <summary>Several nodes can publish a withdrawn message again, each with a new id.</summary>
     private void CheckRepeats(IReadOnlyList<Change> state)
@@ -118,7 +124,7 @@ internal sealed class ActorHistory(ActorsFeature feature, Machine machine, int d
             : state.DistinctBy(change => change.Marker);
         if (distinct.Count() < state.Count)
         {
-            feature.Fail("counted-twice", $"The state at {machine} is {List(state)}.");
+            feature.Fail("counted-twice", $"The state at {store} is {List(state)}.");
         }
     }
 }

@@ -17,7 +17,7 @@ internal sealed class ActorsFeature : Feature
 
     private static readonly TimeSpan AskTimeout = TimeSpan.FromSeconds(10);
 
-    private readonly Dictionary<(Machine, int Disk), ActorHistory> _histories = [];
+    private readonly Dictionary<StoreId, ActorHistory> _histories = [];
     private readonly Dictionary<Machine, List<Finding>> _unmet = [];
 
     public override string Name => "actors";
@@ -62,10 +62,8 @@ internal sealed class ActorsFeature : Feature
     public override void AddServices(
         Instance instance, GossipBuilder gossip, IServiceCollection services)
     {
-        var (machine, disk) = (instance.Machine, instance.DiskGeneration);
-        _histories.TryAdd((machine, disk), new(this, machine, disk));
         services.AddSingleton(instance);
-        services.AddSingleton(HistoryOf(instance));
+        services.AddSingleton(_ => HistoryOf(instance));
         gossip.AddMessage<ListActor.Persist>("actor-event");
         gossip.WithTopicActor<ListActor>(Topic, ActorName);
     }
@@ -126,8 +124,13 @@ internal sealed class ActorsFeature : Feature
         }
     }
 
-    private ActorHistory HistoryOf(Instance instance) =>
-        _histories[(instance.Machine, instance.DiskGeneration)];
+    /// <summary>An instance knows its seat only when its node has started.</summary>
+    private ActorHistory HistoryOf(Instance instance)
+    {
+        _histories.TryAdd(instance.Store, new(this, instance.Store));
+        _histories[instance.Store].Machines.Add(instance.Machine);
+        return _histories[instance.Store];
+    }
 
     private string MarkerOf(Command step) => StoredCopies.Marker(Name, step.Number("n"));
 

@@ -1,0 +1,77 @@
+using Gossip.Actors.Storage;
+
+namespace Gossip.NodeSimulation;
+
+/// <summary>Judges each taking and deletion of a seat by what has really happened.</summary>
+internal sealed class SeatChecks(World world)
+{
+    private const FaultKinds Silence = FaultKinds.Pause | FaultKinds.Suspend
+        | FaultKinds.DatabaseOutage | FaultKinds.DatabaseClock;
+
+    private static readonly Situation Read = new("seats: a vacant seat was read");
+    private static readonly Situation Moved = new("seats: a machine ran in another seat");
+    private static readonly Situation Evicted = new("seats: a running instance lost its seat");
+    private static readonly Situation Deleted = new("seats: a vacant seat was deleted");
+
+    private readonly Dictionary<Machine, SimulatedSeat> _lastSeats = [];
+    private readonly Dictionary<Disk, Instance> _occupants = [];
+    private readonly HashSet<Instance> _evicted = [];
+    private int _machinesMax;
+
+    /// <summary>Whether no instance has run in a seat for some time.</summary>
+    public bool IsVacant(Disk disk, TimeSpan time) => _occupants.TryGetValue(disk, out var last)
+        && last.ExitedAt < world.Now - time;
+
+    public void RecordTaking(Instance instance, SimulatedSeat seat, SeatUse use)
+    {
+        world.Ledger.Count(Read, use == SeatUse.Read);
+        if (use == SeatUse.Read)
+        {
+            return;
+        }
+
+        world.Ledger.Count(Moved, _lastSeats.GetValueOrDefault(instance.Machine, seat) != seat);
+        _lastSeats[instance.Machine] = seat;
+        _occupants[seat.Disk] = instance;
+        _machinesMax = Math.Max(_machinesMax, world.Machines.Count);
+
+        // The seat of a machine without power looks held for a few seconds.
+        var hasCause = world.Accidents.Include(Silence)
+            || world.Machines.Exists(machine => machine.Hardware.Reboots > 0);
+        if (world.Database!.Seats.Count > _machinesMax && !hasCause)
+        {
+            world.Ledger.Add(new("seats.too-many", $"{instance} has created seat {seat.Row.Id}."));
+        }
+    }
+
+    /// <summary>For the other checks, the loss of a seat is an outage that ends with a kill.
+    /// </summary>
+    public void CheckEviction(Instance instance)
+    {
+        if (instance.Process.HasExited || !_evicted.Add(instance))
+        {
+            return;
+        }
+
+        world.Ledger.Count(Evicted);
+        if (!world.Accidents.Include(Silence, instance.Machine, instance.CreatedAt))
+        {
+            world.Ledger.Add(new("seats.lost-without-cause", $"{instance} has lost its seat."));
+        }
+
+        foreach (var kind in new[] { FaultKinds.DatabaseCut, FaultKinds.Kill })
+        {
+            instance.Process.Exited += world.Accidents.Begin(kind, [instance.Machine]).End;
+        }
+    }
+
+    /// <summary>The features notice if the seat had the only copy of a message.</summary>
+    public void CheckDeletion(SimulatedSeat seat)
+    {
+        world.Ledger.Count(Deleted);
+        if (world.Database!.Now - seat.UsedAt < TimeSpan.FromDays(1))
+        {
+            world.Ledger.Add(new("seats.deleted-early", $"Seat {seat.Row.Id} was used today."));
+        }
+    }
+}

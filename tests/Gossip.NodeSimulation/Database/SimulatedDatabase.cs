@@ -1,0 +1,106 @@
+using Gossip.Actors.Protocol;
+using Gossip.Actors.Storage;
+
+namespace Gossip.NodeSimulation;
+
+/// <summary>
+/// The server of the shared database. It keeps the list of seats in memory, and the store of each
+/// seat in SQLite. Like PostgreSQL, it has none of the rules for seats.
+/// </summary>
+internal sealed class SimulatedDatabase(World world)
+{
+    /// <summary>The server notices a vanished client through TCP keep-alives.</summary>
+    public static readonly TimeSpan KeepAliveTime = TimeSpan.FromSeconds(20);
+
+    private readonly List<SimulatedRegistry> _clients = [];
+    private readonly Dictionary<string, int> _cuts = [];
+    private TimeSpan _startedAt = -TimeSpan.FromHours(1);
+    private int _stops;
+    private long _lastSeat;
+
+    public List<SimulatedSeat> Seats { get; } = [];
+
+    /// <summary>The topics that the application has left.</summary>
+    public HashSet<TopicName> Left { get; } = [];
+
+    /// <summary>The server's wall clock.</summary>
+    public TimeSpan Now => world.Now + ClockError;
+
+    public TimeSpan ClockError { get; set; }
+
+    /// <summary>Tells one run of the server from another.</summary>
+    public int Starts { get; private set; }
+
+    public ISeatRegistry Connect(Instance instance, SeatUser user)
+    {
+        _clients.Add(new(world, this, instance, user));
+        return _clients[^1];
+    }
+
+    public bool IsReachableFrom(Hardware hardware) =>
+        _stops == 0 && _cuts.GetValueOrDefault(hardware.Location) == 0;
+
+    /// <summary>Breaks the connections from a location, whose locks last for a while.</summary>
+    public void Cut(string location, TimeSpan lockTime)
+    {
+        _cuts[location] = _cuts.GetValueOrDefault(location) + 1;
+        _clients.FindAll(client => client.Instance.Machine.Hardware.Location == location)
+            .ForEach(client => client.Disconnect(lockTime));
+    }
+
+    public void Heal(string location) => _cuts[location]--;
+
+    public void Stop()
+    {
+        _stops++;
+        _clients.ForEach(client => client.Disconnect(TimeSpan.Zero));
+    }
+
+    public void Start()
+    {
+        _stops--;
+        Starts++;
+        _startedAt = Now;
+    }
+
+    public SimulatedRegistry? FindClient(long instance) =>
+        _clients.Find(client => client.User.Instance == instance);
+
+    public SimulatedSeat? FindSeat(long id) => Seats.Find(seat => seat.Row.Id == id);
+
+    public SimulatedSeat AddSeat(Did did, string application, string key)
+    {
+        var id = ++_lastSeat;
+        Seats.Add(new(new(world.PathOf($"seat{id}")), key) { Row = new(id, did, application) });
+        return Seats[^1];
+    }
+
+    public SeatList List() => new([.. Seats.Select(Show)], Now - _startedAt, SimulatedSeat.Format)
+    {
+        Left = [.. Left],
+    };
+
+    /// <summary>Takes an image, and returns what restores it while the server is stopped.
+    /// </summary>
+    public Action CreateImage()
+    {
+        var (seats, left) = (Seats.ToList(), Left.ToList());
+        var restores = seats.ConvertAll(seat => seat.CreateImage());
+        return () =>
+        {
+            Seats.Except(seats).ToList().ForEach(seat => seat.Delete());
+            Seats.Clear();
+            Seats.AddRange(seats);
+            restores.ForEach(restore => restore());
+            Left.Clear();
+            Left.UnionWith(left);
+        };
+    }
+
+    private Seat Show(SimulatedSeat seat) => seat.Row with
+    {
+        IsLocked = FindClient(seat.Row.Claim.Instance)!.HasLock,
+        SinceRenewal = Now - seat.RenewedAt,
+        SinceUse = Now - seat.UsedAt,
+    };
+}

@@ -1,0 +1,252 @@
+using System.Collections.Immutable;
+using Gossip.Actors.Protocol;
+using Gossip.Actors.Runtime;
+using Gossip.Actors.Storage;
+
+namespace Gossip.NodeSimulation;
+
+/// <summary>
+/// The connections of one instance to the shared database. Its calls take turns, and each is one
+/// transaction with a round trip around it.
+/// </summary>
+internal sealed class SimulatedRegistry : ISeatRegistry
+{
+    private readonly World _world;
+    private readonly SimulatedDatabase _database;
+    private readonly Dice _dice;
+    private readonly SemaphoreSlim _turn = new(1);
+    private readonly List<SimulatedSession> _sessions = [];
+    private TimeSpan _lockedUntil;
+    private int _connections;
+    private int _renewedOn = 1;
+    private bool _isClosed;
+
+    public SimulatedRegistry(
+        World world, SimulatedDatabase database, Instance instance, SeatUser user)
+    {
+        (_world, _database, Instance, User) = (world, database, instance, user);
+        _dice = new(world.Story.Seed, $"{instance} {instance.Number} database");
+        instance.Process.Exited += () => Disconnect(
+            instance.Machine.Hardware.HasPower ? TimeSpan.Zero : SimulatedDatabase.KeepAliveTime);
+    }
+
+    public Instance Instance { get; }
+
+    public SeatUser User { get; }
+
+    public bool HasLock => _world.Now < _lockedUntil;
+
+    public void Disconnect(TimeSpan lockTime)
+    {
+        _lockedUntil = TimeSpan.FromTicks(
+            Math.Min(_lockedUntil.Ticks, (_world.Now + lockTime).Ticks));
+
+        // The files of a process that has ended are closed already.
+        if (!Instance.Process.HasExited)
+        {
+            _sessions.ForEach(session => session.Disconnect());
+        }
+    }
+
+    /// <summary>Returns a connection to the tables of a seat. Only a writer is fenced.</summary>
+    public SimulatedSession OpenSession(SimulatedSeat seat, Seat? writer)
+    {
+        _sessions.Add(new(seat, writer, ThrowIfUnreachable));
+        return _sessions[^1];
+    }
+
+    public Task<byte[]> OpenAsync(CancellationToken stop) => RunAsync(() => new byte[32], stop);
+
+    public Task<SeatList> ListAsync(CancellationToken stop) => RunAsync(_database.List, stop);
+
+    public Task<bool> RenewAsync(SeatRenewal renewal, CancellationToken stop) => RunAsync(
+        () =>
+        {
+            FindHeld(renewal.Read)?.RenewedAt = _database.Now;
+            if (FindHeld(renewal.Own) is { } own)
+            {
+                own.RenewedAt = own.UsedAt = _database.Now;
+                own.Row =
+                    own.Row with { Address = renewal.Address, TopicsVersion = renewal.TopicsVersion };
+            }
+
+            var wasInterrupted = _renewedOn != _connections;
+            _renewedOn = _connections;
+            return wasInterrupted;
+        },
+        stop);
+
+    public Task<Seat> CreateAsync(Did did, string key, CancellationToken stop) => RunAsync(
+        () => Assign(_database.AddSeat(did, User.Application, key), SeatUse.Run), stop);
+
+    public Task<Seat?> TryTakeAsync(Seat seen, SeatUse use, CancellationToken stop) =>
+        RunAsync(() => TryVacate(seen, $"{use}") is { } seat ? Assign(seat, use) : null, stop);
+
+    public Task ReleaseAsync(Seat taken, CancellationToken stop) => RunAsync(
+        () =>
+        {
+            if (FindHeld(taken) is { } seat)
+            {
+                seat.Row = seat.Row with { IsReleased = true };
+                seat.UsedAt = seat.Row.Occupant == User.Instance ? _database.Now : seat.UsedAt;
+            }
+        },
+        stop);
+
+    public Task<bool> TryDeleteAsync(Seat seen, CancellationToken stop) => RunAsync(
+        () =>
+        {
+            if (TryVacate(seen, "Delete") is not { } seat)
+            {
+                return false;
+            }
+
+            _world.Seats.CheckDeletion(seat);
+            seat.Delete();
+            _database.Seats.Remove(seat);
+            _database.Seats.ForEach(other => other.Readings = other.Readings.Remove(seen.Id));
+            return true;
+        },
+        stop);
+
+    public Task<string?> ReadKeyAsync(Seat seat, CancellationToken stop) =>
+        RunAsync(() => _database.FindSeat(seat.Id)?.Key, stop);
+
+    public Task<SqlStore> OpenStoreAsync(Seat taken, SeatUse use, CancellationToken stop) =>
+        RunAsync<SqlStore>(
+            () => SimulatedSeatStore.Open(
+                this, _database, FindHeld(taken) ?? throw SimulatedSession.SeatLost(), taken),
+            stop);
+
+    public Task<ImmutableArray<SeatTopic>> ReadTopicsAsync(Seat seat, CancellationToken stop) =>
+        RunAsync(
+            () => _database.FindSeat(seat.Id) is { Row.Format: > 0 } found ? TopicsOf(found) : [],
+            stop);
+
+    public Task<ImmutableDictionary<long, SeatReading>> ReadReadingsAsync(
+        Seat own, CancellationToken stop) =>
+        RunAsync(() => _database.FindSeat(own.Id)?.Readings ?? [], stop);
+
+    public Task WriteReadingAsync(
+        Seat own, long seat, SeatReading reading, CancellationToken stop) => RunAsync(
+        () =>
+        {
+            if (_database.FindSeat(own.Id) is { } reader && _database.FindSeat(seat) is not null)
+            {
+                reader.Readings = reader.Readings.SetItem(seat, reading);
+            }
+        },
+        stop);
+
+    public Task SetLeftAsync(TopicName topic, bool isLeft, CancellationToken stop) =>
+        RunAsync(() => isLeft ? _database.Left.Add(topic) : _database.Left.Remove(topic), stop);
+
+    public ValueTask DisposeAsync()
+    {
+        _isClosed = true;
+        Disconnect(TimeSpan.Zero);
+        return ValueTask.CompletedTask;
+    }
+
+    private static ImmutableArray<SeatTopic> TopicsOf(SimulatedSeat seat)
+    {
+        const string Mark = LatestHolds.OptionsPrefix;
+        using var session = SqliteSession.OpenReader(seat.File);
+        return
+        [
+            .. from topic in SqlLeftTopics.Joined(session)
+               where topic.Name is { IsPublic: true, IsInMemory: false }
+               let latest = SqlConsumers.Read(session, topic.Id).Select(reader => reader.Name)
+                   .FirstOrDefault(name => name.StartsWith(Mark, StringComparison.Ordinal))
+               select new SeatTopic(topic.Name, latest?[Mark.Length..]),
+        ];
+    }
+
+    private SimulatedSeat? FindHeld(Seat? taken) =>
+        _database.Seats.Find(seat => seat.Row.Id == taken?.Id && seat.IsHeldBy(taken));
+
+    private SimulatedSeat? TryVacate(Seat seen, string purpose)
+    {
+        if (!_database.List().IsStillUnoccupied(seen))
+        {
+            return null;
+        }
+
+        var seat = _database.FindSeat(seen.Id)!;
+        Instance.Note($"has seat {seen.Id} to: {purpose}");
+        if (!seat.Row.IsReleased && seat.Row.Claim.Instance == seat.Row.Occupant)
+        {
+            var former = _database.FindClient(seat.Row.Occupant)!;
+            _world.Seats.CheckEviction(former.Instance);
+            former.Disconnect(TimeSpan.Zero);
+        }
+
+        return seat;
+    }
+
+    private Seat Assign(SimulatedSeat seat, SeatUse use)
+    {
+        var claim = new SeatClaim(seat.Row.Claim.Number + 1, User.Instance);
+        seat.Row = seat.Row with { Claim = claim, IsReleased = false };
+        seat.RenewedAt = _database.Now;
+        if (use == SeatUse.Run)
+        {
+            seat.Row =
+                seat.Row with { Occupant = User.Instance, Runs = seat.Row.Runs + 1, Address = "" };
+            seat.UsedAt = _database.Now;
+            Instance.MoveTo(seat.Disk);
+        }
+
+        _world.Seats.RecordTaking(Instance, seat, use);
+        return _database.List().Find(seat.Row.Id)!;
+    }
+
+    private void ThrowIfUnreachable()
+    {
+        if (!_database.IsReachableFrom(Instance.Machine.Hardware))
+        {
+            throw new StoreException(StoreFault.Io, "The database cannot be reached.");
+        }
+    }
+
+    private Task<bool> RunAsync(Action work, CancellationToken stop) => RunAsync(
+        () =>
+        {
+            work();
+            return true;
+        },
+        stop);
+
+    /// <summary>A connection can also break between a commit and its answer.</summary>
+    private async Task<T> RunAsync<T>(Func<T> work, CancellationToken stop)
+    {
+        await _turn.WaitAsync(stop);
+        try
+        {
+            await TravelAsync();
+            if (_lockedUntil != TimeSpan.MaxValue)
+            {
+                (_lockedUntil, _connections) = (TimeSpan.MaxValue, _connections + 1);
+            }
+
+            var result = work();
+            await (result is SqlStore ? Task.CompletedTask : TravelAsync());
+            return result;
+        }
+        finally
+        {
+            _turn.Release();
+        }
+    }
+
+    private async Task TravelAsync()
+    {
+        await Task.Delay(_dice.Seconds(0.001, 0.003).Seconds(), Instance.Process.Clock);
+        if (_isClosed)
+        {
+            throw StoreException.Closed("the shared database");
+        }
+
+        ThrowIfUnreachable();
+    }
+}

@@ -1,0 +1,118 @@
+namespace Gossip.NodeSimulation;
+
+/// <summary>A fault of stories with seats. It has no effect if shrinking has removed them.
+/// </summary>
+internal abstract class SeatFault(string name, FaultKinds kind, int weight) : Fault(name, kind)
+{
+    public override int WeightIn(Planner plan) => plan.HasSeats ? weight : 0;
+
+    protected sealed override void Begin(Injection fault)
+    {
+        if (fault.World.Database is { } database)
+        {
+            Begin(fault, database);
+        }
+        else
+        {
+            fault.End();
+        }
+    }
+
+    protected abstract void Begin(Injection fault, SimulatedDatabase database);
+}
+
+/// <summary>
+/// Separates a machine from the database. With "reset", the server notices that at once, and frees
+/// the instance's lock.
+/// </summary>
+internal sealed class DatabaseCutFault() : SeatFault("database-cut", FaultKinds.DatabaseCut, 2)
+{
+    public override string Plan(Planner plan) => $"at={plan.PickGroup()} {plan.Maybe(0.5, "reset")}";
+
+    protected override void Begin(Injection fault, SimulatedDatabase database)
+    {
+        var location = fault.Machine.Hardware.Location;
+        database.Cut(
+            location, fault.Step.Has("reset") ? TimeSpan.Zero : SimulatedDatabase.KeepAliveTime);
+        fault.UndoLater(() => database.Heal(location));
+    }
+}
+
+/// <summary>Stops the database server, which frees all locks, and starts it again.</summary>
+internal sealed class DatabaseRestartFault()
+    : SeatFault("database-restart", FaultKinds.DatabaseRestart, 2)
+{
+    protected override void Begin(Injection fault, SimulatedDatabase database)
+    {
+        fault.Involve(fault.World.Machines);
+        database.Stop();
+        fault.UndoLater(database.Start);
+    }
+}
+
+/// <summary>Takes an image of the database, and later rolls all seats back to it, as a failover to
+/// a standby that is behind does.</summary>
+internal sealed class DatabaseRestoreFault()
+    : SeatFault("database-restore", FaultKinds.DatabaseRestore, 2)
+{
+    protected override void Begin(Injection fault, SimulatedDatabase database)
+    {
+        var world = fault.World;
+        var restore = database.CreateImage();
+        fault.Involve(world.Machines);
+        fault.UndoLater(() =>
+        {
+            var restart = Command.Parse($"database-restart at={fault.Machine} for=2");
+            Get(restart.Name).Inject(world, restart);
+            world.Copies.ReplaceDisks("database", restore);
+        });
+    }
+}
+
+/// <summary>
+/// Lets the clock of the database jump ahead by more than a day, so that vacant seats are deleted.
+/// For a moment, the leases of all others look expired.
+/// </summary>
+internal sealed class DatabaseClockFault() : SeatFault("next-day", FaultKinds.DatabaseClock, 2)
+{
+    protected override void Begin(Injection fault, SimulatedDatabase database)
+    {
+        fault.Involve(fault.World.Machines);
+        database.ClockError += TimeSpan.FromHours(25);
+        fault.End();
+    }
+}
+
+/// <summary>
+/// Runs a further instance beside a machine, which gets half of its load and then ends for good.
+/// That leaves a vacant seat, as a rolling deployment does. It shuts down cleanly, unless it ends
+/// by a "kill" or loses its "power".
+/// </summary>
+internal sealed class ScaleUpFault() : SeatFault("scale-up", FaultKinds.ScaleUp, 5)
+{
+    public override string Plan(Planner plan) =>
+        $"{base.Plan(plan)} {plan.Dice.Pick("", "kill", "kill", "power")}";
+
+    protected override void Begin(Injection fault, SimulatedDatabase database)
+    {
+        var world = fault.World;
+        var extra = new Machine(world, $"{fault.Machine}{world.Accidents.All.Count}", fault.Machine);
+        world.Machines.Add(extra);
+        fault.Involve([extra]);
+        extra.StartUnlessHeld();
+        var ending = fault.Step.Has("power") ? Ending.PowerLoss
+            : fault.Step.Has("kill") ? Ending.Kill
+            : Ending.Stop;
+        fault.AfterDuration(() =>
+        {
+            var kind = ending == Ending.Stop ? FaultKinds.Stop : FaultKinds.Kill;
+            var end = world.Accidents.Begin(kind, [extra]);
+            extra.HoldDown(ending, () =>
+            {
+                world.Machines.Remove(extra);
+                end.End();
+                fault.End();
+            });
+        });
+    }
+}

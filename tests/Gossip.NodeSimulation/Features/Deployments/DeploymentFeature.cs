@@ -1,0 +1,14 @@
+namespace Gossip.NodeSimulation;
+
+/// <summary>A way of running the members, without load of its own. A story has at most one.
+/// </summary>
+internal abstract class DeploymentFeature : Feature
+{
+    public override void Plan(Planner plan)
+    {
+    }
+
+    public override void Execute(Command step) => throw step.Unknown();
+
+    public override IEnumerable<Finding> FindUnmet() => [];
+}

@@ -1,0 +1,46 @@
+using Gossip.Actors;
+
+namespace Gossip.NodeSimulation;
+
+/// <summary>
+/// Lets the members run without disks, in the seats of a shared database. The load and most checks
+/// are those of the story's other features.
+/// </summary>
+internal sealed class SeatsFeature : DeploymentFeature
+{
+    public const string FeatureName = "seats";
+
+    private readonly Dictionary<Machine, int> _peers = [];
+
+    public override string Name => FeatureName;
+
+    /// <summary>Each start has a new address, which only the database tells the others.</summary>
+    public override GossipOptions Configure(Machine machine, GossipOptions options) => options with
+    {
+        SharedDatabase = "Host=simulated",
+        ApplicationName = "shop",
+        Listen = $"{machine.Host}:{7700 + machine.Starts}",
+        DataDirectory = null,
+        Bootstrap = [],
+        MemberSecretFile = null,
+    };
+
+    public override Task AuditAsync(Instance instance)
+    {
+        _peers[instance.Machine] = instance.Node.Peers().Length;
+        return Task.CompletedTask;
+    }
+
+    public override IEnumerable<Finding> FindUnmet()
+    {
+        var peers =
+            from node in _peers
+            where node.Value != World.Machines.Count - 1
+            select Describe("wrong-peers", $"{node.Key} lists {node.Value} peers.");
+        var old =
+            from seat in World.Database!.List().Seats
+            where seat.SinceUse > TimeSpan.FromDays(1)
+            select Describe("never-deleted", $"Seat {seat.Id} has been vacant for a day.");
+        return peers.Concat(old);
+    }
+}
