@@ -16,6 +16,8 @@ internal static class BenchmarkCommand
         ["catch-up"] = () => new CatchUp(),
         ["slow-link"] = () => new SlowLink(),
         ["restart"] = () => new Restart(),
+        ["seat-start"] = () => new SeatStart(),
+        ["deployments"] = () => new Deployments(),
         ["many-logs"] = () => new ManyLogs(),
         ["ageing"] = () => new Ageing(),
         ["growth"] = () => new Growth(),
@@ -111,7 +113,7 @@ internal static class BenchmarkCommand
             + "verify: entries. ageing: replacements, 300. latest: keys, 100,000. "
             + "Sites: fleet 500, fleet-failover 50. idle-topics: topics, 1,000. "
             + "mqtt-resume: unrelated messages, 30,000. growth: N in every dimension. "
-            + "memory: restarts, 300.",
+            + "memory: restarts, 300. seat-start: messages, 1,000,000. deployments: 200.",
     };
 
     private static readonly Option<int?> Concurrency = new("--concurrency")
@@ -282,7 +284,7 @@ internal static class BenchmarkCommand
         {
             "scale" => Scale.NodesUnlessSaid,
             "budgets" => Budgets.NodesUnlessSaid,
-            "latest" or "latest-size" or "signalr" => 3,
+            "latest" or "latest-size" or "signalr" or "deployments" => 3,
             _ => 5,
         },
         Seconds = result.GetValue(Seconds) ?? result.GetValue(Case) switch

@@ -13,6 +13,8 @@ return args switch
     [RequestWorker.GossipVerb] =>
         await new RequestWorker.OfGossip().RunAsync(Console.In, Console.Out),
     [RequestWorker.NatsVerb] => await new RequestWorker.OfNats().RunAsync(Console.In, Console.Out),
+    [ServiceWorker.Verb, .. var place] => await new ServiceWorker(place is [ServiceWorker.InSeat])
+        .RunAsync(Console.In, Console.Out),
     [GrowthWorker.Verb] => await new GrowthWorker().RunAsync(Console.In, Console.Out),
     [SitesWorker.Verb] => await new SitesWorker().RunAsync(Console.In, Console.Out),
     [SignalRWorker.Verb, var backplane] =>

@@ -46,6 +46,10 @@ internal sealed class PeerLink(
     /// <summary>Whether the peer is a member, and has said which members it remembers.</summary>
     public bool HasListedMembers { get; init; }
 
+    /// <summary>Whether the peer is the node of a vacant seat that this instance is reading.
+    /// </summary>
+    public bool IsVacantSeat { get; init; }
+
     /// <summary>The address that the peer advertises; null if it does not listen.</summary>
     public string? ListenAddress { get; init; }
 

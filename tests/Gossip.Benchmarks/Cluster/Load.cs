@@ -71,7 +71,7 @@ internal sealed class Load(NodeCluster cluster, Settings settings)
             .Order()];
     }
 
-    private JsonObject Question(int publisher, Work work) => new()
+    public JsonObject Question(int publisher, Work work) => new()
     {
         ["phase"] = _phase,
         ["publisher"] = publisher,

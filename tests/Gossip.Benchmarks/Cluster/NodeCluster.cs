@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Gossip.Benchmarks.Worker;
+using Gossip.Tests.Storage;
 
 namespace Gossip.Benchmarks.Cluster;
 
@@ -16,6 +17,8 @@ internal sealed class NodeCluster : IDisposable
 
     private readonly List<NodeProcess> _nodes = [];
     private readonly int _topics;
+    private PostgresServer? _postgres;
+    private bool _sharesDatabase;
 
     /// <summary>A cluster without nodes.</summary>
     public NodeCluster(Settings settings, string name = "")
@@ -56,6 +59,23 @@ internal sealed class NodeCluster : IDisposable
         }
     }
 
+    /// <summary>
+    /// Starts a server with one database for all nodes that are added later, or one for each.
+    /// Returns the connection string of the shared one.
+    /// </summary>
+    public async Task<string> StartPostgresAsync(bool isShared)
+    {
+        if (PostgresServer.Programs is null)
+        {
+            throw new BenchmarkException("This needs PostgreSQL: apt-get install postgresql");
+        }
+
+        var server = new PostgresServer { UsesFsync = true };
+        await server.InitializeAsync();
+        (_postgres, _sharesDatabase) = (server, isShared);
+        return server.DefaultDatabase;
+    }
+
     /// <summary>Adds nodes on loopback, and waits until all are connected.</summary>
     public async Task AddAsync(int count, string[] command, Func<int, bool>? subscribes = null)
     {
@@ -63,6 +83,9 @@ internal sealed class NodeCluster : IDisposable
         {
             var node = Launch(command);
             node.Subscribes = subscribes?.Invoke(i) ?? true;
+            node.Database = _postgres is null || _sharesDatabase
+                ? _postgres?.DefaultDatabase
+                : await _postgres.CreateDatabaseAsync();
             await OpenAsync(node, AnyPort);
         }
 
@@ -102,10 +125,12 @@ internal sealed class NodeCluster : IDisposable
     }
 
     /// <summary>The same node again: its data, its address.</summary>
-    public async Task<NodeProcess> RestartAsync(int index, int phase, long? after = null)
+    public async Task<NodeProcess> RestartAsync(
+        int index, int phase, long? after = null, string[]? command = null)
     {
         var before = _nodes[index];
-        _nodes[index] = NodeProcess.Launch(before.Directory, NodeCommand);
+        _nodes[index] = NodeProcess.Launch(before.Directory, command ?? NodeCommand);
+        (_nodes[index].Database, _nodes[index].Subscribes) = (before.Database, before.Subscribes);
         await OpenAsync(_nodes[index], before.Address, phase, after);
         return _nodes[index];
     }
@@ -164,6 +189,7 @@ internal sealed class NodeCluster : IDisposable
     {
         _nodes.ForEach(n => n.Dispose());
         Servers.ForEach(n => n.Dispose());
+        _postgres?.DisposeAsync().GetAwaiter().GetResult();
         Directory.Delete(Folder, recursive: true);
     }
 }

@@ -35,6 +35,9 @@ internal sealed class NodeProcess : IDisposable
     /// <summary>The value of the setting <c>transport</c>.</summary>
     public string Transport { get; set; } = "tcp";
 
+    /// <summary>The connection string of its PostgreSQL database, if it has one.</summary>
+    public string? Database { get; set; }
+
     /// <summary>From the launch of the process to a node that is ready.</summary>
     public double ReadySeconds { get; private set; }
 
@@ -72,6 +75,7 @@ internal sealed class NodeProcess : IDisposable
             ["topics"] = Topics,
             ["subscribes"] = Subscribes,
             ["transport"] = Transport,
+            ["database"] = Database,
         });
         Address = ready["address"]!.GetValue<string>();
         ReadySeconds = TimeProvider.System.GetElapsedTime(_launched).TotalSeconds;

@@ -19,6 +19,7 @@ internal sealed record ComparedSystem(
     public const string Verb = "client";
 
     private const string SingleSubscriberGossip = "gossip-peer-single";
+    private const string GossipInSeats = "gossip-seats";
 
     /// <summary>Ours is the first.</summary>
     public static IReadOnlyList<ComparedSystem> All { get; } =
@@ -51,6 +52,22 @@ internal sealed record ComparedSystem(
             RabbitServers.StartAsync)
         {
             HasOneSubscriber = true,
+        },
+        new(GossipInSeats, "Gossip: a shared database", () => new ServiceWorker(hasSeat: true))
+        {
+            HasOneSubscriber = true,
+            Postgres = PostgresUse.Shared,
+        },
+        new("gossip-postgres", "Gossip: a database for each node",
+            () => new ServiceWorker(hasSeat: false))
+        {
+            HasOneSubscriber = true,
+            Postgres = PostgresUse.PerNode,
+        },
+        new("wolverine", "Wolverine: a queue in PostgreSQL", () => new WolverineWorker())
+        {
+            HasOneSubscriber = true,
+            Postgres = PostgresUse.Shared,
         },
         new("gossip-app", "Gossip: IGossipPublisher, .NET's defaults",
             () => new NodeWorker { Options = new() }),
@@ -94,8 +111,12 @@ internal sealed record ComparedSystem(
     /// </summary>
     public bool HasOneSubscriber { get; init; }
 
-    /// <summary>The variant of Gossip with the same subscribers, to which ratios refer.</summary>
-    public ComparedSystem Reference => HasOneSubscriber ? Named(SingleSubscriberGossip) : All[0];
+    public PostgresUse Postgres { get; init; }
+
+    /// <summary>The variant of Gossip that does the same work, to which ratios refer.</summary>
+    public ComparedSystem Reference => Postgres != PostgresUse.None ? Named(GossipInSeats)
+        : HasOneSubscriber ? Named(SingleSubscriberGossip)
+        : All[0];
 
     public bool IsGossip => Name.StartsWith("gossip", StringComparison.Ordinal);
 
@@ -118,6 +139,11 @@ internal sealed record ComparedSystem(
     {
         var program = HasNodeRuntime ? Self.Command : Self.WithDefaultRuntime(cluster.Folder);
         string[] command = [.. program, Verb, Name];
+        if (Postgres != PostgresUse.None)
+        {
+            await cluster.StartPostgresAsync(isShared: Postgres == PostgresUse.Shared);
+        }
+
         if (Servers is null)
         {
             await cluster.AddAsync(nodes, command, Subscribes);
@@ -137,4 +163,12 @@ internal sealed record ComparedSystem(
     }
 
     private bool Subscribes(int node) => !HasOneSubscriber || node == 1;
+}
+
+/// <summary>Which databases the nodes of a compared system have on one server.</summary>
+internal enum PostgresUse
+{
+    None,
+    Shared,
+    PerNode,
 }

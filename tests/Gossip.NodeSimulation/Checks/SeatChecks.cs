@@ -1,3 +1,4 @@
+using Gossip.Actors.Protocol;
 using Gossip.Actors.Storage;
 
 namespace Gossip.NodeSimulation;
@@ -15,12 +16,21 @@ internal sealed class SeatChecks(World world)
 
     private readonly Dictionary<Machine, SimulatedSeat> _lastSeats = [];
     private readonly Dictionary<Disk, Instance> _occupants = [];
-    private readonly HashSet<Instance> _evicted = [];
     private int _machinesMax;
 
     /// <summary>Whether no instance has run in a seat for some time.</summary>
     public bool IsVacant(Disk disk, TimeSpan time) => _occupants.TryGetValue(disk, out var last)
         && last.ExitedAt < world.Now - time;
+
+    /// <summary>The seat of a machine without power looks held until its lease ends.</summary>
+    public bool LooksVacant(Disk disk, TimeSpan time) =>
+        IsVacant(disk, time + (_occupants[disk].HasLostPower ? SeatList.Lease : TimeSpan.Zero));
+
+    /// <summary>Whether another instance has been holding a seat, so that waiting makes sense.
+    /// </summary>
+    public bool HasOtherOccupant(Instance instance, TimeSpan since) => _occupants.Values.Any(
+        other => other != instance && other.CreatedAt < since && other.IsServing
+            && !other.HasLostSeat);
 
     public void RecordTaking(Instance instance, SimulatedSeat seat, SeatUse use)
     {
@@ -48,11 +58,12 @@ internal sealed class SeatChecks(World world)
     /// </summary>
     public void CheckEviction(Instance instance)
     {
-        if (instance.Process.HasExited || !_evicted.Add(instance))
+        if (instance.Process.HasExited || instance.HasLostSeat)
         {
             return;
         }
 
+        instance.HasLostSeat = true;
         world.Ledger.Count(Evicted);
         if (!world.Accidents.Include(Silence, instance.Machine, instance.CreatedAt))
         {

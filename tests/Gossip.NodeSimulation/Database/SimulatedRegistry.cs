@@ -27,7 +27,7 @@ internal sealed class SimulatedRegistry : ISeatRegistry
         (_world, _database, Instance, User) = (world, database, instance, user);
         _dice = new(world.Story.Seed, $"{instance} {instance.Number} database");
         instance.Process.Exited += () => Disconnect(
-            instance.Machine.Hardware.HasPower ? TimeSpan.Zero : SimulatedDatabase.KeepAliveTime);
+            instance.HasLostPower ? SimulatedDatabase.KeepAliveTime : TimeSpan.Zero);
     }
 
     public Instance Instance { get; }

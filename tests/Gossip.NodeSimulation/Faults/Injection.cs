@@ -23,6 +23,9 @@ internal sealed class Injection
 
     public void Involve(IEnumerable<Machine> others) => _involved.AddRange(others);
 
+    /// <summary>Lets the fault concern another machine than the one that its step names.</summary>
+    public void MoveTo(Machine other) => _involved[0] = other;
+
     public void AfterDuration(Action action) => World.Loop.Schedule(Duration, action);
 
     /// <summary>Undoes and ends the fault after its duration.</summary>

@@ -98,7 +98,7 @@ internal sealed class ScaleUpFault() : SeatFault("scale-up", FaultKinds.ScaleUp,
         var world = fault.World;
         var extra = new Machine(world, $"{fault.Machine}{world.Accidents.All.Count}", fault.Machine);
         world.Machines.Add(extra);
-        fault.Involve([extra]);
+        fault.MoveTo(extra);
         extra.StartUnlessHeld();
         var ending = fault.Step.Has("power") ? Ending.PowerLoss
             : fault.Step.Has("kill") ? Ending.Kill

@@ -24,7 +24,7 @@ internal sealed class Instance
         (_world, Machine, Number, CreatedAt) = (world, machine, number, world.Now);
         Store = new(machine.Disk, machine.Disk.Generation);
         Process = world.CreateProcess(machine.Hardware, $"{machine} {number}");
-        Process.Exited += () => ExitedAt = world.Now;
+        Process.Exited += () => (ExitedAt, HasLostPower) = (world.Now, !machine.Hardware.HasPower);
         Process.Start(RunAsync);
     }
 
@@ -42,6 +42,11 @@ internal sealed class Instance
     public TimeSpan CreatedAt { get; }
 
     public TimeSpan? ExitedAt { get; private set; }
+
+    public bool HasLostPower { get; private set; }
+
+    /// <summary>Its memory is then out of date, until it notices that and stops.</summary>
+    public bool HasLostSeat { get; set; }
 
     public SimulatedProcess Process { get; }
 

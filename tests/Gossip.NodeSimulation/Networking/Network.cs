@@ -12,6 +12,9 @@ internal sealed class Network(EventLoop loop, Trace trace, long seed)
     private readonly Route _loopback = new(loop, trace, seed, "loopback");
     private int _lastPort = 10_000;
 
+    /// <summary>Only the node of a vacant seat listens there.</summary>
+    public static bool IsLoopback(string address) => address.Split(':')[0] == Loopback;
+
     /// <summary>Returns the machine's IP address, from the range for documentation.</summary>
     public string Attach(Hardware machine)
     {
@@ -47,9 +50,8 @@ internal sealed class Network(EventLoop loop, Trace trace, long seed)
     public SimulatedSocket Connect(string address)
     {
         var process = SimulatedProcess.Running!;
-        var (from, target) = (process.Hardware, address.Split(':')[0]);
-        var isLocal = target == Loopback;
-        var to = isLocal ? from : _hosts[target];
+        var (from, isLocal) = (process.Hardware, IsLoopback(address));
+        var to = isLocal ? from : _hosts[address.Split(':')[0]];
         var host = isLocal ? Loopback : _hosts.First(pair => pair.Value == from).Key;
         var there = isLocal ? _loopback : GetRoute(from, to);
         var back = isLocal ? _loopback : GetRoute(to, from);

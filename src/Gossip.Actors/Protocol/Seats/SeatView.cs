@@ -7,7 +7,7 @@ namespace Gossip.Actors.Protocol;
 /// instance dials, reads and deletes, which topics it joins, and what they may hide from it.
 /// </summary>
 /// <param name="List">The seats.</param>
-/// <param name="Own">The seat of this instance.</param>
+/// <param name="Own">The seat of this instance, with the time for which it had been unused.</param>
 /// <param name="AsOf">When the instance asked for the list, by its monotonic clock.</param>
 internal sealed record SeatView(SeatList List, Seat Own, TimeSpan AsOf)
 {
@@ -69,6 +69,12 @@ internal sealed record SeatView(SeatList List, Seat Own, TimeSpan AsOf)
 
     /// <summary>Whether a vacant seat can have the only copy of something in a topic.</summary>
     public bool HasUnread(TopicName topic) => Vacant.Any(seat => IsUnread(seat, topic));
+
+    /// <summary>
+    /// Whether a starting instance must catch up on a topic as a new node does, although its seat
+    /// has it. The spare seat of a rolling deployment lacks everything since the previous one.
+    /// </summary>
+    public bool MustCatchUp(TopicName topic) => Own.SinceUse > SeatList.Lease || HasUnread(topic);
 
     /// <summary>
     /// Whether a seat can have a write that this node will soon learn of, by reading the seat or

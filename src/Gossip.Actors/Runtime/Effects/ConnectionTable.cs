@@ -97,6 +97,8 @@ internal sealed class ConnectionTable(NodeContext node, NodeFacts facts)
         var link = _links[id] = new(id, peer, remoteAddress, recipient, node.Options.Sizes)
         {
             HasListedMembers = connection is { IsMember: true, KnownMembers: not null },
+            IsVacantSeat = connection.Seat?.Instance is { } holder
+                && holder == facts.Seats?.Own.Claim.Instance,
             ListenAddress = RemoteAddress.ListenAddressOf(connection.RemoteAddress),
         };
         if (facts.Restrictions?.Barred.GetValueOrDefault(peer) is { } reason)

@@ -109,8 +109,10 @@ internal sealed class EffectRunner
         {
             _facts.Restrictions = restrictions;
         }
-        else if (signal is Signal.PeerUp or Signal.PeerDown)
+        else if (signal is Signal.PeerDown
+            || (signal is Signal.PeerUp up && _connections.Find(up.Link)?.IsVacantSeat != true))
         {
+            // The goodbye of a vacant seat's node would end the wait for unreachable members.
             _facts.Contact.Note(signal, _node.Now.Elapsed, _node.Clock.Pauses);
         }
     }

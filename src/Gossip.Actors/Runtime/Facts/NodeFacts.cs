@@ -81,7 +81,6 @@ internal sealed class NodeFacts
         set => _restrictions = value;
     }
 
-    /// <summary>How far a topic has delivered each log.</summary>
     /// <summary>Whether a key is that of a vacant seat, for which nobody waits.</summary>
     public bool IsVacant(Did peer) => Seats?.IsVacant(peer) == true;
 
@@ -93,6 +92,7 @@ internal sealed class NodeFacts
         where Seats?.List.Find(key) is null ? node.Options.HasSeatlessMembers : !IsVacant(key)
         select key;
 
+    /// <summary>How far a topic has delivered each log.</summary>
     public StatusView.Delivery? DeliveryOf(TopicId topic) => _deliveries.GetValueOrDefault(topic);
 
     /// <inheritdoc cref="TopicLogs"/>

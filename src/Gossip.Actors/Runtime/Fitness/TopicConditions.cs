@@ -303,8 +303,10 @@ internal sealed class TopicConditions(
     {
         var isEmptied = _emptiedAt.ContainsKey(topic.Id);
         var hasCaughtUp = origin == TopicOrigin.Stored && mark == CatchUpMark.None && !isEmptied;
+        var repeatsCatchUp = hasCaughtUp && facts.Seats?.MustCatchUp(topic.Name) == true;
         var fitness = new TopicFitness(
-            hasCaughtUp, node.Options.Times.CatchUpTimeout, quietSince: _memberSeenAt)
+            hasCaughtUp && !repeatsCatchUp, node.Options.Times.CatchUpTimeout,
+            quietSince: _memberSeenAt)
         {
             IsInMemory = topic.Name.IsInMemory,
         };
@@ -317,6 +319,7 @@ internal sealed class TopicConditions(
         {
             Since = node.Now.Elapsed,
             StoredMark = mark,
+            RepeatsCatchUp = repeatsCatchUp,
             Role = topic.Name.IsSignaling ? ReadinessRole.None
                 : isEmptied ? ReadinessRole.HoldsIfReceiving
                 : ChooseRole(mark, around),

@@ -46,7 +46,7 @@ internal sealed class SeatLease : ISeatAdmission, IAsyncDisposable
 
     public ISeatRegistry Registry { get; }
 
-    /// <summary>The seat as it was taken.</summary>
+    /// <summary>The seat as it was taken, with the time for which it had been unused.</summary>
     public Seat Own { get; }
 
     /// <summary>The member secret of the network.</summary>
@@ -76,7 +76,7 @@ internal sealed class SeatLease : ISeatAdmission, IAsyncDisposable
                 var list = await registry.ListAsync(stop).ConfigureAwait(false);
                 var choice = list.Choose(application, time.GetElapsedTime(began));
                 if (await TryFollowAsync(registry, choice, passphrase, stop).ConfigureAwait(false)
-                    is ({ } own, var signer))
+                    is var (own, signer))
                 {
                     return new(registry, own, secret, passphrase, time) { Signer = signer };
                 }
@@ -157,7 +157,7 @@ internal sealed class SeatLease : ISeatAdmission, IAsyncDisposable
     }
 
     /// <summary>The key is read first, so that a wrong passphrase disturbs no seat.</summary>
-    private static async Task<(Seat? Taken, P256Signer Signer)?> TryFollowAsync(
+    private static async Task<(Seat Taken, P256Signer Signer)?> TryFollowAsync(
         ISeatRegistry registry, SeatChoice choice, Passphrase? passphrase, CancellationToken stop)
     {
         switch (choice)
@@ -165,9 +165,9 @@ internal sealed class SeatLease : ISeatAdmission, IAsyncDisposable
             case SeatChoice.Take(var seat):
                 var key =
                     await ReadKeyAsync(registry, seat, passphrase, stop).ConfigureAwait(false);
-                return key is null ? null
-                    : (await registry.TryTakeAsync(seat, SeatUse.Run, stop).ConfigureAwait(false),
-                        key);
+                var taken = key is null ? null
+                    : await registry.TryTakeAsync(seat, SeatUse.Run, stop).ConfigureAwait(false);
+                return taken is null ? null : (taken with { SinceUse = seat.SinceUse }, key!);
             case SeatChoice.Create:
                 var signer = P256Signer.Generate();
                 var created = await registry

@@ -137,6 +137,7 @@ internal sealed class SeatWatch(
             return;
         }
 
+        RememberMembers(list);
         _readings ??= await lease.Registry.ReadReadingsAsync(lease.Own, stop).ConfigureAwait(false);
         await ReadTopicsAsync(list, stop).ConfigureAwait(false);
         var view = new SeatView(list, lease.Own, asOf)
@@ -147,6 +148,18 @@ internal sealed class SeatWatch(
         };
         facts.Seats = view.After(facts.Seats);
         _changes.Beat();
+    }
+
+    /// <summary>
+    /// The message ids of a seat must count even if this node never connects to it, as with a
+    /// short job or a partition.
+    /// </summary>
+    private void RememberMembers(SeatList list)
+    {
+        foreach (var seat in list.Seats.Where(seat => seat.Id != lease.Own.Id))
+        {
+            facts.Members.Note(seat.Did, isMember: true, node.Now.UnixMilliseconds);
+        }
     }
 
     /// <summary>

@@ -82,9 +82,14 @@ internal sealed class VacantSeats(
             await lease.RefreshAsync(stop).ConfigureAwait(false);
             await ReadTakenAsync(seat, key, stop).ConfigureAwait(false);
         }
-        catch (Exception) when (!stop.IsCancellationRequested && IsTakenOver(seat))
+        catch (Exception) when (!stop.IsCancellationRequested)
         {
-            // A starting instance has taken the seat, and replicates it as a peer.
+            // A starting instance that has taken the seat replicates it as a peer.
+            await lease.RefreshAsync(stop).ConfigureAwait(false);
+            if (!IsTakenOver(seat))
+            {
+                throw;
+            }
         }
         finally
         {

@@ -51,8 +51,10 @@ internal sealed class DelayReader(DelaysFeature delays)
         message.ReadAt ??= World.Now;
 
         // A node hides a second copy only if it knows both authors as members, which it can forget.
-        if (!received.TryAdd(message, delivery.Time)
-            && !World.Accidents.Include(FaultKinds.DiskLoss)
+        var mayLackAuthor = World.Accidents.Include(FaultKinds.DiskLoss)
+            || (World.Accidents.Include(FaultKinds.DatabaseClock)
+                && World.Accidents.Include(FaultKinds.Clock));
+        if (!received.TryAdd(message, delivery.Time) && !mayLackAuthor
             && !World.Clocks.CanSeparate(received[message], delivery.Time))
         {
             delays.Fail("duplicate", $"A reader at {instance} got {message} twice.");

@@ -23,7 +23,7 @@ internal sealed class NodeHistory(World world, Instance instance)
     {
         var members =
             from peer in instance.Node.Peers()
-            where peer.State == "connected"
+            where peer.State == "connected" && !Network.IsLoopback(peer.Address)
                 && !world.Machines.Exists(machine => machine.IsSite && machine.Name == peer.Name)
             select peer.Did;
         Samples.Add(new(world.Now, ClockBelief.Read(instance), [.. members]));

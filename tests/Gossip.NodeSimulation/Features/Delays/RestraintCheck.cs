@@ -28,7 +28,8 @@ internal sealed class RestraintCheck(DelaysFeature delays)
             delays.Fail("taken-over-in-doubt", $"{publication}, while it doubted its clock.");
         }
 
-        if (publication.States.All(state => state.IsAlone) && KnowsMembers(publication.By))
+        if (publication.States.All(state => state.IsAlone) && KnowsMembers(publication.By)
+            && !AreOtherSeatsVacant(publication))
         {
             CheckWait(publication);
         }
@@ -37,6 +38,10 @@ internal sealed class RestraintCheck(DelaysFeature delays)
     private bool KnowsMembers(ScheduleHolder node) => delays.Holders
         .Where(node.SharesDiskWith)
         .Any(holder => holder.History.Samples.Exists(sample => !sample.IsAlone));
+
+    /// <summary>Nobody waits for a vacant seat once it is read.</summary>
+    private bool AreOtherSeatsVacant(DelayedPublication publication) => World.Database is not null
+        && !World.Seats.HasOtherOccupant(publication.By.Instance, publication.At - OwnWait);
 
     private void CheckWait(DelayedPublication publication)
     {

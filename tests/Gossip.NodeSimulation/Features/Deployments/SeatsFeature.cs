@@ -10,7 +10,7 @@ internal sealed class SeatsFeature : DeploymentFeature
 {
     public const string FeatureName = "seats";
 
-    private readonly Dictionary<Machine, int> _peers = [];
+    private readonly Dictionary<Machine, string[]> _peers = [];
 
     public override string Name => FeatureName;
 
@@ -27,7 +27,8 @@ internal sealed class SeatsFeature : DeploymentFeature
 
     public override Task AuditAsync(Instance instance)
     {
-        _peers[instance.Machine] = instance.Node.Peers().Length;
+        _peers[instance.Machine] =
+            [.. instance.Node.Peers().Select(peer => $"{peer.Address} ({peer.State})")];
         return Task.CompletedTask;
     }
 
@@ -35,8 +36,8 @@ internal sealed class SeatsFeature : DeploymentFeature
     {
         var peers =
             from node in _peers
-            where node.Value != World.Machines.Count - 1
-            select Describe("wrong-peers", $"{node.Key} lists {node.Value} peers.");
+            where node.Value.Length != World.Machines.Count - 1
+            select Describe("wrong-peers", $"{node.Key} lists {string.Join(", ", node.Value)}.");
         var old =
             from seat in World.Database!.List().Seats
             where seat.SinceUse > TimeSpan.FromDays(1)

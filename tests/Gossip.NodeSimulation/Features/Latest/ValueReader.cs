@@ -21,6 +21,11 @@ internal sealed class ValueReader(LatestFeature latest)
         var place = (instance.Store, key);
         var earlier = _shown.GetValueOrDefault(place);
         var state = await ReadConsistentlyAsync(instance, key);
+        if (instance.HasLostSeat)
+        {
+            return state;
+        }
+
         _shown[place] = state.Winner;
         if (earlier is not null && Contradicts(state, earlier))
         {

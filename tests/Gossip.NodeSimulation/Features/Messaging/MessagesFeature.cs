@@ -5,6 +5,9 @@ namespace Gossip.NodeSimulation;
 /// <summary>A topic that keeps all messages, with a consumer group.</summary>
 internal sealed class MessagesFeature : TopicFeature
 {
+    /// <summary>The faults that start a node which has not run on that machine before.</summary>
+    private const FaultKinds Arrival = FaultKinds.Replacement | FaultKinds.ScaleUp;
+
     private static readonly Situation VacantSeatChecked =
         new("seats: an instance had the messages of a vacant seat");
 
@@ -31,7 +34,7 @@ internal sealed class MessagesFeature : TopicFeature
     {
         base.OnStarted(instance);
         _group.Start(instance);
-        if (World.Accidents.Include(FaultKinds.Replacement, instance.Machine, instance.CreatedAt))
+        if (World.Accidents.Include(Arrival, instance.Machine, instance.CreatedAt))
         {
             instance.Start(() => Calls.TryAsync(() => CheckReadinessAsync(instance)));
         }
@@ -81,7 +84,7 @@ internal sealed class MessagesFeature : TopicFeature
         for (var time = World.Now - instance.CreatedAt; ; time = Accidents.Aftermath)
         {
             var owed = base.Owed.Where(message => message.Acknowledged!.Instance.Store
-                is { IsCurrent: true } store && World.Seats.IsVacant(store.Disk, time)).ToList();
+                is { IsCurrent: true } store && World.Seats.LooksVacant(store.Disk, time)).ToList();
             var since = World.Now - time - SeatList.Lease;
             Inbox? stored = null;
             if (owed.Count > 0 && !World.Accidents.Include(FaultKinds.Hindrance, since: since))
@@ -103,7 +106,9 @@ internal sealed class MessagesFeature : TopicFeature
     /// </summary>
     private async Task CheckReadinessAsync(Instance instance)
     {
-        var earlier = base.Owed.Where(m => m.Attempts[^1].At < World.Now - 1.Seconds()).ToList();
+        // A seat that was used within a lease counts as a node that has been restarted.
+        var age = World.Database is null ? 1.Seconds() : SeatList.Lease + 1.Seconds();
+        var earlier = base.Owed.Where(m => m.Attempts[^1].At < World.Now - age).ToList();
         while (!(await instance.Node.CheckAsync(instance.Stopping)).IsEmpty)
         {
             await instance.DelayAsync(0.1.Seconds());
@@ -113,7 +118,7 @@ internal sealed class MessagesFeature : TopicFeature
         var stored = await ReadAllAsync(instance);
         if (isHealthy && instance.IsServing && !World.Accidents.Include(FaultKinds.Fork)
             && World.Accidents.AreOnly(
-                FaultKinds.Replacement, instance.Machine, instance.CreatedAt - 15.Seconds())
+                Arrival, instance.Machine, instance.CreatedAt - age - 14.Seconds())
             && earlier.Find(message => !stored.Contains(message)) is { } lacking)
         {
             Fail("ready-too-early", $"The new {instance} is healthy without {lacking}.");

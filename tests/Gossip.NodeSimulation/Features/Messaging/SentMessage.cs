@@ -29,6 +29,11 @@ internal sealed class SentMessage(string marker, Command step, IReadOnlyList<Sen
 
     public bool WasRetried => Attempts.Count > 1;
 
+    /// <summary>A publish key counts only on one node, and an instance can change its seat.
+    /// </summary>
+    public bool WasRetriedByKeyElsewhere =>
+        step.Has("key") && Attempts.DistinctBy(call => call.Instance.Store.Disk).Count() > 1;
+
     /// <summary>
     /// Whether a node believed a time that was a whole window of message ids ahead of that of an
     /// earlier attempt, which another process had made. It cannot tell that from a later reuse.

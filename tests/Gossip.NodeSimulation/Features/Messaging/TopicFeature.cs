@@ -74,6 +74,7 @@ internal abstract class TopicFeature : Feature
     /// <summary>A new message shows that a node works, and tells readers of earlier gaps.</summary>
     public override async Task AuditAsync(Instance instance)
     {
+        _cursor.MoveHereIfStopped(instance);
         if (!World.Health.FindUnmet().Any() && !HasProbe(instance.Machine))
         {
             var step = Command.Parse($"publish n={++_lastProbe}");
@@ -130,7 +131,7 @@ internal abstract class TopicFeature : Feature
     {
         var hasLostFirstCopy = message.WasRetried
             && (!KeepsAll || World.Accidents.Include(FaultKinds.DiskLoss));
-        if (!hasLostFirstCopy && !message.HasDistantTimes
+        if (!hasLostFirstCopy && !message.HasDistantTimes && !message.WasRetriedByKeyElsewhere
             && !World.Accidents.Include(FaultKinds.Fork))
         {
             Fail(
@@ -170,7 +171,8 @@ internal abstract class TopicFeature : Feature
         _probes.GetValueOrDefault(machine)?.Acknowledged is not null;
 
     private bool IsKeyForgettable(SentMessage message) => message.WasRetried
-        && message.Step.Has("key") && (!IsDurable || World.Accidents.Include(FaultKinds.DiskLoss));
+        && message.Step.Has("key") && (!IsDurable || message.WasRetriedByKeyElsewhere
+            || World.Accidents.Include(FaultKinds.DiskLoss));
 
     private void PlanPublish(Planner plan, double at)
     {
@@ -195,7 +197,8 @@ internal abstract class TopicFeature : Feature
                 && (IsDurable || call.Instance == instance))
             .ToList();
         var inbox = await ReadAllAsync(instance);
-        if (!instance.IsServing || World.Accidents.Include(FaultKinds.DiskLoss))
+        if (!instance.IsServing || instance.HasLostSeat
+            || World.Accidents.Include(FaultKinds.DiskLoss))
         {
             return;
         }
