@@ -188,5 +188,25 @@ public sealed class VacantSeatTests(PostgresServer server) : IClassFixture<Postg
             async () => await shop.CountSeatsAsync() == 2, () => "the seat remains");
     }
 
+    [StoreFact]
+    public async Task A_start_fails_while_a_vacant_seat_cannot_be_read_and_names_that_seat()
+    {
+        await using var shop = await CreateAsync(server);
+        var job = await shop.StartAsync(
+            options => options with { ApplicationName = "job" },
+            new() { KeyPassphrase = new("known only to the job") });
+        await job.PublishAsync(Topic, new Order(1));
+        await job.DisposeAsync();
+
+        var error = await Assert.ThrowsAsync<GossipException>(StartServiceAsync);
+
+        Assert.StartsWith($"The vacant seat {SeatOf(job)} of 'job' cannot be read", error.Message);
+        await shop.QueryAsync($"DELETE FROM gossip_seats.seats WHERE id = {SeatOf(job)}");
+        Assert.Equal(0, await CountAsync(await StartServiceAsync()));
+
+        Task<GossipNode> StartServiceAsync() =>
+            shop.StartAsync(options => options with { Topics = [new(Topic)] });
+    }
+
     private static Task Done => Task.CompletedTask;
 }

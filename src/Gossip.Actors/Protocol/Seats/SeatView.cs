@@ -40,6 +40,12 @@ internal sealed record SeatView(SeatList List, Seat Own, TimeSpan AsOf)
     public bool HasSilentSeat =>
         Occupied.Any(seat => !IsConnected(seat) && List.StateOf(seat) == SeatState.Silent);
 
+    /// <summary>
+    /// Whether the instance must catch up as a new node does. The spare seat of a rolling
+    /// deployment lacks everything since the previous deployment.
+    /// </summary>
+    public bool IsOutdated => Own.SinceUse > SeatList.Lease;
+
     private IEnumerable<Seat> Others => List.Seats.Where(seat => seat.Id != Own.Id);
 
     /// <summary>Returns this view with what the previous one knew about absent occupants.</summary>
@@ -69,12 +75,6 @@ internal sealed record SeatView(SeatList List, Seat Own, TimeSpan AsOf)
 
     /// <summary>Whether a vacant seat can have the only copy of something in a topic.</summary>
     public bool HasUnread(TopicName topic) => Vacant.Any(seat => IsUnread(seat, topic));
-
-    /// <summary>
-    /// Whether a starting instance must catch up on a topic as a new node does, although its seat
-    /// has it. The spare seat of a rolling deployment lacks everything since the previous one.
-    /// </summary>
-    public bool MustCatchUp(TopicName topic) => Own.SinceUse > SeatList.Lease || HasUnread(topic);
 
     /// <summary>
     /// Whether a seat can have a write that this node will soon learn of, by reading the seat or

@@ -63,6 +63,7 @@ internal sealed class TopicReplicaActor(
             record = EarlyPushMark.WithoutOpenLogs(record);
         }
 
+        var running = facts.Members.Remembered.Where(member => !facts.IsVacant(member));
         return new TopicReplica(record, Node.Self, signer, Node.Options, RandomSource.NextNumber)
         {
             IsNew = () => facts.FirstCopies.ContainsKey(topic.Id),
@@ -71,8 +72,7 @@ internal sealed class TopicReplicaActor(
             // A replay would take empty positions for entries that this node has deleted.
             ReportsMissed = () => !NeedsHistory(),
             WasJoinedEarlier = !rollbacks.IsJoinedInThisRun(topic.Id),
-            AwaitedMembers =
-                topic.Name.IsInMemory ? new([.. facts.Members.Remembered], FindFirstContact) : null,
+            AwaitedMembers = topic.Name.IsInMemory ? new([.. running], FindFirstContact) : null,
             DeclaredLimits = facts.DeclaredLimits.GetValueOrDefault(topic.Name),
             RollbackRisk = rollbacks.RiskOf(record),
         };

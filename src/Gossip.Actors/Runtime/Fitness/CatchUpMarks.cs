@@ -21,6 +21,7 @@ internal sealed class CatchUpMarks(IEntryStore store)
         {
             null => CatchUpMark.None,
             { Position: 0 } => CatchUpMark.Unfinished,
+            { Position: 2 } => CatchUpMark.Repeated,
             _ => CatchUpMark.TimedOut,
         };
 
@@ -51,7 +52,12 @@ internal sealed class CatchUpMarks(IEntryStore store)
     {
         try
         {
-            var position = mark == CatchUpMark.TimedOut ? 1 : 0;
+            var position = mark switch
+            {
+                CatchUpMark.Repeated => 2,
+                CatchUpMark.TimedOut => 1,
+                _ => 0,
+            };
             var write = mark == CatchUpMark.None
                 ? store.RemoveReaderAsync(topic, Name, CancellationToken.None)
                 : store.WriteReaderAsync(topic, new(Name, position), CancellationToken.None);
@@ -71,4 +77,10 @@ internal enum CatchUpMark
 
     /// <summary>No member answered, and the node went on without one.</summary>
     TimedOut,
+
+    /// <summary>
+    /// The topic had caught up, and its seat was then unused for long. Unlike those of a new topic,
+    /// its readers are told what retention has deleted meanwhile.
+    /// </summary>
+    Repeated,
 }

@@ -303,7 +303,8 @@ internal sealed class TopicConditions(
     {
         var isEmptied = _emptiedAt.ContainsKey(topic.Id);
         var hasCaughtUp = origin == TopicOrigin.Stored && mark == CatchUpMark.None && !isEmptied;
-        var repeatsCatchUp = hasCaughtUp && facts.Seats?.MustCatchUp(topic.Name) == true;
+        var repeatsCatchUp =
+            mark == CatchUpMark.Repeated || (hasCaughtUp && facts.Seats?.IsOutdated == true);
         var fitness = new TopicFitness(
             hasCaughtUp && !repeatsCatchUp, node.Options.Times.CatchUpTimeout,
             quietSince: _memberSeenAt)

@@ -20,10 +20,7 @@ internal sealed class TrackedTopic(TopicRef topic, TopicFitness fitness)
     /// <summary>The mark that the store has.</summary>
     public CatchUpMark StoredMark { get; set; }
 
-    /// <summary>
-    /// Whether only this run treats the topic as new. A mark would keep the next run from telling
-    /// its readers about messages that retention has deleted meanwhile.
-    /// </summary>
+    /// <inheritdoc cref="CatchUpMark.Repeated"/>
     public bool RepeatsCatchUp { get; init; }
 
     /// <summary>The cause that was logged last, so that each is logged once.</summary>
@@ -52,7 +49,8 @@ internal sealed class TrackedTopic(TopicRef topic, TopicFitness fitness)
             ? Report.Stage
             : CatchUpStage.Established;
 
-    public CatchUpMark Mark => fitness.HasCaughtUp || RepeatsCatchUp ? CatchUpMark.None
+    public CatchUpMark Mark => fitness.HasCaughtUp ? CatchUpMark.None
+        : RepeatsCatchUp ? CatchUpMark.Repeated
         : Report.Cause is FitnessCause.NoAnswer or FitnessCause.NotInvited
             || Report is { Cause: FitnessCause.NoPolicy, IsProblem: true } ? CatchUpMark.TimedOut
         : Report.Cause == FitnessCause.Receiving || StoredMark == CatchUpMark.None

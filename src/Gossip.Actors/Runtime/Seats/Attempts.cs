@@ -20,6 +20,22 @@ internal static class Attempts
         }
     }
 
+    /// <summary>Repeats work that has failed, and throws the failure of the last attempt.</summary>
+    public static async Task RepeatAsync(Func<Task> work, int attempts, Func<Task> pause)
+    {
+        for (var attempt = 1; attempt < attempts; attempt++)
+        {
+            if (await CatchAsync(work()).ConfigureAwait(false) is null)
+            {
+                return;
+            }
+
+            await pause().ConfigureAwait(false);
+        }
+
+        await work().ConfigureAwait(false);
+    }
+
     /// <summary>Works on every item in turn, and then throws the first failure.</summary>
     public static async Task RunEachAsync<T>(IEnumerable<T> items, Func<T, Task> work)
     {

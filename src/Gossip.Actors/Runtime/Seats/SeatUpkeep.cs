@@ -9,6 +9,9 @@ internal sealed class SeatUpkeep(
     NodeContext node, NodeProblems problems, SeatWatch watch, SeatPeers peers, SeatTopics topics,
     VacantSeats vacant)
 {
+    /// <summary>Enough for a connection that has broken. After that, the start fails.</summary>
+    private const int StartAttempts = 3;
+
     /// <summary>How often a starting instance looks at a seat for which it waits.</summary>
     private static readonly TimeSpan StartInterval = TimeSpan.FromMilliseconds(100);
 
@@ -54,8 +57,10 @@ internal sealed class SeatUpkeep(
 
     /// <summary>
     /// Connects to the other instances, and returns when the vacant seats are read, so that no
-    /// handler runs before. After a failure the node starts, and its job reports and retries.
+    /// handler runs before.
     /// </summary>
+    /// <exception cref="GossipException">store-…, key-…: a vacant seat cannot be read.</exception>
+    /// <exception cref="StoreException">The database cannot be used.</exception>
     public async Task ConnectAsync(NodeJobs jobs, CancellationToken stop)
     {
         watch.IsAccepting = true;
@@ -65,14 +70,16 @@ internal sealed class SeatUpkeep(
         {
             NextChange = () => watch.NextView,
         });
-        var failure = await Attempts.CatchAsync(SettleAsync(stop)).ConfigureAwait(false);
+        await Attempts.RepeatAsync(() => SettleAsync(stop), StartAttempts, PauseAsync)
+            .ConfigureAwait(false);
         ReadingEnded = jobs.Start(new(
             "vacant-seats", "The node cannot read or delete a vacant seat", ReadAndDeleteAsync)
         {
             NextChange = () => watch.NextView,
-            FirstFailure = failure,
             RetryDelay = ReadRetryDelay,
         }).Ended;
+
+        Task PauseAsync() => Task.Delay(SeatLease.RenewalInterval, node.Time, stop);
     }
 
     public IEnumerable<NodeProblem> FindProblems() => watch.Lost.IsCompleted

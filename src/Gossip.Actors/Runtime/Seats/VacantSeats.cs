@@ -38,7 +38,7 @@ internal sealed class VacantSeats(
         var view = watch.View;
         var free = view.FindUnread(IsJoined)
             .Where(seat => view.List.StateOf(seat) == SeatState.Vacant);
-        return Attempts.RunEachAsync(free, seat => TryReadAsync(seat, stop));
+        return Attempts.RunEachAsync(free, seat => ReadOrExplainAsync(seat, stop));
     }
 
     public async Task DeleteAsync(CancellationToken stop)
@@ -65,6 +65,19 @@ internal sealed class VacantSeats(
         };
 
     private bool IsJoined(TopicName topic) => topics.IsReady(topic);
+
+    private async Task ReadOrExplainAsync(Seat seat, CancellationToken stop)
+    {
+        if (await Attempts.CatchAsync(TryReadAsync(seat, stop)).ConfigureAwait(false) is { } failure)
+        {
+            var error = failure as GossipException ?? CallErrors.Of(failure);
+            throw new GossipException(
+                error.Code,
+                $"The vacant seat {seat.Id} of '{seat.Application}' cannot be read, and can have "
+                + $"the only copy of a message. {error.Message}",
+                failure);
+        }
+    }
 
     private async Task TryReadAsync(Seat seen, CancellationToken stop)
     {
@@ -187,7 +200,7 @@ internal sealed class VacantSeats(
         {
             if (IsTakenOver(seat) || node.Now.Elapsed > deadline)
             {
-                throw new TimeoutException($"Seat {seat.Id} was not read within {timeout}.");
+                throw new StoreException(StoreFault.Io, $"Its node was not done within {timeout}.");
             }
 
             await Task.Delay(CheckInterval, node.Time, stop).ConfigureAwait(false);

@@ -103,10 +103,8 @@ internal sealed class PostgresSeatRegistry(
                 return false;
             }
 
-            // A backup can lock the tables for hours, and no renewal runs during this wait.
-            _session.Run("SET LOCAL lock_timeout = '1s'");
             SeatSchema.DropTables(_session, SeatSchema.PrefixOf(seen));
-            SeatCopy.Drop(_session, seen);
+            SeatSchema.DropTables(_session, SeatCopy.CommonPrefixOf(seen));
             return _session.Change($"DELETE FROM {Seats} WHERE id = ?1", seen.Id) == 1;
         },
         stop);

@@ -133,7 +133,8 @@ internal static class SeatSchema
             Name, prefix);
         if (tables is not null)
         {
-            session.Execute($"DROP TABLE {tables}");
+            // A backup can lock the tables for hours, and the session has other work.
+            session.Execute($"DO $$ BEGIN SET LOCAL lock_timeout = '1s'; DROP TABLE {tables}; END $$");
         }
     }
 

@@ -61,14 +61,14 @@ internal sealed class SeatStore : SqlStore
     /// <summary>A writer that has reconnected has found its last commit, so nothing was lost.
     /// </summary>
     private protected override Task CloseAsync() => _database.IsCopy
-        ? Writer.CloseAsync(session => SeatCopy.Drop(session, _database.Seat))
+        ? Writer.CloseAsync(session => SeatCopy.TryDrop(session, _database.Seat))
         : Writer.CloseAsync(session => session.Transact(() => WriteMark(session)));
 
     /// <summary>A reader that was interrupted leaves its copy behind.</summary>
     private static SchemaUpgrade PrepareTables(
         SqlSession session, SeatDatabase database, CancellationToken stop)
     {
-        SeatCopy.Drop(session, database.Seat);
+        SeatCopy.TryDrop(session, database.Seat);
         if (!database.IsCopy)
         {
             return SeatSchema.Migrate(session, database.Seat);
