@@ -13,6 +13,7 @@ public sealed class CompareTests
     [Theory]
     [InlineData("", "gossip")]
     [InlineData("rabbitmq", "gossip-peer-single rabbitmq")]
+    [InlineData("wolverine gossip-postgres", "gossip-seats wolverine gossip-postgres")]
     [InlineData("redis gossip", "gossip redis")]
     [InlineData("nats rabbitmq", "gossip gossip-peer-single nats rabbitmq")]
     public void Each_system_runs_beside_the_variant_of_Gossip_with_the_same_subscribers(

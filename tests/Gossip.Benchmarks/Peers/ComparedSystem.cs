@@ -55,17 +55,20 @@ internal sealed record ComparedSystem(
         },
         new(GossipInSeats, "Gossip: a shared database", () => new ServiceWorker(hasSeat: true))
         {
+            HasNodeRuntime = true,
             HasOneSubscriber = true,
             Postgres = PostgresUse.Shared,
         },
         new("gossip-postgres", "Gossip: a database for each node",
             () => new ServiceWorker(hasSeat: false))
         {
+            HasNodeRuntime = true,
             HasOneSubscriber = true,
             Postgres = PostgresUse.PerNode,
         },
         new("wolverine", "Wolverine: a queue in PostgreSQL", () => new WolverineWorker())
         {
+            HasNodeRuntime = true,
             HasOneSubscriber = true,
             Postgres = PostgresUse.Shared,
         },

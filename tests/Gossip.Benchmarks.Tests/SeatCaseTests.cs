@@ -1,0 +1,24 @@
+using Gossip.Tests;
+using Gossip.Tests.Storage;
+
+namespace Gossip.Benchmarks.Tests;
+
+/// <summary>Runs the cases that need PostgreSQL, with little work.</summary>
+[Slow]
+[Row("G43")]
+public sealed class SeatCaseTests
+{
+    [PostgresTheory]
+    [InlineData("deployments --count 12 --nodes 2", "seats", 2)]
+    [InlineData("seat-start --count 10", "ratio", 2)]
+    [InlineData("compare --against wolverine --only 4 --count 20 --rate 20", "p50_ms", 2)]
+    public async Task A_case_prints_its_figures(string arguments, string field, int rows)
+    {
+        var (code, output, error) = await BenchmarkProcess.RunAsync(
+            [.. arguments.Split(' '), "--seconds", "0.3", "--warm-up", "0", "--json"]);
+
+        Assert.True(code == 0, error);
+        var values = BenchmarkProcess.Figures(output).Select(row => row.GetProperty(field));
+        Assert.Equal(rows, values.Count(value => value.GetDouble() > 0));
+    }
+}
