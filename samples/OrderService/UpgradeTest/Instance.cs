@@ -34,6 +34,9 @@ internal sealed class Instance : IDisposable
 
     public HttpClient Http { get; }
 
+    /// <summary>The connection string for the node; null if it uses its own folder.</summary>
+    public string? SharedDatabase { get; init; }
+
     public ConcurrentQueue<string> Log { get; } = [];
 
     /// <summary>Starts a process that joins the Akka cluster through the given instance.</summary>
@@ -64,6 +67,13 @@ internal sealed class Instance : IDisposable
                 ["DOTNET_gcServer"] = "0",
             },
         };
+        if (SharedDatabase is not null)
+        {
+            start.Environment["DOTNET_ENVIRONMENT"] = "SharedDatabase";
+            start.Environment["Gossip__SharedDatabase"] = SharedDatabase;
+            start.Environment["Gossip__Listen"] = "127.0.0.1:0";
+        }
+
         foreach (var (i, peer) in peers.Index())
         {
             start.Environment[$"Gossip__Bootstrap__{i}"] = $"127.0.0.1:{peer._gossipPort}";

@@ -1,8 +1,6 @@
 using System.Net;
 using System.Runtime.Versioning;
-using System.Security.Cryptography;
 using Microsoft.Data.Sqlite;
-using OrderService.Invoices;
 using OrderService.Projections;
 using Xunit.Abstractions;
 
@@ -10,21 +8,20 @@ namespace OrderService.UpgradeTest;
 
 /// <summary>Upgrades three processes from version 1 to version 2 while they take orders.</summary>
 [UnsupportedOSPlatform("windows")]
+[Collection(nameof(Shop))]
 public sealed class RollingUpgradeTests : IDisposable
 {
     private static readonly TimeSpan Outage = TimeSpan.FromMinutes(1);
 
-    private readonly DirectoryInfo _root = Directory.CreateTempSubdirectory("order-service-");
+    private readonly Shop _shop;
     private readonly ITestOutputHelper _output;
     private readonly Instance[] _all;
     private readonly string _token;
 
     public RollingUpgradeTests(ITestOutputHelper output)
     {
-        _output = output;
-        _all = [.. Enumerable.Range(1, 3).Select(n => new Instance($"shop{n}", _root.FullName))];
-        CreateSecret("member.secret");
-        _token = CreateSecret("operator.token");
+        (_output, _shop) = (output, new(output));
+        (_all, _token) = (_shop.All, _shop.OperatorToken);
     }
 
     [Fact]
@@ -76,22 +73,13 @@ public sealed class RollingUpgradeTests : IDisposable
         await outage.CloseAsync();
 
         Step("The database is back.");
-        await Wait.UntilAsync(() => AssertProjectionsAsync(customers));
+        await Wait.UntilAsync(() => Shop.AssertProjectionsAsync(customers, _all));
         await Task.WhenAll(_all.Select(instance => instance.WaitForHealthAsync("Healthy")));
         Step($"All instances report {await first.GetAsync<SalesFigures>("/sales")}.");
         await Task.WhenAll(_all.Select(instance => instance.StopAsync()));
     }
 
-    public void Dispose()
-    {
-        foreach (var instance in _all)
-        {
-            instance.Dispose();
-            _output.WriteLine($"The log of {instance.Name}:\n{string.Join('\n', instance.Log)}");
-        }
-
-        _root.Delete(recursive: true);
-    }
+    public void Dispose() => _shop.Dispose();
 
     private static async Task<OrderRow> RowAsync(Instance instance, string id) => Assert.Single(
         await instance.GetAsync<List<OrderRow>>("/orders"), row => row.OrderId == id);
@@ -109,26 +97,6 @@ public sealed class RollingUpgradeTests : IDisposable
         return connection;
     }
 
-    private async Task AssertProjectionsAsync(Customers customers)
-    {
-        var rows = await _all[0].GetAsync<List<OrderRow>>("/orders");
-        customers.AssertComplete(rows);
-        var figures = new SalesFigures(
-            Orders: rows.Count,
-            Revenue: rows.Where(row => !row.IsCancelled).Sum(row => row.Amount),
-            Cancelled: rows.Count(row => row.IsCancelled));
-        foreach (var instance in _all)
-        {
-            Assert.Equal(rows, await instance.GetAsync<List<OrderRow>>("/orders"));
-            Assert.Equal(figures, await instance.GetAsync<SalesFigures>("/sales"));
-        }
-
-        var invoices = await _all[0].GetAsync<List<Invoice>>("/invoices");
-        Assert.Equal(
-            rows.Select(row => (row.OrderId, row.Amount)),
-            invoices.Select(invoice => (invoice.OrderId, invoice.Amount)));
-    }
-
     private async Task AssertOnlyOperatorsAreAdmittedAsync(Instance instance)
     {
         foreach (var token in new[] { null, "wrong", _token })
@@ -140,15 +108,6 @@ public sealed class RollingUpgradeTests : IDisposable
                 token == _token ? HttpStatusCode.OK : HttpStatusCode.Unauthorized,
                 response.StatusCode);
         }
-    }
-
-    private string CreateSecret(string name)
-    {
-        var file = Path.Combine(_root.FullName, name);
-        var secret = RandomNumberGenerator.GetHexString(64);
-        File.WriteAllText(file, secret);
-        File.SetUnixFileMode(file, UnixFileMode.UserRead | UnixFileMode.UserWrite);
-        return secret;
     }
 
     private void Step(string text) =>
