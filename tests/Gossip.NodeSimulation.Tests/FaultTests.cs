@@ -30,6 +30,23 @@ public sealed class FaultTests(SharedWorker worker)
         Assert.DoesNotMatch(unexpected, trace);
     }
 
+    [Theory]
+    [InlineData("database-cut at=A for=4", "~: store-io", "has seat")]
+    [InlineData("database-restart at=A for=4", "B .*cannot renew", "is down")]
+    [InlineData("database-restore at=A for=5", @"destroyed: \[~messages-1~\]", "Delete")]
+    [InlineData("pause at=A for=40\n50 stop at=B for=1", "A .*seat-lost", "Delete")]
+    [InlineData("scale-up at=A kill for=1", "replicated the vacant seat 3", "Delete")]
+    [InlineData("scale-up at=A for=1\n8 next-day at=A", "Seat 3 was deleted", "seat-lost")]
+    public void A_fault_has_its_effect_on_seats(string fault, string expected, string unexpected)
+    {
+        var outcome = Run($"feature seats\n3 {fault}");
+
+        var trace = string.Join('\n', outcome.Trace);
+        Assert.Matches(expected, trace);
+        Assert.DoesNotMatch(unexpected, trace);
+        Assert.Empty(outcome.Findings);
+    }
+
     [Fact]
     public void Another_seed_gives_the_same_steps_another_trace() =>
         Assert.NotEqual(Run("seed 1").Digest, Run("seed 2").Digest);

@@ -18,6 +18,9 @@ internal sealed class SeatChecks(World world)
     private readonly Dictionary<Disk, Instance> _occupants = [];
     private int _machinesMax;
 
+    /// <summary>When the newest seat got its first instance.</summary>
+    public TimeSpan LastCreatedAt { get; private set; } = TimeSpan.MinValue;
+
     /// <summary>Whether no instance has run in a seat for some time.</summary>
     public bool IsVacant(Disk disk, TimeSpan time) => _occupants.TryGetValue(disk, out var last)
         && last.ExitedAt < world.Now - time;
@@ -42,6 +45,7 @@ internal sealed class SeatChecks(World world)
 
         world.Ledger.Count(Moved, _lastSeats.GetValueOrDefault(instance.Machine, seat) != seat);
         _lastSeats[instance.Machine] = seat;
+        LastCreatedAt = _occupants.ContainsKey(seat.Disk) ? LastCreatedAt : world.Now;
         _occupants[seat.Disk] = instance;
         _machinesMax = Math.Max(_machinesMax, world.Machines.Count);
 

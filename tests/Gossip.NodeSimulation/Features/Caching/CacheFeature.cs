@@ -81,7 +81,10 @@ internal sealed class CacheFeature : Feature
 
     public override Task AuditAsync(Instance instance) => ReadAllAsync(instance);
 
-    public override IEnumerable<Finding> FindUnmet() => _lastReads.Values.OfType<Finding>();
+    public override IEnumerable<Finding> FindUnmet() => _lastReads
+        .Where(read => Machines.Contains(read.Key.Reader))
+        .Select(read => read.Value)
+        .OfType<Finding>();
 
     private static string PlanRemoval(Planner plan, string key) => plan.Dice.Chance(0.15)
         ? $"clear {plan.Maybe(0.5, "fail-safe")}"

@@ -1,4 +1,5 @@
 using Gossip.Actors;
+using Gossip.Actors.Protocol;
 
 namespace Gossip.NodeSimulation;
 
@@ -27,8 +28,13 @@ internal sealed class SeatsFeature : DeploymentFeature
 
     public override Task AuditAsync(Instance instance)
     {
+        // A score stays in the list for a while after its node has been forgotten.
         _peers[instance.Machine] =
-            [.. instance.Node.Peers().Select(peer => $"{peer.Address} ({peer.State})")];
+        [
+            .. from peer in instance.Node.Peers()
+               where peer.Address.Length > 0 || peer.Reputation == PeerReputation.Unknown
+               select $"{peer.Address} ({peer.State})",
+        ];
         return Task.CompletedTask;
     }
 

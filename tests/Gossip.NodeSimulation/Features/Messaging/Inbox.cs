@@ -56,7 +56,8 @@ internal sealed class Inbox(TopicFeature topic, string reader)
             {
                 yield return topic.Describe(check, $"{reader} never got {message}.");
             }
-            else if (!World.Accidents.Include(FaultKinds.DiskLoss))
+            else if (!World.Accidents.Include(FaultKinds.DiskLoss)
+                && World.Seats.LastCreatedAt < message.Attempts[0].At)
             {
                 // Only a node that joins later may get no more than what is left.
                 yield return topic.Describe(

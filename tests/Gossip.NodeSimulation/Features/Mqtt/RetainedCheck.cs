@@ -36,7 +36,9 @@ internal sealed class RetainedCheck(MqttFeature mqtt)
 
     public IEnumerable<Finding> FindUnmet()
     {
-        var readings = _readings.Values.Where(reading => reading.HasSubscribed).ToList();
+        var readings = _readings.Values
+            .Where(reading => reading.HasSubscribed && mqtt.Machines.Contains(reading.Visit.Machine))
+            .ToList();
         var unread = mqtt.Machines.Except(readings.Select(reading => reading.Visit.Machine))
             .Select(machine => mqtt.Describe("unavailable", $"{machine} takes no subscriber."));
         var diverged =
