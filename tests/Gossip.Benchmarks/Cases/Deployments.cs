@@ -60,7 +60,8 @@ internal sealed class Deployments : ICase
             }
         }
 
-        var (first, all) = (Counts.HighestOf(history.Take(Baseline)), Counts.HighestOf(history));
+        var first = Counts.HighestOf([.. history.Take(Baseline)]);
+        var all = Counts.HighestOf(history);
         if (all != first)
         {
             throw new BenchmarkException($"The counts have grown from {first} to {all}.");
@@ -132,8 +133,7 @@ internal sealed class Deployments : ICase
 
     private sealed record Counts(long Seats, long Tables, int Peers)
     {
-        public static Counts HighestOf(IEnumerable<Counts> all) => all.Aggregate((one, other) => new(
-            Math.Max(one.Seats, other.Seats), Math.Max(one.Tables, other.Tables),
-            Math.Max(one.Peers, other.Peers)));
+        public static Counts HighestOf(List<Counts> all) =>
+            new(all.Max(c => c.Seats), all.Max(c => c.Tables), all.Max(c => c.Peers));
     }
 }

@@ -77,7 +77,8 @@ internal sealed class SeatStart : ICase
         }
 
         await PostgresServer.QueryAsync(
-            ageIn, "UPDATE gossip_seats.seats SET used_at = now() - interval '1h' WHERE is_released");
+            ageIn,
+            "UPDATE gossip_seats.seats SET used_at = now() - interval '1h' WHERE is_released");
         return await StartWithAllAsync(cluster, Last, await CountAsync(cluster.Nodes[0]));
     }
 

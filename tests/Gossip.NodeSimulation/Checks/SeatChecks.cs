@@ -16,6 +16,7 @@ internal sealed class SeatChecks(World world)
 
     private readonly Dictionary<Machine, SimulatedSeat> _lastSeats = [];
     private readonly Dictionary<Disk, Instance> _occupants = [];
+    private readonly List<Instance> _seated = [];
     private int _machinesMax;
 
     /// <summary>When the newest seat got its first instance.</summary>
@@ -47,11 +48,12 @@ internal sealed class SeatChecks(World world)
         _lastSeats[instance.Machine] = seat;
         LastCreatedAt = _occupants.ContainsKey(seat.Disk) ? LastCreatedAt : world.Now;
         _occupants[seat.Disk] = instance;
+        _seated.Add(instance);
         _machinesMax = Math.Max(_machinesMax, world.Machines.Count);
 
         // The seat of a machine without power looks held for a few seconds.
         var hasCause = world.Accidents.Include(Silence)
-            || world.Machines.Exists(machine => machine.Hardware.Reboots > 0);
+            || _seated.Exists(other => other.HasLostPower);
         if (world.Database!.Seats.Count > _machinesMax && !hasCause)
         {
             world.Ledger.Add(new("seats.too-many", $"{instance} has created seat {seat.Row.Id}."));

@@ -66,8 +66,11 @@ internal sealed class SimulatedRegistry : ISeatRegistry
             if (FindHeld(renewal.Own) is { } own)
             {
                 own.RenewedAt = own.UsedAt = _database.Now;
-                own.Row =
-                    own.Row with { Address = renewal.Address, TopicsVersion = renewal.TopicsVersion };
+                own.Row = own.Row with
+                {
+                    Address = renewal.Address,
+                    TopicsVersion = renewal.TopicsVersion,
+                };
             }
 
             var wasInterrupted = _renewedOn != _connections;

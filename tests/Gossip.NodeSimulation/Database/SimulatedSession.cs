@@ -9,7 +9,7 @@ namespace Gossip.NodeSimulation;
 /// payload files, and a connection that has broken is opened again.
 /// </summary>
 /// <param name="seat">The seat.</param>
-/// <param name="taken">The taking that each statement of a writer checks; null for a reader.</param>
+/// <param name="taken">What each statement of a writer checks; null for a reader.</param>
 /// <param name="throwIfUnreachable">Runs before each statement.</param>
 internal sealed class SimulatedSession(SimulatedSeat seat, Seat? taken, Action throwIfUnreachable)
     : SqlSession

@@ -27,7 +27,8 @@ internal abstract class SeatFault(string name, FaultKinds kind, int weight) : Fa
 /// </summary>
 internal sealed class DatabaseCutFault() : SeatFault("database-cut", FaultKinds.DatabaseCut, 2)
 {
-    public override string Plan(Planner plan) => $"at={plan.PickGroup()} {plan.Maybe(0.5, "reset")}";
+    public override string Plan(Planner plan) =>
+        $"at={plan.PickGroup()} {plan.Maybe(0.5, "reset")}";
 
     protected override void Begin(Injection fault, SimulatedDatabase database)
     {
@@ -96,7 +97,8 @@ internal sealed class ScaleUpFault() : SeatFault("scale-up", FaultKinds.ScaleUp,
     protected override void Begin(Injection fault, SimulatedDatabase database)
     {
         var world = fault.World;
-        var extra = new Machine(world, $"{fault.Machine}{world.Accidents.All.Count}", fault.Machine);
+        var name = $"{fault.Machine}{world.Accidents.All.Count}";
+        var extra = new Machine(world, name, fault.Machine);
         world.Machines.Add(extra);
         fault.MoveTo(extra);
         extra.StartUnlessHeld();

@@ -3,6 +3,6 @@ seed 1
 members A B
 feature seats
 feature messages
-2 scale-up at=A for=3
-10 messages.publish at=B n=1
-60 scale-up at=A for=10
+2 scale-up at=A for=20
+30 messages.publish at=B n=1
+100 scale-up at=A for=10

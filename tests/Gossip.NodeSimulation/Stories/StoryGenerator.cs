@@ -59,8 +59,8 @@ internal sealed record StoryGenerator(IReadOnlyList<string> Features, IReadOnlyL
 
         var hasSites = dice.Chance(0.15);
         var count = dice.Pick(2, 3, 4, 5, 6, all.Count);
-        var chosen = dice.PickSeveral(
-            all.Where(feature => feature is { IsForSites: false } and not DeploymentFeature), count);
+        var loads = all.Where(one => one is { IsForSites: false } and not DeploymentFeature);
+        var chosen = dice.PickSeveral(loads, count);
         var deployment = hasSites ? "" : dice.Pick(Deployments);
         var hasSeats = deployment == SeatsFeature.FeatureName;
         return all.FindAll(feature => feature.IsForSites ? hasSites

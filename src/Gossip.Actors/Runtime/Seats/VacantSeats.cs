@@ -68,7 +68,8 @@ internal sealed class VacantSeats(
 
     private async Task ReadOrExplainAsync(Seat seat, CancellationToken stop)
     {
-        if (await Attempts.CatchAsync(TryReadAsync(seat, stop)).ConfigureAwait(false) is { } failure)
+        var failure = await Attempts.CatchAsync(TryReadAsync(seat, stop)).ConfigureAwait(false);
+        if (failure is not null)
         {
             var error = failure as GossipException ?? CallErrors.Of(failure);
             throw new GossipException(

@@ -134,7 +134,8 @@ internal static class SeatSchema
         if (tables is not null)
         {
             // A backup can lock the tables for hours, and the session has other work.
-            session.Execute($"DO $$ BEGIN SET LOCAL lock_timeout = '1s'; DROP TABLE {tables}; END $$");
+            session.Execute(
+                $"DO $$ BEGIN SET LOCAL lock_timeout = '1s'; DROP TABLE {tables}; END $$");
         }
     }
 

@@ -37,7 +37,7 @@ internal sealed class RetainedCheck(MqttFeature mqtt)
     public IEnumerable<Finding> FindUnmet()
     {
         var readings = _readings.Values
-            .Where(reading => reading.HasSubscribed && mqtt.Machines.Contains(reading.Visit.Machine))
+            .Where(read => read.HasSubscribed && mqtt.Machines.Contains(read.Visit.Machine))
             .ToList();
         var unread = mqtt.Machines.Except(readings.Select(reading => reading.Visit.Machine))
             .Select(machine => mqtt.Describe("unavailable", $"{machine} takes no subscriber."));
