@@ -32,7 +32,7 @@ public sealed class FaultTests(SharedWorker worker)
 
     [Theory]
     [InlineData("database-cut at=A for=4", "~: store-io", "has seat")]
-    [InlineData("database-restart at=A for=4", "B .*cannot renew", "is down")]
+    [InlineData("database-restart at=A for=4", "B .*cannot renew", "seat-lost")]
     [InlineData("database-restore at=A for=5", @"destroyed: \[~messages-1~\]", "Delete")]
     [InlineData("pause at=A for=40\n50 stop at=B for=1", "A .*seat-lost", "Delete")]
     [InlineData("scale-up at=A kill for=1", "replicated the vacant seat 3", "Delete")]

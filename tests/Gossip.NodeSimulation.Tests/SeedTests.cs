@@ -5,7 +5,7 @@ namespace Gossip.NodeSimulation.Tests;
 [Collection(nameof(SharedWorker))]
 public sealed class SeedTests(SharedWorker worker)
 {
-    private static readonly long[] Seeds = [1, 2, 3, 4, 5, 6, 7, 8, 9, 23, 37];
+    private static readonly long[] Seeds = [1, 2, 3, 4, 5, 6, 7, 8, 9, 23, 37, 79];
 
     public static TheoryData<string> Stories => [.. SavedStories.Names];
 
@@ -31,8 +31,8 @@ public sealed class SeedTests(SharedWorker worker)
     public void The_fixed_seeds_use_every_feature_and_every_fault()
     {
         var used = Seeds.Select(StoryGenerator.Unrestricted.Generate)
-            .SelectMany(story => story.Steps)
-            .Select(step => step.Feature ?? step.Command.Name);
+            .SelectMany(story => story.Steps.Select(step => step.Feature ?? step.Command.Name)
+                .Concat(story.Features.Select(feature => feature.Name)));
         var all = Feature.CreateAll().Select(feature => feature.Name)
             .Concat(Fault.All.Select(fault => fault.Name));
 

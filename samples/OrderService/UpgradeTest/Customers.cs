@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.Http.Json;
 using OrderService.Orders;
 using OrderService.Projections;
+using Xunit;
 
 namespace OrderService.UpgradeTest;
 

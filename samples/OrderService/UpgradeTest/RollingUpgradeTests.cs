@@ -2,6 +2,7 @@ using System.Net;
 using System.Runtime.Versioning;
 using Microsoft.Data.Sqlite;
 using OrderService.Projections;
+using Xunit;
 using Xunit.Abstractions;
 
 namespace OrderService.UpgradeTest;

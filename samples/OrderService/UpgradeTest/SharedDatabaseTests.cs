@@ -1,6 +1,7 @@
 using System.Runtime.Versioning;
 using Gossip.Tests.Storage;
 using OrderService.Projections;
+using Xunit;
 using Xunit.Abstractions;
 
 namespace OrderService.UpgradeTest;

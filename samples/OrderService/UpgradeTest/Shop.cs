@@ -2,6 +2,7 @@ using System.Runtime.Versioning;
 using System.Security.Cryptography;
 using OrderService.Invoices;
 using OrderService.Projections;
+using Xunit;
 using Xunit.Abstractions;
 
 namespace OrderService.UpgradeTest;

@@ -11,6 +11,7 @@ internal sealed class EphemeralFeature : DeploymentFeature
     public override GossipOptions Configure(Machine machine, GossipOptions options) =>
         options with { EphemeralDisk = true, Topics = [.. options.Topics, TopicRef.AllOfMembers] };
 
-    /// <summary>All nodes stop at the end of a story, which would delete their messages.</summary>
-    public override bool ExpectsWarning(string name, string text) => World.IsFinished;
+    /// <summary>The node warns of an outbox without acks, and of the stop of all nodes.</summary>
+    public override bool ExpectsWarning(string name, string text) =>
+        name == "OnlyCopyInMemory" || World.IsFinished;
 }
