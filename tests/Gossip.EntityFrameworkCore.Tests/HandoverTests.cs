@@ -43,9 +43,10 @@ public sealed class HandoverTests(PostgresServer server) : DatabaseTests(server)
         var job = await AddSeated("job").StartAsync();
         await job.Node.PublishAsync("sales", "1");
         await job.DisposeAsync();
+        var service = await AddSeated("service").StartAsync();
+        Assert.Null(service.Node.Find(new("sales")));
         await ReverseKeyAsync();
 
-        var service = await AddSeated("service").StartAsync();
         await service.SaveAsync("2", topic: "sales");
         await service.SaveAsync("elsewhere", topic: "audit");
         await service.ReadAsync<string>(1, "audit");

@@ -4,6 +4,7 @@ using Gossip.Actors.Diagnostics;
 using Gossip.Actors.Platform;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Storage;
+using Gossip.Actors.Threading;
 using Gossip.Actors.Wire;
 
 namespace Gossip.Actors.Runtime;
@@ -185,9 +186,10 @@ internal sealed class TopicAdministration(
         var (carried, toldAt) = (0, node.Now.Elapsed);
         foreach (var some in all.Chunk(TopicsAtOnce))
         {
-            await Task.WhenAll(some.Select(topic => known.Contains(topic)
+            var starts = Task.WhenAll(some.Select(topic => known.Contains(topic)
                 ? CarryAsync(topic)
-                : StoreAndCarryAsync(topic, null, stop))).WaitAsync(stop).ConfigureAwait(false);
+                : StoreAndCarryAsync(topic, null, stop)));
+            await starts.ObserveFailure().WaitAsync(stop).ConfigureAwait(false);
             carried += some.Length;
             if (node.Now.Elapsed - toldAt >= ProgressInterval)
             {
