@@ -33,6 +33,7 @@ public sealed partial class GossipNode : IAsyncDisposable
     private GossipNode(NodeCore node)
     {
         _node = node;
+        Flushes = new(node.Time);
         _meter = new(this, node.Status.CounterNames, node.Outputs, node.Store, node.Time);
         Groups = new(this, node.Context, node.StoreAccess, node.Topics, node.Groups);
         _groupMeter = new(this, _meter.Series);
@@ -71,6 +72,8 @@ public sealed partial class GossipNode : IAsyncDisposable
     internal SeatUpkeep? Seats => _node.Seats;
 
     internal TimeProvider Time => _node.Time;
+
+    internal ShutdownFlushes Flushes { get; }
 
     /// <summary>Identity of this node.</summary>
     public Did Did => _node.Self.Did;
@@ -435,8 +438,9 @@ public sealed partial class GossipNode : IAsyncDisposable
         _meter.Dispose();
         _groupMeter.Dispose();
 
-        // Responders go first, because they need a node that still reads and publishes.
+        // Responders and flushes go first, because they need a node that reads and publishes.
         spent += await Requests.StopAsync(_node.HandlerStopTime).ConfigureAwait(false);
+        spent += await Flushes.RunAsync(_node.PreparationTime - spent).ConfigureAwait(false);
         await _node.StopAsync(spent).ConfigureAwait(false);
     }
 

@@ -431,6 +431,10 @@ internal sealed class NodeCore : IVacantSeatNode
     /// <summary>The time that an application's handlers get when the node stops.</summary>
     public TimeSpan HandlerStopTime => _stopTimeout / HandlerTimeLimits.StopTimeoutDivisor;
 
+    /// <summary>The part of the stop timeout that can pass before <see cref="StopAsync"/>.
+    /// </summary>
+    public TimeSpan PreparationTime => _stopTimeout * 0.4;
+
     /// <summary>
     /// Stops the node within the stop timeout: first answers, then the entries that members lack,
     /// then goodbyes, then the resources. A quarter of the time is left for the cluster, in case a
@@ -699,7 +703,7 @@ internal sealed class NodeCore : IVacantSeatNode
 
         // However late the host is, each step keeps some time, so that losses are still logged.
         TimeSpan TimeUntil(double share) =>
-            (_stopTimeout * share) - (spent < _stopTimeout * 0.4 ? spent : _stopTimeout * 0.4);
+            (_stopTimeout * share) - (spent < PreparationTime ? spent : PreparationTime);
 
         Task EndAsync(Task end) => hasEnded ? end : WaitBrieflyAsync(end);
 
