@@ -124,7 +124,7 @@ internal sealed class Middle : IAsyncDisposable
 
         public static async Task<Side> OfAsync(P256Signer keys, GossipNode node)
         {
-            var transport = new TcpTransport(keys, new(), Sizes, TimeProvider.System);
+            var transport = RawSession.CreateTransport(keys);
             var connection = await RawSession.OpenAsync(
                 transport, keys, node.Address!, CancellationToken.None);
 

@@ -12,6 +12,7 @@ using Gossip.AspNetCore.Contracts;
 using Gossip.Host.Client;
 using Gossip.Host.Configuration;
 using Gossip.Host.Server;
+using Gossip.Tests.Hostile;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Gossip.Host.Tests.Api;
@@ -44,7 +45,7 @@ internal sealed class ApiRig : IAsyncDisposable
             Retention = retention ?? new(),
 
             // The first use of a key waits for Akka.Persistence to start, which a busy host delays.
-            Times = new() { AcksTimeout = TimeSpan.FromMinutes(1) },
+            Times = RawSession.Times with { AcksTimeout = TimeSpan.FromMinutes(1) },
         };
         var node = await GossipNode.StartAsync(
             options, NullLoggerFactory.Instance, nodeTime ?? TimeProvider.System, default);

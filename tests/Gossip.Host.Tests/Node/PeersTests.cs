@@ -35,6 +35,7 @@ public sealed class PeersTests : IDisposable
             Network = "test",
             Listen = "127.0.0.1:0",
             Topics = [new("news")],
+            Times = RawSession.Times,
         };
         await using var node = await GossipNode.StartAsync(
             options, NullLoggerFactory.Instance, TimeProvider.System, default);

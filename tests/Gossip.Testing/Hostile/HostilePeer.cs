@@ -61,10 +61,7 @@ internal sealed class HostilePeer : IAsyncDisposable
     public static async Task<HostilePeer> ConnectAsync(string address, P256Signer? keys = null)
     {
         keys ??= P256Signer.Generate();
-
-        // Patient: a busy machine is no reason to give up.
-        var times = new GossipTimeoutOptions { HandshakeTimeout = TimeSpan.FromMinutes(1) };
-        var transport = new TcpTransport(keys, times, Sizes, TimeProvider.System);
+        var transport = RawSession.CreateTransport(keys, Sizes);
         return new(
             await RawSession.OpenAsync(transport, keys, address, CancellationToken.None), keys);
     }

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Security.Cryptography;
 using System.Text;
+using Gossip.Actors;
 using Gossip.Actors.Keys;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Remoting;
@@ -15,6 +16,13 @@ namespace Gossip.Tests.Hostile;
 /// </summary>
 internal sealed class RawSession : IConnection
 {
+    /// <summary>
+    /// The timeouts for both ends of a connection that a test opens itself. Unlike a node, a test
+    /// dials only once, so the handshake must outlast a stall of the machine.
+    /// </summary>
+    public static readonly GossipTimeoutOptions Times =
+        new() { HandshakeTimeout = TimeSpan.FromMinutes(1) };
+
     private const int GrantBytes = 256 * 1024;
 
     private readonly IConnection _connection;
@@ -43,6 +51,9 @@ internal sealed class RawSession : IConnection
     public Did Peer => _connection.Peer;
 
     public string RemoteAddress => _connection.RemoteAddress;
+
+    public static TcpTransport CreateTransport(P256Signer keys, GossipLimitOptions? sizes = null) =>
+        new(keys, Times, sizes ?? new(), TimeProvider.System);
 
     /// <summary>As a peer that nobody can dial.</summary>
     /// <exception cref="TransportException">The node does not take it.</exception>

@@ -26,7 +26,7 @@ public sealed class MembersOnlyTests : IAsyncLifetime
 
     private string Secret => _cluster.DirectoryOf("member.secret");
 
-    private TcpTransport Transport => new(_peer, new(), new(), TimeProvider.System);
+    private TcpTransport Transport => RawSession.CreateTransport(_peer);
 
     public Task InitializeAsync() => Task.CompletedTask;
 
@@ -203,7 +203,7 @@ public sealed class MembersOnlyTests : IAsyncLifetime
             Network = "test",
             Listen = "127.0.0.1:0",
             Topics = [Cluster.Topic],
-            Times = new() { HandshakeTimeout = TimeSpan.FromMinutes(1) },
+            Times = RawSession.Times,
         };
         var setup = await GossipSetup.PrepareAsync(options, new(), TimeProvider.System, default);
         var config = ConfigurationFactory

@@ -280,7 +280,7 @@ public sealed class ShutdownHandoverTests : IAsyncLifetime
     public async Task What_a_member_never_fetches_is_reported(bool isOnDisk, string outcome)
     {
         await using var cluster = new Cluster(onDisk: isOnDisk) { Logs = _warnings };
-        var times = new GossipTimeoutOptions
+        var times = RawSession.Times with
         {
             RoundInterval = TimeSpan.FromMilliseconds(100),
             RoundTimeout = TimeSpan.FromMilliseconds(300),

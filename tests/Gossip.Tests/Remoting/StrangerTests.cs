@@ -26,7 +26,7 @@ public sealed class StrangerTests : IAsyncLifetime
 
     private static readonly GossipLimitOptions Sizes = new();
 
-    private readonly Cluster _cluster = new();
+    private readonly Cluster _cluster = new() { HasRawPeers = true };
     private readonly P256Signer _member = P256Signer.Generate();
     private readonly TaskCompletionSource<object> _told = new();
     private GossipNode _node = null!;
@@ -176,8 +176,7 @@ public sealed class StrangerTests : IAsyncLifetime
     [Fact]
     public async Task Who_claims_the_address_of_another_node_is_disconnected()
     {
-        var transport = new TcpTransport(
-            P256Signer.Generate(), new(), Sizes, TimeProvider.System);
+        var transport = RawSession.CreateTransport(P256Signer.Generate());
         await using var connection = await transport.DialAsync(_node.Address!, default);
         var greeting = await Greeting.ExchangeAsync(
             connection, new(connection.Peer, "", 1), new([], null, isOpen: false), default);
@@ -188,11 +187,8 @@ public sealed class StrangerTests : IAsyncLifetime
         Assert.NotNull(greeting);
     }
 
-    private static Task<RawSession> OpenAsync(
-        P256Signer keys, GossipNode node) => RawSession.OpenAsync(
-        new TcpTransport(keys, new(), Sizes, TimeProvider.System), keys, node.Address!, default);
-
-    private Task<RawSession> OpenAsync(P256Signer keys) => OpenAsync(keys, _node);
+    private Task<RawSession> OpenAsync(P256Signer keys) =>
+        RawSession.OpenAsync(RawSession.CreateTransport(keys), keys, _node.Address!, default);
 
     private string At(string path) =>
         $"akka.gossip://gossip@{RemoteAddress.Of(_node.Did, _node.Address!, 1).Host}:"

@@ -14,7 +14,7 @@ namespace Gossip.Tests.Remoting;
 /// </summary>
 public sealed class TwoConnectionsTests : IAsyncLifetime
 {
-    private static readonly GossipOptions Options = new();
+    private static readonly GossipOptions Options = new() { Times = RawSession.Times };
     private static readonly Membership Members = new([], null, isOpen: false);
 
     private readonly MemoryNetwork _network = new();

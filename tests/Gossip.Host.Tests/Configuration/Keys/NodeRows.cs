@@ -257,8 +257,10 @@ internal static class NodeRows
     private static async Task<string> NodeAsync(
         Settings s, Func<GossipNode, Task<string>> observeAsync)
     {
+        var times = s.Options.Times with { HandshakeTimeout = RawSession.Times.HandshakeTimeout };
         await using var node = await GossipNode.StartAsync(
-            s.Options, NullLoggerFactory.Instance, TimeProvider.System, default);
+            s.Options with { Times = times }, NullLoggerFactory.Instance, TimeProvider.System,
+            default);
         return await observeAsync(node).WaitAsync(GossipProcess.Deadline, TimeProvider.System);
     }
 
