@@ -137,6 +137,7 @@ public sealed class GossipSetup : Setup, IAsyncDisposable
             throw new GossipException("options-invalid", string.Join("; ", refusals));
         }
 
+        var began = time.GetTimestamp();
         var resources = await NodeResources.PrepareAsync(options, parts, isOwn, time, stop)
             .ConfigureAwait(false);
         try
@@ -145,7 +146,8 @@ public sealed class GossipSetup : Setup, IAsyncDisposable
             var used = options.HasSeat
                 ? options with { DataDirectory = null, EphemeralDisk = false }
                 : options;
-            return new(resources, used, parts, isOwn, new(time));
+            var clock = new NodeClock(time) { Preparation = time.GetElapsedTime(began) };
+            return new(resources, used, parts, isOwn, clock);
         }
         catch (GossipException)
         {

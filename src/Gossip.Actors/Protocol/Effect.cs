@@ -178,6 +178,9 @@ public abstract record Effect
         /// <inheritdoc cref="GossipMessage.PullRequest.WantsStartsWithin"/>
         internal KeepBounds WantsStartsWithin { get; init; }
 
+        /// <summary>The starts in a memory topic, which are found without the store.</summary>
+        internal ImmutableArray<Dot> Starts { get; init; } = [];
+
         /// <summary>
         /// Whether this node's own logs get no start. A peer that counts as a holder of them must
         /// not skip entries that may exist nowhere else.

@@ -71,6 +71,7 @@ internal sealed class RequestService
                 topics.Initial.Select(joined => _channels.OpenAsync(joined.Id, stop).AsTask()))
             .ConfigureAwait(false);
         _parts.Publisher.ThrowIfClosed();
+        Array.ForEach(channels, channel => _node.Conditions.AddResponder(channel.Topic.Id));
 
         var running = new RunningResponder(new(_parts, topic, handler, options), this);
         _responders[running] = true;

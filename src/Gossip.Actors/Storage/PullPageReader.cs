@@ -149,7 +149,10 @@ public static class PullPageReader
 
         public GossipMessage.PullResponse ToResponse(Effect.ServePull serve) => new(
             serve.Topic, serve.Request, _entries.DrainToImmutable(), _headers.DrainToImmutable(),
-            _proofs.DrainToImmutable());
+            _proofs.DrainToImmutable())
+        {
+            Starts = serve.Starts,
+        };
 
         private static int SizeOf(SignedHeader header) =>
             header.HeaderBytes.Length + SignedHeader.SignatureBytes;

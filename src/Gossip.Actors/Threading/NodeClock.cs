@@ -43,6 +43,10 @@ internal sealed class NodeClock
     /// </summary>
     public TimeProvider Source => _source;
 
+    /// <summary>How long the node took to open its store and port, before this clock began.
+    /// </summary>
+    public TimeSpan Preparation { get; init; }
+
     public ClockReading Now => Correct(Read(out var reading).Verdict.Correction, reading);
 
     /// <summary>It reads no clock once the answer is no, so every message can ask.</summary>

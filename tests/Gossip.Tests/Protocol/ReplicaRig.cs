@@ -50,6 +50,14 @@ internal sealed class ReplicaRig
     /// <summary>The random numbers of the next machine, which name its incarnations.</summary>
     public Func<ulong> Draw { get; set; } = () => 7;
 
+    /// <summary>The period whose entries the next machine needs; null for all entries.</summary>
+    public NeededPeriod? Needed { get; set; }
+
+    public long UnixMilliseconds { get; set; } = 1;
+
+    /// <summary>The pull requests that it has accepted.</summary>
+    public List<Effect.ServePull> Served { get; } = [];
+
     /// <summary>Who may read, as this node last told its sessions.</summary>
     public ReadAccess Readers { get; private set; } = ReadAccess.Nobody;
 
@@ -123,7 +131,7 @@ internal sealed class ReplicaRig
         var record = Done(_store.LoadAsync(_topic, ++_generation, default));
         var self = new LocalNode(_keys.Self, 1, "test", "");
         _rows.Clear();
-        _machine = new(record, self, _keys, Options, Draw);
+        _machine = new(record, self, _keys, Options, Draw) { Needed = Needed };
         Tell(new Signal.Started());
         Tell(new Signal.Subscribed(Peer, _keys.Self, _topic.Id, true));
     }
@@ -230,7 +238,7 @@ internal sealed class ReplicaRig
         while (_signals.TryDequeue(out var next) || (!HoldsLoads && _loads.TryDequeue(out next)))
         {
             Assert.True(++Steps < 100_000, $"no end: {next}");
-            _machine.Handle(next, new(Now, 1), _outbox);
+            _machine.Handle(next, new(Now, UnixMilliseconds), _outbox);
             foreach (var effect in _outbox.Drain())
             {
                 Perform(effect);
@@ -255,6 +263,9 @@ internal sealed class ReplicaRig
                 break;
             case Effect.After(var delay, var signal):
                 _timers.Enqueue(signal, Now + delay);
+                break;
+            case Effect.ServePull serve:
+                Served.Add(serve);
                 break;
             case Effect.ShowLanes(_, var lanes):
                 Lanes = lanes;

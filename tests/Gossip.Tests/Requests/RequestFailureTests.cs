@@ -149,11 +149,14 @@ public sealed class RequestFailureTests : IAsyncLifetime
     public async Task A_restarted_responder_does_not_repeat_what_its_peer_still_holds()
     {
         var (caller, node, _) = await StartPairAsync();
-        await caller.AskAsync(Topic, "before");
+
+        // The request stays the last entry of this node's log, which a newcomer does not skip.
+        var earlier = await _cluster.StartAsync("earlier", null, caller, node);
+        await earlier.AskAsync(Topic, "before");
         await _cluster.StopAsync(node);
         var missing = await caller.AskAsync(Topic, "between", Asking.Brief).FailureAsync();
 
-        node = await _cluster.StartAsync("responder", null, caller);
+        node = await _cluster.StartAsync("responder", null, caller, earlier);
         await node.StartResponderAsync<string, string>(Topic, _handler.RespondAsync);
         await caller.AskAsync(Topic, "after");
 

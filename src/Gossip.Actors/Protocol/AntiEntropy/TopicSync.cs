@@ -30,6 +30,10 @@ internal sealed class TopicSync(
         FirstWantedFrom = _archives.FirstWantedFrom,
     };
 
+    /// <summary>In a memory topic, finds the starts for a period's length at a monotonic time.
+    /// </summary>
+    public Func<TimeSpan, TimeSpan, ImmutableArray<Dot>> FindStarts { get; set; } = (_, _) => [];
+
     /// <summary>The links whose peers carry this topic.</summary>
     public IReadOnlyCollection<Link> Subscribers => _subscribers.Keys;
 
@@ -45,7 +49,7 @@ internal sealed class TopicSync(
                 Weigh(shown, now, outbox);
                 break;
             case Signal.Received(var link, _, GossipMessage.PullRequest said, var bytes):
-                Serve(link, said, outbox);
+                Serve(link, said, now, outbox);
                 outbox.Add(new Effect.Credit(link, bytes));
                 break;
             case Signal.Refetch(_, var damaged):
@@ -58,7 +62,7 @@ internal sealed class TopicSync(
                 break;
             case Signal.Received(var link, _, GossipMessage.PullResponse said, var bytes)
                 when said.Request == HistorySkipping.Request:
-                Pulls.History.TakeAnswer(link, said.Starts);
+                Pulls.History.TakeAnswer(link, said.Starts, now);
                 outbox.Add(new Effect.Credit(link, bytes));
                 break;
             case Signal.Received { Message: GossipMessage.PullResponse said } received:
@@ -379,7 +383,7 @@ internal sealed class TopicSync(
     }
 
     /// <summary>Clips a request to what may be served: held, and before the closure.</summary>
-    private void Serve(Link link, GossipMessage.PullRequest said, Outbox outbox)
+    private void Serve(Link link, GossipMessage.PullRequest said, ClockReading now, Outbox outbox)
     {
         if (!_subscribers.ContainsKey(link))
         {
@@ -416,13 +420,15 @@ internal sealed class TopicSync(
             }
         }
 
+        var within = _members.ContainsKey(link) ? said.WantsStartsWithin : default;
         outbox.Add(new Effect.ServePull(
             link, topic.Id, said.Request, wants.DrainToImmutable(), proofs.DrainToImmutable())
         {
             Revocations = InTurn(revocations.DrainToImmutable()),
             BytesMax = said.BytesMax,
             WantsAges = said.WantsAges,
-            WantsStartsWithin = _members.ContainsKey(link) ? said.WantsStartsWithin : default,
+            WantsStartsWithin = topic.Name.IsInMemory ? default : within,
+            Starts = within.Keep > TimeSpan.Zero ? FindStarts(within.Keep, now.Elapsed) : [],
             NeedsOwnLogsCopied = !_members.GetValueOrDefault(link),
         });
     }

@@ -28,6 +28,13 @@ public readonly record struct TopicName
     /// </summary>
     public const string ClusterPrefix = MemoryPrefix + "_cluster/";
 
+    /// <summary>
+    /// The node knows the backplanes' topics by name, because it starts the topics in its store
+    /// before any package runs.
+    /// </summary>
+    internal const string OfCacheBackplane = ClusterPrefix + "fusioncache";
+
+    private const string SignalRPrefix = ClusterPrefix + "signalr/";
     private const char At = '@';
 
     private static readonly SearchValues<char> Allowed = SearchValues.Create(
@@ -56,6 +63,10 @@ public readonly record struct TopicName
 
     /// <inheritdoc cref="ClusterPrefix"/>
     internal bool IsClusterOnly => IsPublic && Value.AsSpan().StartsWith(ClusterPrefix);
+
+    /// <summary>Whether it serves the backplane for SignalR or that for caches.</summary>
+    internal bool IsOfBackplane =>
+        Value == OfCacheBackplane || (IsPublic && Value.AsSpan().StartsWith(SignalRPrefix));
 
     /// <summary>Whether it serves a backplane or requests, whose history nobody reads.
     /// </summary>

@@ -100,7 +100,7 @@ internal sealed class CatchUp(TimeSpan timeout, TimeSpan quietSince)
     private static bool HasSentAll(MemberCopy member) => member.IsFetchedWhole
         || member is { Stage: CatchUpStage.Searching, FetchedAsOf: not null, LacksSince: null };
 
-    private static bool IsUnanswered(MemberCopy member) =>
+    public static bool IsUnanswered(MemberCopy member) =>
         member.Stage is null || member.IsUnfetched;
 
     private static bool IsSettled(MemberCopy member) => member.IsFetchedWhole || !member.HasTopic;

@@ -29,6 +29,9 @@ internal sealed class AbsenceWatch(TimeSpan idleTimeout)
     /// <summary>A topic must be woken this often, or it would seem to have been paused.</summary>
     public TimeSpan StepInterval => new(Math.Min(_pauseLength.Ticks / 4, idleTimeout.Ticks / 2));
 
+    /// <summary>Since when each absent peer may have received nothing from this node.</summary>
+    public IEnumerable<TimeSpan> AbsentSince => _absentSince.Values;
+
     /// <summary>Follows a signal, and returns whether it ends such an absence.</summary>
     public bool EndsAbsence(Signal signal, TimeSpan keep, ClockReading now)
     {
@@ -59,6 +62,8 @@ internal sealed class AbsenceWatch(TimeSpan idleTimeout)
 
         return wasPaused;
     }
+
+    public bool IsPresent(Did peer) => _present.ContainsValue(peer);
 
     /// <summary>Whether a peer has vanished without announcing its end, and is not back.</summary>
     public bool IsAbsent(Did peer) => _absentSince.ContainsKey(peer);

@@ -30,6 +30,9 @@ internal sealed class MemoryUpkeep(
     private TimeSpan? _firstPeerAt;
     private long _reportedBytes;
 
+    /// <summary>Null in a topic of which newcomers need all entries.</summary>
+    private HistoryStarts? _starts;
+
     /// <summary>The entries that the store holds at the start.</summary>
     public ImmutableArray<Entry> Stored { private get; set; } = [];
 
@@ -59,7 +62,8 @@ internal sealed class MemoryUpkeep(
             case Signal.Started:
                 Start(now, outbox);
                 break;
-            case Signal.Subscribed { IsSubscribed: true }:
+            case Signal.Subscribed { IsSubscribed: true } peer:
+                _starts?.Forget(peer.Did);
                 _firstPeerAt ??= now.Elapsed;
                 break;
             case Signal.ResendState:
@@ -87,6 +91,7 @@ internal sealed class MemoryUpkeep(
         stored.Advanced.ForEach(_empty.NoteEntry);
         _wroteAt = stored.Publishes.Count > 0 ? now.Elapsed : _wroteAt;
         _window.Add(stored, limits.Keep, now.Elapsed);
+        _starts?.NoteCommit(stored, own, now.Elapsed);
         KeepWithinQuota(outbox);
         if (stored.Withdrawn.Count > 0)
         {
@@ -106,6 +111,12 @@ internal sealed class MemoryUpkeep(
 
     private void Start(ClockReading now, Outbox outbox)
     {
+        if (sync.Pulls.History.Needed is { } period)
+        {
+            _starts = new(_window, Absence, period, options.Times.IdleTimeout);
+            sync.FindStarts = (needed, at) => _starts.Find(needed, Limits.Keep, at);
+        }
+
         _window.AddStored(Stored, now.Elapsed);
         Stored = [];
         KeepWithinQuota(outbox);
@@ -131,7 +142,9 @@ internal sealed class MemoryUpkeep(
     private void RunDueWork(ClockReading now, Outbox outbox)
     {
         var limits = Limits;
-        if (_vanished.IsAnyMissing)
+
+        // While requests are held back, a gap that stays open does not show that peers lack it.
+        if (_vanished.IsAnyMissing && !sync.Pulls.History.AwaitsAnswers)
         {
             // What waits must be delivered before it expires itself.
             var waitMax = limits.Keep / 2;
@@ -173,6 +186,7 @@ internal sealed class MemoryUpkeep(
         foreach (var log in logs)
         {
             delivery.Past.Forget(log);
+            _starts?.Forget(log.Author);
             lanes.Forget(log);
             sync.Pulls.Forget(log);
             topic.Forget(log);

@@ -13,8 +13,7 @@ internal sealed class MemoryWindow(TopicState topic, Delivery delivery)
     private static readonly TimeSpan ReadTime = TimeSpan.FromSeconds(1);
 
     /// <summary>Each floor deletes an entry. The number keeps equal times in order.</summary>
-    private readonly PriorityQueue<(Dot Floor, long Bytes), (TimeSpan Written, long Number)>
-        _entries = new();
+    private readonly PriorityQueue<Held, (TimeSpan Written, long Number)> _entries = new();
 
     private long _added;
     private long _newestBytes;
@@ -30,7 +29,7 @@ internal sealed class MemoryWindow(TopicState topic, Delivery delivery)
         {
             var told = stored.Ages?.GetValueOrDefault(entry.Dot).Age.ForExpiry ?? 0;
             var age = TimeSpan.FromMilliseconds(Math.Min(told, ageMax.TotalMilliseconds));
-            Add(entry, now - age);
+            Add(entry, now - age, now);
         }
 
         _newestBytes = Bytes > before ? Bytes - before : _newestBytes;
@@ -42,7 +41,7 @@ internal sealed class MemoryWindow(TopicState topic, Delivery delivery)
     {
         foreach (var entry in stored.Where(entry => !entry.Header.IsPolicy))
         {
-            Add(entry, now);
+            Add(entry, now, now);
         }
     }
 
@@ -56,11 +55,18 @@ internal sealed class MemoryWindow(TopicState topic, Delivery delivery)
     /// </summary>
     public int ShrinkTo(long bytes) => DeleteWhile(() => Bytes > Math.Max(bytes, _newestBytes));
 
-    private void Add(Entry entry, TimeSpan written)
+    /// <summary>Returns the highest entry of each log that had arrived before a time.</summary>
+    public IEnumerable<Dot> FindLastArrivedBefore(TimeSpan time) =>
+        from item in _entries.UnorderedItems
+        where item.Element.Arrived < time
+        group item.Element.Floor.Seq by item.Element.Floor.Log into floors
+        select new Dot(floors.Key, floors.Max() - 1);
+
+    private void Add(Entry entry, TimeSpan written, TimeSpan arrived)
     {
         var floor = entry.Dot.Seq + (StoredPolicy.Includes(entry, topic) ? 0 : 1);
         var bytes = entry.Size + EntryOverhead;
-        _entries.Enqueue((new(entry.Dot.Log, floor), bytes), (written, _added++));
+        _entries.Enqueue(new(new(entry.Dot.Log, floor), bytes, arrived), (written, _added++));
         Bytes += bytes;
     }
 
@@ -104,4 +110,6 @@ internal sealed class MemoryWindow(TopicState topic, Delivery delivery)
             delivery.ReportMissed(1);
         }
     }
+
+    private readonly record struct Held(Dot Floor, long Bytes, TimeSpan Arrived);
 }

@@ -214,7 +214,7 @@ internal sealed class Delivery(TopicState topic, long position)
             Past.Implied.PresumeRemnantsImplied(state.Log, header.Time);
         }
 
-        if (topic.Name.IsInMemory && header.Seq > state.Delivered + 1)
+        if (topic.Name.IsInMemory && header.Seq > Math.Max(state.Delivered + 1, state.FirstNeeded))
         {
             ReportMissed(state, header.Seq - state.Delivered - 1);
         }

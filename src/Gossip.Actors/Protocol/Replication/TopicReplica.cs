@@ -102,6 +102,13 @@ public sealed class TopicReplica : IStateMachine
         init => _sync.Pulls.History.NeedsHistory = value;
     }
 
+    /// <inheritdoc cref="HistorySkipping.Needed"/>
+    internal NeededPeriod? Needed
+    {
+        get => _sync.Pulls.History.Needed;
+        init => _sync.Pulls.History.Needed = value;
+    }
+
     /// <inheritdoc cref="MissedEntryReports.ArePossible"/>
     internal Func<bool> ReportsMissed
     {

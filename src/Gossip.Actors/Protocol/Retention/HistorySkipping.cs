@@ -5,7 +5,8 @@ namespace Gossip.Actors.Protocol;
 /// <summary>
 /// Keeps a node that is new to a topic from fetching what its limits would delete at once. It first
 /// asks each member where the part of each log begins that is within the limits. As in
-/// <see cref="AgeAdoption"/>, only members are believed, and only during the first copy.
+/// <see cref="AgeAdoption"/>, only members are believed, and only during the first copy. In a
+/// topic with a <see cref="NeededPeriod"/>, the length of that period takes the limits' place.
 /// </summary>
 /// <remarks>
 /// The slots before a start are given up only when the entry at the start has arrived, so no digest
@@ -19,8 +20,9 @@ internal sealed class HistorySkipping(TopicState topic, GossipOptions options, A
     /// <summary>The logs in one answer, which must fit into the smallest frame.</summary>
     public const int StartsMax = 4096;
 
-    private readonly SortedSet<Link> _unasked = [];
-    private readonly Dictionary<Link, TimeSpan> _deadlines = [];
+    /// <summary>The members to ask, with the time that each is expected to take.</summary>
+    private readonly SortedDictionary<Link, TimeSpan> _unasked = [];
+    private readonly Dictionary<Link, (TimeSpan At, KeepBounds Bounds)> _asked = [];
 
     /// <summary>An answer lapses with its link, because no other peer may have its starts.
     /// </summary>
@@ -32,28 +34,35 @@ internal sealed class HistorySkipping(TopicState topic, GossipOptions options, A
     /// <summary>Tells whether the application needs entries regardless of their age.</summary>
     public Func<bool> NeedsHistory { get; set; } = () => false;
 
+    /// <summary>Null unless the node needs only the entries that are published in its time.
+    /// </summary>
+    public NeededPeriod? Needed { get; set; }
+
+    public bool AwaitsAnswers => _asked.Count > 0;
+
     /// <summary>
     /// A site keeps the entries of other writers for its hub, which would give them up as lost.
     /// </summary>
     private bool KeepsForCustodians => options.Retention.KeepUnsent && !topic.Name.IsPublic;
 
-    private bool MaySkip => ages.IsNew() && !KeepsForCustodians && !NeedsHistory();
+    private bool MaySkip =>
+        Needed is not null || (ages.IsNew() && !KeepsForCustodians && !NeedsHistory());
 
     private KeepBounds Bounds => topic.AppliedLimits?.Sparing ?? default;
 
     public void Add(Signal.Subscribed peer)
     {
         if (peer is { IsMember: true, ReadsLimits: true } && !_answers.ContainsKey(peer.Link)
-            && ages.IsNew())
+            && (Needed is not null || ages.IsNew()))
         {
-            _unasked.Add(peer.Link);
+            _unasked[peer.Link] = peer.RoundTrip;
         }
     }
 
     public void Remove(Link link)
     {
         _unasked.Remove(link);
-        _deadlines.Remove(link);
+        _asked.Remove(link);
         _answers.Remove(link);
     }
 
@@ -62,7 +71,7 @@ internal sealed class HistorySkipping(TopicState topic, GossipOptions options, A
     /// gives none.
     /// </summary>
     public bool Delays(Link link) =>
-        _deadlines.Count > 0 && (_deadlines.ContainsKey(link) || !_answers.ContainsKey(link));
+        AwaitsAnswers && (_asked.ContainsKey(link) || !_answers.ContainsKey(link));
 
     /// <summary>Returns the lowest slot of a log that is requested from any peer.</summary>
     public long FirstWantedOf(LogId log)
@@ -73,6 +82,12 @@ internal sealed class HistorySkipping(TopicState topic, GossipOptions options, A
             start = Math.Max(start, answer.GetValueOrDefault(log));
         }
 
+        // A backplane takes a gap after an entry that it has read for a loss, however old both are.
+        if (Needed is not null && topic.Logs.GetValueOrDefault(log)?.Holdings is { Last: > 0 } held)
+        {
+            start = Math.Min(start, held.Head > 0 ? held.Head + 1 : held.Islands[0].First);
+        }
+
         // A log that has ended below its start is needed up to that end.
         return start > 1 && start < topic.EndOf(log) && !topic.IsPolicyLog(log) ? start : 1;
     }
@@ -80,31 +95,50 @@ internal sealed class HistorySkipping(TopicState topic, GossipOptions options, A
     /// <summary>Asks the members that are new, and stops waiting for those that are late.</summary>
     public void Ask(ClockReading now, Outbox outbox)
     {
-        if (_unasked.Count > 0 && Bounds.IsBounded)
+        if (now.Elapsed - Needed?.Start.Elapsed > topic.AppliedLimits?.InMemory?.Keep)
         {
-            foreach (var link in MaySkip ? _unasked : [])
+            // All history has expired, so there is nothing left to skip.
+            _unasked.Clear();
+            _answers.Clear();
+        }
+
+        if (_unasked.Count > 0 && (Needed is not null || Bounds.IsBounded))
+        {
+            foreach (var (link, roundTrip) in MaySkip ? _unasked : [])
             {
-                Ask(link, now, outbox);
+                var bounds = Needed is null ? Bounds : new(Needed.LengthAfter(roundTrip, now), 0);
+                Ask(link, bounds, now, outbox);
             }
 
             _unasked.Clear();
         }
 
-        if (_deadlines.Count > 0)
+        if (AwaitsAnswers)
         {
-            _deadlines.Where(asked => asked.Value <= now.Elapsed).ToList()
-                .ForEach(late => _deadlines.Remove(late.Key));
+            _asked.Where(asked => now.Elapsed - asked.Value.At >= options.Times.PullTimeout)
+                .ToList().ForEach(late => _asked.Remove(late.Key));
         }
     }
 
-    public void TakeAnswer(Link link, ImmutableArray<Dot> starts)
+    public void TakeAnswer(Link link, ImmutableArray<Dot> starts, ClockReading now)
     {
-        if (_deadlines.Remove(link) && MaySkip)
+        if (!_asked.Remove(link, out var asked) || !MaySkip)
         {
-            _answers[link] = starts.DistinctBy(start => start.Log)
-                .ToDictionary(start => start.Log, start => start.Seq);
-            PassGaps(_answers[link].Keys);
+            return;
         }
+
+        if (!starts.IsEmpty && Needed?.LengthAt(now) > asked.Bounds.Keep)
+        {
+            // The member may have answered so late that needed entries had passed the limit.
+            _unasked[link] = now.Elapsed - asked.At;
+            return;
+        }
+
+        // In a period, a log keeps its first start, whose entries may be on their way already.
+        _answers[link] = starts.DistinctBy(start => start.Log)
+            .Where(start => Needed is null || FirstWantedOf(start.Log) == 1)
+            .ToDictionary(start => start.Log, start => start.Seq);
+        PassGaps(_answers[link].Keys);
     }
 
     /// <summary>Gives up the slots before the starts whose entries have just arrived.</summary>
@@ -142,14 +176,14 @@ internal sealed class HistorySkipping(TopicState topic, GossipOptions options, A
         }
     }
 
-    private void Ask(Link link, ClockReading now, Outbox outbox)
+    private void Ask(Link link, KeepBounds bounds, ClockReading now, Outbox outbox)
     {
         _answers[link] = [];
-        _deadlines[link] = now.Elapsed + options.Times.PullTimeout;
+        _asked[link] = (now.Elapsed, bounds);
         outbox.Send(link, new GossipMessage.PullRequest(topic.Id, Request, [])
         {
             WantsAges = true,
-            WantsStartsWithin = Bounds,
+            WantsStartsWithin = bounds,
         });
         outbox.After(options.Times.PullTimeout, new Signal.PullDue(topic.Id));
     }
@@ -168,6 +202,7 @@ internal sealed class HistorySkipping(TopicState topic, GossipOptions options, A
             if (state.Holdings.Head >= start)
             {
                 _reached[log] = start;
+                state.FirstNeeded = start;
             }
         }
     }

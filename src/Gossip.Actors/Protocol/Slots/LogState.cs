@@ -63,6 +63,9 @@ internal sealed class LogState
     /// </summary>
     public SignedHeader? ExpectedHead { get; set; }
 
+    /// <summary>Readers of a memory topic do not miss the entries below this slot.</summary>
+    public long FirstNeeded { get; set; } = 1;
+
     /// <summary>Every slot that can be served, also below unrecoverable ones.</summary>
     public IntervalSet Held => Lost.IsEmpty
         ? Holdings.Held

@@ -68,6 +68,7 @@ internal sealed class TopicReplicaActor(
         {
             IsNew = () => facts.FirstCopies.ContainsKey(topic.Id),
             NeedsHistory = NeedsHistory,
+            Needed = facts.NeededPeriods.GetValueOrDefault(topic.Id),
 
             // A replay would take empty positions for entries that this node has deleted.
             ReportsMissed = () => !NeedsHistory(),

@@ -53,6 +53,10 @@ internal sealed class NodeFacts
     /// </summary>
     public ConcurrentDictionary<TopicId, bool> FirstCopies { get; } = new();
 
+    /// <summary>The periods are kept here, so that they outlast a restart of a topic's actor.
+    /// </summary>
+    public ConcurrentDictionary<TopicId, NeededPeriod> NeededPeriods { get; } = new();
+
     /// <summary>What libraries have declared, also for topics that are not joined.</summary>
     public ConcurrentDictionary<TopicName, TopicLimits> DeclaredLimits { get; } = new();
 

@@ -121,6 +121,11 @@ internal sealed class TopicConditions(
             _emptiedAt[topic.Id] = node.Now.Elapsed;
         }
 
+        if (NeededPeriod.Of(topic.Name, node.Now, node.Clock.Preparation) is { } period)
+        {
+            facts.NeededPeriods[topic.Id] = period;
+        }
+
         await startActor().ConfigureAwait(false);
         lock (_gate)
         {
@@ -174,6 +179,23 @@ internal sealed class TopicConditions(
                 tracked.EntityClasses = tracked.EntityClasses.Add(name);
             }
         }
+    }
+
+    /// <summary>Keeps a starting node from being ready until a topic's requests can reach it.
+    /// </summary>
+    public void AddResponder(TopicId topic)
+    {
+        lock (_gate)
+        {
+            var requests = CompanionTopics.RequestsOf(topic).Id;
+            if (!HasReportedReady && _tracked.TryGetValue(requests, out var tracked))
+            {
+                tracked.Responder ??= new(node.Now.Elapsed + node.Options.Times.CatchUpTimeout);
+                Judge(tracked, ReadSurroundings());
+            }
+        }
+
+        _additions.Beat();
     }
 
     /// <summary>
@@ -247,7 +269,7 @@ internal sealed class TopicConditions(
         lock (_gate)
         {
             var reasons = Describe(tracked => tracked.HoldsReadiness);
-            if (reasons.IsEmpty && !HasReportedReady && _joining.Values is { Count: > 0 } names)
+            if (reasons.IsEmpty && !HasReportedReady && FindStarting() is { Count: > 0 } names)
             {
                 return [ConditionText.Describe(WhileJoining.Cause, names, node.Self.Did)];
             }
@@ -270,6 +292,15 @@ internal sealed class TopicConditions(
     /// <summary>Describes the topics that are not current, or not yet compared.</summary>
     public ImmutableArray<string> DescribeUnsynced() => Describe(
         tracked => tracked.Report is { IsSyncing: true } or { Cause: not FitnessCause.None });
+
+    /// <summary>Returns the topics that are being joined, or whose responders are not in reach.
+    /// </summary>
+    private List<TopicName> FindStarting() =>
+    [
+        .. _joining.Values,
+        .. Select(tracked => tracked.Responder is not null)
+            .Where(tracked => tracked.AwaitsCallers).Select(tracked => tracked.Topic.Name),
+    ];
 
     private ImmutableArray<string> Describe(Func<TrackedTopic, bool> selects)
     {
@@ -360,7 +391,15 @@ internal sealed class TopicConditions(
     private void Judge(TrackedTopic tracked, TopicObserver.Surroundings around)
     {
         var before = tracked.Report.Condition;
-        tracked.Report = tracked.Fitness.Judge(observer.Observe(tracked, around), node.Now.Elapsed);
+        var seen = observer.Observe(tracked, around);
+        tracked.Report = tracked.Fitness.Judge(seen, node.Now.Elapsed);
+        tracked.Responder?.Judge(seen, node.Now.Elapsed);
+        if (tracked.AwaitsCallers)
+        {
+            _unsettled[tracked.Topic.Id] = tracked;
+            _expectsAnswers = true;
+        }
+
         tracked.UpdateRole();
         var hasWorkedAlone = tracked.Report.Cause == FitnessCause.NoAnswer
             && node.Now.Elapsed - tracked.Since >= NewMax;
@@ -435,7 +474,7 @@ internal sealed class TopicConditions(
         foreach (var tracked in isJoined[true])
         {
             Judge(tracked, around);
-            if (!tracked.Fitness.IsCatchingUp)
+            if (!tracked.Fitness.IsCatchingUp && !tracked.AwaitsCallers)
             {
                 _unsettled.Remove(tracked.Topic.Id);
             }
@@ -443,7 +482,7 @@ internal sealed class TopicConditions(
 
         PublishStage();
         _log.ReportChanges(isJoined[true], around.HasMember);
-        observer.Probe(_unsettled.Values.Where(tracked => tracked.Fitness.NeedsAnswers), around);
+        observer.Probe(_unsettled.Values.Where(tracked => tracked.NeedsAnswers), around);
         _expectsAnswers = _unsettled.Values.Any(tracked => tracked.ExpectsAnswers);
     }
 

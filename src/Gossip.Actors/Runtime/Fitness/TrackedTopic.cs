@@ -31,6 +31,14 @@ internal sealed class TrackedTopic(TopicRef topic, TopicFitness fitness)
 
     public ImmutableHashSet<string> EntityClasses { get; set; } = [];
 
+    /// <summary>Is set in a topic of requests whose responder began before readiness.</summary>
+    public ResponderStart? Responder { get; set; }
+
+    public bool AwaitsCallers => Responder is { IsWaiting: true };
+
+    /// <summary>Whether members must be asked if they have the topic.</summary>
+    public bool NeedsAnswers => fitness.NeedsAnswers || AwaitsCallers;
+
     public bool HoldsReadiness => Role == ReadinessRole.Holds;
 
     /// <summary>Whether the condition is a problem, and not a reason for being unready.</summary>
@@ -38,7 +46,7 @@ internal sealed class TrackedTopic(TopicRef topic, TopicFitness fitness)
 
     /// <summary>Whether the catch-up is likely to end with the next answers of members.</summary>
     public bool ExpectsAnswers =>
-        fitness.IsCatchingUp && Report is { IsSyncing: true, IsProblem: false };
+        AwaitsCallers || (fitness.IsCatchingUp && Report is { IsSyncing: true, IsProblem: false });
 
     /// <summary>
     /// What this topic contributes to the stage that the node tells its peers. A node that is ready

@@ -137,7 +137,9 @@ internal sealed class MessageSubscription<T> : IAsyncDisposable
             : _entries.Current;
         _index = _entry.FirstIndex;
         _reader.Open(_topic, _entry.Delivered, _entry.Payloads, _entry.Mark);
-        if (_entry.Delivered.Missed is { } missed && expectsAll)
+
+        // A backplane reports its own losses, and knows which of them matter.
+        if (_entry.Delivered.Missed is { } missed && expectsAll && !_topic.IsOfBackplane)
         {
             _node.Logger.EntriesMissed(
                 MessageLog.NameOf(_options.Name), _topic.Value, missed.Count, missed.Oldest);
