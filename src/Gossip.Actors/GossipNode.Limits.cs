@@ -25,10 +25,15 @@ public sealed partial class GossipNode
     internal bool DeletesFrom(TopicName topic)
     {
         var retention = Options.Retention;
-        var declared = _node.Outputs.Facts.DeclaredLimits.GetValueOrDefault(topic);
-        var chosen = ChosenLimits.Of(topic, retention.Topics, declared, HubTopics.Contains);
+        var chosen = ChooseLimits(topic);
         return topic.IsInMemory
             || (AppliedLimits.Of(retention, topic, chosen) is { IsProtected: false } limits
                 && (limits.Effective.IsBounded || retention.BytesMax > 0));
+    }
+
+    internal ChosenLimits ChooseLimits(TopicName topic)
+    {
+        var declared = _node.Outputs.Facts.DeclaredLimits.GetValueOrDefault(topic);
+        return ChosenLimits.Of(topic, Options.Retention.Topics, declared, HubTopics.Contains);
     }
 }

@@ -1,3 +1,5 @@
+using Gossip.Actors.Protocol;
+
 namespace Gossip.Actors.Packages;
 
 /// <summary>Tells a package how its node stores messages, and within which limits.</summary>
@@ -13,6 +15,10 @@ internal static class NodeStore
 
     /// <inheritdoc cref="GossipNode.PayloadLimit"/>
     public static int PayloadLimit(GossipNode node) => node.Options.Sizes.PayloadBytesMax;
+
+    /// <summary>The bytes that this node keeps of a public memory topic.</summary>
+    public static long QuotaOf(GossipNode node, string topic) =>
+        MemoryLimits.Of(node.ChooseLimits(new(topic)), null, node.Options.Retention).BytesMax;
 
     /// <inheritdoc cref="GossipNode.LatestMemoryLimit"/>
     public static long LatestMemoryLimit(GossipNode node) => node.Latest.MemoryLimit;

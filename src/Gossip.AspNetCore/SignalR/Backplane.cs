@@ -1,3 +1,4 @@
+using Gossip.Actors;
 using Gossip.Actors.Packages;
 using Gossip.AspNetCore.SignalR.Clients;
 using Gossip.AspNetCore.SignalR.Instances;
@@ -17,13 +18,15 @@ internal sealed class Backplane
 
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
 
-    /// <summary>An instance that does not answer delays a start or a stop by this much.</summary>
-    private static readonly TimeSpan FlushTimeout = TimeSpan.FromSeconds(3);
+    /// <summary>An instance that does not answer delays a start by this much.</summary>
+    private static readonly TimeSpan IntroductionTimeout = TimeSpan.FromSeconds(3);
 
     private readonly Inbox _inbox;
     private readonly Roster _roster;
     private readonly BackplaneProblems _problems;
-    private volatile bool _hasLeft;
+    private readonly SendWindow _window;
+    private bool _needsFlush;
+    private bool _hasLeft;
 
     public Backplane(InstanceContext context)
     {
@@ -31,13 +34,20 @@ internal sealed class Backplane
         _problems = new(context.Node, context.Topic, context.Time, context.Logger);
         _roster = new(context);
         Outbox = new(context);
-        Calls = new(context, Outbox, _roster);
-        _inbox = new(context, Outbox, _roster, new Dispatcher(this, _problems), TopicBytesMax);
+        Pauses = new(context);
+        Rounds = new(context, Outbox, _roster);
+        _window = new(context, Outbox, Rounds);
+        Calls = new(context, Outbox, _window, _roster);
+        _inbox = new(context, Outbox, _roster, new Dispatcher(this, _problems));
     }
 
     public InstanceContext Context { get; }
 
     public BackplaneOutbox Outbox { get; }
+
+    public SendPauses Pauses { get; }
+
+    public FlushRounds Rounds { get; }
 
     public RemoteCalls Calls { get; }
 
@@ -61,23 +71,40 @@ internal sealed class Backplane
         };
         stop.Register(problems.Dispose);
         stop.Register(jobs.Dispose);
-        stop.Register(Calls.Close);
+        stop.Register(EndWaits);
+        NodeShutdown.AddFlush(Context.Node, LeaveAsync);
         Array.ForEach(DescribeJobs(), job => jobs.Start(job, stop));
-        Introduced = FlushAsync(stop);
+        Introduced = TryFlushAsync(Task.CompletedTask, IntroductionTimeout, stop);
     }
 
+    /// <inheritdoc cref="SendWindow.QueueAsync"/>
+    public Task QueueAsync(Delivery delivery)
+    {
+        var queued = _window.QueueAsync(delivery);
+        Volatile.Write(ref _needsFlush, true);
+        return queued;
+    }
+
+    public PendingJoin BeginJoin(Sender? caller) => new(Context, Rounds.Begin(), caller);
+
     /// <summary>
-    /// Waits briefly until the other instances have handled this one's messages, and tells them
-    /// not to wait for it any more. They would discard the messages of an instance that ends
-    /// before it has answered their first probe.
+    /// Waits until the other instances have handled this one's messages, and tells them not to
+    /// wait for it any more. They would discard the messages of an instance that ends before it
+    /// has answered their first probe. A further call waits for the messages since the last.
     /// </summary>
     public async Task LeaveAsync(CancellationToken stop)
     {
         Outbox.BeginClose();
-        await FlushAsync(stop).ConfigureAwait(false);
-        _hasLeft = true;
-        await Outbox.SendAsync(new Goodbye()).WaitAsync(stop)
-            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (Interlocked.Exchange(ref _needsFlush, false))
+        {
+            await FlushOrWarnAsync(stop).ConfigureAwait(false);
+        }
+
+        if (!Interlocked.Exchange(ref _hasLeft, true))
+        {
+            await Outbox.PostUncounted(new Goodbye()).Published.WaitAsync(stop)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
     }
 
     private PackageJob[] DescribeJobs() =>
@@ -88,6 +115,11 @@ internal sealed class Backplane
             Interval = TimeSpan.Zero,
             RetryDelay = TimeSpan.Zero,
             Finish = CloseAsync,
+        },
+        new("signalr-confirm", "wait for the other instances", _window.ConfirmNextAsync)
+        {
+            Interval = TimeSpan.Zero,
+            RetryDelay = TimeSpan.Zero,
         },
         new("signalr-read", "read its topic", ReadAsync)
         {
@@ -105,12 +137,34 @@ internal sealed class Backplane
         },
     ];
 
-    private async Task FlushAsync(CancellationToken stop)
+    private async Task FlushOrWarnAsync(CancellationToken stop)
     {
-        using var late = new CancellationTokenSource(FlushTimeout, Context.Time);
+        var isConfirmed =
+            await TryFlushAsync(_window.Drained, Context.LeaveTime, stop).ConfigureAwait(false);
+        if (!_roster.HasMetAny && !_roster.IsAlone && !Hubs.HaveHadClients)
+        {
+            Context.Logger.NobodyReached(Context.Topic);
+        }
+        else if (!isConfirmed)
+        {
+            Context.Logger.LastMessagesUnconfirmed();
+        }
+    }
+
+    /// <summary>Waits for a publish, and returns whether the others confirm it in time.</summary>
+    private async Task<bool> TryFlushAsync(Task published, TimeSpan limit, CancellationToken stop)
+    {
+        using var late = new CancellationTokenSource(limit, Context.Time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(stop, late.Token);
-        Task flush = Calls.AskAsync(new(Context.NextId(), CallKind.Flush, "", ""), either.Token);
-        await flush.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        try
+        {
+            await published.WaitAsync(either.Token).ConfigureAwait(false);
+            return await Rounds.FlushAsync(either.Token).ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is OperationCanceledException or GossipException)
+        {
+            return false;
+        }
     }
 
     private async Task ReadAsync(CancellationToken stop)
@@ -119,7 +173,7 @@ internal sealed class Backplane
         await foreach (var message in Context.Node
             .SubscribeAsync<byte[]>(Context.Topic, null, stop).ConfigureAwait(false))
         {
-            _inbox.Receive(message);
+            _inbox.Receive(message.Author, message.Value);
         }
     }
 
@@ -127,9 +181,11 @@ internal sealed class Backplane
     {
         _inbox.Review();
         Calls.Review();
-        if (!_hasLeft)
+        Rounds.Repeat();
+        Pauses.RemoveEnded();
+        if (!Volatile.Read(ref _hasLeft))
         {
-            Outbox.Post(new Heartbeat());
+            Outbox.PostUncounted(new Heartbeat());
         }
 
         return Task.CompletedTask;
@@ -148,6 +204,14 @@ internal sealed class Backplane
     private async Task CloseAsync()
     {
         await Outbox.CloseAsync().ConfigureAwait(false);
+        EndWaits();
+    }
+
+    private void EndWaits()
+    {
         Calls.Close();
+        Rounds.Close();
+        _window.Close();
+        _roster.EndCatchUp(hasReachedMembers: false);
     }
 }

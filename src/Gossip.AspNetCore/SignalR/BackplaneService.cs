@@ -70,6 +70,7 @@ internal sealed class BackplaneService : IHostedLifecycleService, IDisposable
         var logger = services.GetRequiredService<ILoggerFactory>()
             .CreateLogger(typeof(Backplane).Namespace!);
         var backplane = new Backplane(new(node, topic, options.InstanceTimeout, time, logger));
+        services.GetRequiredService<BackplaneDisposal>().Backplane = backplane;
         backplane.Start(stop);
         return backplane;
     }

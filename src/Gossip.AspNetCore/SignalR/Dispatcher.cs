@@ -14,13 +14,20 @@ internal sealed class Dispatcher(Backplane backplane, BackplaneProblems problems
     {
         switch (message)
         {
-            case Delivery(var hub, var audience, var invocation):
-                backplane.Hubs.Find(hub)?.Send(audience, invocation, sentBy);
+            case Delivery delivery:
+                Deliver(sender, delivery, sentBy);
+                break;
+            case SlowDown slowDown when slowDown.Run == backplane.Context.Run:
+                backplane.Pauses.Add(slowDown.Audience, slowDown.Bytes);
+                break;
+            case Request { Kind: CallKind.Flush } request:
+                backplane.Rounds.Answer(request);
                 break;
             case Request request:
                 Answer(sender, request, sentBy);
                 break;
             case Reply reply:
+                backplane.Rounds.Accept(sender, reply);
                 backplane.Calls.Accept(sender, reply);
                 break;
             case Cancellation cancellation:
@@ -43,6 +50,18 @@ internal sealed class Dispatcher(Backplane backplane, BackplaneProblems problems
     {
         backplane.Calls.FailHeldBy(sender);
         backplane.Results.CancelAllOf(sender.Run);
+        backplane.Rounds.Review();
+    }
+
+    private void Deliver(Sender sender, Delivery delivery, TimeSpan sentBy)
+    {
+        var (hub, audience, message) = delivery;
+        var pauseBytes = backplane.Hubs.Find(hub)?.Send(audience, message, sender, sentBy) ?? 0;
+        if (pauseBytes > 0)
+        {
+            backplane.Outbox.PostUncounted(
+                new SlowDown(sender.Run, AudienceKey.Of(hub, audience), pauseBytes));
+        }
     }
 
     private void Answer(Sender sender, Request request, TimeSpan sentBy)
@@ -58,8 +77,9 @@ internal sealed class Dispatcher(Backplane backplane, BackplaneProblems problems
         switch (request.Kind, hub?.Find(request.ConnectionId))
         {
             case (CallKind.AddToGroup, { } client):
-                hub!.AddToGroup(client, request.Group, sentBy);
-                backplane.Outbox.Post(new Reply(request.Id, ReplyKind.Done));
+                var join = backplane.BeginJoin(sender);
+                hub!.AddToGroup(client, request.Group, new(sentBy, join));
+                _ = ConfirmJoinAsync(join, request);
                 break;
             case (CallKind.RemoveFromGroup, { } client):
                 hub!.RemoveFromGroup(client, request.Group);
@@ -73,6 +93,12 @@ internal sealed class Dispatcher(Backplane backplane, BackplaneProblems problems
                 backplane.Calls.Decline(request);
                 break;
         }
+    }
+
+    private async Task ConfirmJoinAsync(PendingJoin join, Request request)
+    {
+        await join.WaitAsync().ConfigureAwait(false);
+        backplane.Outbox.Post(new Reply(request.Id, ReplyKind.Done));
     }
 
     private async Task RelayResultAsync(LocalClient client, Request request, long caller)

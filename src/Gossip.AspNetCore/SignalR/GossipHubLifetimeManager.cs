@@ -55,7 +55,9 @@ internal sealed class GossipHubLifetimeManager<THub>(
         CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(connectionId);
-        return SendConnectionsAsync([connectionId], methodName, args, cancellationToken);
+        return service.Current?.Hubs.Find(HubName)?.Find(connectionId) is { } client
+            ? SendDirectAsync(client, new(methodName, args), cancellationToken)
+            : SendConnectionsAsync([connectionId], methodName, args, cancellationToken);
     }
 
     public override Task SendConnectionsAsync(
@@ -101,7 +103,9 @@ internal sealed class GossipHubLifetimeManager<THub>(
         var hub = backplane.Hubs.Open(HubName);
         if (hub.Find(connectionId) is { } client)
         {
-            hub.AddToGroup(client, groupName, backplane.Context.Now);
+            var join = backplane.BeginJoin(caller: null);
+            hub.AddToGroup(client, groupName, new(backplane.Context.Now, join));
+            await join.WaitAsync().ConfigureAwait(false);
             return;
         }
 
@@ -168,6 +172,14 @@ internal sealed class GossipHubLifetimeManager<THub>(
     private static IOException NotFound(string connectionId) =>
         new($"Connection '{connectionId}' does not exist.");
 
+    private static async Task SendDirectAsync(
+        LocalClient client, InvocationMessage invocation, CancellationToken stop)
+    {
+        stop.ThrowIfCancellationRequested();
+        var message = HubPayload.Serialize(invocation, [client.Protocol]);
+        await client.SendDirectAsync(message).WaitAsync(stop).ConfigureAwait(false);
+    }
+
     private static async Task<CompletionMessage> InvokeLocalAsync(
         LocalClient client, InvocationMessage invocation, OpenInvocation open) =>
         await open.AskAsync(client, HubPayload.Serialize(invocation, [client.Protocol]))
@@ -195,24 +207,30 @@ internal sealed class GossipHubLifetimeManager<THub>(
         };
     }
 
+    /// <summary>As with Redis, a canceled token does not keep the message from being sent.
+    /// </summary>
     private async Task SendAsync(
         Audience audience, string methodName, object?[] args, CancellationToken stop)
     {
-        stop.ThrowIfCancellationRequested();
         var backplane = await service.GetAsync(stop).ConfigureAwait(false);
         var hub = backplane.Hubs.Open(HubName);
-        var invocation = new InvocationMessage(methodName, args);
-        if (audience is { Kind: AudienceKind.Connections, Names: [var id] }
-            && hub.Find(id) is { } client)
+        var onlyRecipient =
+            audience is { Kind: AudienceKind.Connections, Names: [var id] } ? hub.Find(id) : null;
+        var protocols = onlyRecipient is null ? _protocols : [onlyRecipient.Protocol];
+        var message = HubPayload.Serialize(new InvocationMessage(methodName, args), protocols);
+
+        // The other instances go first, so that nobody gets a message that is too large for them.
+        var queued = onlyRecipient is null
+            ? backplane.QueueAsync(new(HubName, audience, message))
+            : Task.CompletedTask;
+        var key = AudienceKey.Of(HubName, audience);
+        var pauseBytes = hub.Send(audience, message, sender: null, backplane.Context.Now);
+        if (pauseBytes > 0)
         {
-            client.Send(HubPayload.Serialize(invocation, [client.Protocol]));
-            return;
+            backplane.Pauses.Add(key, pauseBytes);
         }
 
-        // The outbox goes first, so that nobody gets a message that is too large for it.
-        var message = HubPayload.Serialize(invocation, _protocols);
-        var queued = backplane.Outbox.QueueAsync(new Delivery(HubName, audience, message));
-        hub.Send(audience, message, backplane.Context.Now);
         await queued.WaitAsync(stop).ConfigureAwait(false);
+        await backplane.Pauses.WaitAsync(key, stop).ConfigureAwait(false);
     }
 }

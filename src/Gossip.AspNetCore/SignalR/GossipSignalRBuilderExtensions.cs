@@ -21,6 +21,7 @@ public static class GossipSignalRBuilderExtensions
         var services = builder.Services;
         services.AddLogging().Configure(configure ?? (_ => { }));
         services.TryAddSingleton<BackplaneService>();
+        services.TryAddSingleton<BackplaneDisposal>();
         services.AddHostedService(provider => provider.GetRequiredService<BackplaneService>());
         services.AddSingleton(typeof(HubLifetimeManager<>), typeof(GossipHubLifetimeManager<>));
         return builder;

@@ -170,7 +170,7 @@ public sealed class BackplaneFaultTests
     /// </summary>
     private static async Task OverflowAsync(WebInstance sender)
     {
-        await sender.Backplane.Outbox.SendAsync(new Heartbeat());
+        await sender.Backplane.Outbox.PostUncounted(new Heartbeat()).Published;
         var end = await sender.Node.ResolveStartAsync(BackplaneRig.Topic, StartAt.Now);
         await Cluster.UntilAsync(
             async () =>

@@ -74,7 +74,8 @@ public sealed class BackplaneTests
         Assert.Equal("xx", await AskAsync<string>(b, "Repeat", 2));
         await FailsAsync("non-negative", AskAsync<string>(a, "Repeat", -1));
         await FailsAsync("deserialize result to Int32", AskAsync<int>(a, "Repeat", 1));
-        await FailsAsync("payload-bytes-max", AskAsync<string>(a, "Repeat", 300_000));
+        Assert.Equal(300_000, (await AskAsync<string>(a, "Repeat", 300_000)).Length);
+        await FailsAsync("bytes-max", AskAsync<string>(a, "Repeat", 9_000_000));
 
         var canceled = AskAsync<int>(a, "Wait");
         await client.ExpectAsync("Wait");
@@ -106,7 +107,7 @@ public sealed class BackplaneTests
         HubClient[] clients = [await a.ConnectAsync(), await b.ConnectAsync()];
 
         var tooLarge = await Assert.ThrowsAsync<GossipException>(
-            () => a.Chat.Clients.All.SayAsync(new('x', 150_000)));
+            () => a.Chat.Clients.All.SayAsync(new('x', 5_000_000)));
         var unknown = await Assert.ThrowsAsync<IOException>(
             () => a.Chat.Groups.AddToGroupAsync("gone", "red").WaitAsync(HubClient.Deadline));
         await a.Chat.Groups.RemoveFromGroupAsync("gone", "red").WaitAsync(HubClient.Deadline);

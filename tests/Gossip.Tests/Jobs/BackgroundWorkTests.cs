@@ -55,14 +55,13 @@ public sealed partial class BackgroundWorkTests
         ]),
         ("A job gets its exception.",
         [
-            ("AspNetCore/SignalR/Instances/BackplaneOutbox.cs", 1),
             ("EntityFrameworkCore/Relay/PublishedRows.cs", 1),
         ]),
         ("It is part of a connection or a request, and ends with it.",
         [
             ("AspNetCore/Api/Dashboard/DashboardFeed.cs", 2),
             ("AspNetCore/SignalR/Clients/LocalClient.cs", 1),
-            ("AspNetCore/SignalR/Dispatcher.cs", 1), ("Mqtt/Connections/PacketSender.cs", 1),
+            ("AspNetCore/SignalR/Dispatcher.cs", 2), ("Mqtt/Connections/PacketSender.cs", 1),
             ("Mqtt/Delivery/ActiveSession.cs", 1), ("Mqtt/Delivery/ConnectionControl.cs", 2),
             ("Mqtt/Requests/RequestsFromClients.cs", 1), ("Mqtt/Transport/SocketConnection.cs", 2),
         ]),

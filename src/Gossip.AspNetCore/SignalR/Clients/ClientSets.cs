@@ -8,15 +8,15 @@ namespace Gossip.AspNetCore.SignalR.Clients;
 /// </summary>
 internal sealed class ClientSets
 {
-    private readonly ConcurrentDictionary<string, ConcurrentDictionary<LocalClient, TimeSpan>>
+    private readonly ConcurrentDictionary<string, ConcurrentDictionary<LocalClient, Membership>>
         _sets = new();
 
     public int Count => _sets.Count;
 
-    public IEnumerable<KeyValuePair<LocalClient, TimeSpan>> MembersOf(string name) =>
+    public IEnumerable<KeyValuePair<LocalClient, Membership>> MembersOf(string name) =>
         _sets.TryGetValue(name, out var set) ? set : [];
 
-    public void Add(string name, LocalClient client, TimeSpan since) =>
+    public void Add(string name, LocalClient client, Membership since) =>
         _sets.GetOrAdd(name, _ => new(concurrencyLevel: 1, capacity: 1)).TryAdd(client, since);
 
     public void Remove(string name, LocalClient client)

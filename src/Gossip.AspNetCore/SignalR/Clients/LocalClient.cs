@@ -7,21 +7,31 @@ using Microsoft.AspNetCore.SignalR.Protocol;
 namespace Gossip.AspNetCore.SignalR.Clients;
 
 /// <summary>
-/// A connection to this instance. Sending never waits for the client, which is closed if too much
-/// is waiting for it. Thread-safe.
+/// A connection to this instance. It gets its messages in order, and is closed if too much is
+/// waiting for it. Thread-safe.
 /// </summary>
 internal sealed class LocalClient(
     HubConnectionContext connection, TimeSpan connectedAt, long bufferBytes, ILogger logger)
 {
     /// <summary>
-    /// So many writes wait in the connection itself. There they keep their order with the results
-    /// of hub methods, but each costs some hundred bytes.
+    /// So many broadcasts wait in the connection itself. There they keep their order with the
+    /// results of hub methods, but each costs some hundred bytes.
     /// </summary>
     private const int OpenWritesMax = 32;
 
+    /// <summary>A shorter pause would not be worth a timer, or a message to its sender.</summary>
+    private const int PauseBytesMin = 64 << 10;
+
+    /// <summary>A client that reads nothing during the pauses for so many bytes gets no more.
+    /// </summary>
+    private const int UnusedPauseBytesMax = 3 << 20;
+
     private readonly Lock _gate = new();
-    private readonly Queue<(SerializedHubMessage Message, int Bytes)> _waiting = new();
+    private readonly Queue<PendingWrite> _waiting = new();
+    private Task _lastDirectWrite = Task.CompletedTask;
     private long _waitingBytes;
+    private int _nextPauseBytes;
+    private long _unusedPauseBytes;
     private int _openWrites;
     private bool _isClosed;
 
@@ -38,19 +48,29 @@ internal sealed class LocalClient(
     /// <summary>Its groups. The lock of its <see cref="LocalHub"/> guards them.</summary>
     public HashSet<string> Groups { get; } = [];
 
-    public void Send(HubPayload message)
+    /// <summary>Queues a message without waiting. A failure affects only this client.</summary>
+    public ClientPace Send(HubPayload message) => Send(message, written: null);
+
+    /// <summary>
+    /// Sends a message that is only for this client. The task completes when the connection has
+    /// written it or has ended, so neither a hub method's result nor a close overtakes it.
+    /// </summary>
+    public Task SendDirectAsync(HubPayload message)
     {
-        if (message.BytesFor(Protocol) is not { Length: var bytes })
-        {
-            if (TryClose())
-            {
-                logger.ProtocolMissing(Id, Protocol.Name);
-            }
-        }
-        else if (!TryEnqueue(message.Serialized, bytes) && TryClose())
-        {
-            logger.ClientTooSlow(Id, bufferBytes);
-        }
+        var written = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        return Send(message, written) == ClientPace.Closed ? Task.CompletedTask : written.Task;
+    }
+
+    /// <summary>Returns the bytes for which the sender should pause now, which may be none.
+    /// </summary>
+    public int CountTowardPause(HubPayload message)
+    {
+        using var scope = _gate.EnterScope();
+        _nextPauseBytes += message.BytesFor(Protocol)?.Length ?? 0;
+        var bytes = _nextPauseBytes < PauseBytesMin ? 0 : _nextPauseBytes;
+        _nextPauseBytes -= bytes;
+        _unusedPauseBytes += bytes;
+        return bytes;
     }
 
     /// <summary>Ends the connection and lets the client reconnect. Returns false if it has ended.
@@ -65,7 +85,10 @@ internal sealed class LocalClient(
             }
 
             _isClosed = true;
-            _waiting.Clear();
+            while (_waiting.TryDequeue(out var dropped))
+            {
+                dropped.Written?.SetResult();
+            }
         }
 
         // Abort would tell the client not to reconnect.
@@ -81,51 +104,91 @@ internal sealed class LocalClient(
         return true;
     }
 
-    private bool TryEnqueue(SerializedHubMessage message, int bytes)
+    private ClientPace Send(HubPayload message, TaskCompletionSource? written)
+    {
+        try
+        {
+            if (message.BytesFor(Protocol) is not { Length: var bytes })
+            {
+                if (TryClose())
+                {
+                    logger.ProtocolMissing(Id, Protocol.Name);
+                }
+            }
+            else if (TryEnqueue(new(message.Serialized, bytes, written)) is { } pace)
+            {
+                return pace;
+            }
+            else if (TryClose())
+            {
+                logger.ClientTooSlow(Id, bufferBytes);
+            }
+        }
+        catch (Exception e)
+        {
+            if (TryClose())
+            {
+                logger.WriteFailed(e, Id);
+            }
+        }
+
+        return ClientPace.Closed;
+    }
+
+    private ClientPace? TryEnqueue(PendingWrite write)
     {
         using var scope = _gate.EnterScope();
         if (_isClosed || _waitingBytes > bufferBytes)
         {
-            return false;
+            return null;
         }
 
-        _waitingBytes += bytes;
-        if (_openWrites < OpenWritesMax)
+        if (write.Written is { Task: var written })
         {
-            Write(message, bytes);
+            // One awaited message at a time is no backlog, however large it is.
+            write = _lastDirectWrite.IsCompleted ? write with { Bytes = 0 } : write;
+            _lastDirectWrite = written;
+        }
+
+        _waitingBytes += write.Bytes;
+        if (_waiting.Count == 0 && (_openWrites < OpenWritesMax || write.Written is not null))
+        {
+            Write(write);
         }
         else
         {
-            _waiting.Enqueue((message, bytes));
+            _waiting.Enqueue(write);
         }
 
-        return true;
+        return _waitingBytes <= bufferBytes / 2 ? ClientPace.KeepingUp
+            : _unusedPauseBytes < UnusedPauseBytesMax ? ClientPace.Behind
+            : ClientPace.Stalled;
     }
 
     /// <summary>The connection handles a failed write itself, by logging it and ending.</summary>
-    private void Write(SerializedHubMessage message, int bytes)
+    private void Write(PendingWrite write)
     {
-        var write = connection.WriteAsync(message);
-        if (write.IsCompletedSuccessfully)
+        var writing = connection.WriteAsync(write.Message);
+        if (writing.IsCompletedSuccessfully)
         {
-            _waitingBytes -= bytes;
+            Finish(write);
             return;
         }
 
         _openWrites++;
-        _ = ContinueAfterAsync(write.AsTask(), bytes);
+        _ = ContinueAfterAsync(writing.AsTask(), write);
     }
 
-    private async Task ContinueAfterAsync(Task write, int bytes)
+    private async Task ContinueAfterAsync(Task writing, PendingWrite write)
     {
-        await write.ConfigureAwait(
+        await writing.ConfigureAwait(
             ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
         using var scope = _gate.EnterScope();
         _openWrites--;
-        _waitingBytes -= bytes;
+        Finish(write);
         while (_openWrites < OpenWritesMax && _waiting.TryDequeue(out var next))
         {
-            Write(next.Message, next.Bytes);
+            Write(next);
         }
 
         if (_openWrites == 0)
@@ -133,4 +196,26 @@ internal sealed class LocalClient(
             _waiting.TrimExcess();
         }
     }
+
+    private void Finish(PendingWrite write)
+    {
+        _waitingBytes -= write.Bytes;
+        _unusedPauseBytes = 0;
+        write.Written?.SetResult();
+    }
+
+    private readonly record struct PendingWrite(
+        SerializedHubMessage Message, int Bytes, TaskCompletionSource? Written);
+}
+
+internal enum ClientPace
+{
+    KeepingUp,
+
+    /// <summary>More than half of its buffer is used, but it still reads.</summary>
+    Behind,
+
+    /// <summary>It is behind, and waiting for it has not helped.</summary>
+    Stalled,
+    Closed,
 }

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Gossip.AspNetCore.SignalR.Instances;
 using Gossip.AspNetCore.SignalR.Messages;
 
 namespace Gossip.AspNetCore.SignalR.Clients;
@@ -15,15 +16,18 @@ internal sealed class LocalHub
 
     public bool IsEmpty => _clients.IsEmpty && _groups.Count == 0 && _users.Count == 0;
 
+    public bool HasHadClients { get; private set; }
+
     public LocalClient? Find(string connectionId) => _clients.GetValueOrDefault(connectionId);
 
     public void Add(LocalClient client)
     {
         using var scope = _gate.EnterScope();
+        HasHadClients = true;
         _clients[client.Id] = client;
         if (!string.IsNullOrEmpty(client.UserId))
         {
-            _users.Add(client.UserId, client, client.ConnectedAt);
+            _users.Add(client.UserId, client, new(client.ConnectedAt));
         }
     }
 
@@ -40,7 +44,7 @@ internal sealed class LocalHub
         }
     }
 
-    public void AddToGroup(LocalClient client, string group, TimeSpan since)
+    public void AddToGroup(LocalClient client, string group, Membership since)
     {
         using var scope = _gate.EnterScope();
 
@@ -59,25 +63,34 @@ internal sealed class LocalHub
     }
 
     /// <summary>Sends to those clients that were part of the audience by a time.</summary>
-    public void Send(Audience audience, HubPayload message, TimeSpan sentBy)
+    /// <returns>
+    /// The bytes for which the sender should pause. It is zero if any recipient keeps up.
+    /// </returns>
+    public int Send(Audience audience, HubPayload message, Sender? sender, TimeSpan sentBy)
     {
         var excluded = audience.Excluded is [] ? null : audience.Excluded.ToHashSet();
-        foreach (var (client, since) in MembersOf(audience))
+        LocalClient? behind = null;
+        var isAnyKeepingUp = false;
+        foreach (var (client, membership) in MembersOf(audience))
         {
-            if (since <= sentBy && excluded?.Contains(client.Id) != true)
+            if (membership.Covers(sender, sentBy) && excluded?.Contains(client.Id) != true)
             {
-                client.Send(message);
+                var pace = client.Send(message);
+                isAnyKeepingUp |= pace == ClientPace.KeepingUp;
+                behind ??= pace == ClientPace.Behind ? client : null;
             }
         }
+
+        return isAnyKeepingUp || behind is null ? 0 : behind.CountTowardPause(message);
     }
 
-    private IEnumerable<KeyValuePair<LocalClient, TimeSpan>> MembersOf(Audience audience) =>
+    private IEnumerable<KeyValuePair<LocalClient, Membership>> MembersOf(Audience audience) =>
         audience.Kind switch
         {
-            AudienceKind.All =>
-                _clients.Select(pair => KeyValuePair.Create(pair.Value, pair.Value.ConnectedAt)),
+            AudienceKind.All => _clients.Select(
+                pair => KeyValuePair.Create(pair.Value, new Membership(pair.Value.ConnectedAt))),
             AudienceKind.Connections => audience.Names.Select(Find).OfType<LocalClient>()
-                .Select(client => KeyValuePair.Create(client, TimeSpan.MinValue)),
+                .Select(client => KeyValuePair.Create(client, new Membership(TimeSpan.MinValue))),
             AudienceKind.Groups => audience.Names.SelectMany(_groups.MembersOf),
             AudienceKind.Users => audience.Names.SelectMany(_users.MembersOf),
             _ => [],

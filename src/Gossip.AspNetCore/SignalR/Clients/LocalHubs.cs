@@ -7,6 +7,8 @@ internal sealed class LocalHubs
 {
     private readonly ConcurrentDictionary<string, LocalHub> _hubs = new();
 
+    public bool HaveHadClients => _hubs.Values.Any(hub => hub.HasHadClients);
+
     public LocalHub Open(string name) => _hubs.GetOrAdd(name, _ => new());
 
     public LocalHub? Find(string name) => _hubs.GetValueOrDefault(name);

@@ -5,9 +5,7 @@ using Gossip.AspNetCore.SignalR.Messages;
 
 namespace Gossip.AspNetCore.SignalR.Instances;
 
-/// <summary>
-/// Numbers this instance's messages and publishes them in that order. A memory topic never waits
-/// for a peer, so neither does a sender. Thread-safe.
+/// <summary>Numbers this instance's messages and publishes them in that order. Thread-safe.
 /// </summary>
 internal sealed class BackplaneOutbox(InstanceContext context)
 {
@@ -18,58 +16,62 @@ internal sealed class BackplaneOutbox(InstanceContext context)
     private const int AheadBytesMax = 64 << 10;
 
     /// <summary>The sender begins the publish itself, before it serves its own clients.</summary>
-    private readonly Channel<Item> _queue = Channel.CreateUnbounded<Item>(
+    private readonly Channel<OutboxItem> _queue = Channel.CreateUnbounded<OutboxItem>(
         new() { SingleReader = true, AllowSynchronousContinuations = true });
 
+    private readonly int _payloadBytesMax = NodeStore.PayloadLimit(context.Node);
     private long _count;
     private TimeSpan _previousTime;
     private long _queuedBytes;
     private volatile bool _hasFailed;
     private volatile bool _isClosing;
 
+    /// <summary>Whether a sender must wait for the publish of its message.</summary>
+    public bool IsCongested =>
+        _hasFailed || _isClosing || Interlocked.Read(ref _queuedBytes) > AheadBytesMax;
+
     /// <summary>From now on, every sender waits, because the node may stop at any time.</summary>
     public void BeginClose() => _isClosing = true;
 
-    /// <summary>Queues a message, and waits for its publish only if the queue is long or failing.
-    /// </summary>
-    /// <exception cref="GossipException">payload-too-large, which is not in the task.</exception>
-    public Task QueueAsync(BackplaneMessage message)
+    /// <exception cref="GossipException">payload-too-large.</exception>
+    public OutboxItem Encode(BackplaneMessage message)
     {
-        var published = SendAsync(message);
-        var mustWait = _hasFailed || _isClosing || published.IsFaulted
-            || Interlocked.Read(ref _queuedBytes) > AheadBytesMax;
-        return mustWait ? published : Task.CompletedTask;
-    }
-
-    /// <summary>Queues a message at once. The task completes when it is in the topic.</summary>
-    /// <exception cref="GossipException">payload-too-large, which is not in the task.</exception>
-    public Task SendAsync(BackplaneMessage message)
-    {
+        // All parts of a message must fit into the topic, beside those of other instances.
+        var limit = Math.Max(_payloadBytesMax, context.TopicBytesMax / 4);
         var encoded = MessageFormat.Encode(message);
-        var limit = NodeStore.PayloadLimit(context.Node);
         if (encoded.Length > limit)
         {
             throw new GossipException(
                 GossipErrorCodes.PayloadTooLarge,
                 $"The SignalR message has {encoded.Length} bytes with all hub protocols and "
-                + $"recipients, and the limit is {limit}. Send less, or raise "
-                + "sizes.payload-bytes-max on all nodes.");
+                + $"recipients, and the limit is {limit}. Send less, or raise bytes-max for "
+                + $"'{context.Topic}' in retention.topics to four times its size on all nodes.");
         }
 
-        var isCounted = message is not (Heartbeat or Goodbye or Probe or ProbeAnswer);
-        var item = new Item(encoded, context.Now, isCounted);
-        Interlocked.Add(ref _queuedBytes, encoded.Length);
+        return new(encoded, isCounted: true);
+    }
+
+    /// <summary>Queues a message. The job that publishes reports a failure.</summary>
+    public void Add(OutboxItem item)
+    {
+        item.Time = context.Now;
+        Interlocked.Add(ref _queuedBytes, item.Encoded.Length);
         if (!_queue.Writer.TryWrite(item))
         {
             Finish(item, CreateStoppedError());
         }
-
-        return item.Published.Task;
     }
 
-    /// <summary>Sends without waiting. The job that publishes reports a failure.</summary>
     /// <exception cref="GossipException">payload-too-large.</exception>
-    public void Post(BackplaneMessage message) => _ = SendAsync(message);
+    public void Post(BackplaneMessage message) => Add(Encode(message));
+
+    /// <summary>Queues a small message whose loss concerns no client.</summary>
+    public OutboxItem PostUncounted(BackplaneMessage message)
+    {
+        var item = new OutboxItem(MessageFormat.Encode(message), isCounted: false);
+        Add(item);
+        return item;
+    }
 
     public static GossipException CreateStoppedError() =>
         new(GossipErrorCodes.Stopped, "The SignalR backplane has stopped.");
@@ -79,10 +81,9 @@ internal sealed class BackplaneOutbox(InstanceContext context)
     public async Task PublishNextAsync(CancellationToken stop)
     {
         await _queue.Reader.WaitToReadAsync(stop).ConfigureAwait(false);
-        List<Item> batch = [];
+        List<OutboxItem> batch = [];
         while (batch.Count < BatchMax && _queue.Reader.TryRead(out var item))
         {
-            WriteEnvelope(item);
             batch.Add(item);
         }
 
@@ -92,6 +93,7 @@ internal sealed class BackplaneOutbox(InstanceContext context)
     /// <summary>Refuses new messages, and gives each waiting one its result.</summary>
     public async Task CloseAsync()
     {
+        BeginClose();
         _queue.Writer.TryComplete();
         while (_queue.Reader.TryPeek(out _))
         {
@@ -100,24 +102,30 @@ internal sealed class BackplaneOutbox(InstanceContext context)
         }
     }
 
-    private void WriteEnvelope(Item item)
+    /// <summary>Gives a message the next number, and returns the payloads that hold it.</summary>
+    private IEnumerable<byte[]> NumberAndSplit(OutboxItem item)
     {
-        MessageFormat.WriteEnvelope(
-            item.Encoded, new(context.Run, item.Time, _count, _previousTime, item.IsCounted));
+        var envelope =
+            new SenderEnvelope(context.Run, item.Time, _count, _previousTime, item.IsCounted);
+        MessageFormat.WriteEnvelope(item.Encoded, envelope);
         if (item.IsCounted)
         {
             _count++;
             _previousTime = item.Time > _previousTime ? item.Time : _previousTime;
         }
+
+        return item.Encoded.Length <= _payloadBytesMax
+            ? [item.Encoded]
+            : MessageParts.Split(item.Encoded, envelope, _payloadBytesMax);
     }
 
-    private async Task PublishAsync(List<Item> batch)
+    private async Task PublishAsync(List<OutboxItem> batch)
     {
         Exception? failure = null;
         try
         {
-            await context.Node.PublishManyAsync(context.Topic, batch.Select(item => item.Encoded))
-                .ConfigureAwait(false);
+            var payloads = batch.SelectMany(NumberAndSplit).ToList();
+            await context.Node.PublishManyAsync(context.Topic, payloads).ConfigureAwait(false);
         }
         catch (Exception e)
         {
@@ -131,23 +139,9 @@ internal sealed class BackplaneOutbox(InstanceContext context)
         }
     }
 
-    private void Finish(Item item, Exception? failure)
+    private void Finish(OutboxItem item, Exception? failure)
     {
         Interlocked.Add(ref _queuedBytes, -item.Encoded.Length);
-        if (failure is null)
-        {
-            item.Published.SetResult();
-            return;
-        }
-
-        // Reading the exception marks it as observed, in case the sender does not wait.
-        item.Published.SetException(failure);
-        _ = item.Published.Task.Exception;
-    }
-
-    private sealed record Item(byte[] Encoded, TimeSpan Time, bool IsCounted)
-    {
-        public TaskCompletionSource Published { get; } =
-            new(TaskCreationOptions.RunContinuationsAsynchronously);
+        item.Finish(failure);
     }
 }

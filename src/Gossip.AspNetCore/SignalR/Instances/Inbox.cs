@@ -15,8 +15,7 @@ namespace Gossip.AspNetCore.SignalR.Instances;
 /// <see cref="Message{T}.MissedEntries"/> is also set if only heartbeats, or nothing, were lost.
 /// </remarks>
 internal sealed class Inbox(
-    InstanceContext context, BackplaneOutbox outbox, Roster roster, IInboxHandler handler,
-    long heldBytesMax)
+    InstanceContext context, BackplaneOutbox outbox, Roster roster, IInboxHandler handler)
 {
     /// <summary>On a link that is always slow, further probes would not improve the bound.
     /// </summary>
@@ -26,12 +25,12 @@ internal sealed class Inbox(
     private readonly Dictionary<long, Sender> _senders = [];
     private bool _hasReportedMalformed;
 
-    public void Receive(Message<byte[]> stored)
+    public void Receive(string author, byte[] encoded)
     {
         using var scope = _gate.EnterScope();
-        if (MessageFormat.TryDecode(stored.Value) is not var (envelope, message))
+        if (MessageFormat.TryDecode(encoded) is not var (envelope, message))
         {
-            ReportMalformed(stored.Author);
+            ReportMalformed(author);
             return;
         }
 
@@ -42,7 +41,7 @@ internal sealed class Inbox(
 
         if (!_senders.TryGetValue(envelope.Run, out var sender))
         {
-            sender = _senders[envelope.Run] = new(envelope.Run, stored.Author);
+            sender = _senders[envelope.Run] = new(envelope.Run, author);
             roster.Update(_senders.Values);
         }
 
@@ -50,13 +49,20 @@ internal sealed class Inbox(
         switch (message)
         {
             case Probe probe when probe.Run == context.Run:
-                outbox.Post(new ProbeAnswer(sender.Run, envelope.Time));
+                outbox.PostUncounted(new ProbeAnswer(sender.Run, envelope.Time));
                 break;
             case ProbeAnswer answer when answer.Run == context.Run:
                 AcceptAnswer(sender, envelope.Time, answer.ProbedAt);
                 break;
+            case Part part:
+                if (sender.Parts.Add(envelope, part) is { } whole)
+                {
+                    Receive(author, whole);
+                }
+
+                break;
             case not (Probe or ProbeAnswer):
-                HandleOrHold(sender, envelope, message, stored.Value.Length);
+                HandleOrHold(sender, envelope, message, encoded.Length);
                 break;
         }
     }
@@ -110,7 +116,7 @@ internal sealed class Inbox(
         if (SenderClock.IsSlow(context.Now - probedAt) && ++held.SlowAnswers < SlowAnswersMax)
         {
             held.ProbedFrom = context.Now;
-            outbox.Post(new Probe(sender.Run));
+            outbox.PostUncounted(new Probe(sender.Run));
         }
         else
         {
@@ -141,7 +147,7 @@ internal sealed class Inbox(
         if (sender.Held is null)
         {
             sender.Held = new(now);
-            outbox.Post(new Probe(sender.Run));
+            outbox.PostUncounted(new Probe(sender.Run));
         }
 
         sender.Held.Messages.Add((envelope, message));
@@ -153,7 +159,8 @@ internal sealed class Inbox(
         }
 
         // An instance still answers probes after its goodbye, for as long as its host is stopping.
-        if (sender.Held.Bytes > heldBytesMax || (message is Goodbye && sender.Clock.IsKnown))
+        if (sender.Held.Bytes > context.TopicBytesMax
+            || (message is Goodbye && sender.Clock.IsKnown))
         {
             Release(sender);
         }
@@ -174,7 +181,7 @@ internal sealed class Inbox(
         }
         else
         {
-            outbox.Post(new Probe(sender.Run));
+            outbox.PostUncounted(new Probe(sender.Run));
         }
     }
 
@@ -205,7 +212,9 @@ internal sealed class Inbox(
         }
 
         sender.Count = envelope.Count + (envelope.IsCounted ? 1 : 0);
-        if (lost > 0)
+
+        // An instance does not get the messages from before its start, which no client has missed.
+        if (lost > 0 && sender.Clock.SentAfter(envelope.PreviousTime) > TimeSpan.Zero)
         {
             handler.HandleLoss(sender, lost, sender.Clock.SentBy(envelope.PreviousTime));
         }

@@ -7,6 +7,8 @@ namespace Gossip.AspNetCore.SignalR.Instances;
 internal sealed class InstanceContext(
     GossipNode node, string topic, TimeSpan timeout, TimeProvider time, ILogger logger)
 {
+    private const int WaitSecondsMax = 120;
+
     private static readonly TimeSpan HeartbeatIntervalMax = TimeSpan.FromSeconds(2);
 
     private readonly long _started = time.GetTimestamp();
@@ -15,6 +17,9 @@ internal sealed class InstanceContext(
     public GossipNode Node => node;
 
     public string Topic => topic;
+
+    /// <summary>The topic's quota, which the node's settings can change.</summary>
+    public long TopicBytesMax { get; } = NodeStore.QuotaOf(node, topic);
 
     public TimeProvider Time => time;
 
@@ -33,9 +38,22 @@ internal sealed class InstanceContext(
     /// <summary>The time within which an instance that runs and is connected answers.</summary>
     public TimeSpan AnswerTime => timeout / 6;
 
+    /// <summary>The longest time by which a slow instance delays a join of a group.</summary>
+    public TimeSpan JoinTime => Clamp(timeout / 30, secondsMin: 1);
+
+    /// <summary>
+    /// How long a stopping instance waits for the others. The default leaves half of the host's
+    /// shutdown timeout to its other services.
+    /// </summary>
+    public TimeSpan LeaveTime => Clamp(timeout / 2, secondsMin: 3);
+
     public TimeSpan HeartbeatInterval =>
         AnswerTime < HeartbeatIntervalMax ? AnswerTime : HeartbeatIntervalMax;
 
     /// <summary>Returns an id that is unique among all instances.</summary>
     public string NextId() => $"{Run:x16}-{Interlocked.Increment(ref _ids)}";
+
+    /// <summary>An application's long timeout must not hold up its calls for as long.</summary>
+    private static TimeSpan Clamp(TimeSpan wait, int secondsMin) =>
+        TimeSpan.FromSeconds(Math.Clamp(wait.TotalSeconds, secondsMin, WaitSecondsMax));
 }

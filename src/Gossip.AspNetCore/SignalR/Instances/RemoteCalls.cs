@@ -3,7 +3,8 @@ using Gossip.AspNetCore.SignalR.Messages;
 namespace Gossip.AspNetCore.SignalR.Instances;
 
 /// <summary>This instance's requests for connections that it does not have. Thread-safe.</summary>
-internal sealed class RemoteCalls(InstanceContext context, BackplaneOutbox outbox, Roster roster)
+internal sealed class RemoteCalls(
+    InstanceContext context, BackplaneOutbox outbox, SendWindow window, Roster roster)
 {
     private readonly Lock _gate = new();
     private readonly Dictionary<string, Call> _open = [];
@@ -15,8 +16,7 @@ internal sealed class RemoteCalls(InstanceContext context, BackplaneOutbox outbo
     /// <exception cref="IOException">An instance that may have it does not answer.</exception>
     public async Task<Reply> AskAsync(Request request, CancellationToken stop)
     {
-        stop.ThrowIfCancellationRequested();
-        var call = new Call(request, context.Now);
+        var call = new Call(request);
         lock (_gate)
         {
             _open.Add(request.Id, call);
@@ -25,7 +25,12 @@ internal sealed class RemoteCalls(InstanceContext context, BackplaneOutbox outbo
         Reply? reply = null;
         try
         {
-            await outbox.SendAsync(request).ConfigureAwait(false);
+            await window.SendAsync(request).WaitAsync(stop).ConfigureAwait(false);
+            lock (_gate)
+            {
+                call.SentAt = context.Now;
+            }
+
             EndIfDeclinedByAll(call, roster.FindNodesToAsk());
             reply = await call.Outcome.Task.WaitAsync(stop).ConfigureAwait(false);
             return reply;
@@ -35,7 +40,7 @@ internal sealed class RemoteCalls(InstanceContext context, BackplaneOutbox outbo
             // The request may yet reach the client's instance, which would then wait for ever.
             if (request.Kind == CallKind.Invoke && reply is null or { Kind: ReplyKind.NotHere })
             {
-                outbox.Post(new Cancellation(request.Id));
+                window.Post(new Cancellation(request.Id));
             }
 
             using var scope = _gate.EnterScope();
@@ -86,10 +91,10 @@ internal sealed class RemoteCalls(InstanceContext context, BackplaneOutbox outbo
     public void Review()
     {
         var nodes = roster.FindNodesToAsk();
-        foreach (var call in Find(call => call.Holder is null))
+        foreach (var call in Find(call => call is { Holder: null, SentAt: not null }))
         {
             EndIfDeclinedByAll(call, nodes);
-            if (context.Now - call.StartedAt > context.Timeout)
+            if (context.Now - call.SentAt > context.Timeout)
             {
                 call.Fail($"An instance did not answer within {context.Timeout.TotalSeconds} s.");
             }
@@ -109,16 +114,22 @@ internal sealed class RemoteCalls(InstanceContext context, BackplaneOutbox outbo
     private void EndIfDeclinedByAll(Call call, string[] nodes)
     {
         using var scope = _gate.EnterScope();
+        if (call.Request.Kind == CallKind.Invoke && nodes is [] && roster.IsAlone)
+        {
+            // Unlike a change of a group, this fails at once with Redis too.
+            call.Outcome.TrySetResult(new(call.Request.Id, ReplyKind.NotHere));
+            return;
+        }
+
         if (!roster.HasCaughtUp || call.Holder is not null || !call.Declined.IsSupersetOf(nodes))
         {
             return;
         }
 
-        // A flush concerns only the instances that can be asked.
-        var isAnySilent = call.Request.Kind != CallKind.Flush
-            && !call.DeclinedRuns.IsSupersetOf(roster.FindPossibleRuns(call.ReportedRuns));
+        var isAnySilent =
+            !call.DeclinedRuns.IsSupersetOf(roster.FindPossibleRuns(call.ReportedRuns));
         if (roster.HasLost || (!call.HasFullReport && roster.MayLackInstances)
-            || (isAnySilent && context.Now - call.StartedAt > context.AnswerTime))
+            || (isAnySilent && context.Now - call.SentAt > context.AnswerTime))
         {
             call.Fail("It does not exist, or is on an instance that cannot be reached.");
         }
@@ -128,8 +139,11 @@ internal sealed class RemoteCalls(InstanceContext context, BackplaneOutbox outbo
         }
     }
 
-    private sealed record Call(Request Request, TimeSpan StartedAt)
+    private sealed record Call(Request Request)
     {
+        /// <summary>It is null while the request waits behind earlier messages.</summary>
+        public TimeSpan? SentAt { get; set; }
+
         /// <summary>The nodes that do not have the connection.</summary>
         public HashSet<string> Declined { get; } = [];
 

@@ -1,3 +1,4 @@
+using Gossip.Actors;
 using Gossip.Actors.Packages;
 
 namespace Gossip.AspNetCore.SignalR.Instances;
@@ -8,19 +9,35 @@ internal sealed class Roster(InstanceContext context)
     /// <summary>How long an instance that cannot be reached may still have clients.</summary>
     public static readonly TimeSpan Memory = TimeSpan.FromMinutes(10);
 
+    /// <summary>An instance behind a relay has no connection whose end would show.</summary>
+    private const int MissedHeartbeatsMax = 3;
+
+    private readonly TaskCompletionSource _caughtUp =
+        new(TaskCreationOptions.RunContinuationsAsynchronously);
+
     private readonly Lock _gate = new();
+    private volatile Sender[] _senders = [];
     private Dictionary<string, TimeSpan> _peersSince = [];
-    private string[] _running = [];
+    private volatile string[] _running = [];
     private long[] _unconfirmedRuns = [];
     private HashSet<long> _endedRuns = [];
     private volatile long[] _runsWithClients = [];
     private volatile bool _hasLost;
-    private volatile bool _hasCaughtUp;
     private volatile bool _hasStartedCutOff;
     private volatile bool _hasMetAny;
 
     /// <summary>False while the node is still looking for its members after its start.</summary>
-    public bool HasCaughtUp => _hasCaughtUp;
+    public bool HasCaughtUp => CaughtUp.IsCompleted;
+
+    public Task CaughtUp => _caughtUp.Task;
+
+    /// <summary>Whether the node has never had a peer, and has no way to find one.</summary>
+    public bool IsAlone => !NodePeers.AreExpected(context.Node);
+
+    public bool HasMetAny => _hasMetAny;
+
+    /// <summary>The nodes whose instances have neither ended nor been given up.</summary>
+    public string[] RunningNodes => _running;
 
     /// <summary>Whether an instance that may still have clients cannot be asked.</summary>
     public bool HasLost => _hasLost;
@@ -31,17 +48,18 @@ internal sealed class Roster(InstanceContext context)
     /// <summary>Whether an instance may have been out of reach ever since this one started.
     /// </summary>
     public bool MayLackInstances => context.Now < Memory
-        && (!_hasCaughtUp || (_hasStartedCutOff && !_hasMetAny) || HasUnreachedAddress());
+        && (!HasCaughtUp || (_hasStartedCutOff && !_hasMetAny) || HasUnreachedAddress());
 
     public void EndCatchUp(bool hasReachedMembers)
     {
         _hasStartedCutOff = !hasReachedMembers;
-        _hasCaughtUp = true;
+        _caughtUp.TrySetResult();
     }
 
     public void Update(IReadOnlyCollection<Sender> senders)
     {
         using var scope = _gate.EnterScope();
+        _senders = [.. senders];
         _running = [.. senders.Where(s => s.State == SenderState.Running).Select(s => s.Node)];
         _hasLost = senders.Any(sender => sender.State == SenderState.Lost);
         _hasMetAny |= _running.Length > 0;
@@ -81,12 +99,77 @@ internal sealed class Roster(InstanceContext context)
     /// </summary>
     public string[] FindNodesToAsk()
     {
-        var peers = context.Node.ConnectedPeersOf(context.Topic).Distinct();
         using var scope = _gate.EnterScope();
-        var now = context.Now;
-        _peersSince = peers.ToDictionary(p => p, peer => _peersSince.GetValueOrDefault(peer, now));
-        var recent = _peersSince.Where(peer => now - peer.Value < context.AnswerTime);
-        return [.. _running.Union(recent.Select(peer => peer.Key))];
+        RefreshPeers();
+        return [.. _running.Union(ListRecentPeers())];
+    }
+
+    /// <summary>
+    /// Returns the nodes from which an answer can be expected soon. Nobody waits for the others,
+    /// so that an instance keeps serving its own clients in a partition.
+    /// </summary>
+    public string[] FindListeningNodes()
+    {
+        using var scope = _gate.EnterScope();
+        RefreshPeers();
+        var unheard = ListRecentPeers().Except(_senders.Select(sender => sender.Node));
+        return [.. _senders.Where(IsListening).Select(sender => sender.Node).Union(unheard)];
+    }
+
+    public long[] FindListeningRuns()
+    {
+        using var scope = _gate.EnterScope();
+        RefreshPeers();
+        var running = _senders.Where(sender => sender.State == SenderState.Running);
+        return [.. running.Where(IsListening).Select(sender => sender.Run)];
+    }
+
+    public bool HasMet(long run) => run == context.Run || _senders.Any(sender =>
+        sender.Run == run && (sender.State != SenderState.Unconfirmed || sender.HasSaidGoodbye));
+
+    private bool IsListening(Sender sender)
+    {
+        var silence = context.Now - sender.HeardAt;
+        if (_peersSince.ContainsKey(sender.Node))
+        {
+            return silence < context.AnswerTime && sender is { State: SenderState.Running }
+                or { State: SenderState.Unconfirmed, HasSaidGoodbye: false };
+        }
+
+        var isRelayed = sender.DisconnectedAt is not { } end || sender.HeardAt > end;
+        return isRelayed && sender.State == SenderState.Running
+            && silence < MissedHeartbeatsMax * context.HeartbeatInterval;
+    }
+
+    private IEnumerable<string> ListRecentPeers() =>
+        from peer in _peersSince
+        where context.Now - peer.Value < context.AnswerTime
+        select peer.Key;
+
+    private void RefreshPeers()
+    {
+        var (earlier, now) = (_peersSince, context.Now);
+        _peersSince = ListPeers().ToDictionary(p => p, p => earlier.GetValueOrDefault(p, now));
+        foreach (var sender in _senders)
+        {
+            if (earlier.ContainsKey(sender.Node) && !_peersSince.ContainsKey(sender.Node))
+            {
+                sender.DisconnectedAt = now;
+            }
+        }
+    }
+
+    private IEnumerable<string> ListPeers()
+    {
+        try
+        {
+            return context.Node.ConnectedPeersOf(context.Topic).Distinct();
+        }
+        catch (GossipException e) when (e.Code == GossipErrorCodes.TopicUnknown)
+        {
+            // An operator has left the topic. The next publish joins it again.
+            return [];
+        }
     }
 
     private bool HasUnreachedAddress() => NodePeers.CanBeMembers(context.Node)

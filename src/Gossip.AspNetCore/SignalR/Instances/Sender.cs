@@ -12,12 +12,17 @@ internal sealed class Sender(long run, string node)
 
     public SenderClock Clock { get; } = new();
 
+    public MessageParts Parts { get; } = new();
+
     public SenderState State { get; set; }
 
     /// <summary>Whether its goodbye was among the held messages.</summary>
     public bool HasSaidGoodbye { get; set; }
 
     public TimeSpan HeardAt { get; set; }
+
+    /// <summary>When the <see cref="Roster"/> last saw the connection to its node end.</summary>
+    public TimeSpan? DisconnectedAt { get; set; }
 
     /// <summary>How many of its counted messages were handled, or are known to be lost.</summary>
     public long Count { get; set; }

@@ -33,6 +33,9 @@ internal sealed class SenderClock
     public TimeSpan SentBy(TimeSpan reading) =>
         reading + Max(_offsetMin + Tolerance, _offsetMax + DriftMax);
 
+    /// <summary>Returns a time of this instance at which it had surely not been sent yet.</summary>
+    public TimeSpan SentAfter(TimeSpan reading) => reading + _offsetMin;
+
     public void NoteArrival(TimeSpan reading, TimeSpan now)
     {
         _offsetMax = Min(_offsetMax, now - reading);

@@ -45,6 +45,13 @@ internal sealed record Reply(string Id, ReplyKind Kind) : BackplaneMessage
 /// <summary>The caller no longer waits for a client's result.</summary>
 internal sealed record Cancellation(string Id) : BackplaneMessage;
 
+/// <summary>A piece of an encoded message. See <see cref="MessageParts"/>.</summary>
+internal sealed record Part(int Offset, int TotalBytes, ReadOnlyMemory<byte> Bytes)
+    : BackplaneMessage;
+
+/// <summary>Asks one run to give an audience the time to read so many bytes.</summary>
+internal sealed record SlowDown(long Run, AudienceKey Audience, int Bytes) : BackplaneMessage;
+
 /// <summary>A message of a later release, which is counted but has no effect.</summary>
 internal sealed record UnknownMessage : BackplaneMessage;
 

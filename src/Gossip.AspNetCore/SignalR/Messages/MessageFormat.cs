@@ -20,6 +20,8 @@ internal static class MessageFormat
         Request = 6,
         Reply = 7,
         Cancellation = 8,
+        Part = 9,
+        SlowDown = 10,
     }
 
     /// <summary>Leaves room for <see cref="WriteEnvelope"/>.</summary>
@@ -106,6 +108,21 @@ internal static class MessageFormat
                 writer.Write((byte)Tag.Cancellation);
                 writer.Write(cancellation.Id);
                 break;
+            case Part part:
+                writer.Write((byte)Tag.Part);
+                writer.Write(part.Offset);
+                writer.Write(part.TotalBytes);
+                writer.Write7BitEncodedInt(part.Bytes.Length);
+                writer.Write(part.Bytes.Span);
+                break;
+            case SlowDown slowDown:
+                writer.Write((byte)Tag.SlowDown);
+                writer.Write(slowDown.Run);
+                writer.Write(slowDown.Audience.Hub);
+                writer.Write((byte)slowDown.Audience.Kind);
+                writer.Write(slowDown.Audience.Name);
+                writer.Write(slowDown.Bytes);
+                break;
             default:
                 throw new ArgumentOutOfRangeException(nameof(message));
         }
@@ -136,6 +153,12 @@ internal static class MessageFormat
             MayLackInstances = HasMore(reader) && reader.ReadBoolean(),
         },
         Tag.Cancellation => new Cancellation(reader.ReadString()),
+        Tag.Part => new Part(
+            reader.ReadInt32(), reader.ReadInt32(), reader.ReadBytes(ReadCount(reader))),
+        Tag.SlowDown => new SlowDown(
+            reader.ReadInt64(),
+            new(reader.ReadString(), (AudienceKind)reader.ReadByte(), reader.ReadString()),
+            reader.ReadInt32()),
         _ => new UnknownMessage(),
     };
 

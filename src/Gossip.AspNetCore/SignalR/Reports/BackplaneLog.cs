@@ -37,4 +37,26 @@ internal static partial class BackplaneLog
         "The node {Node} has published something else than a message of the SignalR backplane to "
         + "{Topic}. It is ignored, and further such messages are not logged.")]
     public static partial void MessageMalformed(this ILogger logger, string node, string topic);
+
+    [LoggerMessage(1407, LogLevel.Warning,
+        "This instance stops before every other instance has confirmed its last SignalR messages, "
+        + "so some clients may not get them. Check the connections between the nodes.")]
+    public static partial void LastMessagesUnconfirmed(this ILogger logger);
+
+    [LoggerMessage(1408, LogLevel.Warning,
+        "This instance stops without having reached another one in {Topic}, so no client has got "
+        + "its SignalR messages. Check that the bootstrap addresses can be reached, and that all "
+        + "instances have the same member-secret-file and ApplicationName.")]
+    public static partial void NobodyReached(this ILogger logger, string topic);
+
+    [LoggerMessage(1409, LogLevel.Warning,
+        "More than {Bytes} bytes of SignalR messages are waiting for a slow instance. They are no "
+        + "longer held back, so that instance may miss some and close its connections. Await the "
+        + "calls that send them.")]
+    public static partial void SenderTooFast(this ILogger logger, long bytes);
+
+    [LoggerMessage(1410, LogLevel.Warning,
+        "The SignalR connection {ConnectionId} is closed, because a write to it has failed.")]
+    public static partial void WriteFailed(
+        this ILogger logger, Exception error, string connectionId);
 }
