@@ -35,21 +35,26 @@ internal sealed class WebInstance(Application app, GossipNode node) : IAsyncDisp
         await Embedded.Application.StartAsync(
             services =>
             {
-                services.AddSignalR(SetLongTimeouts).AddMessagePackProtocol()
-                    .AddGossipBackplane(configure);
+                AddHubs(services).AddGossipBackplane(configure);
                 services.AddSingleton(node).AddSingleton<IGossipPublisher>(node).AddSingleton(logs)
-                    .AddSingleton(clock).AddSingleton<IUserIdProvider, UserInQuery>();
+                    .AddSingleton(clock);
             },
-            web =>
-            {
-                web.MapHub<NewsHub>("/news");
-                web.MapHub<ChatHub>("/chat", endpoint =>
-                {
-                    endpoint.TransportSendTimeout = Never;
-                    endpoint.AllowStatefulReconnects = true;
-                });
-            }),
+            MapHubs),
         node);
+
+    public static ISignalRServerBuilder AddHubs(IServiceCollection services) => services
+        .AddSingleton<IUserIdProvider, UserInQuery>()
+        .AddSignalR(SetLongTimeouts).AddMessagePackProtocol();
+
+    public static void MapHubs(WebApplication web)
+    {
+        web.MapHub<NewsHub>("/news");
+        web.MapHub<ChatHub>("/chat", endpoint =>
+        {
+            endpoint.TransportSendTimeout = Never;
+            endpoint.AllowStatefulReconnects = true;
+        });
+    }
 
     public async Task<HubClient> ConnectAsync(string path = "chat", bool usesMessagePack = false)
     {
@@ -89,6 +94,21 @@ internal sealed class WebInstance(Application app, GossipNode node) : IAsyncDisp
         /// <summary>SignalR calls no hub method before the backplane knows the connection.
         /// </summary>
         public string GetId() => Context.ConnectionId;
+
+        public async Task Export(int count, int size, ExportEnding ending)
+        {
+            var row = new string('x', size);
+            for (var i = 0; i < count; i++)
+            {
+                var sending = Clients.Caller.SendAsync("Row", row);
+                await (ending == ExportEnding.ReturnWithoutAwaiting ? Task.CompletedTask : sending);
+            }
+
+            if (ending == ExportEnding.Abort)
+            {
+                Context.Abort();
+            }
+        }
     }
 
     internal sealed class NewsHub : ChatHub;

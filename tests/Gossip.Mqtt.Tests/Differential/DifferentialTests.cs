@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Globalization;
 using Gossip.Tests;
 
 namespace Gossip.Mqtt.Tests.Differential;
@@ -31,7 +30,8 @@ public sealed class DifferentialTests
         ConcurrentBag<Failure> failures = [];
 
         var options = new ParallelOptions { MaxDegreeOfParallelism = SeedsAtOnce };
-        await Parallel.ForEachAsync(Seeds(), options, async (seed, _) =>
+        var seeds = SeedRanges.Read("GOSSIP_MQTT_SEEDS", "1..24");
+        await Parallel.ForEachAsync(seeds, options, async (seed, _) =>
         {
             var script = new ScriptWriter(seed).Write();
             var outcomes = await Task.WhenAll(targets.Select(t => ScriptRun.RunAsync(script, t)));
@@ -45,18 +45,6 @@ public sealed class DifferentialTests
             .. failures.OrderBy(failure => failure.Script.Seed).Select(failure => failure.Summary),
             .. failures.OrderBy(failure => failure.Outcome.Trace.Length).Take(FailuresInFull)
                 .Select(failure => failure.Details)]));
-    }
-
-    private static IEnumerable<int> Seeds() =>
-        (Environment.GetEnvironmentVariable("GOSSIP_MQTT_SEEDS") ?? "1..24")
-        .Split(',').SelectMany(SeedsIn).Distinct();
-
-    private static IEnumerable<int> SeedsIn(string range)
-    {
-        var ends = Array.ConvertAll(
-            range.Split(".."), end => int.Parse(end, CultureInfo.InvariantCulture));
-        Assert.True(ends[0] <= ends[^1], $"The range {range} has no seeds.");
-        return Enumerable.Range(ends[0], ends[^1] - ends[0] + 1);
     }
 
     private sealed record Failure(Script Script, Outcome Outcome, Outcome Reference)

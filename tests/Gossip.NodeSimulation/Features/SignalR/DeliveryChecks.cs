@@ -46,6 +46,12 @@ internal sealed class DeliveryChecks(Feature feature)
         {
             feature.Fail("too-old", $"{text}, sent {age} before it joined.");
         }
+        else if (message is { Group: not null, IsAcknowledged: true } && message.SentAt < joinedAt
+            && !World.Accidents.Disturb(~FaultKinds.Clock, message.SentAt, World.Now)
+            && connection.Received.Exists(earlier => earlier.Message.Sender == message.Sender))
+        {
+            feature.Fail("before-join", $"{text}, sent before it joined and without a fault.");
+        }
     }
 
     /// <summary>Only a fault that began a minute ago can have made a message expire.</summary>

@@ -30,13 +30,20 @@ internal sealed class SignalRFeature : Feature
         foreach (var at in plan.PickMoments(30, 60))
         {
             var (node, user) = ($"at={plan.PickMember()}", $"user={dice.Pick(Users)}");
-            var connection = $"{user} on={plan.PickMember()}";
+            var home = plan.PickMember();
+            var connection = $"{user} on={home}";
             var group = $"group={dice.Pick("red", "red", "blue")}";
             plan.Add(at, dice.Chance(0.6)
                 ? $"send {node} {dice.Pick("", group, group, user, connection)}"
                 : dice.Pick(
                     $"join {node} {connection} {group}", $"leave {node} {connection} {group}",
                     $"invoke {node} {connection}", $"reconnect {connection}"));
+            if (dice.Chance(0.1))
+            {
+                // The message is still on its way when the client joins.
+                plan.Add(at, $"send {node} group=blue");
+                plan.Add(at + 0.001.Seconds(), $"join at={home} {connection} group=blue");
+            }
         }
     }
 

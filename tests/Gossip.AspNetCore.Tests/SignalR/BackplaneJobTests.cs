@@ -1,0 +1,119 @@
+using Gossip.Actors;
+using Gossip.Tests;
+using Gossip.Tests.Nodes;
+using Microsoft.AspNetCore.SignalR;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+
+namespace Gossip.AspNetCore.Tests.SignalR;
+
+/// <summary>Instances that have just started, or that stop right after they have sent.</summary>
+[Row("G44")]
+[Slow]
+public sealed class BackplaneJobTests : IDisposable
+{
+    private readonly LoggedWarnings _log = new();
+
+    public void Dispose() => _log.Dispose();
+
+    [Theory]
+    [InlineData(JobKind.StartsAndStops)]
+    [InlineData(JobKind.NeverStops)]
+    [InlineData(JobKind.NeverStarts)]
+    public async Task The_message_of_a_job_reaches_an_instance_that_it_has_not_dialed(JobKind kind)
+    {
+        await using var dialed = await StartAsync();
+        await using var other = await StartAsync(dialed);
+        await using var client = await HubClient.ConnectAsync(other.Url, usesMessagePack: false);
+        await dialed.Chat.Clients.All.SayAsync("met");
+        await client.ExpectAsync("met");
+        await dialed.Chat.Groups.AddToGroupAsync(client.Id, "red");
+        var job = Create(ShopHost.NodeBeside(dialed));
+
+        await job.RunJobAsync(kind, clients => clients.Group("red").SayAsync("report"));
+
+        await dialed.Chat.Clients.All.SayAsync("end");
+        await client.ExpectAsync("report", "end");
+        Assert.Empty(_log.With("SignalR"));
+    }
+
+    [Fact]
+    public async Task A_service_that_stops_after_the_backplane_can_still_send()
+    {
+        await using var web = await StartAsync();
+        await using var client = await HubClient.ConnectAsync(web.Url, usesMessagePack: false);
+        var job = new ShopHost(signalR =>
+        {
+            signalR.Services.AddHostedService<Farewell>();
+            ShopHost.AddGossip(signalR, ShopHost.NodeBeside(web));
+        });
+
+        await job.RunJobAsync(JobKind.StartsAndStops, _ => Task.CompletedTask);
+
+        await web.Chat.Clients.All.SayAsync("end");
+        await client.ExpectAsync("farewell", "end");
+    }
+
+    [Theory]
+    [InlineData(JobKind.StartsAndStops)]
+    [InlineData(JobKind.NeverStarts)]
+    public async Task A_job_that_is_no_member_warns_once(JobKind kind)
+    {
+        await using var web = await StartAsync();
+        var job = Create(ShopHost.NodeBeside(web) with { Listen = null });
+
+        await job.RunJobAsync(kind, clients => clients.All.SayAsync("report"));
+
+        Assert.Single(_log.With("no client has got its SignalR messages"));
+    }
+
+    [Fact]
+    public async Task An_instance_that_stops_in_a_partition_warns()
+    {
+        await using var rig = new BackplaneRig();
+        var a = await rig.StartAsync("a");
+        await rig.StartAsync("b");
+        rig.Isolate(a.Node);
+
+        await a.Chat.Clients.All.SayAsync("last");
+        await a.StopAsync();
+
+        Assert.Single(rig.Log.With("has confirmed its last SignalR messages"));
+    }
+
+    [Fact]
+    public async Task A_lone_instance_waits_for_nobody()
+    {
+        var times = new GossipTimeoutOptions { CatchUpTimeout = TimeSpan.FromHours(1) };
+        await using var web = Create(ShopHost.NodeBeside() with { Times = times });
+
+        await web.StartAsync();
+
+        var service = web.Services.GetRequiredService<AspNetCore.SignalR.BackplaneService>();
+        Assert.True(service.Current!.Introduced.IsCompleted);
+        await Assert.ThrowsAsync<IOException>(() => web.Chat.Clients.Client("unknown")
+            .InvokeAsync<int>("Wait", default).WaitAsync(HubClient.Deadline));
+    }
+
+    private ShopHost Create(GossipOptions node) => new(signalR =>
+    {
+        signalR.Services.AddSingleton<ILoggerFactory>(_log);
+        ShopHost.AddGossip(signalR, node);
+    });
+
+    private async Task<ShopHost> StartAsync(params ShopHost[] others)
+    {
+        var host = Create(ShopHost.NodeBeside(others));
+        await host.StartAsync();
+        return host;
+    }
+
+    private sealed class Farewell(IHubContext<WebInstance.ChatHub> hub) : IHostedService
+    {
+        public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+        public Task StopAsync(CancellationToken cancellationToken) =>
+            hub.Clients.All.SayAsync("farewell");
+    }
+}

@@ -1,0 +1,64 @@
+using System.Collections.Concurrent;
+using Gossip.Tests;
+using Microsoft.Extensions.DependencyInjection;
+using StackExchange.Redis;
+
+namespace Gossip.AspNetCore.Tests.SignalR.Differential;
+
+/// <summary>
+/// Runs seeded scripts with Microsoft's backplane for Redis and with ours, and compares what
+/// callers and clients see. <c>GOSSIP_SIGNALR_SEEDS</c> selects other seeds, such as <c>1..500</c>.
+/// </summary>
+[Slow]
+[Row("G44")]
+public sealed class DifferentialTests
+{
+    private const int SeedsAtOnce = 4;
+
+    [ShellFact(RedisServer.Probe)]
+    public async Task An_application_sees_the_same_with_Redis_and_with_Gossip()
+    {
+        using var redis = await RedisServer.StartAsync();
+        ConcurrentQueue<string> failures = [];
+
+        var options = new ParallelOptions { MaxDegreeOfParallelism = SeedsAtOnce };
+        var seeds = SeedRanges.Read("GOSSIP_SIGNALR_SEEDS", "1..4");
+        await Parallel.ForEachAsync(seeds, options, async (seed, _) =>
+        {
+            var failure = await Record.ExceptionAsync(() => CompareAsync(seed, redis));
+            if (failure is not null)
+            {
+                failures.Enqueue($"Seed {seed}: {failure}");
+            }
+        });
+
+        Assert.True(failures.IsEmpty, string.Join('\n', failures));
+    }
+
+    private static async Task CompareAsync(int seed, RedisServer redis)
+    {
+        var expected = await RunAsync("Redis", seed, _ => CreateRedisHost(redis, seed));
+        var actual = await RunAsync("Gossip", seed, others =>
+            new(signalR => ShopHost.AddGossip(signalR, ShopHost.NodeBeside(others))));
+
+        Assert.Contains(expected, line => line.Contains(" got ", StringComparison.Ordinal));
+        Assert.Equal(expected, actual);
+    }
+
+    private static async Task<List<string>> RunAsync(
+        string backplane, int seed, Func<IEnumerable<ShopHost>, ShopHost> createHost)
+    {
+        await using var run = new ScriptRun(seed, createHost);
+        if (await Record.ExceptionAsync(run.RunAsync) is { } error)
+        {
+            Assert.Fail($"{backplane}: {string.Join(", ", run.Transcript.TakeLast(5))}: {error}");
+        }
+
+        return run.Transcript;
+    }
+
+    private static ShopHost CreateRedisHost(RedisServer redis, int seed) => new(signalR =>
+        signalR.AddStackExchangeRedis(
+            $"{redis.Address},connectTimeout=120000,syncTimeout=120000,asyncTimeout=120000",
+            options => options.Configuration.ChannelPrefix = RedisChannel.Literal($"{seed}/")));
+}
