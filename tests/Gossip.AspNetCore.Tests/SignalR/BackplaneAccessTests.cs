@@ -54,6 +54,9 @@ public sealed class BackplaneAccessTests
         Assert.Equal([$"{a.Node.Did}"], await AuthorsAsync(a.Node));
         Assert.Empty(node.ConnectedPeersOf(BackplaneRig.Topic));
         await client.ExpectAsync("secret");
+
+        // With the rig's long timeout, the stop would wait for an instance on the relay.
+        await rig.Cluster.StopAsync(relay);
     }
 
     [Fact]

@@ -21,7 +21,8 @@ public sealed class BackplaneTests
         var other = await rig.StartAsync("c", application: "blog");
         var local = await a.ConnectAsync("chat?user=ann");
         var json = await b.ConnectAsync("chat?user=ann");
-        var packed = await b.ConnectAsync("chat?user=bob", usesMessagePack: true);
+        var packed =
+            await b.ConnectAsync("chat?user=bob", usesMessagePack: true, isStateful: true);
         var ofOtherHub = await b.ConnectAsync("news?user=ann");
         var ofOtherApplication = await other.ConnectAsync("chat?user=ann");
         var (clients, groups) = (a.Chat.Clients, a.Chat.Groups);
@@ -75,7 +76,6 @@ public sealed class BackplaneTests
         await FailsAsync("non-negative", AskAsync<string>(a, "Repeat", -1));
         await FailsAsync("deserialize result to Int32", AskAsync<int>(a, "Repeat", 1));
         Assert.Equal(300_000, (await AskAsync<string>(a, "Repeat", 300_000)).Length);
-        await FailsAsync("bytes-max", AskAsync<string>(a, "Repeat", 9_000_000));
 
         var canceled = AskAsync<int>(a, "Wait");
         await client.ExpectAsync("Wait");
@@ -96,6 +96,22 @@ public sealed class BackplaneTests
             text,
             (await Assert.ThrowsAsync<HubException>(() => call)).Message,
             StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_result_that_is_too_large_fails_its_call()
+    {
+        await using var rig = new BackplaneRig();
+        var a = await rig.StartAsync("a");
+        var client = await (await rig.StartAsync("b")).ConnectAsync();
+        client.Connection.On("Dump", () => new string('x', 9_000_000));
+
+        var error = await Assert.ThrowsAsync<HubException>(() => a.Chat.Clients.Client(client.Id)
+            .InvokeAsync<string>("Dump", default).WaitAsync(HubClient.Deadline));
+
+        Assert.Contains("bytes-max", error.Message, StringComparison.Ordinal);
+        await a.Chat.Clients.All.SayAsync("next");
+        await client.ExpectAsync("next");
     }
 
     [Fact]

@@ -19,13 +19,23 @@ internal sealed class HubClient(HubConnection connection) : IAsyncDisposable
 
     public string Id { get; private set; } = "";
 
-    public static async Task<HubClient> ConnectAsync(string url, bool usesMessagePack)
+    /// <summary>
+    /// With stateful reconnects, SignalR ends a connection that does not acknowledge 100 kB within
+    /// five seconds. Tests with large messages therefore leave them off.
+    /// </summary>
+    public static async Task<HubClient> ConnectAsync(
+        string url, bool usesMessagePack, bool isStateful = false)
     {
         var builder = new HubConnectionBuilder().WithUrl(url).WithAutomaticReconnect()
             .WithServerTimeout(Deadline);
         if (usesMessagePack)
         {
-            builder.AddMessagePackProtocol().WithStatefulReconnect();
+            builder.AddMessagePackProtocol();
+        }
+
+        if (isStateful)
+        {
+            builder.WithStatefulReconnect();
         }
 
         var client = new HubClient(builder.Build());

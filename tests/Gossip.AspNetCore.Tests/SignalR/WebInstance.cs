@@ -56,9 +56,10 @@ internal sealed class WebInstance(Application app, GossipNode node) : IAsyncDisp
         });
     }
 
-    public async Task<HubClient> ConnectAsync(string path = "chat", bool usesMessagePack = false)
+    public async Task<HubClient> ConnectAsync(
+        string path = "chat", bool usesMessagePack = false, bool isStateful = false)
     {
-        var client = await HubClient.ConnectAsync($"{Address}/{path}", usesMessagePack);
+        var client = await HubClient.ConnectAsync($"{Address}/{path}", usesMessagePack, isStateful);
         _clients.Enqueue(client);
         return client;
     }
