@@ -95,7 +95,10 @@ public sealed class ConsumerGroupWorker : IAsyncDisposable
     /// <see cref="ConsumerGroupOptions.LeaveTimeout"/>, and then until the connected members have
     /// this worker's progress.
     /// </summary>
-    public ValueTask DisposeAsync() => new(_worker.LeaveAsync());
+    public ValueTask DisposeAsync() => new(LeaveAsync(TimeSpan.MaxValue));
+
+    /// <inheritdoc cref="IFetchingWorker.LeaveAsync"/>
+    internal Task LeaveAsync(TimeSpan graceMax) => _worker.LeaveAsync(graceMax);
 
     private Task<int> SettleAsync(
         IEnumerable<long> tokens, DeliveryOutcome outcome, string error, CancellationToken stop) =>

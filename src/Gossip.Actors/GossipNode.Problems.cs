@@ -9,6 +9,8 @@ public sealed partial class GossipNode
 
     internal NodeProblems Problems => _node.Problems;
 
+    internal NodeReadiness Readiness => _node.Readiness;
+
     /// <inheritdoc cref="NodeReadiness.Faults"/>
     internal IEnumerable<string> ReadinessFaults => _node.Readiness.Faults;
 

@@ -5,7 +5,7 @@ namespace Gossip.Actors;
 /// <summary>Request and reply.</summary>
 public sealed partial class GossipNode : IGossipRequester
 {
-    private RequestService Requests { get; }
+    internal RequestService Requests { get; }
 
     /// <inheritdoc/>
     public async Task<TReply> RequestAsync<TRequest, TReply>(
@@ -49,10 +49,11 @@ public sealed partial class GossipNode : IGossipRequester
     /// <exception cref="ArgumentException">The name is not valid.</exception>
     /// <exception cref="GossipException">message-type-unknown, topic-…, store-…, stopped.
     /// </exception>
-    public Task<IAsyncDisposable> StartResponderAsync<TRequest, TReply>(
+    public async Task<IAsyncDisposable> StartResponderAsync<TRequest, TReply>(
         string topic, Func<Message<TRequest>, CancellationToken, Task<TReply>> handler,
         ResponderOptions? options = null, CancellationToken cancellationToken = default)
         where TRequest : notnull
         where TReply : notnull =>
-        Requests.StartResponderAsync(topic, handler, options ?? new(), cancellationToken);
+        await Requests.StartResponderAsync(topic, handler, options ?? new(), cancellationToken)
+            .ConfigureAwait(false);
 }

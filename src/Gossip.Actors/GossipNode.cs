@@ -68,6 +68,9 @@ public sealed partial class GossipNode : IAsyncDisposable
 
     internal HandlerTimeLimits HandlerTimeLimits => _node.HandlerTimeLimits;
 
+    /// <inheritdoc cref="NodeCore.HandlerStopTime"/>
+    internal TimeSpan HandlerStopTime => _node.HandlerStopTime;
+
     /// <inheritdoc cref="NodeCore.Seats"/>
     internal SeatUpkeep? Seats => _node.Seats;
 

@@ -173,13 +173,16 @@ public sealed class MessageTypes
             Memory<byte> bytes => new(bytes),
             ArraySegment<byte> bytes => new(bytes),
             Payload payload => payload,
-            _ => throw new GossipException(
-                "message-type-unknown",
-                $"The message type {message.GetType()} is not registered. Register it with "
-                + $"AddMessage<{message.GetType().Name}>(name), or add it to "
-                + "GossipDependencies.Messages."),
+            _ when ListTypeFor(declared) is { } list =>
+                new(Json.Write(declared, message), WithPartitionKey(list.Headers, message)),
+            _ => throw NotRegistered(declared, message.GetType()),
         };
     }
+
+    /// <summary>The base class that readers get in place of a message's own type, or null.
+    /// </summary>
+    internal Type? FindSubstitute(Type declared, Type actual) =>
+        TypeFor(declared, actual) is { } type && !WritesWhole(type, actual) ? type.Type : null;
 
     /// <summary>
     /// Serializes an event of a topic actor. Its only header is the content type, because nothing
@@ -229,6 +232,21 @@ public sealed class MessageTypes
         contentType is null
             ? $"The message has no content type.{advice}"
             : $"The content type '{contentType}' does not name a registered message type.{advice}");
+
+    private static GossipException NotRegistered(Type declared, Type actual)
+    {
+        // Nobody can register a type that the compiler has made, as for a collection expression.
+        var type = declared.IsInterface && actual.Name.StartsWith('<') ? declared : actual;
+        return new(
+            "message-type-unknown",
+            $"The message type {type} is not registered. Register it with "
+            + $"AddMessage<{NameInCode(type)}>(name), or add it to GossipDependencies.Messages.");
+    }
+
+    private static string NameInCode(Type type) => type.Name.Split('`') is [var name, _]
+        && type.IsGenericType
+        ? $"{name}<{string.Join(", ", type.GenericTypeArguments.Select(NameInCode))}>"
+        : type.Name;
 
     private ImmutableArray<KeyValuePair<string, string>> WithPartitionKey(
         ImmutableArray<KeyValuePair<string, string>> headers, object message)
@@ -289,6 +307,16 @@ public sealed class MessageTypes
 
         return null;
     }
+
+    /// <summary>A registered list or array, whose JSON is that of a declared collection interface.
+    /// </summary>
+    private MessageType? ListTypeFor(Type declared) =>
+        declared is { IsInterface: true, GenericTypeArguments: [var item] }
+            ? new[] { typeof(List<>).MakeGenericType(item), item.MakeArrayType() }
+                .Where(declared.IsAssignableFrom)
+                .Select(list => _byType.GetValueOrDefault(list))
+                .FirstOrDefault(type => type is { IsJson: true })
+            : null;
 
     private bool WritesWhole(MessageType type, Type actual) =>
         !type.IsJson || !Json.Ignores(type.Type, actual);

@@ -78,6 +78,7 @@ internal sealed class AkkaNode(OptionsSource source, bool expectsServices) : Set
 
             var node = await GossipNode.StartAsync(system, logs, CancellationToken.None)
                 .ConfigureAwait(false);
+            NodeStartup.AddRespondersToReadiness(node, services);
             HostShutdownTimeout.AddTo(node, services);
             SeatLossShutdown.AddTo(node, services);
             return node;

@@ -7,7 +7,7 @@ public static class ConsumerGroupHosting
 {
     /// <summary>
     /// Runs a worker of a consumer group, so that each message of a topic is handled by one of the
-    /// application's instances. The worker leaves the group when the host stops.
+    /// application's instances. The worker leaves the group before the hosted services stop.
     /// </summary>
     /// <typeparam name="THandler">
     /// Is resolved or created for each message, in a service scope of its own.
@@ -40,11 +40,22 @@ public static class ConsumerGroupHosting
         var handlers = await ScopedHandler<THandler>.CreateAsync(services).ConfigureAwait(false);
         await DeferredStart.RunAsync(node, topic, group, StartAsync, stop).ConfigureAwait(false);
 
-        Task StartAsync(CancellationToken cancellation) => node.Groups.JoinAsync<TMessage>(
-            topic,
-            group,
-            (message, token) => handlers.UseAsync(handler => handler.HandleAsync(message, token)),
-            options,
-            cancellation);
+        async Task StartAsync(CancellationToken cancellation)
+        {
+            // The topic may have arrived from the hub during the shutdown.
+            var host = HostLifecycle.Of(services);
+            if (host.IsStopping)
+            {
+                return;
+            }
+
+            var worker = await node.Groups
+                .JoinAsync<TMessage>(topic, group, HandleAsync, options, cancellation)
+                .ConfigureAwait(false);
+            host.AddDrain(node, worker.LeaveAsync);
+        }
+
+        Task HandleAsync(Message<TMessage> message, CancellationToken token) =>
+            handlers.UseAsync(handler => handler.HandleAsync(message, token));
     }
 }

@@ -29,6 +29,8 @@ public sealed class GossipBuilder
     /// <summary>Whether something is registered that only a node can run.</summary>
     internal bool NeedsNode => _actors.Count > 0;
 
+    internal bool HasResponders { get; private set; }
+
     /// <summary>Registers a type of message, which is sent as JSON.</summary>
     /// <param name="name">
     /// Letters, digits, '-', '_' and '.'. It is stored with every message, so keep it when you
@@ -120,6 +122,7 @@ public sealed class GossipBuilder
         where TReply : notnull
     {
         ArgumentException.ThrowIfNullOrEmpty(topic);
+        HasResponders = true;
         _actors.Add((node, services, stop) => ResponderHosting
             .StartAsync<TResponder, TRequest, TReply>(node, services, topic, options, stop));
         return this;

@@ -129,6 +129,11 @@ internal sealed class GossipService : IHostedLifecycleService, IAsyncDisposable
             CancellationToken.None).ConfigureAwait(false);
         HostShutdownTimeout.AddTo(node, _services);
         SeatLossShutdown.AddTo(node, _services);
+        if (_builder.HasResponders)
+        {
+            HostLifecycle.Of(_services).AddToReadiness(node);
+        }
+
         ActorRegistry.For(node.System).Register<GossipNode>(node.Supervisor);
         return node;
     }

@@ -177,7 +177,9 @@ public static class GossipServiceCollectionExtensions
         Trimming.ThrowIfTrimmed();
         services.AddSingleton(hosted)
             .AddSingleton(p => p.GetRequiredService<HostedGossip>().Resolve())
-            .AddSingleton<SubscriberDrain>();
+            .AddSingleton<SubscriberDrain>()
+            .AddSingleton<HostLifecycle>()
+            .AddHostedService(p => p.GetRequiredService<HostLifecycle>());
 
         // A fake that a test has registered before stays in place.
         services.TryAddSingleton(p =>

@@ -1,3 +1,4 @@
+using Akka.Actor.Setup;
 using Akka.DependencyInjection;
 using Akka.Hosting;
 
@@ -18,11 +19,33 @@ internal static class NodeStartup
                 outbox.Name, (_, _, _) => Task.FromResult(outbox.Health), tags: HostedOutbox.Tags);
         }
 
+        if (builder.HasResponders)
+        {
+            akka.AddSetup(RespondersSetup.Instance);
+        }
+
         return akka.AddStartup(async (system, _) =>
         {
             var node = await GossipSetup.Get(system).Node.ConfigureAwait(false);
             var services = DependencyResolver.For(system).Resolver.GetService<IServiceProvider>();
+            AddRespondersToReadiness(node, services);
             await builder.AttachAsync(node, services, CancellationToken.None).ConfigureAwait(false);
         });
+    }
+
+    /// <summary>Call it early, because a node's health can be read before its responders start.
+    /// </summary>
+    public static void AddRespondersToReadiness(GossipNode node, IServiceProvider services)
+    {
+        if (node.System.Settings.Setup.Get<RespondersSetup>().HasValue)
+        {
+            HostLifecycle.Of(services).AddToReadiness(node);
+        }
+    }
+
+    /// <summary>Marks an actor system for which a responder is registered.</summary>
+    private sealed class RespondersSetup : Setup
+    {
+        public static RespondersSetup Instance { get; } = new();
     }
 }

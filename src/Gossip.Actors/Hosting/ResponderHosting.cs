@@ -7,7 +7,8 @@ public static class ResponderHosting
 {
     /// <summary>
     /// Answers the requests of a topic, so that each is answered by one of the application's
-    /// instances. The responder finishes its running requests when the host stops.
+    /// instances. The responder takes requests once the application has started, and finishes them
+    /// before the hosted services stop.
     /// </summary>
     /// <typeparam name="TResponder">
     /// Is resolved or created for each request, in a service scope of its own.
@@ -40,8 +41,15 @@ public static class ResponderHosting
         await DeferredStart.RunAsync(node, topic, typeof(TResponder).Name, StartNowAsync, stop)
             .ConfigureAwait(false);
 
-        Task StartNowAsync(CancellationToken cancellation) =>
-            node.StartResponderAsync<TRequest, TReply>(topic, RespondAsync, options, cancellation);
+        async Task StartNowAsync(CancellationToken cancellation)
+        {
+            var host = HostLifecycle.Of(services);
+            var hosted = (options ?? new()) with { IsOnStandby = () => !host.IsRunning };
+            var running = await node.Requests
+                .StartResponderAsync<TRequest, TReply>(topic, RespondAsync, hosted, cancellation)
+                .ConfigureAwait(false);
+            host.AddDrain(node, running.Responder.DrainAsync);
+        }
 
         async Task<TReply> RespondAsync(Message<TRequest> request, CancellationToken token)
         {

@@ -1,6 +1,4 @@
 using System.Runtime.CompilerServices;
-using Akka;
-using Akka.Actor;
 using Gossip.Actors.Packages;
 using Microsoft.Extensions.Hosting;
 
@@ -16,11 +14,6 @@ namespace Gossip.Actors.Hosting;
 internal sealed class SubscriberDrain
 #pragma warning restore CA1001
 {
-    private const string Phase = CoordinatedShutdown.PhaseServiceRequestsDone;
-
-    /// <summary>The share of the phase's timeout to wait, so that Akka logs no warning.</summary>
-    private const double WaitShare = 0.8;
-
     /// <summary>Keeps a service that subscribes again in a loop from spinning.</summary>
     private static readonly TimeSpan LateReaderPause = TimeSpan.FromSeconds(1);
 
@@ -115,18 +108,16 @@ internal sealed class SubscriberDrain
     {
         lock (_gate)
         {
-            if (!_isRegistered && !GossipSetup.Get(node.System).IsOwn)
+            if (!_isRegistered)
             {
-                var shutdown = CoordinatedShutdown.Get(node.System);
-                var waitMax = shutdown.Timeout(Phase) * WaitShare;
-                shutdown.AddTask(Phase, "gossip-subscribers", () => DrainAsync(waitMax, node.Time));
+                AkkaDrainPhase.Add(node, "gossip-subscribers", DrainAsync);
             }
 
             _isRegistered = true;
         }
     }
 
-    private async Task<Done> DrainAsync(TimeSpan waitMax, TimeProvider time)
+    private async Task DrainAsync()
     {
         await _begun.CancelAsync().ConfigureAwait(false);
         Task ended;
@@ -135,8 +126,7 @@ internal sealed class SubscriberDrain
             ended = Task.WhenAll(_readers);
         }
 
-        await ended.WaitAsync(waitMax, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        return Done.Instance;
+        await ended.ConfigureAwait(false);
     }
 
     /// <summary>One sequence. Its token is canceled by its caller or by the drain.</summary>

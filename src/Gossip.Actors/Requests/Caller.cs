@@ -12,8 +12,16 @@ namespace Gossip.Actors.Requests;
 /// </summary>
 internal sealed class Caller(RequestParts parts, RequestChannel channel)
 {
+    /// <summary>The most of its time that a call spends to avoid a responder on standby.</summary>
+    private const double PatienceShare = 0.25;
+
+    /// <summary>A timer can fire a little early.</summary>
+    private static readonly TimeSpan TimerMargin = TimeSpan.FromMilliseconds(1);
+
     private readonly ulong _number = RandomSource.NextNumber();
-    private readonly ResponderDirectory _responders = new(parts.Access.IsConnected);
+    private readonly ResponderDirectory _responders =
+        new(parts.Access.IsConnected, channel.IsOnStandby);
+
     private readonly ConcurrentDictionary<long, Call> _calls = new();
     private readonly Pulse _changes = new();
     private long _lastCall;
@@ -80,7 +88,11 @@ internal sealed class Caller(RequestParts parts, RequestChannel channel)
                 _changes.Beat();
                 break;
             case EnvelopeKind.Pass when envelope.To == _number:
-                _responders.Remove(RequestKind.OfProbe(message.Content), sender);
+                var pass = message.Content;
+                _responders.AddPass(RequestKind.OfProbe(pass), sender, Obstacle.Of(pass), Now);
+                break;
+            case EnvelopeKind.Notice:
+                NoteObstacle(sender, Obstacle.Of(message.Content));
                 break;
             case EnvelopeKind.Reply or EnvelopeKind.Error or EnvelopeKind.Failure
                 or EnvelopeKind.Decline when envelope.To == _number
@@ -89,6 +101,11 @@ internal sealed class Caller(RequestParts parts, RequestChannel channel)
                 break;
         }
     }
+
+    /// <summary>Whether a request is this caller's, and has found no other responder.</summary>
+    public bool IsLastResort(ChannelMessage request) =>
+        request.Author == parts.Context.Self.Did && request.Envelope.From == _number
+        && _calls.GetValueOrDefault(request.Envelope.Call) is { IsLastResort: true };
 
     /// <summary>Notes that messages were lost, which may include replies to open calls.</summary>
     public void NoteLoss() => Interlocked.Increment(ref _losses);
@@ -101,6 +118,16 @@ internal sealed class Caller(RequestParts parts, RequestChannel channel)
         foreach (var (_, call) in _calls)
         {
             call.Answer.TrySetResult(null);
+        }
+    }
+
+    private static TimeSpan Min(TimeSpan first, TimeSpan second) => first < second ? first : second;
+
+    private void NoteObstacle(ResponderId responder, string? obstacle)
+    {
+        foreach (var call in _calls.Values.Where(call => call.Responder == responder))
+        {
+            call.Obstacle = obstacle;
         }
     }
 
@@ -143,19 +170,59 @@ internal sealed class Caller(RequestParts parts, RequestChannel channel)
 
             givesUpAt = parts.Access.IsConnecting ? now + wait : givesUpAt;
             var end = choice.ExpectsOffer || givesUpAt > deadline ? deadline : givesUpAt;
-            if (now >= end)
+            var patience = parts.Access.IsAloneIn(channel.Topic)
+                ? TimeSpan.Zero
+                : Min(end - began, (deadline - began) * PatienceShare);
+            if (_responders.ChooseLastResort(kind, began, now, patience) is { } lastResort)
             {
-                _responders.RemoveSilent(kind, began);
-                throw parts.Access.ExplainMissingResponder(channel.Topic, kind);
+                return lastResort with { NeedsProbe = choice.NeedsProbe };
             }
 
+            // The directory counts the probe as sent, so the next calls rely on it.
             await ProbeIfNeededAsync(kind, choice, stop).ConfigureAwait(false);
-            var pause = TimeSpan.FromTicks(
-                Math.Min((end - now).Ticks, ResponderDirectory.SearchInterval.Ticks));
+            if (now >= end)
+            {
+                var isSlow = _responders.RemoveSilent(kind, began, now) && now >= deadline;
+                throw ExplainFailedSearch(kind, isSlow, isCutShort: deadline - began < wait);
+            }
+
+            var next = now < began + patience ? began + patience : end;
+            var pause = Min(next - now, ResponderDirectory.SearchInterval) + TimerMargin;
             await changed.WaitAsync(pause, parts.Context.Time, stop)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             stop.ThrowIfCancellationRequested();
         }
+    }
+
+    private GossipException ExplainFailedSearch(RequestKind kind, bool isSlow, bool isCutShort)
+    {
+        var topic = channel.Topic;
+        var obstacle = _responders.FindObstacle(kind, Now);
+        if (obstacle == Obstacle.Overdue)
+        {
+            return new(
+                GossipErrorCodes.ResponderBusy,
+                $"All handlers of the responder of topic '{topic.Name}' are still running requests "
+                + "that have timed out, so this one was not started. Raise the timeout, or make "
+                + "the handlers observe their cancellation token.");
+        }
+
+        if (isSlow)
+        {
+            return new(
+                GossipErrorCodes.RequestTimeout,
+                $"The responder of topic '{topic.Name}' is slow or unreachable. It has not offered "
+                + "to take the request within the timeout, so the request was not started.");
+        }
+
+        var advice = obstacle == Obstacle.Standby
+            ? "There is a responder, but its application is starting or stopping. To wait for it, "
+                + "raise ResponderWait."
+            : null;
+        var missing = parts.Access.ExplainMissingResponder(topic, kind, advice);
+        return isCutShort && missing.Code == GossipErrorCodes.NoResponder
+            ? new(missing.Code, $"{missing.Message} The timeout has ended the search early.")
+            : missing;
     }
 
     private Task ProbeIfNeededAsync(
@@ -172,7 +239,8 @@ internal sealed class Caller(RequestParts parts, RequestChannel channel)
     {
         var responder = choice.Responder!.Id;
         var number = Interlocked.Increment(ref _lastCall);
-        var call = _calls[number] = new(responder, Volatile.Read(ref _losses));
+        var call = _calls[number] =
+            new(responder, Volatile.Read(ref _losses), choice.IsLastResort);
         try
         {
             // Either event may have come too early to find this call.
@@ -191,20 +259,41 @@ internal sealed class Caller(RequestParts parts, RequestChannel channel)
                 ? answer
                 : throw RequestErrors.Read(answer.Envelope.Kind, answer.Content);
         }
+        catch (GossipException e) when (IsTimeout(e) && call.Obstacle == Obstacle.Nested)
+        {
+            throw new GossipException(
+                e.Code,
+                $"{e.Message} All its handlers were waiting for nested requests to the same "
+                + $"responder. {RequestWarnings.NestedAdvice}");
+        }
+        catch (GossipException e) when (IsTimeout(e) && MayBeLost(call))
+        {
+            parts.Warnings.WarnOfLoss(channel.Topic.Name);
+            throw new GossipException(
+                e.Code,
+                $"{e.Message} Meanwhile, the quota for messages in transit has deleted unread "
+                + $"ones, probably this request or its reply. {RequestWarnings.LossAdvice}");
+        }
         finally
         {
             _calls.TryRemove(number, out _);
         }
+
+        static bool IsTimeout(GossipException e) =>
+            e is { Code: GossipErrorCodes.RequestTimeout } and not ResponderException;
     }
+
+    private bool MayBeLost(Call call) => !call.Answer.Task.IsCompleted
+        && (call.Obstacle == Obstacle.Loss || call.LossesBefore != Volatile.Read(ref _losses));
 
     private async Task<ChannelMessage?> WaitAsync(
         Call call, TimeSpan deadline, CancellationToken stop)
     {
-        // A timer can fire a little early, and the request may be started until the deadline.
+        // The request may be started until the deadline, so the call must not end before it.
         Task answered = call.Answer.Task;
         for (var left = deadline - Now; left > TimeSpan.Zero && !answered.IsCompleted;)
         {
-            await answered.WaitAsync(left + TimeSpan.FromMilliseconds(1), parts.Context.Time, stop)
+            await answered.WaitAsync(left + TimerMargin, parts.Context.Time, stop)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             stop.ThrowIfCancellationRequested();
             left = deadline - Now;
@@ -218,8 +307,11 @@ internal sealed class Caller(RequestParts parts, RequestChannel channel)
                 + "not replied in time. It may have started the request, but will not do so now.");
     }
 
-    private sealed record Call(ResponderId Responder, long LossesBefore)
+    private sealed record Call(ResponderId Responder, long LossesBefore, bool IsLastResort)
     {
+        /// <summary>What the responder has named in its last notice during the call.</summary>
+        public string? Obstacle { get; set; }
+
         /// <summary>Null if the request is declined, or the channel has ended.</summary>
         public TaskCompletionSource<ChannelMessage?> Answer { get; } =
             new(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -35,6 +35,10 @@ internal enum EnvelopeKind
     /// <summary>The responder has stopped, and declines every request that it has not answered.
     /// </summary>
     Gone,
+
+    /// <summary>Names an <see cref="Obstacle"/> to the requests that a responder has not answered.
+    /// </summary>
+    Notice,
 }
 
 /// <summary>

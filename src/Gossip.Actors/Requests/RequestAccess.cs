@@ -20,6 +20,9 @@ internal sealed class RequestAccess(
     public bool IsConnected(Did other) =>
         other == Self || facts.Connected.Any(peer => peer.Did == other);
 
+    /// <summary>Whether no other node can answer, now or soon.</summary>
+    public bool IsAloneIn(JoinedTopic topic) => !IsConnecting && !HasPeerIn(topic);
+
     /// <summary>A writer can relay the messages of others, so the author counts too.</summary>
     public bool MayTakePart(JoinedTopic topic, Did author) =>
         topic.Name.IsPublic || topics.WritersOf(topic.Id).Allow(author);
@@ -52,7 +55,11 @@ internal sealed class RequestAccess(
         }
     }
 
-    public GossipException ExplainMissingResponder(JoinedTopic topic, RequestKind kind)
+    /// <param name="topic">The topic of the request.</param>
+    /// <param name="kind">Its kind.</param>
+    /// <param name="advice">Replaces the general advice, if the search has shown more.</param>
+    public GossipException ExplainMissingResponder(
+        JoinedTopic topic, RequestKind kind, string? advice)
     {
         if (!MayTakePart(topic, Self))
         {
@@ -69,17 +76,30 @@ internal sealed class RequestAccess(
         return new GossipException(
             GossipErrorCodes.NoResponder,
             $"No responder of topic '{topic.Name}' takes {kind}, so the request was not started. "
-            + AdviceFor(topic));
+            + (advice ?? AdviceFor(topic)));
     }
 
     private bool IsSiteTopic(JoinedTopic topic) =>
         FleetTopics.SiteOf(topic.Name.Value) is not null && hub.Contains(topic.Name);
 
-    private string AdviceFor(JoinedTopic topic)
+    private bool HasPeerIn(JoinedTopic topic) => facts.Connected.Any(peer =>
+        MayAnswer(topic, peer.Did)
+        && (topic.Name.IsPublic ? peer.IsMember : MayTakePart(topic, peer.Did)));
+
+    /// <summary>A peer on loopback can count as a member here, but not the other way around.
+    /// </summary>
+    private bool MayLackSecret(JoinedTopic topic) => topic.Name.IsPublic
+        && node.Options is { MemberSecretFile: null, HasSeat: false } && !facts.Connected.IsEmpty
+        && facts.ComparisonsOf(CompanionTopics.RequestsOf(topic.Id).Id).IsEmpty;
+
+    private string AdviceFor(JoinedTopic topic) => DescribePeers(topic) + (MayLackSecret(topic)
+        ? " This node has no member secret. If its peers have one, they do not accept it as a "
+            + "cluster member and ignore its requests; set member-secret-file to the same secret."
+        : "");
+
+    private string DescribePeers(JoinedTopic topic)
     {
-        var peers = facts.Connected.Where(peer => MayAnswer(topic, peer.Did)
-            && (topic.Name.IsPublic ? peer.IsMember : MayTakePart(topic, peer.Did)));
-        if (peers.Any())
+        if (HasPeerIn(topic))
         {
             return "Check that a connected node runs a responder for it.";
         }

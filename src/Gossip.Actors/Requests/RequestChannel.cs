@@ -16,6 +16,8 @@ internal sealed class RequestChannel
     private readonly TopicReader _reader;
     private ImmutableList<Responder> _responders = [];
     private long _position;
+    private bool _hasUnreportedLoss;
+    private bool _hasCallSinceReport;
 
     /// <param name="parts">The node.</param>
     /// <param name="topic">The topic that the application names.</param>
@@ -60,6 +62,10 @@ internal sealed class RequestChannel
     public void Detach(Responder responder) =>
         ImmutableInterlocked.Update(ref _responders, all => all.Remove(responder));
 
+    /// <summary>Whether a responder belongs to this node, and is on standby.</summary>
+    public bool IsOnStandby(ResponderId id) => id.Node == _parts.Context.Self.Did
+        && _responders.Exists(own => own.IsOnStandby && own.NumberIn(this) == id.Number);
+
     /// <summary>
     /// Publishes a message as it is. The outgoing pipeline would give it a span of its own, and
     /// inside a group's handler an id that makes a second run look like a repetition.
@@ -80,6 +86,7 @@ internal sealed class RequestChannel
             {
                 _position = entry.Position;
                 await DispatchAsync(entry).ConfigureAwait(false);
+                await ReportLossIfNeededAsync().ConfigureAwait(false);
             }
         }
         finally
@@ -90,11 +97,29 @@ internal sealed class RequestChannel
         }
     }
 
+    /// <summary>
+    /// A caller cannot see that a responder has missed its request. Notices count toward the quota
+    /// too, so without a call in between, one must not cause the next.
+    /// </summary>
+    private Task ReportLossIfNeededAsync()
+    {
+        if (!_hasUnreportedLoss || !_hasCallSinceReport)
+        {
+            return Task.CompletedTask;
+        }
+
+        (_hasUnreportedLoss, _hasCallSinceReport) = (false, false);
+        return Task.WhenAll(_responders.Select(own => own.SendNoticeAsync(this, Obstacle.Loss)));
+    }
+
     private async ValueTask DispatchAsync(DeliveredEntry entry)
     {
         if (entry.Missed is not null)
         {
             Caller.NoteLoss();
+
+            // No request is addressed to a responder before its first offer.
+            _hasUnreportedLoss |= _responders.Exists(own => own.HasOfferedIn(this));
         }
 
         if (!_parts.Access.MayTakePart(Topic, entry.Entry.Header.Log.Author))
@@ -117,6 +142,7 @@ internal sealed class RequestChannel
                 continue;
             }
 
+            _hasCallSinceReport = true;
             foreach (var responder in _responders)
             {
                 await responder.ReceiveAsync(message).ConfigureAwait(false);

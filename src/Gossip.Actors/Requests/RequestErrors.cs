@@ -26,6 +26,10 @@ internal static class RequestErrors
                 ResponderException.IsCode(code) ? code! : GossipErrorCodes.ResponderFailed, text);
     }
 
+    /// <summary>Whether callers take a code to mean that the handler may not have run.</summary>
+    public static bool IsReserved(string code) => IsFailureCode(code)
+        || code is GossipErrorCodes.NoResponder or GossipErrorCodes.SiteUnknown;
+
     private static bool IsFailureCode(string? code) => code is GossipErrorCodes.RequestTimeout
         or GossipErrorCodes.ResponderBusy or GossipErrorCodes.ResponderStopped
         or GossipErrorCodes.MessageUnreadable;

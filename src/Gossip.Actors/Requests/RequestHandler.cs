@@ -44,6 +44,9 @@ internal abstract partial class RequestHandler
             (_parts, _respond, _types) = (parts, respond, reader.SelectedTypes());
         }
 
+        /// <inheritdoc cref="ResponderOptions.IsRelay"/>
+        public bool IsRelay { get; init; }
+
         public override string RequestType => typeof(TRequest).Name;
 
         public override bool Takes(string? type) => _types.Includes(type);
@@ -63,6 +66,11 @@ internal abstract partial class RequestHandler
                 var reply = await _respond(message, stop).ConfigureAwait(false)
                     ?? throw new InvalidOperationException("A responder must not return null.");
                 var content = _parts.Serialize(reply, PublishOptions.Default);
+                if (_parts.Types.FindSubstitute(typeof(TReply), reply.GetType()) is { } substitute)
+                {
+                    _parts.Warnings.WarnOfSubstitute(topic, reply.GetType(), substitute);
+                }
+
                 return new(EnvelopeKind.Reply, content, RequestCounters.Replied);
             }
 #pragma warning disable CA1031 // Not swallowed: the caller gets it.
@@ -78,9 +86,16 @@ internal abstract partial class RequestHandler
 
         private RequestAnswer Explain(Exception e, ChannelMessage request, CancellationToken stop)
         {
+            var topic = request.Channel.Topic.Name;
+
             // The failure of a nested request has text that this caller may not be allowed to see.
             if (e is ResponderException { Code: not GossipErrorCodes.ResponderFailed } own)
             {
+                if (!IsRelay && RequestErrors.IsReserved(own.Code))
+                {
+                    _parts.Warnings.WarnOfReservedCode(topic, typeof(TRequest), own.Code);
+                }
+
                 return RequestAnswer.Error(own.Code, own.Message);
             }
 
@@ -92,7 +107,6 @@ internal abstract partial class RequestHandler
             }
 
             // The text can contain secrets. Only cluster members can ask in a public topic.
-            var topic = request.Channel.Topic.Name;
             LogFailed(_parts.Context.Logger, topic, request.Id, e);
             return RequestAnswer.Error(
                 GossipErrorCodes.ResponderFailed,

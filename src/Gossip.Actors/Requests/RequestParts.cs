@@ -11,6 +11,8 @@ internal sealed record RequestParts(
 {
     public RequestCounters Counters { get; } = new();
 
+    public RequestWarnings Warnings { get; } = new(Context);
+
     /// <summary>Serializes and validates a request or a reply, as a publish would.</summary>
     /// <exception cref="GossipException">message-…, payload-…, subject-invalid.</exception>
     public Payload Serialize<T>(T message, PublishOptions options)

@@ -25,6 +25,8 @@ internal sealed class RequestQueue
     private readonly Dictionary<RequestChannel, (int Count, long Bytes)> _use = [];
     private long _bytes;
 
+    public bool IsEmpty => _requests.Reader.Count == 0;
+
     /// <summary>Returns false if the queue is full or closed.</summary>
     public bool TryAdd(ChannelMessage request)
     {
@@ -61,6 +63,22 @@ internal sealed class RequestQueue
         {
             return null;
         }
+    }
+
+    /// <summary>Removes and returns the requests that wait now.</summary>
+    public List<ChannelMessage> TakeAll()
+    {
+        List<ChannelMessage> taken = [];
+        lock (_gate)
+        {
+            while (_requests.Reader.TryRead(out var request))
+            {
+                Count(request, -1);
+                taken.Add(request);
+            }
+        }
+
+        return taken;
     }
 
     public void Close() => _requests.Writer.TryComplete();

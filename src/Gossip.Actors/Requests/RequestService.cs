@@ -59,13 +59,16 @@ internal sealed class RequestService
         }
     }
 
-    public async Task<IAsyncDisposable> StartResponderAsync<TRequest, TReply>(
+    public async Task<RunningResponder> StartResponderAsync<TRequest, TReply>(
         string topic, Func<Message<TRequest>, CancellationToken, Task<TReply>> respond,
         ResponderOptions options, CancellationToken stop)
         where TRequest : notnull
         where TReply : notnull
     {
-        var handler = new RequestHandler.Of<TRequest, TReply>(_parts, respond);
+        var handler = new RequestHandler.Of<TRequest, TReply>(_parts, respond)
+        {
+            IsRelay = options.IsRelay,
+        };
         var topics = await FindTopicsAsync(topic, stop).ConfigureAwait(false);
         var channels = await Task.WhenAll(
                 topics.Initial.Select(joined => _channels.OpenAsync(joined.Id, stop).AsTask()))
@@ -121,8 +124,14 @@ internal sealed class RequestService
         }
 
         var channel = await opening.ConfigureAwait(false);
-        return await channel.Caller.RequestAsync(content, options, deadline, stop)
-            .ConfigureAwait(false);
+        var reply = channel.Caller.RequestAsync(content, options, deadline, stop);
+        if (RunningRequest.Current is { } outer
+            && outer.Responder.TakesOwn(channel, RequestKind.OfRequest(content)))
+        {
+            await outer.Responder.WatchNestedCallAsync(outer, reply).ConfigureAwait(false);
+        }
+
+        return await reply.ConfigureAwait(false);
     }
 
     private async Task<RequestChannel> JoinAndOpenAsync(TopicText topic, CancellationToken stop)
@@ -205,7 +214,7 @@ internal sealed class RequestService
     }
 
 #pragma warning disable CA1001 // A source without a timer or a wait handle holds no resources.
-    private sealed class RunningResponder(Responder responder, RequestService service)
+    internal sealed class RunningResponder(Responder responder, RequestService service)
 #pragma warning restore CA1001
         : IAsyncDisposable
     {

@@ -28,14 +28,14 @@ internal sealed partial class Responder(
 
     private readonly RequestQueue _queue = new();
     private readonly ConcurrentDictionary<RequestChannel, Presence> _channels = new();
-
-    /// <summary>The requests whose handlers are running, with their deadlines.</summary>
-    private readonly ConcurrentDictionary<ChannelMessage, TimeSpan> _running = new();
-
+    private readonly ConcurrentDictionary<ChannelMessage, RunningRequest> _running = new();
     private readonly CancellationTokenSource _aborted = new();
-    private Task _handlers = Task.CompletedTask;
     private volatile bool _isStopping;
     private volatile bool _hasLostAnswer;
+    private volatile bool _makesNestedCalls;
+
+    /// <inheritdoc cref="ResponderOptions.IsOnStandby"/>
+    public bool IsOnStandby => options.IsOnStandby?.Invoke() == true;
 
     /// <summary>Handlers that ignore their token take a place until they return.</summary>
     public NodeProblem? Problem
@@ -55,12 +55,12 @@ internal sealed partial class Responder(
         }
     }
 
-    public void Start() => _handlers = parts.Jobs.Start(
+    public void Start() => parts.Jobs.Start(
         new("responder", $"The responder of '{name}' cannot handle requests", RunHandlersAsync)
         {
             Owner = name,
             Area = ProblemArea.Consumer,
-        }).Ended;
+        });
 
     public void Attach(RequestChannel channel)
     {
@@ -74,6 +74,15 @@ internal sealed partial class Responder(
         _channels.TryRemove(channel, out _);
     }
 
+    public ulong? NumberIn(RequestChannel channel) => _channels.GetValueOrDefault(channel)?.Number;
+
+    public bool HasOfferedIn(RequestChannel channel) =>
+        _channels.GetValueOrDefault(channel)?.LastOffer is not null;
+
+    /// <summary>Whether a request of this node can come to this responder.</summary>
+    public bool TakesOwn(RequestChannel channel, RequestKind kind) => _channels.ContainsKey(channel)
+        && parts.Access.MayAnswer(channel.Topic, parts.Context.Self.Did) && Takes(kind);
+
     /// <summary>Takes a probe or a request. It does not wait for a handler.</summary>
     public Task ReceiveAsync(ChannelMessage message)
     {
@@ -86,35 +95,90 @@ internal sealed partial class Responder(
         }
 
         return isProbe ? AnswerProbeAsync(message, presence)
-            : !Takes(RequestKind.OfRequest(message.Content))
+            : !MayStart(message) || !Takes(RequestKind.OfRequest(message.Content))
                 ? SendAsync(message, RequestAnswer.Decline)
-            : _queue.TryAdd(message) ? Task.CompletedTask
+            : _queue.TryAdd(message) ? ReportIfFullOfNestedCallsAsync(message.Channel)
             : SendAsync(message, _isStopping ? RequestAnswer.Decline : Busy);
+    }
+
+    /// <summary>Counts a handler as waiting for this responder, until its call has ended.</summary>
+    public async Task WatchNestedCallAsync(RunningRequest outer, Task call)
+    {
+        _makesNestedCalls = true;
+        outer.CountNestedCalls(1);
+        await ReportIfFullOfNestedCallsAsync(outer.Message.Channel).ConfigureAwait(false);
+        await call.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        outer.CountNestedCalls(-1);
+    }
+
+    /// <summary>Tells the callers why their open requests may time out. Does not throw.</summary>
+    public async Task SendNoticeAsync(RequestChannel channel, string obstacle)
+    {
+        if (NumberIn(channel) is { } number)
+        {
+            var envelope = new Envelope(EnvelopeKind.Notice, number, 0, 0);
+            await channel.SendAsync(envelope, Obstacle.Write(obstacle), default)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
     }
 
     /// <summary>
     /// Lets the running handlers finish, and has the callers send all other requests elsewhere.
+    /// The responder must be on standby or stopping.
     /// </summary>
+    /// <param name="limit">The longest time for the handlers, besides their own limit.</param>
+    public async Task DrainAsync(TimeSpan limit)
+    {
+        var declines = _queue.TakeAll().Select(next => SendAsync(next, RequestAnswer.Decline));
+        var running = _running.Values;
+        var wait = limit < options.LeaveTimeout ? limit : options.LeaveTimeout;
+        await Task.WhenAll(declines.Concat(running.Select(request => request.Answered)))
+            .WaitAsync(wait, parts.Context.Time)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+        var unfinished = running.Where(request => !request.Answered.IsCompleted).ToList();
+        if (unfinished.Count > 0)
+        {
+            LogAbandoned(parts.Context.Logger, name, unfinished.Count, wait.TotalSeconds);
+        }
+
+        await Task.WhenAll(unfinished.Select(AbandonAsync)).ConfigureAwait(false);
+    }
+
+    /// <summary>Drains the responder, and tells the callers that it is gone.</summary>
     /// <param name="limit">The longest time for the handlers, besides their own limit.</param>
     public async Task StopAsync(TimeSpan limit)
     {
         _isStopping = true;
         _queue.Close();
-        var wait = limit < options.LeaveTimeout ? limit : options.LeaveTimeout;
-        await Task.WhenAll(DrainQueueAsync(), _handlers).WaitAsync(wait, parts.Context.Time)
-            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-
-        if (_running.Count is > 0 and var unfinished)
-        {
-            LogAbandoned(parts.Context.Logger, name, unfinished, wait.TotalSeconds);
-        }
-
-        // The callbacks of the handlers' tokens are the application's code, which may block.
-        _ = _aborted.CancelAsync();
-        await Task.WhenAll(_running.Keys.Select(request => SendAsync(request, Abandoned)))
-            .ConfigureAwait(false);
+        await DrainAsync(limit).ConfigureAwait(false);
+        await _aborted.CancelAsync().ConfigureAwait(false);
         await Task.WhenAll(_channels.Select(joined => LeaveAsync(joined.Key, joined.Value)))
             .ConfigureAwait(false);
+    }
+
+    private async Task AbandonAsync(RunningRequest request)
+    {
+        request.Abort();
+        await SendAsync(request.Message, Abandoned).ConfigureAwait(false);
+        request.MarkAnswered();
+    }
+
+    /// <summary>
+    /// No request is refused for this, because another instance may answer the nested ones, and a
+    /// handler need not await them.
+    /// </summary>
+    private Task ReportIfFullOfNestedCallsAsync(RequestChannel channel)
+    {
+        if (!_makesNestedCalls || _queue.IsEmpty
+            || _running.Count(request => request.Value.HasNestedCall) < options.MaxConcurrency)
+        {
+            return Task.CompletedTask;
+        }
+
+        parts.Warnings.WarnOfNestedCalls(name, options.MaxConcurrency);
+        var affected = _running.Keys.Select(request => request.Channel).Append(channel).Distinct();
+        return Task.WhenAll(affected.Select(each => SendNoticeAsync(each, Obstacle.Nested)));
     }
 
     private async Task LeaveAsync(RequestChannel channel, Presence presence)
@@ -141,8 +205,16 @@ internal sealed partial class Responder(
     private int CountOverdue(TimeSpan by)
     {
         var limit = parts.Context.Now.Elapsed - by;
-        return _running.Count(request => request.Value < limit);
+        return _running.Count(request => request.Value.Deadline < limit);
     }
+
+    private bool MayStart(ChannelMessage request) =>
+        !_isStopping && (!IsOnStandby || request.Channel.Caller.IsLastResort(request));
+
+    private string? FindObstacle(ChannelMessage probe) =>
+        IsOnStandby && probe.Author != parts.Context.Self.Did ? Obstacle.Standby
+        : CountOverdue(TimeSpan.Zero) >= options.MaxConcurrency ? Obstacle.Overdue
+        : null;
 
     private bool Takes(RequestKind kind) =>
         !_isStopping && handler.Takes(kind.Type) && AcceptsSubject(kind.Subject);
@@ -167,17 +239,19 @@ internal sealed partial class Responder(
     private async Task AnswerProbeAsync(ChannelMessage probe, Presence presence)
     {
         var kind = RequestKind.OfProbe(probe.Content);
-        var isWilling = Takes(kind) && CountOverdue(TimeSpan.Zero) < options.MaxConcurrency;
+        var isSuitable = Takes(kind);
+        var obstacle = isSuitable ? FindObstacle(probe) : null;
+        var content = obstacle is null ? kind.ToProbe() : Obstacle.Write(obstacle, kind.ToProbe());
         var envelope = probe.Envelope.Answer(EnvelopeKind.Pass, presence.Number);
         Task sending;
         lock (presence.Gate)
         {
-            if (isWilling && !_isStopping)
+            if (isSuitable && obstacle is null && !_isStopping)
             {
                 envelope = envelope with { Kind = EnvelopeKind.Offer, Clocks = parts.Context.Now };
             }
 
-            sending = probe.Channel.SendAsync(envelope, kind.ToProbe(), default);
+            sending = probe.Channel.SendAsync(envelope, content, default);
             presence.LastOffer = envelope.Kind == EnvelopeKind.Offer ? sending : presence.LastOffer;
         }
 
@@ -188,14 +262,14 @@ internal sealed partial class Responder(
     private async Task RunHandlersAsync(CancellationToken stop)
     {
         using var closing = stop.Register(_queue.Close);
-        var loops = Enumerable.Range(0, options.MaxConcurrency).Select(_ => DrainQueueAsync());
+        var loops = Enumerable.Range(0, options.MaxConcurrency).Select(_ => ServeQueueAsync());
 
         // A handler that never returns must not keep the node from stopping.
         await Task.WhenAll(loops).WaitAsync(_aborted.Token)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    private async Task DrainQueueAsync()
+    private async Task ServeQueueAsync()
     {
         // The first request must not run on the thread of the job's actor.
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
@@ -205,23 +279,26 @@ internal sealed partial class Responder(
             var left = ClockOffer.TimeUntil(request.Envelope.Clocks, now);
 
             // Listed before the check, so that a stop sees every request that will be started.
-            _running[request] = now.Elapsed + left;
+            var running = _running[request] = new(this, request, now.Elapsed + left);
             Interlocked.MemoryBarrier();
-            var answer = _isStopping ? RequestAnswer.Decline
+            var answer = !MayStart(request) ? RequestAnswer.Decline
                 : left == TimeSpan.Zero ? Expired
-                : await HandleAsync(request, left).ConfigureAwait(false);
+                : await HandleAsync(running, left).ConfigureAwait(false);
             await SendAsync(request, answer).ConfigureAwait(false);
             _running.TryRemove(request, out _);
+            running.MarkAnswered();
         }
     }
 
-    private async Task<RequestAnswer> HandleAsync(ChannelMessage request, TimeSpan left)
+    private async Task<RequestAnswer> HandleAsync(RunningRequest request, TimeSpan left)
     {
+        RunningRequest.Current = request;
         using var deadline = new CancellationTokenSource(left, parts.Context.Time);
         using var either =
-            CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, _aborted.Token);
-        var answer = await handler.AnswerAsync(request, left, either.Token).ConfigureAwait(false);
-        return answer.Kind == EnvelopeKind.Failure && _aborted.IsCancellationRequested
+            CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, request.Aborted);
+        var answer =
+            await handler.AnswerAsync(request.Message, left, either.Token).ConfigureAwait(false);
+        return answer.Kind == EnvelopeKind.Failure && request.Aborted.IsCancellationRequested
             ? Abandoned
             : answer;
     }

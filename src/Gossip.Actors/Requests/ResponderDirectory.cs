@@ -7,7 +7,9 @@ namespace Gossip.Actors.Requests;
 /// probes, and only calls cause probes, so an idle topic has no traffic. Thread-safe.
 /// </summary>
 /// <param name="isConnected">Whether this node has a connection with another one.</param>
-internal sealed class ResponderDirectory(Func<Did, bool> isConnected)
+/// <param name="isOnStandby">Whether a responder is only for requests that find no other.</param>
+internal sealed class ResponderDirectory(
+    Func<Did, bool> isConnected, Func<ResponderId, bool> isOnStandby)
 {
     /// <summary>A paused responder gets requests for at most this long.</summary>
     public static readonly TimeSpan OfferLifetime = TimeSpan.FromSeconds(3);
@@ -41,17 +43,37 @@ internal sealed class ResponderDirectory(Func<Did, bool> isConnected)
         {
             var route = FindOrAdd(kind, now);
             route.Responders.RemoveAll(known => known.IsNeighbor && !isConnected(known.Node));
-            var chosen = route.Responders.Where(known => known.ProbedAt >= began - OfferLifetime)
-                .MinBy(known => (known.OpenRequests, known.ChosenAt));
-            chosen?.OpenRequests += 1;
-            chosen?.ChosenAt = now;
+            var chosen = Reserve(route.Responders.Where(k => !isOnStandby(k.Id)), began, now);
+            route.InUseSince = now - route.UsedAt < OfferLifetime ? route.InUseSince : began;
+            route.UsedAt = now;
 
             var interval = chosen is null ? SearchInterval : RefreshInterval;
             var needsProbe = route.ProbedAt is not { } last || now - last >= interval;
             route.ProbedAt = needsProbe ? now : route.ProbedAt;
-            return new(
-                chosen, chosen?.Offer ?? default, needsProbe,
-                route.Responders.Exists(known => known.IsNeighbor));
+            return new(chosen, chosen?.Offer ?? default, needsProbe, route.ExpectsOffer(began));
+        }
+    }
+
+    /// <summary>Chooses a responder on standby, after <see cref="Choose"/> has found no other.
+    /// </summary>
+    /// <param name="kind">The kind of request.</param>
+    /// <param name="began">When the search began.</param>
+    /// <param name="now">The present time.</param>
+    /// <param name="patience">
+    /// How long the others get to answer probes. The probes of earlier calls count, so that only
+    /// the first of a series of calls waits.
+    /// </param>
+    public Choice? ChooseLastResort(
+        RequestKind kind, TimeSpan began, TimeSpan now, TimeSpan patience)
+    {
+        lock (_gate)
+        {
+            var route = FindOrAdd(kind, now);
+            var hasWaited = now - began >= patience
+                || (now - route.InUseSince >= patience && !route.ExpectsOffer(began));
+            return hasWaited && Reserve(route.Responders, began, now) is { } chosen
+                ? new(chosen, chosen.Offer, false, false) { IsLastResort = true }
+                : null;
         }
     }
 
@@ -88,6 +110,32 @@ internal sealed class ResponderDirectory(Func<Did, bool> isConnected)
             }
 
             (responder.ProbedAt, responder.Offer) = (probedAt, offer);
+            responder.SilentSince = null;
+        }
+    }
+
+    /// <summary>Removes a responder that has answered a probe with no, and keeps its reason.
+    /// </summary>
+    public void AddPass(RequestKind kind, ResponderId id, string? obstacle, TimeSpan now)
+    {
+        lock (_gate)
+        {
+            var route = _routes.GetValueOrDefault(kind);
+            route?.Remove(id);
+            if (obstacle is not null)
+            {
+                route?.LastPass = (id, obstacle, now);
+            }
+        }
+    }
+
+    /// <summary>The <see cref="Obstacle"/> that a responder has named recently, or null.</summary>
+    public string? FindObstacle(RequestKind kind, TimeSpan now)
+    {
+        lock (_gate)
+        {
+            var pass = _routes.GetValueOrDefault(kind)?.LastPass;
+            return now - pass?.At < OfferLifetime ? pass?.Obstacle : null;
         }
     }
 
@@ -120,14 +168,34 @@ internal sealed class ResponderDirectory(Func<Did, bool> isConnected)
         }
     }
 
-    /// <summary>Stops waiting for the responders that have ignored a whole search.</summary>
-    public void RemoveSilent(RequestKind kind, TimeSpan began)
+    /// <summary>
+    /// Stops waiting for the responders that have ignored a whole search. A short search proves
+    /// nothing, so the silence must also have lasted as long as an offer does.
+    /// </summary>
+    /// <returns>Whether a responder remains that may only be slow.</returns>
+    public bool RemoveSilent(RequestKind kind, TimeSpan began, TimeSpan now)
     {
         lock (_gate)
         {
-            _routes.GetValueOrDefault(kind)?.Responders
-                .RemoveAll(known => known.ProbedAt < began - OfferLifetime);
+            var route = FindOrAdd(kind, now);
+            foreach (var silent in route.Responders.Where(known => !known.HasOfferAt(began)))
+            {
+                silent.SilentSince ??= began;
+            }
+
+            route.Responders.RemoveAll(known => now - known.SilentSince >= OfferLifetime);
+            return route.Responders.Count > 0;
         }
+    }
+
+    private static Responder? Reserve(
+        IEnumerable<Responder> candidates, TimeSpan began, TimeSpan now)
+    {
+        var chosen = candidates.Where(known => known.HasOfferAt(began))
+            .MinBy(known => (known.OpenRequests, known.ChosenAt));
+        chosen?.OpenRequests += 1;
+        chosen?.ChosenAt = now;
+        return chosen;
     }
 
     private Route FindOrAdd(RequestKind kind, TimeSpan now)
@@ -155,7 +223,11 @@ internal sealed class ResponderDirectory(Func<Did, bool> isConnected)
     /// Whether a responder that has answered before is still connected, and may only be slow.
     /// </param>
     public readonly record struct Choice(
-        Responder? Responder, ClockOffer Offer, bool NeedsProbe, bool ExpectsOffer);
+        Responder? Responder, ClockOffer Offer, bool NeedsProbe, bool ExpectsOffer)
+    {
+        /// <summary>Whether the responder may start the request even on standby.</summary>
+        public bool IsLastResort { get; init; }
+    }
 
     /// <summary>A responder as a caller knows it. Only the directory changes it.</summary>
     public sealed class Responder(ResponderId id)
@@ -172,6 +244,9 @@ internal sealed class ResponderDirectory(Func<Did, bool> isConnected)
 
         public ClockOffer Offer { get; set; }
 
+        /// <summary>When the first search began that it has ignored since its offer.</summary>
+        public TimeSpan? SilentSince { get; set; }
+
         public int OpenRequests { get; set; }
 
         public TimeSpan ChosenAt { get; set; }
@@ -182,6 +257,8 @@ internal sealed class ResponderDirectory(Func<Did, bool> isConnected)
             get => Volatile.Read(ref field);
             set => Volatile.Write(ref field, value);
         }
+
+        public bool HasOfferAt(TimeSpan time) => ProbedAt >= time - OfferLifetime;
     }
 
     private sealed class Route
@@ -191,8 +268,19 @@ internal sealed class ResponderDirectory(Func<Did, bool> isConnected)
         /// <summary>Null if the next call should send a probe.</summary>
         public TimeSpan? ProbedAt { get; set; }
 
+        public TimeSpan? UsedAt { get; set; }
+
+        /// <summary>Since when calls have caused probes without a pause.</summary>
+        public TimeSpan? InUseSince { get; set; }
+
+        public (ResponderId Sender, string Obstacle, TimeSpan At)? LastPass { get; set; }
+
+        public bool ExpectsOffer(TimeSpan began) =>
+            Responders.Exists(known => known.IsNeighbor && !known.HasOfferAt(began));
+
         public void Remove(ResponderId id)
         {
+            LastPass = LastPass?.Sender == id ? null : LastPass;
             if (Responders.Find(known => known.Id == id) is { } responder)
             {
                 Responders.Remove(responder);

@@ -38,12 +38,12 @@ internal sealed class RequestsToClients(ListenerContext context, string topic, L
             return;
         }
 
-        var options = new ResponderOptions
+        var options = RequestRelays.Mark(new()
         {
             MaxConcurrency = OpenRequests.TotalMax,
             AcceptsSubject = subject => FindRecipients(subject).Any(),
             LeaveTimeout = LeaveTimeout,
-        };
+        });
 
         // Unlike bytes, an object can be a Payload, which has headers.
         _responder = await context.Node

@@ -15,11 +15,12 @@ public sealed class ResponderDirectoryTests
     private readonly ResponderId _first = new(Did.Parse(FleetNodes.NewDid()), 1);
     private readonly ResponderId _second = new(Did.Parse(FleetNodes.NewDid()), 2);
     private readonly HashSet<Did> _lost = [];
+    private readonly HashSet<ResponderId> _onStandby = [];
     private readonly ResponderDirectory _directory;
 
     public ResponderDirectoryTests()
     {
-        _directory = new(node => !_lost.Contains(node));
+        _directory = new(node => !_lost.Contains(node), _onStandby.Contains);
         _directory.Choose(Kind, Start, Start);
         _directory.AddOffer(Kind, _first, Start, default);
         _directory.AddOffer(Kind, _second, Start, default);
@@ -55,9 +56,35 @@ public sealed class ResponderDirectoryTests
         var choice = _directory.Choose(Kind, Later, Later);
         Assert.True(choice is { Responder: null, NeedsProbe: true, ExpectsOffer: true });
 
-        _directory.RemoveSilent(Kind, Later);
+        _directory.RemoveSilent(Kind, Later, Later + ResponderDirectory.OfferLifetime);
 
         Assert.False(_directory.Choose(Kind, Later, Later).ExpectsOffer);
+    }
+
+    [Fact]
+    public void Short_searches_give_up_on_a_silent_responder_only_together()
+    {
+        var muchLater = Later + ResponderDirectory.OfferLifetime;
+
+        Assert.True(_directory.RemoveSilent(Kind, Later, Later));
+        Assert.False(_directory.RemoveSilent(Kind, muchLater, muchLater));
+    }
+
+    [Fact]
+    public void Only_the_first_of_a_series_of_calls_waits_before_it_takes_a_responder_on_standby()
+    {
+        var patience = TimeSpan.FromSeconds(2);
+        var next = Start + patience;
+        _onStandby.Add(_first);
+        Assert.Equal([_second], ChooseInTurn(Start).Distinct());
+        _directory.Remove(_second);
+
+        Assert.Null(_directory.ChooseLastResort(Kind, Start, Start, patience));
+        Assert.NotNull(_directory.ChooseLastResort(Kind, next, next, patience));
+
+        _directory.AddOffer(Kind, _first, Later, default);
+        Assert.Null(_directory.Choose(Kind, Later, Later).Responder);
+        Assert.Null(_directory.ChooseLastResort(Kind, Later, Later, patience));
     }
 
     [Fact]

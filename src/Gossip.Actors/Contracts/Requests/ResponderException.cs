@@ -11,6 +11,7 @@ public sealed class ResponderException : GossipException
     /// <summary>Creates an error for the caller of a request.</summary>
     /// <param name="code">
     /// 1 to 64 ASCII letters, digits, dots, hyphens and underscores, such as <c>sku-unknown</c>.
+    /// The node warns of a code by which it reports failed requests itself, such as no-responder.
     /// </param>
     /// <param name="message">A text for people. The caller gets its first 1,000 characters.</param>
     /// <exception cref="ArgumentException">The code is not valid.</exception>

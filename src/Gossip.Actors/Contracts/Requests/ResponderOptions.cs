@@ -37,4 +37,14 @@ public sealed record ResponderOptions
             : throw new ArgumentOutOfRangeException(
                 nameof(LeaveTimeout), value, "LeaveTimeout must be from zero to one hour.");
     } = TimeSpan.FromSeconds(10);
+
+    /// <summary>
+    /// While it returns true, the responder takes only those requests of its own node that have
+    /// found no other responder.
+    /// </summary>
+    internal Func<bool>? IsOnStandby { get; init; }
+
+    /// <summary>Whether the handler only passes requests on, and so may use the node's error codes.
+    /// </summary>
+    internal bool IsRelay { get; init; }
 }

@@ -14,7 +14,9 @@ internal interface IFetchingWorker
     /// <summary>Returns the number of tokens that were still valid.</summary>
     Task<int> SettleAsync(ImmutableArray<Settlement> settlements);
 
-    Task LeaveAsync();
+    /// <summary>Leaves the group, after the running handlers have ended.</summary>
+    /// <param name="graceMax">A limit on <see cref="ConsumerGroupOptions.LeaveTimeout"/>.</param>
+    Task LeaveAsync(TimeSpan graceMax);
 }
 
 internal readonly record struct FetchedBatch(

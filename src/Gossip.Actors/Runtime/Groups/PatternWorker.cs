@@ -16,6 +16,7 @@ internal sealed class PatternWorker(
     private readonly ConcurrentDictionary<JoinedTopic, PatternMember> _members = new();
     private readonly TurnQueue<PatternMember> _turns = new();
     private Task _running = Task.CompletedTask;
+    private TimeSpan _graceMax = TimeSpan.MaxValue;
 
     public delegate Task<LocalWorker> Join(
         JoinedTopic topic, StartAt start, CancellationToken stop);
@@ -104,8 +105,9 @@ internal sealed class PatternWorker(
         return valid;
     }
 
-    public async Task LeaveAsync()
+    public async Task LeaveAsync(TimeSpan graceMax)
     {
+        _graceMax = graceMax;
         await _leaving.CancelAsync().ConfigureAwait(false);
         await _running.ConfigureAwait(false);
     }
@@ -130,7 +132,7 @@ internal sealed class PatternWorker(
             }
             finally
             {
-                await member.Worker.LeaveAsync().ConfigureAwait(false);
+                await member.Worker.LeaveAsync(_graceMax).ConfigureAwait(false);
                 _members.TryRemove(topic, out _);
             }
 

@@ -17,6 +17,9 @@ internal sealed class NodeReadiness(
     /// </summary>
     public IEnumerable<string> Faults => FaultsWith(storage.Store.Fault);
 
+    /// <summary>Returns why the application around the node is not ready, or null.</summary>
+    public Func<string?> FindHostReason { get; set; } = () => null;
+
     /// <summary>Tests the store with a write, and returns all reasons.</summary>
     public async Task<ImmutableArray<string>> CheckAsync(CancellationToken stop)
     {
@@ -34,7 +37,11 @@ internal sealed class NodeReadiness(
     }
 
     private ImmutableArray<string> ReasonsWith(string? storeFault) =>
-        [.. FaultsWith(storeFault), .. conditions.ReportReadiness()];
+    [
+        .. FaultsWith(storeFault),
+        .. conditions.ReportReadiness(),
+        .. new[] { FindHostReason() }.OfType<string>(),
+    ];
 
     private IEnumerable<string> FaultsWith(string? storeFault) => machines.Faults
         .Concat(new[]

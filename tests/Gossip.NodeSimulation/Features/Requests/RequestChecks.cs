@@ -5,7 +5,7 @@ namespace Gossip.NodeSimulation.Requests;
 /// <summary>Judges each start of a handler and each result by the manual.</summary>
 internal sealed class RequestChecks(RequestsFeature feature)
 {
-    private const FaultKinds Freeze = FaultKinds.Pause | FaultKinds.Suspend;
+    public const FaultKinds Freeze = FaultKinds.Pause | FaultKinds.Suspend;
 
     private static readonly TimeSpan TimerTolerance = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan TravelTime = TimeSpan.FromSeconds(0.7);
@@ -45,6 +45,15 @@ internal sealed class RequestChecks(RequestsFeature feature)
         }
     }
 
+    /// <summary>An application that starts or stops answers only its own requests.</summary>
+    public void CheckResource(SentRequest request, Instance responder, ResponderResource resource)
+    {
+        if (!resource.IsOpen && request.Caller != responder && !Affects(Freeze, responder, request))
+        {
+            feature.Fail("without-service", $"{responder} runs {request} without its service.");
+        }
+    }
+
     /// <summary>The answer is the reply, or the message of the error.</summary>
     public void CheckResult(SentRequest request, string answer)
     {
@@ -69,7 +78,7 @@ internal sealed class RequestChecks(RequestsFeature feature)
     private bool IsTruthful(SentRequest request, string answer) => request.Result switch
     {
         GossipErrorCodes.RequestTimeout => true,
-        GossipErrorCodes.NoResponder => request.Responder is null,
+        GossipErrorCodes.NoResponder or GossipErrorCodes.ResponderBusy => request.Responder is null,
         GossipErrorCodes.ResponderStopped => request.Responder is not { IsServing: true },
         GossipErrorCodes.Stopped => !request.Caller.IsServing,
         GossipErrorCodes.ResponderFailed => request.Result == request.PlannedResult

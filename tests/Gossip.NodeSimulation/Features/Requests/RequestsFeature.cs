@@ -6,7 +6,8 @@ namespace Gossip.NodeSimulation.Requests;
 
 /// <summary>
 /// Requests from all members to slow and failing responders. The setting "responders" limits these
-/// to the first members, and "concurrency" makes requests wait for each other.
+/// to the first members, and "concurrency" makes requests wait for each other. With "service",
+/// a hosted service takes that many seconds to start and to stop, and sends a request meanwhile.
 /// </summary>
 internal sealed class RequestsFeature : Feature
 {
@@ -39,7 +40,8 @@ internal sealed class RequestsFeature : Feature
         || World.Machines.IndexOf(machine.Original) < Settings.Number("responders");
 
     public override string PlanSettings(Dice dice) =>
-        $"{dice.Pick("", "responders=1", "responders=2")} {dice.Pick("", "concurrency=1")}";
+        $"{dice.Pick("", "responders=1", "responders=2")} {dice.Pick("", "concurrency=1")} "
+        + dice.Pick("", "", "service=1");
 
     public override void Plan(Planner plan)
     {
@@ -59,7 +61,10 @@ internal sealed class RequestsFeature : Feature
     {
         if (HasResponder(instance.Machine))
         {
-            services.AddSingleton(new PlannedResponder(this, instance));
+            var resource = new ResponderResource(
+                instance, Settings.Duration("service"), () => AskFromServiceAsync(instance));
+            services.AddHostedService(_ => resource);
+            services.AddSingleton(new PlannedResponder(this, instance, resource));
             gossip.WithResponder<PlannedResponder, string, string>(
                 Topic, new() { MaxConcurrency = Concurrency });
         }
@@ -105,6 +110,16 @@ internal sealed class RequestsFeature : Feature
         Checks.CheckResult(request, error?.Message ?? reply);
         CountSituations(request);
         return request;
+    }
+
+    private async Task AskFromServiceAsync(Instance instance)
+    {
+        var request = await AskAsync(instance, Command.Parse("ask"));
+        if (request.Result == GossipErrorCodes.NoResponder
+            && !World.Accidents.Include(RequestChecks.Freeze, instance.Machine, request.SentAt))
+        {
+            Fail("own-request-refused", $"The responder of {instance} has not taken {request}.");
+        }
     }
 
     private void CountSituations(SentRequest request)
