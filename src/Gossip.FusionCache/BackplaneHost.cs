@@ -10,29 +10,50 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Gossip.FusionCache;
 
 /// <summary>Connects the backplanes of an application to its node and to its shutdown.</summary>
-internal sealed class BackplaneHost(IServiceProvider services) : IHostedLifecycleService
+internal sealed class BackplaneHost : IHostedLifecycleService, IAsyncDisposable, IDisposable
 {
-    private readonly TimeProvider? _time = services.GetService<TimeProvider>();
+    private readonly HostedGossip _gossip;
+    private readonly TaskCompletionSource<GossipNode> _startedWithoutHost =
+        new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    private readonly Task<GossipNode> _startedByHost;
+    private readonly TimeProvider? _time;
     private readonly ConcurrentDictionary<GossipBackplane, bool> _backplanes = [];
     private readonly Lock _gate = new();
+    private GossipNode? _node;
     private long? _run;
+    private bool _isStarting;
     private volatile bool _isStopping;
     private volatile bool _hasStarted;
 
-    public HostedGossip Gossip { get; } = services.GetService<HostedGossip>()
-        ?? throw new InvalidOperationException(
+    public BackplaneHost(IServiceProvider services, TimeProvider? time = null)
+    {
+        _gossip = services.GetService<HostedGossip>() ?? throw new InvalidOperationException(
             "WithGossipBackplane needs a node. Call AddGossip on the application's services, or "
             + "AddGossipNode if the application uses Akka.Hosting.");
+        _time = time;
+        Logger = services.GetService<ILoggerFactory>()?.CreateLogger(BackplaneLog.Category)
+            ?? NullLogger.Instance;
 
-    /// <summary>Because it is injected, the node stops after all hosted services.</summary>
-    public IGossipPublisher Publisher { get; } = services.GetRequiredService<IGossipPublisher>();
+        // Once the publisher has been injected, the node stops after all hosted services.
+        services.GetRequiredService<IGossipPublisher>();
+
+        // This creates the node's service first, so the container disposes of it after this one.
+        _startedByHost = _gossip.NodeAsync(CancellationToken.None);
+    }
+
+    /// <summary>The time without the node's corrections, which is available before its start.
+    /// </summary>
+    public TimeProvider Clock => _time ?? Clocks.Default;
 
     /// <summary>The time that the node trusts. Use it only once the node runs.</summary>
-    public TimeProvider Time => field ??= Clocks.Of(Gossip.Node, _time);
+    public TimeProvider Time => field ??= Clocks.Of(_node!, _time);
 
-    public ILogger Logger { get; } =
-        services.GetService<ILoggerFactory>()?.CreateLogger(BackplaneLog.Category)
-        ?? NullLogger.Instance;
+    public ILogger Logger { get; }
+
+    /// <summary>False if the node may never come, as after a failed start.</summary>
+    public bool ExpectsNode => _hasStarted || _startedByHost.IsCompletedSuccessfully
+        || _startedWithoutHost.Task.IsCompleted;
 
     public bool IsStopping => _isStopping;
 
@@ -42,7 +63,7 @@ internal sealed class BackplaneHost(IServiceProvider services) : IHostedLifecycl
         get
         {
             using var scope = _gate.EnterScope();
-            return _run ??= RunCounter.Next(Gossip.Node, "fusioncache-runs");
+            return _run ??= RunCounter.Next(_node!, "fusioncache-runs");
         }
     }
 
@@ -50,29 +71,94 @@ internal sealed class BackplaneHost(IServiceProvider services) : IHostedLifecycl
 
     public void Remove(GossipBackplane backplane) => _backplanes.TryRemove(backplane, out _);
 
+    public async Task<GossipNode> WaitForNodeAsync()
+    {
+        var started = await Task.WhenAny(_startedByHost, _startedWithoutHost.Task)
+            .ConfigureAwait(false);
+        var node = await started.ConfigureAwait(false);
+        Attach(node);
+        return node;
+    }
+
+    /// <summary>
+    /// Starts the node for a job that may never start its host. The first call blocks, because
+    /// FusionCache does not await it, and a node cannot start while its container is disposed of.
+    /// </summary>
+    public void StartNodeUnlessStarting(string cacheName)
+    {
+        if (Interlocked.Exchange(ref _isStarting, true))
+        {
+            return;
+        }
+
+        try
+        {
+            var node = NodeLaunch.StartNow(_gossip);
+            Attach(node);
+            _startedWithoutHost.SetResult(node);
+        }
+        catch (GossipException e) when (e.Code == GossipErrorCodes.NotStarted)
+        {
+            // Only the application can start this node, and the changes wait for it.
+        }
+        catch (Exception e)
+        {
+            Logger.NotStarted(e, cacheName);
+        }
+    }
+
     /// <summary>Sends what is waiting, and tells the other instances that this one leaves.
     /// </summary>
     public Task StoppingAsync(CancellationToken cancellationToken)
     {
         _isStopping = true;
-
-        // After a failed start, the node may never come.
-        return _hasStarted
-            ? Task.WhenAll(_backplanes.Keys.Select(each => each.LeaveAsync(cancellationToken)))
-            : Task.CompletedTask;
+        return Task.WhenAll(_backplanes.Keys.Select(each => each.LeaveAsync(cancellationToken)));
     }
 
-    public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    public Task StartingAsync(CancellationToken cancellationToken)
+    {
+        Volatile.Write(ref _isStarting, true);
+        return Task.CompletedTask;
+    }
 
     public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     public Task StartedAsync(CancellationToken cancellationToken)
     {
         _hasStarted = true;
+
+        // A job can end before a backplane has noticed the node.
+        if (_startedByHost.IsCompletedSuccessfully)
+        {
+            Attach(_gossip.Node);
+        }
+
         return Task.CompletedTask;
     }
 
     public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public ValueTask DisposeAsync()
+    {
+        _isStopping = true;
+        return new(Task.WhenAll(_backplanes.Keys.Select(each => each.CloseAsync())));
+    }
+
+    public void Dispose() => DisposeAsync().AsTask().GetAwaiter().GetResult();
+
+    /// <summary>The container disposes of the node first if a service has injected it later.
+    /// </summary>
+    private void Attach(GossipNode node)
+    {
+        lock (_gate)
+        {
+            if (_node is null)
+            {
+                _node = node;
+                NodeShutdown.AddFlush(node, StoppingAsync);
+            }
+        }
+    }
 }

@@ -26,6 +26,10 @@ internal sealed class CacheSetup(IFusionCacheBuilder builder)
         builder.WithMemoryCache(services => _memory = RequireListable(memory(services)));
         builder.WithMemoryLocker(services => new FactoryWatch(locker(services) ?? new KeyLocks()));
 
+        // Subscribing does not block here. In the background, it would be skipped if a short job
+        // disposed of its cache first, and the job's changes would never be sent.
+        options.WaitForInitialBackplaneSubscribe = true;
+
         // Without a distributed cache, the advisor recommends SkipBackplaneNotifications. That is
         // not needed with FactoryWatch, and it would keep removals from the other instances.
         options.EnableBestPracticesAdvisor &= builder.UseRegisteredDistributedCache

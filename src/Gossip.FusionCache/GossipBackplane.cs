@@ -7,18 +7,24 @@ using ZiggyCreatures.Caching.Fusion.Backplane;
 namespace Gossip.FusionCache;
 
 /// <summary>
-/// The backplane of one cache. Its methods do not wait for the node, because a cache can be used
-/// synchronously, and before the host has started.
+/// The backplane of one cache. It queues its changes, because a cache can be used synchronously,
+/// and before the node has started.
 /// </summary>
 #pragma warning disable CA1001 // A source without a timer or a wait handle holds no resources.
 internal sealed class GossipBackplane : IFusionCacheBackplane
 #pragma warning restore CA1001
 {
+    /// <summary>A disposal has no token, so it gets the time of a host's shutdown by default.
+    /// </summary>
+    private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(30);
+
     private readonly BackplaneHost _host;
     private readonly IFusionCache _cache;
     private readonly TagMarkers _markers;
     private readonly LocalCache _local;
+    private readonly ChangeJournal _journal;
     private readonly NotificationSender _sender;
+    private readonly Lazy<Task> _closed;
     private readonly CancellationTokenSource _unsubscribed = new();
 
     /// <summary>Completes when the sender runs, or with null if the node has not started.</summary>
@@ -28,13 +34,19 @@ internal sealed class GossipBackplane : IFusionCacheBackplane
     private BackplaneSubscriptionOptions? _subscription;
     private NotificationReceiver? _receiver;
 
+    /// <summary>How many changes have been passed on or reported as lost; -1 until it leaves.
+    /// </summary>
+    private long _settledChanges = -1;
+
     public GossipBackplane(
         BackplaneHost host, IFusionCache cache, FusionCacheOptions options, MemoryCache memory)
     {
         (_host, _cache) = (host, cache);
         _markers = new(cache, options, Notify);
         _local = new(cache, options, memory, _markers, NotifyAsync, host);
-        _sender = new(host, cache.CacheName);
+        _journal = new(host.Clock);
+        _sender = new(host, cache.CacheName, _journal);
+        _closed = new(LeaveAndCloseAsync);
         host.Add(this);
     }
 
@@ -55,12 +67,9 @@ internal sealed class GossipBackplane : IFusionCacheBackplane
         return ValueTask.CompletedTask;
     }
 
-    public void Unsubscribe()
-    {
-        _host.Remove(this);
-        _unsubscribed.Cancel();
-        _sender.Close();
-    }
+    /// <summary>It does not block. The host waits for the last changes when it is disposed of.
+    /// </summary>
+    public void Unsubscribe() => _ = CloseAsync();
 
     public ValueTask UnsubscribeAsync()
     {
@@ -68,7 +77,7 @@ internal sealed class GossipBackplane : IFusionCacheBackplane
         return ValueTask.CompletedTask;
     }
 
-    /// <summary>Blocks only during the shutdown.</summary>
+    /// <summary>Blocks where <see cref="PublishAsync"/> waits.</summary>
     public void Publish(
         BackplaneMessage message, FusionCacheEntryOptions options,
         CancellationToken token = default) =>
@@ -84,7 +93,8 @@ internal sealed class GossipBackplane : IFusionCacheBackplane
         // compute and announce their own, and the instances would evict each other's entries
         // forever. A computed marker only renews an old removal, but would be read as a new one.
         var isSharedValue = _cache.HasDistributedCache && !_markers.IsMarker(notification.Key);
-        if (isSharedValue || !FactoryWatch.HasComputed(notification))
+        var isComputed = FactoryWatch.HasComputed(notification);
+        if (isSharedValue || !isComputed)
         {
             var recorded = _local.RecordOwn(notification);
             _sender.Add(recorded);
@@ -94,7 +104,13 @@ internal sealed class GossipBackplane : IFusionCacheBackplane
             _local.NoteClock();
         }
 
-        if (_host.IsStopping)
+        if (!isComputed)
+        {
+            _host.StartNodeUnlessStarting(_cache.CacheName);
+        }
+
+        // A call in the background has no caller that waiting would slow down.
+        if (_host.IsStopping || (!options.AllowBackgroundBackplaneOperations && _sender.IsBusy))
         {
             await _sender.FlushAsync(needsPeer: false, token).ConfigureAwait(false);
         }
@@ -106,18 +122,50 @@ internal sealed class GossipBackplane : IFusionCacheBackplane
     /// </summary>
     public async Task LeaveAsync(CancellationToken stop)
     {
-        // FusionCache publishes in the background, so the last change may not have arrived yet.
-        if (_receiver is { HasHeardAny: true })
+        if (_settledChanges == _sender.ChangeCount)
         {
-            await _sender.FlushAsync(needsPeer: false, stop).ConfigureAwait(false);
+            return;
         }
-        else if (!await TryReachMemberAsync(stop).ConfigureAwait(false) && _sender.HasHadChanges)
+
+        // FusionCache publishes in the background, so the last change may not have arrived yet.
+        _sender.MarkAsLeaving();
+        var changes = _sender.ChangeCount;
+        var isPassedOn = _receiver is { HasHeardAny: true }
+            ? await _sender.FlushAsync(needsPeer: false, stop).ConfigureAwait(false)
+            : _host.ExpectsNode && await TryReachMemberAsync(stop).ConfigureAwait(false);
+        var settled = isPassedOn ? changes : _sender.ChangeCount;
+
+        // The disposal of the cache and the shutdown of the node can both get here.
+        var settledBefore = Interlocked.Exchange(ref _settledChanges, settled);
+        if (!isPassedOn && settled > Math.Max(settledBefore, 0))
         {
             _host.Logger.NotPassedOn(_cache.CacheName);
         }
     }
 
-    /// <summary>Also returns true if there is no member to reach.</summary>
+    /// <summary>Stops reading at once, and sending after the last change.</summary>
+    public Task CloseAsync() => _closed.Value;
+
+    private async Task LeaveAndCloseAsync()
+    {
+        using var deadline = new CancellationTokenSource(CloseTimeout, Clocks.Default);
+        await _unsubscribed.CancelAsync().ConfigureAwait(false);
+        if (_sender.ChangeCount > 0)
+        {
+            await LeaveAsync(deadline.Token).ConfigureAwait(false);
+        }
+        else if (_settledChanges < 0)
+        {
+            // No change can follow a disposal, so there is no reason to look for a member.
+            _sender.MarkAsLeaving();
+            await _sender.FlushAsync(needsPeer: false, deadline.Token).ConfigureAwait(false);
+        }
+
+        _sender.Close();
+        _host.Remove(this);
+    }
+
+    /// <summary>Also returns true if the node is meant to be alone.</summary>
     private async Task<bool> TryReachMemberAsync(CancellationToken stop)
     {
         try
@@ -132,7 +180,7 @@ internal sealed class GossipBackplane : IFusionCacheBackplane
                 .WaitForCatchUpAsync(NotificationBatch.Topic, stop).ConfigureAwait(false);
             var needsPeer = canHaveMembers && OtherInstances.MayBeConnected(node);
             return await _sender.FlushAsync(needsPeer, stop).ConfigureAwait(false)
-                && (hasCaughtUp || needsPeer);
+                && (hasCaughtUp || needsPeer) && !NodePeers.LackMemberSettings(node);
         }
         catch (Exception e) when (e is OperationCanceledException or GossipException)
         {
@@ -150,7 +198,7 @@ internal sealed class GossipBackplane : IFusionCacheBackplane
     {
         try
         {
-            var node = await _host.Gossip.NodeAsync(CancellationToken.None).ConfigureAwait(false);
+            var node = await _host.WaitForNodeAsync().ConfigureAwait(false);
             await RunAsync(node, channel, _unsubscribed.Token).ConfigureAwait(false);
         }
         catch (Exception e)
@@ -165,7 +213,7 @@ internal sealed class GossipBackplane : IFusionCacheBackplane
 
     private async Task RunAsync(GossipNode node, string channel, CancellationToken stop)
     {
-        var receiver = _receiver = new(_host, node, _local, channel, _sender.Id);
+        var receiver = _receiver = new(_host, node, _local, channel, _sender, _journal);
         using var problems = node.AddProblemSource(() => FindProblems(node));
         using var jobs = new PackageJobs(node)
         {
@@ -174,7 +222,7 @@ internal sealed class GossipBackplane : IFusionCacheBackplane
             DescribeFailure = (_, error) => DescribeFailure(error),
             IsExpected = _ => _host.IsStopping,
         };
-        var sending = _sender.RunAsync(jobs, channel, NodeStore.PayloadLimit(node), stop);
+        var sending = _sender.RunAsync(jobs, node, channel, stop);
         _connected.TrySetResult(node);
         await Task.WhenAll(sending, receiver.RunAsync(jobs, stop)).ConfigureAwait(false);
     }

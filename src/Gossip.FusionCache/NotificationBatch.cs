@@ -1,3 +1,4 @@
+using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Gossip.Actors.Protocol;
@@ -30,13 +31,22 @@ internal sealed record NotificationBatch(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public long Run { get; init; }
 
+    /// <summary>The ticks since the cache was created; null if it knows no welcomes.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public long? Age { get; init; }
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public Welcome? Welcome { get; init; }
+
     /// <summary>Returns null if the bytes are not a batch.</summary>
     public static NotificationBatch? TryParse(ReadOnlySpan<byte> json)
     {
         try
         {
             var batch = JsonSerializer.Deserialize<NotificationBatch>(json, Json);
-            return batch is not null && batch.Notifications.All(IsValid) ? batch : null;
+            var isValid = batch is not null && batch.Notifications.All(IsValid)
+                && (batch.Welcome?.Senders ?? []).All(HasValidChanges);
+            return isValid ? batch : null;
         }
         catch (JsonException)
         {
@@ -45,6 +55,9 @@ internal sealed record NotificationBatch(
 
         static bool IsValid(Notification? notification) =>
             notification?.ToMessage().IsValid() == true;
+
+        static bool HasValidChanges(SenderSummary? sender) =>
+            sender?.Recent.All(recent => IsValid(recent?.Change)) == true;
     }
 
     public byte[] ToBytes() => JsonSerializer.SerializeToUtf8Bytes(this, Json);
@@ -56,6 +69,18 @@ internal sealed record NotificationBatch(
 /// <param name="Timestamp">The time of the change, in ticks of the sender's clock.</param>
 internal sealed record Notification(BackplaneMessageAction Action, string Key, long Timestamp)
 {
+    /// <summary>The bytes that JSON needs for a character that it escapes.</summary>
+    private const int EscapeBytes = 6;
+
+    /// <summary>The most bytes that JSON needs for a notification without its key.</summary>
+    private const int FieldBytesMax = 64;
+
+    /// <summary>Returns an upper bound for the size of this notification in JSON.</summary>
+    public long EstimateBytes() => FieldBytesMax + Key.Sum(character =>
+        char.IsAscii(character) && !JavaScriptEncoder.Default.WillEncode(character)
+            ? 1L
+            : EscapeBytes);
+
     /// <summary>FusionCache only checks that the source is not the receiving cache.</summary>
     public BackplaneMessage ToMessage() =>
         new(Timestamp) { SourceId = NotificationBatch.Topic, Action = Action, CacheKey = Key };

@@ -8,36 +8,75 @@ namespace Gossip.FusionCache;
 /// Publishes the notifications of one cache in numbered batches. One that cannot be sent is
 /// counted too, so the other instances see a gap and drop their entries.
 /// </summary>
-internal sealed class NotificationSender(BackplaneHost host, string cacheName)
+internal sealed class NotificationSender(
+    BackplaneHost host, string cacheName, ChangeJournal journal)
 {
     /// <summary>Notifications that can wait for the node, which is about 20 MB.</summary>
     public const int WaitingMax = 100_000;
 
-    /// <summary>The most bytes that JSON needs for one character of a key.</summary>
-    private const int CharacterBytesMax = 6;
+    /// <summary>Awaited calls wait from here on, which leaves the rest to the others.</summary>
+    private const int BusyCount = WaitingMax / 10;
 
-    /// <summary>The most bytes that JSON needs for a notification without its key.</summary>
-    private const int NotificationBytesMax = 64;
+    /// <summary>A welcome is of use only if it covers its own delay and that of the request.
+    /// </summary>
+    private static readonly TimeSpan WelcomeDelayMax = TimeSpan.FromSeconds(30);
 
     private static readonly PublishOptions WithPeer = new() { Acks = Acks.Peers(1) };
 
     private readonly Channel<Item> _waiting = Channel.CreateBounded<Item>(WaitingMax);
+    private readonly long _createdAt = host.Clock.GetTimestamp();
+
+    /// <summary>It keeps the journal, the queue and the count of changes in step.</summary>
+    private readonly Lock _gate = new();
+    private long _added;
     private long _numbered;
     private long _dropped;
     private volatile bool _isRunning;
-    private volatile bool _isClosed;
+    private volatile bool _isLeaving;
     private volatile bool _hasFailed;
 
     public string Id { get; } = NodeRandom.NextHex(16);
 
-    public bool HasHadChanges { get; private set; }
+    /// <summary>The time since the cache was created.</summary>
+    public TimeSpan Age => host.Clock.GetElapsedTime(_createdAt);
+
+    public long ChangeCount => Interlocked.Read(ref _added);
+
+    public bool IsBusy => _waiting.Reader.Count >= BusyCount;
 
     public void Add(Notification notification)
     {
-        HasHadChanges = true;
-        if (!_waiting.Writer.TryWrite(new(notification, null)))
+        lock (_gate)
         {
-            Interlocked.Increment(ref _dropped);
+            journal.Add(Id, notification);
+            Interlocked.Increment(ref _added);
+            if (!_waiting.Writer.TryWrite(new(notification)))
+            {
+                Interlocked.Increment(ref _dropped);
+            }
+        }
+    }
+
+    /// <summary>Answers the first batch of another cache, unless the queue is full.</summary>
+    public void AddWelcome(GossipNode node, string to, long age, List<SenderSummary> others)
+    {
+        var period = TimeSpan.FromTicks(Math.Clamp(age, 0, Age.Ticks)) + WelcomeDelayMax;
+        var run = host.Run;
+        lock (_gate)
+        {
+            var own = new SenderSummary(Id, $"{node.Did}", run, _added, false, 0, []);
+            var senders = others.Append(own).ToList();
+            var (covers, changes) =
+                journal.Read([.. senders.Select(each => each.Id)], period, ContentBytesMax(node));
+
+            // A cache that is older than the journal has no use for the changes.
+            var welcome = covers.Ticks <= age
+                ? new Welcome(to, 0, senders)
+                : new Welcome(to, covers.Ticks, [.. senders.Select(WithChanges)]);
+            _waiting.Writer.TryWrite(new(Welcome: welcome));
+
+            SenderSummary WithChanges(SenderSummary sender) =>
+                sender with { Recent = [.. changes[sender.Id]] };
         }
     }
 
@@ -47,28 +86,37 @@ internal sealed class NotificationSender(BackplaneHost host, string cacheName)
     /// </summary>
     public async Task<bool> FlushAsync(bool needsPeer, CancellationToken stop)
     {
-        var sent = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        if (_isRunning && _waiting.Writer.TryWrite(new(null, sent, needsPeer)))
+        if (!_isRunning)
         {
-            await sent.Task.WaitAsync(stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            return false;
         }
 
-        return sent.Task.IsCompleted && !_hasFailed;
+        var sent = new TaskCompletionSource<bool>(
+            TaskCreationOptions.RunContinuationsAsynchronously);
+        try
+        {
+            await _waiting.Writer.WriteAsync(new(null, sent, needsPeer), stop)
+                .ConfigureAwait(false);
+            return await sent.Task.WaitAsync(stop).ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is OperationCanceledException or ChannelClosedException)
+        {
+            return false;
+        }
     }
 
-    /// <summary>Ends <see cref="RunAsync"/> after a last batch.</summary>
-    public void Close()
-    {
-        _isClosed = true;
-        AddHeartbeat();
-        _waiting.Writer.TryComplete();
-    }
+    /// <summary>Makes all further batches say that silence will follow.</summary>
+    public void MarkAsLeaving() => _isLeaving = true;
+
+    /// <summary>Ends <see cref="RunAsync"/> after the last batch.</summary>
+    public void Close() => _waiting.Writer.TryComplete();
 
     /// <summary>Publishes batches until the sender is closed.</summary>
     public async Task RunAsync(
-        PackageJobs jobs, string channel, int payloadLimit, CancellationToken stop)
+        PackageJobs jobs, GossipNode node, string channel, CancellationToken stop)
     {
         _isRunning = true;
+        var window = new SendWindow(node);
 
         // Each pass waits for its own batch, so no pause is needed.
         var sending = new PackageJob("cache-send", "send the changes of a cache", SendNextAsync)
@@ -97,11 +145,22 @@ internal sealed class NotificationSender(BackplaneHost host, string cacheName)
         {
             if (await _waiting.Reader.WaitToReadAsync(token).ConfigureAwait(false))
             {
-                // The other half is left for the batch's own fields.
-                await PublishAsync(channel, Take(payloadLimit / 2)).ConfigureAwait(false);
+                var items = Take(ContentBytesMax(node));
+                var bytes = await PublishAsync(node, channel, items).ConfigureAwait(false);
+                await window.AdvanceAsync(bytes, CreateHeartbeat(channel)).ConfigureAwait(false);
             }
         }
     }
+
+    /// <summary>The other half of a message is left for the batch's own fields.</summary>
+    private static int ContentBytesMax(GossipNode node) => NodeStore.PayloadLimit(node) / 2;
+
+    private NotificationBatch CreateHeartbeat(string channel) =>
+        new(channel, Id, _numbered, _isLeaving || host.IsStopping, [])
+        {
+            Run = host.Run,
+            Age = Age.Ticks,
+        };
 
     /// <summary>A full queue needs no heartbeat, because a batch follows anyway.</summary>
     private bool AddHeartbeat() => _waiting.Writer.TryWrite(default);
@@ -109,11 +168,12 @@ internal sealed class NotificationSender(BackplaneHost host, string cacheName)
     private List<Item> Take(long bytesMax)
     {
         var items = new List<Item>();
+        var bytes = 0L;
         while (_waiting.Reader.TryPeek(out var next))
         {
-            bytesMax -= NotificationBytesMax
-                + ((long)CharacterBytesMax * (next.Notification?.Key.Length ?? 0));
-            if (bytesMax < 0 && items.Count > 0)
+            // A welcome can fill a batch.
+            bytes += next.Welcome is null ? next.Notification?.EstimateBytes() ?? 0 : bytesMax;
+            if (bytes > bytesMax && items.Count > 0)
             {
                 break;
             }
@@ -125,7 +185,8 @@ internal sealed class NotificationSender(BackplaneHost host, string cacheName)
         return items;
     }
 
-    private async Task PublishAsync(string channel, List<Item> items)
+    /// <summary>Publishes one batch, and returns its size in bytes.</summary>
+    private async Task<int> PublishAsync(GossipNode node, string channel, List<Item> items)
     {
         var notifications = items.Select(i => i.Notification).OfType<Notification>().ToArray();
         var options = items.Exists(item => item.NeedsPeer) ? WithPeer : null;
@@ -135,15 +196,17 @@ internal sealed class NotificationSender(BackplaneHost host, string cacheName)
             host.Logger.QueueOverflowed(cacheName, dropped, WaitingMax);
         }
 
-        var isLeaving = _isClosed || host.IsStopping;
-        var batch = new NotificationBatch(channel, Id, _numbered, isLeaving, notifications);
-        _numbered += notifications.Length;
         try
         {
-            batch = batch with { Run = host.Run };
-            await host.Publisher.PublishAsync(NotificationBatch.Topic, batch.ToBytes(), options)
-                .ConfigureAwait(false);
+            var batch = CreateHeartbeat(channel) with
+            {
+                Notifications = notifications,
+                Welcome = items.Find(item => item.Welcome is not null).Welcome,
+            };
+            var bytes = batch.ToBytes();
+            await node.PublishAsync(NotificationBatch.Topic, bytes, options).ConfigureAwait(false);
             _hasFailed = false;
+            return bytes.Length;
         }
         catch (Exception e)
         {
@@ -158,10 +221,12 @@ internal sealed class NotificationSender(BackplaneHost host, string cacheName)
         }
         finally
         {
-            items.ForEach(item => item.Sent?.SetResult());
+            _numbered += notifications.Length;
+            items.ForEach(item => item.Sent?.SetResult(!_hasFailed));
         }
     }
 
     private readonly record struct Item(
-        Notification? Notification, TaskCompletionSource? Sent, bool NeedsPeer = false);
+        Notification? Notification = null, TaskCompletionSource<bool>? Sent = null,
+        bool NeedsPeer = false, Welcome? Welcome = null);
 }

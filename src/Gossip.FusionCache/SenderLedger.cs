@@ -11,7 +11,51 @@ internal sealed class SenderLedger(TimeProvider time)
     /// </summary>
     private readonly Dictionary<string, long> _runs = [];
 
-    public bool HasHeardAny { get; private set; }
+    /// <summary>Whether a sender that is unknown may have been known before.</summary>
+    public bool HasForgottenAny { get; private set; }
+
+    public bool Knows(string sender)
+    {
+        lock (_gate)
+        {
+            return _senders.ContainsKey(sender);
+        }
+    }
+
+    /// <summary>Continues from what another instance knows of a sender.</summary>
+    public void Adopt(SenderSummary sender)
+    {
+        var silence = TimeSpan.FromTicks(sender.Silence).TotalSeconds * time.TimestampFrequency;
+        var heardAt = time.GetTimestamp() - (long)silence;
+        lock (_gate)
+        {
+            _senders[sender.Id] =
+                new(sender.Node, sender.Run, sender.Count, sender.Count, heardAt, sender.IsLeaving);
+            if (sender.Run > _runs.GetValueOrDefault(sender.Node))
+            {
+                _runs[sender.Node] = sender.Run;
+            }
+        }
+    }
+
+    /// <summary>Returns the notifications of a batch that no welcome has covered.</summary>
+    public IEnumerable<Notification> SkipAdopted(NotificationBatch batch)
+    {
+        lock (_gate)
+        {
+            var adopted = _senders.GetValueOrDefault(batch.Sender).Adopted;
+            return batch.Notifications.Where((_, index) => batch.Before + index >= adopted);
+        }
+    }
+
+    /// <summary>Lists the senders for a welcome, without their changes.</summary>
+    public List<SenderSummary> Summarize()
+    {
+        lock (_gate)
+        {
+            return [.. _senders.Select(each => Summarize(each.Key, each.Value))];
+        }
+    }
 
     /// <summary>Records a batch, and returns whether all earlier ones of its node have arrived.
     /// </summary>
@@ -22,9 +66,9 @@ internal sealed class SenderLedger(TimeProvider time)
             var hasHeardEachRun = _senders.ContainsKey(batch.Sender) || RecordRun(node, batch.Run);
             var known = _senders.GetValueOrDefault(batch.Sender);
             var count = Math.Max(known.Count, batch.Before + batch.Notifications.Count);
+            var isLeaving = known.IsLeaving || batch.IsLeaving;
             _senders[batch.Sender] =
-                new(count, time.GetTimestamp(), known.IsLeaving || batch.IsLeaving);
-            HasHeardAny = true;
+                new(node, batch.Run, count, known.Adopted, time.GetTimestamp(), isLeaving);
             return hasHeardEachRun && batch.Before <= known.Count;
         }
     }
@@ -40,6 +84,7 @@ internal sealed class SenderLedger(TimeProvider time)
             var silent = _senders
                 .Where(sender => time.GetElapsedTime(sender.Value.HeardAt) > silenceMax).ToList();
             silent.ForEach(sender => _senders.Remove(sender.Key));
+            HasForgottenAny |= silent.Count > 0;
             return silent.Exists(sender => !sender.Value.IsLeaving);
         }
     }
@@ -57,5 +102,10 @@ internal sealed class SenderLedger(TimeProvider time)
         return run == last || run == last + 1;
     }
 
-    private readonly record struct Sender(long Count, long HeardAt, bool IsLeaving);
+    private SenderSummary Summarize(string id, Sender sender) => new(
+        id, sender.Node, sender.Run, sender.Count, sender.IsLeaving,
+        time.GetElapsedTime(sender.HeardAt).Ticks, []);
+
+    private readonly record struct Sender(
+        string Node, long Run, long Count, long Adopted, long HeardAt, bool IsLeaving);
 }

@@ -17,6 +17,9 @@ internal sealed class CacheRig : IAsyncDisposable
     /// <summary>So long that only a test's clock lets it pass.</summary>
     public static readonly TimeSpan Keep = TimeSpan.FromHours(1);
 
+    /// <summary>Longer than any delay of a message on a busy machine.</summary>
+    public static readonly TimeSpan LongAgo = TimeSpan.FromMinutes(5);
+
     private static readonly string[] Names = ["a", "b"];
 
     private readonly MemoryNetwork _network = new();
@@ -26,6 +29,12 @@ internal sealed class CacheRig : IAsyncDisposable
 
     /// <summary>Adds to the cache of each instance, after the backplane.</summary>
     public Action<IFusionCacheBuilder> Configure { get; set; } = _ => { };
+
+    public Func<GossipOptions, GossipOptions> Adjust { get; set; } = options => options;
+
+    /// <summary>If it is set, a test can move the time of all backplanes without their nodes.
+    /// </summary>
+    public ShiftedClock? BackplaneClock { get; init; }
 
     /// <summary>The instances that list both as cluster members. The others have none.</summary>
     public string[] Trusting { get; set; } = Names;
@@ -60,7 +69,7 @@ internal sealed class CacheRig : IAsyncDisposable
 
     public Instance Build(string name)
     {
-        var (clock, logs, key) = (new ShiftedClock(), new LoggedWarnings(), _keys[name]);
+        var key = _keys[name];
         var members = Trusting.Contains(name) ? _keys.Values.ToArray() : [];
         var options = new GossipOptions
         {
@@ -82,20 +91,37 @@ internal sealed class CacheRig : IAsyncDisposable
                 PullTimeout = TimeSpan.FromMinutes(1),
             },
         };
-        var builder = Microsoft.Extensions.Hosting.Host.CreateEmptyApplicationBuilder(new());
-        clock.AddTo(builder.Services);
-        builder.Services.Configure<HostOptions>(host => host.ShutdownTimeout = Keep);
-        builder.Services.AddSingleton<ILoggerFactory>(logs);
-        Configure(builder.Services.AddFusionCache().WithGossipBackplane().WithDefaultEntryOptions(
-            new FusionCacheEntryOptions(Keep) { AllowBackgroundBackplaneOperations = false }));
-        builder.Services.AddGossip(options).WithParts(_ => new()
+        return Build(Adjust(options), new()
         {
             Signer = key,
             Transport = new MemoryTransport(
                 _network, name, key.Self, options.Times, options.Sizes, TimeProvider.System),
         });
+    }
+
+    public Instance Build(GossipOptions options, GossipDependencies? parts = null)
+    {
+        var (clock, logs) = (new ShiftedClock(), new LoggedWarnings());
+        var builder = LoopbackHosts.CreateBuilder();
+        clock.AddTo(builder.Services);
+        if (BackplaneClock is not null)
+        {
+            builder.Services.AddSingleton(services => new BackplaneHost(services, BackplaneClock));
+        }
+
+        builder.Services.AddSingleton<ILoggerFactory>(logs);
+        Configure(builder.Services.AddFusionCache().WithGossipBackplane().WithDefaultEntryOptions(
+            new FusionCacheEntryOptions(Keep) { AllowBackgroundBackplaneOperations = false }));
+        builder.Services.AddGossip(options).WithParts(_ => parts ?? new());
         _instances.Add(new(builder.Build(), clock, logs));
         return _instances[^1];
+    }
+
+    /// <summary>Disposes of a host without stopping it.</summary>
+    public ValueTask DisposeOfAsync(Instance instance)
+    {
+        _instances.Remove(instance);
+        return ((IAsyncDisposable)instance.Host).DisposeAsync();
     }
 
     public Task CutAsync()

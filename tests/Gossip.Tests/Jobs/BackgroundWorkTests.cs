@@ -50,7 +50,7 @@ public sealed partial class BackgroundWorkTests
     [
         ("It waits for the node, without which no job can run.",
         [
-            ("AspNetCore/Embedding/EmbeddedApi.cs", 1), ("FusionCache/GossipBackplane.cs", 1),
+            ("AspNetCore/Embedding/EmbeddedApi.cs", 1), ("FusionCache/GossipBackplane.cs", 2),
             ("AspNetCore/SignalR/BackplaneService.cs", 1),
         ]),
         ("A job gets its exception.",

@@ -15,6 +15,8 @@ internal sealed class CacheChange(int number, Command step, Instance author, Tim
     /// <summary>A value that a factory has computed does not outdate the others.</summary>
     public bool IsComputed => step.Verb == "load";
 
+    public bool IsWarmUp => step.Has("warm-up");
+
     public bool IsWrite => step.Verb is "set" or "load";
 
     public bool IsRemovalOfKey => step.Verb is "remove" or "expire";

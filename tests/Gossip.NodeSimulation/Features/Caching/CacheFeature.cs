@@ -1,12 +1,15 @@
 using Gossip.Actors.Hosting;
 using Gossip.FusionCache;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using ZiggyCreatures.Caching.Fusion;
 using ZiggyCreatures.Caching.Fusion.DangerZone;
 
 namespace Gossip.NodeSimulation.Caching;
 
-/// <summary>FusionCache with the backplane, and with a distributed cache if it is "shared".
+/// <summary>
+/// FusionCache with the backplane, and with a distributed cache if it is "shared". With "warm",
+/// each instance loads all keys before its node starts.
 /// </summary>
 internal sealed class CacheFeature : Feature
 {
@@ -27,7 +30,8 @@ internal sealed class CacheFeature : Feature
 
     public bool IsShared => Settings.Has("shared");
 
-    public override string PlanSettings(Dice dice) => dice.Pick("", "shared");
+    public override string PlanSettings(Dice dice) =>
+        dice.Pick("", "warm", "shared", "shared warm");
 
     /// <summary>Steps come in bursts for one key, so that calls overtake notifications.</summary>
     public override void Plan(Planner plan)
@@ -66,6 +70,12 @@ internal sealed class CacheFeature : Feature
         if (IsShared)
         {
             cache.WithDistributedCache(_shared, new JsonCacheSerializer());
+        }
+
+        if (Settings.Has("warm"))
+        {
+            var warmUp = new WarmUpService(() => WarmUpAsync(instance));
+            services.Insert(0, ServiceDescriptor.Singleton<IHostedService>(warmUp));
         }
     }
 
@@ -112,6 +122,14 @@ internal sealed class CacheFeature : Feature
         });
         change.Ended = World.Now;
         instance.Note($"made cache change {change.Number}");
+    }
+
+    private async Task WarmUpAsync(Instance instance)
+    {
+        foreach (var key in Keys)
+        {
+            await LoadAsync(instance, Command.Parse($"cache.load key={key} warm-up"));
+        }
     }
 
     private async Task LoadAsync(Instance instance, Command step)

@@ -11,6 +11,9 @@ internal sealed class CacheHistory(CacheFeature feature)
     private static readonly Situation SharedValue =
         new("cache: an instance returned the value of another");
 
+    private static readonly Situation WarmValue =
+        new("cache: a restarted instance returned a value of its warm-up");
+
     private readonly List<CacheChange> _changes = [];
 
     private World World => feature.World;
@@ -29,6 +32,8 @@ internal sealed class CacheHistory(CacheFeature feature)
         var newer = _changes.FindAll(change => change.Covers(key) && Outdates(change, write));
         var text = $"{reader} returns the value of {write} after";
         World.Ledger.Count(SharedValue, write.Author != reader);
+        World.Ledger.Count(WarmValue, write.IsWarmUp && write.Author == reader
+            && World.Accidents.Include(FaultKinds.Stop, reader.Machine));
         World.Ledger.Count(OldValue, newer.Count > 0 && World.Accidents.IsAnyActive);
         if (newer.Find(change => MustHaveArrived(change, reader)) is { } ignored)
         {
@@ -75,11 +80,16 @@ internal sealed class CacheHistory(CacheFeature feature)
             && changes.TrueForAll(change => change == write || change.IsComputed
                 || (!change.IsRemovalOfTag && change.Ended + DeliveryTime < write.Began))
             && !World.Accidents.Include(~FaultKinds.Stop)
-            && !World.Accidents.Include(FaultKinds.Stop, reader.Machine))
+            && (!World.Accidents.Include(FaultKinds.Stop, reader.Machine) || HasWitnesses(reader)))
         {
             feature.Fail("evicted-without-cause", $"{reader} lacks the value of {write}.");
         }
     }
+
+    /// <summary>Whether the others were running when an instance restarted, and ever since.
+    /// </summary>
+    private bool HasWitnesses(Instance reader) => World.Accidents.AreOnly(
+        FaultKinds.Stop, reader.Machine, since: reader.CreatedAt - Accidents.Aftermath);
 
     /// <summary>With a distributed cache, only the removal of a key works with wrong clocks.
     /// </summary>

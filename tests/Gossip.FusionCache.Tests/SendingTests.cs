@@ -1,0 +1,106 @@
+using Gossip.Benchmarks.Cluster;
+using Gossip.Tests;
+using ZiggyCreatures.Caching.Fusion;
+using static Gossip.FusionCache.Tests.CacheRig;
+
+namespace Gossip.FusionCache.Tests;
+
+/// <summary>The changes of a short job or of a fast sender arrive, or cause a warning.</summary>
+[Row("G40")]
+[Slow]
+public sealed class SendingTests : IAsyncLifetime
+{
+    private const string NotPassedOn = "without having reached";
+
+    private readonly CacheRig _rig = new();
+
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    public async Task DisposeAsync() => await _rig.DisposeAsync();
+
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(true, false)]
+    [InlineData(true, true)]
+    public async Task A_job_that_is_only_disposed_of_sends_its_removal(bool starts, bool usesNode)
+    {
+        var address = Ports.FindAddress();
+        var web = _rig.Build(LoopbackHosts.OptionsOf(address));
+        web.Hold("removed", "kept");
+        await web.Host.StartAsync();
+        var job = _rig.Build(LoopbackHosts.OptionsOf(Ports.FindAddress(), address));
+        await (starts ? job.Host.StartAsync() : Task.CompletedTask);
+
+        await job.Cache.RemoveAsync("removed", new FusionCacheEntryOptions());
+        if (usesNode)
+        {
+            // The container now disposes of the node before the cache.
+            Assert.NotNull(job.Node);
+        }
+
+        await _rig.DisposeOfAsync(job);
+
+        await web.UntilGoneAsync("removed");
+        Assert.True(web.Has("kept"));
+        Assert.Empty(job.Logs.With(NotPassedOn));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_job_that_is_disposed_of_while_it_is_cut_off_warns_once(bool starts)
+    {
+        var job = _rig.Build("b");
+        await (starts ? job.Host.StartAsync() : Task.CompletedTask);
+
+        await job.Cache.RemoveAsync("removed");
+        await _rig.DisposeOfAsync(job);
+
+        Assert.Single(job.Logs.With(NotPassedOn));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_job_that_can_be_no_member_warns_if_it_expects_a_peer(bool expectsPeer)
+    {
+        var job = _rig.Build(
+            LoopbackHosts.OptionsOf(listen: null, expectsPeer ? [Ports.FindAddress()] : []));
+        await job.Host.StartAsync();
+
+        await job.Cache.RemoveAsync("removed");
+        await job.Host.StopAsync();
+        await _rig.DisposeOfAsync(job);
+
+        Assert.Equal(expectsPeer ? 1 : 0, job.Logs.With(NotPassedOn).Length);
+    }
+
+    [Fact]
+    public async Task Awaited_calls_wait_for_a_link_that_is_slower_than_they_are()
+    {
+        using var link = new ShapingProxy(
+            new(bytesPerSecond: 2_000_000, TimeSpan.Zero), new(2_000_000, TimeSpan.Zero));
+        var receiver = _rig.Build(
+            LoopbackHosts.OptionsOf($"{link.Node}") with { Advertise = link.Address });
+        var sender = _rig.Build(LoopbackHosts.OptionsOf(Ports.FindAddress(), link.Address) with
+        {
+            // Nothing listens at this address, so there is no way around the link.
+            Advertise = Ports.FindAddress(),
+            Retention = new() { MemoryKeep = Keep, MemoryTopicBytesMax = 4 * 1024 * 1024 },
+        });
+        await receiver.Host.StartAsync();
+        await sender.Host.StartAsync();
+        await DeliverAsync(sender, receiver);
+        receiver.Hold("kept");
+
+        // These are more than the sender's queue and quota hold, and fit the receiver's quota.
+        for (var key = 0; key < 2 * NotificationSender.WaitingMax; key++)
+        {
+            await sender.Cache.RemoveAsync($"{key}");
+        }
+
+        await DeliverAsync(sender, receiver);
+        Assert.Empty(sender.Logs.With("could not send"));
+        Assert.True(receiver.Has("kept"));
+    }
+}
