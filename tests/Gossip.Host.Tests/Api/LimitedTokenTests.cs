@@ -31,6 +31,57 @@ public sealed partial class LimitedTokenTests(LimitedTokenTests.Node node)
         Assert.Empty(TopicRouteRules.All.Keys.Except(Routes));
 
     [Fact]
+    public void Every_route_of_a_topic_is_listed_or_closed_on_purpose()
+    {
+        const string topic = "/topics/{name}";
+        string[] closed =
+        [
+            // These decide which nodes may use the topic.
+            $"POST {topic}/invite", $"POST {topic}/revoke", $"POST {topic}/confirm",
+            $"POST {topic}/appoint", $"POST {topic}/take-over", $"PUT {topic}/terms",
+
+            // These make the node give up messages.
+            $"DELETE {topic}", $"POST {topic}/purge", $"POST {topic}/accept-checkpoints",
+            $"POST {topic}/latest/enable", $"POST {topic}/latest/snapshot",
+            $"POST {topic}/withdrawn/discard",
+
+            // This undoes the effect of a revocation.
+            $"POST {topic}/withdrawn/republish",
+        ];
+
+        var ofTopics = Routes.Where(route => route.Contains("{name}", StringComparison.Ordinal));
+        var listed = TopicRouteRules.All.Where(route => route.Value == TopicRule.InPath);
+        Assert.Equal(ofTopics.Order(), listed.Select(route => route.Key).Concat(closed).Order());
+    }
+
+    [Fact]
+    public async Task A_token_writes_batches_and_reads_withdrawn_messages_only_in_its_topic()
+    {
+        await using var rig = await ApiRig.StartAsync(new() { Tokens = node.File });
+        var client = rig.Client(node.Limited);
+
+        // The token names the public topic "unjoined", and not an owned one with that label.
+        var owned = await rig.Node.Policies.CreateAsync("unjoined", new(), default);
+        await rig.Node.OpenLatestAsync(owned.Name.Value);
+        await rig.Node.OpenLatestAsync("news");
+        await rig.Node.OpenLatestAsync(Hidden);
+
+        foreach (var topic in new[] { "news", Hidden, "unjoined", $"news,{Hidden}", "*" })
+        {
+            using var line = new StringContent(
+                $$"""{"headers":{"{{Actors.LatestHeaders.Key}}":"k"},"data":"1"}""");
+            using var written = await client.PostAsync($"/topics/{topic}/latest/values", line);
+            using var read = await client.GetAsync($"/topics/{topic}/withdrawn");
+
+            var expected = topic == "news" ? HttpStatusCode.OK : HttpStatusCode.Forbidden;
+            Assert.Equal((topic, expected, expected), (topic, written.StatusCode, read.StatusCode));
+        }
+
+        using var unresolved = await client.GetAsync("/topics/unjoined/withdrawn?public=true");
+        Assert.Equal(HttpStatusCode.BadRequest, unresolved.StatusCode);
+    }
+
+    [Fact]
     public void Every_route_of_a_group_is_open_to_the_tokens_of_its_topic() => Assert.All(
         Routes.Where(route => route.Contains(GroupRoutes.One, StringComparison.Ordinal)),
         route => Assert.Equal(TopicRule.InPath, TopicRouteRules.All[route]));

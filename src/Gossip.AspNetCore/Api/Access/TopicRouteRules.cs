@@ -45,6 +45,7 @@ internal static class TopicRouteRules
             $"{Topic}/keys/{{key}}", $"{Topic}/counters/{{key}}", $"{Topic}/sets/{{key}}",
             $"{Topic}/watch/{{key}}", $"{Topic}/entities/{{type}}/{{id}}",
             $"{Topic}/keys", $"{Topic}/counters", $"{Topic}/sets", $"{Topic}/delayed",
+            $"{Topic}/withdrawn",
         ]),
         (TopicRule.InPath, "POST",
         [
@@ -65,6 +66,7 @@ internal static class TopicRouteRules
             $"/dashboard{Group}/dead-letters",
         ]),
         (TopicRule.InPath, "GET", [Latest, $"{Latest}/values", LatestValue, $"{Latest}/watch"]),
+        (TopicRule.InPath, "POST", [$"{Latest}/values"]),
         (TopicRule.InPath, "PUT", [LatestValue]),
         (TopicRule.InPath, "DELETE", [LatestValue, $"{Topic}/delayed/{{id}}"]),
         (TopicRule.InQuery, "GET", ["/trace", "/diagnosis", "/missing"]),
