@@ -1,4 +1,5 @@
 using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Metadata;
 using Microsoft.EntityFrameworkCore.Metadata.Internal;
 
 namespace Gossip.EntityFrameworkCore;
@@ -32,6 +33,21 @@ internal static class Providers
 
     /// <summary>Oracle's provider writes a DELETE with an alias, which MariaDB refuses.</summary>
     public static bool TranslatesDeletions(DbContext db) => db.Database.ProviderName != OracleMySql;
+
+    /// <summary>
+    /// Returns the kind of time that a column accepts. Npgsql requires UTC for a timestamp with a
+    /// time zone, and refuses it for one without.
+    /// </summary>
+    public static DateTimeKind TimeKindOf(DbContext db, IProperty column)
+    {
+        var type = column.GetRelationalTypeMapping().StoreType;
+        var lacksZone = type.StartsWith("timestamp", StringComparison.OrdinalIgnoreCase)
+            && !type.StartsWith("timestamptz", StringComparison.OrdinalIgnoreCase)
+            && !type.Contains("with time zone", StringComparison.OrdinalIgnoreCase);
+        return lacksZone && db.Database.ProviderName == Postgres
+            ? DateTimeKind.Unspecified
+            : DateTimeKind.Utc;
+    }
 
     /// <summary>
     /// Returns the length of a column without a limit. EF Core defines it as -1, which existing

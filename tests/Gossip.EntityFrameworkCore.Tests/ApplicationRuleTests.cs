@@ -74,6 +74,27 @@ public sealed class ApplicationRuleTests(PostgresServer server) : DatabaseTests(
         Assert.Equal([nameof(OutboxMessage)], hook.Seen);
     }
 
+    [Theory, On(Provider.Postgres)]
+    public async Task Required_times_work_with_and_without_a_time_zone(Provider provider)
+    {
+        await using var database = await CreateShopAsync(provider);
+        await using var shop = new Shop(null)
+        {
+            Provider = options => options.UseNpgsql(database.Connection)
+                .ReplaceService<IModelCustomizer, RequiredTimes>(),
+        };
+        var app = shop.Add(FastPolling);
+        await using var db = app.Open();
+        await db.GetService<IRelationalDatabaseCreator>().CreateTablesAsync();
+        await app.StartAsync();
+
+        Assert.True(await db.HandleOnceAsync("billing", Placed, () => db.Publish("orders", "a")));
+        Assert.False(await db.HandleOnceAsync("billing", Placed, () => db.Publish("orders", "b")));
+
+        await AssertPublishedAsync(app, "a");
+        await WaitForHealthAsync(app, "^Healthy");
+    }
+
     [Fact]
     public async Task Change_tracking_proxies_work()
     {
@@ -262,6 +283,25 @@ public sealed class ApplicationRuleTests(PostgresServer server) : DatabaseTests(
                 Expression.Constant("Tenant"));
             table.SetQueryFilter(
                 Expression.Lambda(Expression.Equal(tenant, Expression.Constant("other")), row));
+        }
+    }
+
+    private sealed class RequiredTimes : GossipOnlyModel
+    {
+        private static readonly string?[] Types =
+        [
+            "timestamp without time zone", "timestamp(3) without time zone", "TIMESTAMP",
+            "timestamp(0)", "timestamp(3) with time zone", "timestamptz", "date", null,
+        ];
+
+        protected override void Apply(IMutableEntityType table)
+        {
+            // The default schema already has the tables without these columns.
+            table.SetSchema("audited");
+            foreach (var (index, type) in Types.Index())
+            {
+                table.AddProperty($"Time{index}", typeof(DateTime)).SetColumnType(type);
+            }
         }
     }
 

@@ -56,7 +56,7 @@ internal static class TableAccess
         using var command = db.Database.GetDbConnection().CreateCommand();
         var parameters = columns.Select((column, index) => column.GetRelationalTypeMapping()
             .CreateParameter(
-                command, sql.GenerateParameterName($"p{index}"), ValueOf(column, row),
+                command, sql.GenerateParameterName($"p{index}"), ValueOf(db, column, row),
                 column.IsNullable));
         var statement =
             $"INSERT INTO {sql.DelimitIdentifier(table.GetTableName()!, table.GetSchema())} ("
@@ -84,13 +84,14 @@ internal static class TableAccess
 
     /// <summary>A column that the application has added to all tables gets an empty value.
     /// </summary>
-    private static object? ValueOf(IProperty column, object row)
+    private static object? ValueOf(DbContext db, IProperty column, object row)
     {
         var type = Nullable.GetUnderlyingType(column.ClrType) ?? column.ClrType;
         return column.PropertyInfo is { } property ? property.GetValue(row)
             : type == typeof(string) ? ""
             : type == typeof(byte[]) ? Array.Empty<byte>()
-            : type == typeof(DateTime) ? DateTime.UnixEpoch
+            : type == typeof(DateTime)
+                ? DateTime.SpecifyKind(DateTime.UnixEpoch, Providers.TimeKindOf(db, column))
             : type.IsValueType ? Activator.CreateInstance(type)
             : null;
     }
