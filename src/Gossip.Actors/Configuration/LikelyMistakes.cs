@@ -1,3 +1,5 @@
+using System.Globalization;
+
 namespace Gossip.Actors.Configuration;
 
 /// <summary>
@@ -8,9 +10,20 @@ internal static class LikelyMistakes
 {
     private const string Quotes = "'\"`‘’“”„";
 
+    /// <summary>A smaller quota holds so few messages that MiB or GiB were probably meant.
+    /// </summary>
+    private const int PlausibleQuotaBytes = 64 * 1024;
+
     public static string? InDuration(string text) => Units.LacksUnit(text)
         ? $"{text} has no unit, so it means {text} milliseconds. Add the unit ms, s, m, h or d."
         : null;
+
+    public static string? InQuota(string? text) =>
+        decimal.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out var bytes)
+        && bytes is > 0 and < PlausibleQuotaBytes
+            ? $"The quota {text} has no unit, so it means {text} bytes. Add the unit B, KiB, MiB "
+                + "or GiB."
+            : null;
 
     public static string? InName(string text)
     {

@@ -125,7 +125,7 @@ internal sealed class OptionsBinder
     {
         var names = _keys.Keys.Concat(_sections);
         if (_errors.Count >= ErrorsShown
-            || SpellingSuggestions.Nearest(name, names) is not { } nearest)
+            || SpellingSuggestions.NearestSetting(name, names) is not { } nearest)
         {
             return "";
         }
@@ -172,10 +172,24 @@ internal sealed class OptionsBinder
     private bool IsNull(string? text) =>
         text is null || (!_isHocon && text.ToLowerInvariant() is "none" or "null");
 
-    private object Read(SettingType type, SettingNode element, string path) =>
-        type.FromFields is { } read && element.Children.Count > 0
-            ? read(element.Children.Select(field => (field.Key, field.Value)))
-            : Parse(type, TextOf(element), path);
+    private object Read(SettingType type, SettingNode element, string path)
+    {
+        if (type.FromFields is not { } read || element.Children.Count == 0)
+        {
+            return Parse(type, TextOf(element), path);
+        }
+
+        var fields = element.Children
+            .Where(field => field.Value is not null || field.Children.Count > 0)
+            .Select(field => (field.Key, field.Value))
+            .ToList();
+        if (type.FieldsWarning(fields) is { } warning)
+        {
+            _warnings.Add($"{path}: {warning}");
+        }
+
+        return read(fields);
+    }
 
     private object Parse(SettingType type, string? text, string path)
     {

@@ -15,13 +15,17 @@ internal sealed record SettingType(
 
     /// <summary>
     /// Reads an element that is written as an object; null if it cannot be one. A field that is not
-    /// a single value is passed as null.
+    /// a single value is passed as null, and one that is set to null is left out.
     /// </summary>
     public Func<IEnumerable<(string Key, string? Value)>, object>? FromFields { get; init; }
 
     /// <summary>Explains why a valid text is probably a mistake; returns null if it is not.
     /// </summary>
     public Func<string, string?> Warning { get; init; } = _ => null;
+
+    /// <summary>Like <see cref="Warning"/>, for an element that is written as an object.</summary>
+    public Func<IEnumerable<(string Key, string? Value)>, string?> FieldsWarning { get; init; } =
+        _ => null;
 
     /// <summary>Whether the value is a duration, for which sources differ in the default unit.
     /// </summary>

@@ -139,6 +139,10 @@ internal static class SettingTypes
             : throw new FormatException($"found {text}"),
         value => Units.Show(Convert.ToInt64(value, CultureInfo.InvariantCulture)));
 
+    /// <summary>A size above which entries are deleted, or zero for no limit.</summary>
+    public static SettingType Quota(long max) =>
+        Bytes(0, max) with { Warning = LikelyMistakes.InQuota };
+
     public static SettingType Count(int min, int max) => Of<int>(
         $"a whole number from {min} to {max}",
         text => int.TryParse(

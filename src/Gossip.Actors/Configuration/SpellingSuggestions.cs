@@ -14,7 +14,11 @@ internal static class SpellingSuggestions
 
     /// <summary>A question with the nearest name, after a space; empty without one.</summary>
     public static string DidYouMean(string name, IEnumerable<string> names) =>
-        Nearest(name, names) is { } nearest ? $" Did you mean '{nearest}'?" : "";
+        DidYouMean(Nearest(name, names));
+
+    /// <summary>A question with the name, after a space; empty for null.</summary>
+    public static string DidYouMean(string? meant) =>
+        meant is null ? "" : $" Did you mean '{meant}'?";
 
     /// <summary>The nearest name, compared as a whole or by its last word, or null.</summary>
     public static string? Nearest(string name, IEnumerable<string> names) =>
@@ -28,6 +32,21 @@ internal static class SpellingSuggestions
                 .Order()
                 .Select(candidate => candidate.known)
                 .FirstOrDefault();
+
+    /// <summary>
+    /// Like <see cref="Nearest"/>, but first tries the ways in which options in code differ from
+    /// their keys: MaxConnections is connections-max, and AllowedOrigins is origins.
+    /// </summary>
+    public static string? NearestSetting(string path, IEnumerable<string> paths)
+    {
+        var word = LastWord(path);
+        var key = word.StartsWith("max", StringComparison.OrdinalIgnoreCase)
+            ? $"{word["max".Length..]}-max"
+            : word.Replace("allowed", "", StringComparison.OrdinalIgnoreCase);
+        var meant = OptionsBinder.Normalize(path[..^word.Length] + key);
+        return paths.FirstOrDefault(known => OptionsBinder.Normalize(known) == meant)
+            ?? Nearest(path, paths);
+    }
 
     /// <summary>Levenshtein: letters to insert, remove or replace.</summary>
     public static int Distance(string one, string other)

@@ -15,16 +15,25 @@ internal static class TopicLimitsSetting
         limits => SettingTypes.Quote(TextOf(limits))) with
     {
         FromFields = ReadObject,
+        Warning = text => WarningAbout(FieldsIn(text)),
+        FieldsWarning = WarningAbout,
     };
 
-    private static TopicLimits Parse(string text)
+    private static TopicLimits Parse(string text) => ReadElement($"'{text}'", FieldsIn(text));
+
+    private static (string Key, string? Value)[] FieldsIn(string text)
     {
         var parts = text.Split(';', StringSplitOptions.TrimEntries);
         var fields = parts.Skip(1)
             .Select(part => part.Split('=', 2, StringSplitOptions.TrimEntries))
             .Select(pair => (pair[0], pair.ElementAtOrDefault(1)));
-        return ReadElement($"'{text}'", [("topic", parts[0]), .. fields]);
+        return [("topic", parts[0]), .. fields];
     }
+
+    private static string? WarningAbout(IEnumerable<(string Key, string? Value)> fields) => fields
+        .Where(field => OptionsBinder.Normalize(field.Key) == "bytesmax")
+        .Select(field => LikelyMistakes.InQuota(field.Value))
+        .FirstOrDefault();
 
     private static TopicLimits ReadObject(IEnumerable<(string Key, string? Value)> fields)
     {

@@ -37,11 +37,12 @@ internal sealed class SettingKey(string name, SettingType type, string owner = "
     public Settings Set(Settings settings, HoconValue value) =>
         _property.With(settings, Read(value));
 
-    /// <summary>Explains why a valid value is probably a mistake; null if it is not.</summary>
-    public string? WarningFor(HoconValue value) =>
-        value is HoconValue.Scalar { IsNull: false } scalar && type.Warning(scalar.Text) is { } text
-            ? $"{value.Location}: {Path}: {text}"
-            : null;
+    /// <summary>Explains the probable mistakes in a valid value, or in its elements.</summary>
+    public IEnumerable<string> WarningsFor(HoconValue value) =>
+        from element in IsList ? Elements(value) : [value]
+        let warning = WarningFor(element)
+        where warning is not null
+        select $"{element.Location}: {Path}: {warning}";
 
     /// <summary>Formats the current value as in a file.</summary>
     public string Show(Settings settings) => type.Show(_property.Get(settings));
@@ -84,6 +85,18 @@ internal sealed class SettingKey(string name, SettingType type, string owner = "
     private static string? TextOf(HoconValue value) =>
         value is HoconValue.Scalar { IsNull: false } scalar ? scalar.Text : null;
 
+    private static IEnumerable<(string Key, string? Value)> FieldsOf(HoconValue.Object element) =>
+        element.Fields
+            .Where(field => field.Value.Value is not HoconValue.Scalar { IsNull: true })
+            .Select(field => (field.Key, TextOf(field.Value.Value)));
+
+    private string? WarningFor(HoconValue value) => value switch
+    {
+        HoconValue.Scalar { IsNull: false } scalar => type.Warning(scalar.Text),
+        HoconValue.Object element => type.FieldsWarning(FieldsOf(element)),
+        _ => null,
+    };
+
     private object? Read(HoconValue value) =>
         type.ToList is { } toList ? toList(Elements(value).Select(Parse))
         : type.IsNullable && value is HoconValue.Scalar { IsNull: true } ? null
@@ -97,7 +110,7 @@ internal sealed class SettingKey(string name, SettingType type, string owner = "
             {
                 HoconValue.Scalar { IsNull: false, Text: var text } => type.Parse(text),
                 HoconValue.Object element when type.FromFields is { } read =>
-                    read(element.Fields.Select(field => (field.Key, TextOf(field.Value.Value)))),
+                    read(FieldsOf(element)),
                 _ => throw Unexpected(value),
             };
         }

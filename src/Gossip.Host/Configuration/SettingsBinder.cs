@@ -55,9 +55,11 @@ internal sealed class SettingsBinder(Action<HoconException> report)
         else if (path != "gossip" && !Schema.Sections.Contains(path))
         {
             // Suggestions take time to compute: only the first errors get one.
-            var isTold = ++_unknown <= HoconLimits.ErrorsMax;
+            var meant = ++_unknown <= HoconLimits.ErrorsMax
+                ? SpellingSuggestions.NearestSetting(path, Schema.ByPath.Keys)
+                : null;
             report(new(field.Location, SpellingSuggestions.UnknownSetting(path)
-                + (isTold ? SpellingSuggestions.DidYouMean(path, Schema.ByPath.Keys) : "")
+                + SpellingSuggestions.DidYouMean(meant)
                 + " To list all settings, run gossip config reference."));
         }
         else if (field.Value is HoconValue.Object section)
@@ -93,10 +95,7 @@ internal sealed class SettingsBinder(Action<HoconException> report)
         {
             Settings = key.Set(Settings, field.Value);
             _set[key.Path] = field.Value.Location;
-            if (key.WarningFor(field.Value) is { } warning)
-            {
-                _notes.Add(warning);
-            }
+            _notes.AddRange(key.WarningsFor(field.Value));
         }
         catch (HoconException e)
         {

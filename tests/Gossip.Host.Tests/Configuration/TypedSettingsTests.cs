@@ -1,7 +1,9 @@
 using System.Text;
 using Akka.Configuration;
+using Gossip.Actors;
 using Gossip.Actors.Configuration;
 using Gossip.Host.Configuration;
+using Gossip.Mqtt.Hosting;
 using Gossip.Tests;
 using Microsoft.Extensions.Configuration;
 
@@ -95,6 +97,71 @@ public sealed class TypedSettingsTests : IDisposable
         Assert.All(warnings, warning => Assert.Contains(
             "network: The quotation marks", warning, StringComparison.Ordinal));
         Assert.Empty(BindSection("database", "Host=db;Database=gossip;").Warnings);
+    }
+
+    [Theory]
+    [InlineData("topics = [{ topic = a, bytes-max = 16 }]", 1)]
+    [InlineData("topics = [\"a;bytes-max=16\", \"b;keep=1m;bytes-max=16\"]", 2)]
+    [InlineData("bytes-max = 16", 1)]
+    [InlineData("topic-bytes-max = 16", 1)]
+    [InlineData("topics = [\"a;bytes-max=16B\", \"b;bytes-max=0\", \"16;bytes-max=65536\"]", 0)]
+    public void A_small_quota_without_a_unit_gets_a_warning(string setting, int count)
+    {
+        var ofCommand = Read($"gossip.retention.{setting}");
+        var ofApplication = BindHocon($"gossip.retention.{setting}");
+
+        Assert.Empty(ofCommand.Errors);
+        string[] warnings = [.. ofCommand.Notes, .. ofApplication.Warnings];
+        Assert.Equal(2 * count, warnings.Length);
+        Assert.All(warnings, warning => Assert.Matches("it means 16 bytes", warning));
+    }
+
+    [Fact]
+    public void A_limit_of_a_topic_can_be_null_but_not_a_list()
+    {
+        const string json = """
+            { "gossip": { "retention": { "topics": [
+              { "topic": "a", "keep": "1m", "bytes-max": null },
+              { "topic": "b", "keep": null, "bytes-max": 0 }] } } }
+            """;
+        using var file = new MemoryStream(Encoding.UTF8.GetBytes(json));
+        var section = SettingNode.Of(new ConfigurationBuilder().AddJsonStream(file).Build());
+        TopicLimits[] expected =
+            [new("a") { Keep = TimeSpan.FromMinutes(1) }, new("b") { BytesMax = 0 }];
+
+        Assert.Equal(
+            expected, OptionsBinder.Bind(section, isHocon: false, null).Options.Retention.Topics);
+        Assert.Equal(expected, BindHocon(json).Options.Retention.Topics);
+        Assert.Equal(expected, Read(json).Settings.Options.Retention.Topics);
+
+        var withList = json.Replace("null", "[1]", StringComparison.Ordinal);
+        Assert.Throws<GossipException>(() => BindHocon(withList));
+        Assert.NotEmpty(Read(withList).Errors);
+    }
+
+    [Theory]
+    [InlineData("max-connections", "connections-max")]
+    [InlineData("max-queue-bytes", "queue-bytes-max")]
+    [InlineData("max-payload-bytes", "payload-bytes-max")]
+    [InlineData("max-name-bytes", "name-bytes-max")]
+    [InlineData("max-subscriptions", "subscriptions-max")]
+    [InlineData("max-shared-subscriptions", "shared-subscriptions-max")]
+    [InlineData("max-session-expiry", "session-expiry-max")]
+    [InlineData("max-keep-alive", "keep-alive-max")]
+    [InlineData("allowed-origins", "origins")]
+    public void The_name_of_an_MQTT_option_leads_to_its_key(string option, string key)
+    {
+        var section = new ConfigurationBuilder()
+            .AddInMemoryCollection([new($"Gossip:Mqtt:{OptionsBinder.DotNetName(option)}", "1")])
+            .Build().GetSection("Gossip:Mqtt");
+
+        var ofApplication = Assert.Throws<GossipException>(
+            () => ListenerSection.Create().Read(SettingNode.Of(section), isHocon: false));
+        var ofCommand = Assert.Single(Read($"gossip.mqtt.{option} = 1").Errors);
+
+        Assert.Matches(
+            $"mean 'Gossip:Mqtt:{OptionsBinder.DotNetName(key)}'", ofApplication.Message);
+        Assert.Matches($"mean 'gossip.mqtt.{key}'", ofCommand.Message);
     }
 
     [Fact]
