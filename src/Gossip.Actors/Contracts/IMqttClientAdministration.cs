@@ -23,7 +23,7 @@ public interface IMqttClientAdministration
     /// Returns a page of the connected clients and the absent persistent sessions, ordered by id
     /// and user. It answers from this node's memory.
     /// </summary>
-    /// <exception cref="GossipException">stopped.</exception>
+    /// <exception cref="GossipException">cursor-invalid, stopped.</exception>
     MqttClientPage ListClients(MqttClientQuery? query = null);
 
     /// <summary>Returns a client with its subscriptions.</summary>

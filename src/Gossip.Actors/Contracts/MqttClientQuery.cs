@@ -22,6 +22,6 @@ public sealed record MqttClientQuery
 
 /// <summary>A page of MQTT clients.</summary>
 /// <param name="Clients">The clients, ordered by id and user.</param>
-/// <param name="Total">The number of matching clients on all pages.</param>
+/// <param name="Total">The number of matching clients on all pages, as of the first page.</param>
 /// <param name="Next">Where the next page begins, or null if this is the last one.</param>
 public sealed record MqttClientPage(IReadOnlyList<MqttClientInfo> Clients, int Total, string? Next);

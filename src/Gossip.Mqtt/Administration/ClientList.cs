@@ -15,24 +15,30 @@ internal sealed class ClientList(
     /// <summary>Thousands of users can have the same client id.</summary>
     private const int NamedUsersMax = 20;
 
-    private static readonly Comparer<ClientKey> Order = Comparer<ClientKey>.Create((a, b) =>
-        string.CompareOrdinal(a.Id, b.Id) is not 0 and var order
-            ? order
-            : string.CompareOrdinal(a.Name, b.Name));
-
+    /// <exception cref="GossipException">cursor-invalid.</exception>
     public MqttClientPage List(MqttClientQuery query)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(query.Limit, 1);
         var view = createView();
-        var matching = FindAll().Where(client => Matches(client, query, view)).ToList();
-        var after = query.After is { Length: > 0 } text ? ClientKey.Parse(text) : null;
-        var rest = after is null
-            ? matching
-            : matching.FindAll(client => Order.Compare(client.Key, after) > 0);
-        var page = rest.OrderBy(client => client.Key, Order).Take(query.Limit).ToList();
-        return new(
-            page.ConvertAll(client => view.Describe(client, withSubscriptions: false)),
-            matching.Count, rest.Count > page.Count ? page[^1].Key.ToString() : null);
+        var start = PageCursor.TryParse(query.After ?? "") ?? StartList(query, view);
+        var rest = ListKeysFrom(start.Last ?? new("", ""))
+            .Where(key => key != start.Last)
+            .SelectMany(FindOne)
+            .Where(client => Matches(client, query, view));
+        var page = new List<MqttClientInfo>();
+        var end = start;
+        foreach (var client in rest)
+        {
+            if (page.Count == query.Limit)
+            {
+                return new(page, start.Total, end.ToString());
+            }
+
+            page.Add(view.Describe(client, withSubscriptions: false));
+            end = start with { Last = client.Key };
+        }
+
+        return new(page, start.Total, null);
     }
 
     public MqttClientInfo Describe(string id, string? user) =>
@@ -43,7 +49,7 @@ internal sealed class ClientList(
     {
         ArgumentNullException.ThrowIfNull(id);
         IEnumerable<ClientKey> keys = user is null
-            ? registry.FindKeys(id).Union(directory.FindKeys(id))
+            ? ListKeysFrom(new("", id)).TakeWhile(key => key.Id == id)
             : [new(user, id)];
         var found = keys.SelectMany(FindOne).ToList();
         var ofUser = user is null ? "" : $" and the user '{user}'";
@@ -77,6 +83,35 @@ internal sealed class ClientList(
 
         bool Contains(string text) =>
             text.Contains(query.Search ?? "", StringComparison.OrdinalIgnoreCase);
+    }
+
+    /// <summary>The cursor of release 0.4.0 is only a key, so a list can start after one.</summary>
+    private PageCursor StartList(MqttClientQuery query, ClientView view)
+    {
+        var last = query.After is { Length: > 0 } text ? ClientKey.Parse(text) : null;
+        return last is null || FindOne(last).Any()
+            ? new(FindAll().Count(client => Matches(client, query, view)), last)
+            : throw new GossipException(
+                GossipErrorCodes.CursorInvalid,
+                "The start of the page of MQTT clients is invalid. Pass the value of 'next' from "
+                + "the previous page, or nothing for the first page.");
+    }
+
+    /// <summary>Merges the ordered keys of the connections and of the records.</summary>
+    private IEnumerable<ClientKey> ListKeysFrom(ClientKey first)
+    {
+        using var own = registry.ListKeysFrom(first).GetEnumerator();
+        using var stored = directory.ListKeysFrom(first).GetEnumerator();
+        var (hasOwn, hasStored) = (own.MoveNext(), stored.MoveNext());
+        while (hasOwn || hasStored)
+        {
+            var order = !hasStored ? -1
+                : !hasOwn ? 1
+                : ClientKey.Order.Compare(own.Current, stored.Current);
+            yield return order <= 0 ? own.Current : stored.Current;
+            hasOwn = order <= 0 ? own.MoveNext() : hasOwn;
+            hasStored = order >= 0 ? stored.MoveNext() : hasStored;
+        }
     }
 
     private IEnumerable<KnownClient> FindAll() =>

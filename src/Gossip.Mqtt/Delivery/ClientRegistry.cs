@@ -26,7 +26,7 @@ internal sealed class ClientRegistry(int connectionsMax)
         }
     }
 
-    public IEnumerable<ClientKey> FindKeys(string id) => _ids.Find(id);
+    public IEnumerable<ClientKey> ListKeysFrom(ClientKey first) => _ids.ListFrom(first);
 
     public Claim? Find(ClientKey client)
     {

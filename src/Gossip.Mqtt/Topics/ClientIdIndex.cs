@@ -2,40 +2,24 @@ using System.Collections.Immutable;
 
 namespace Gossip.Mqtt.Topics;
 
-/// <summary>Finds the clients of all users that have a client id. Thread-safe.</summary>
+/// <summary>Keeps clients in the order of their ids, for searches and pages. Thread-safe.</summary>
 internal sealed class ClientIdIndex
 {
-    private readonly Lock _gate = new();
-    private readonly Dictionary<string, ImmutableHashSet<ClientKey>> _clients = [];
+    private ImmutableSortedSet<ClientKey> _clients =
+        ImmutableSortedSet<ClientKey>.Empty.WithComparer(ClientKey.Order);
 
-    public ImmutableHashSet<ClientKey> Find(string id)
+    /// <summary>Returns the clients that do not precede a key, in order.</summary>
+    public IEnumerable<ClientKey> ListFrom(ClientKey first)
     {
-        lock (_gate)
-        {
-            return _clients.GetValueOrDefault(id, []);
-        }
+        var clients = Volatile.Read(ref _clients);
+        var found = clients.IndexOf(first);
+        var start = found < 0 ? ~found : found;
+        return Enumerable.Range(start, clients.Count - start).Select(index => clients[index]);
     }
 
-    public void Add(ClientKey client)
-    {
-        lock (_gate)
-        {
-            _clients[client.Id] = Find(client.Id).Add(client);
-        }
-    }
+    public void Add(ClientKey client) =>
+        ImmutableInterlocked.Update(ref _clients, clients => clients.Add(client));
 
-    public void Remove(ClientKey client)
-    {
-        lock (_gate)
-        {
-            if (Find(client.Id).Remove(client) is { IsEmpty: false } others)
-            {
-                _clients[client.Id] = others;
-            }
-            else
-            {
-                _clients.Remove(client.Id);
-            }
-        }
-    }
+    public void Remove(ClientKey client) =>
+        ImmutableInterlocked.Update(ref _clients, clients => clients.Remove(client));
 }

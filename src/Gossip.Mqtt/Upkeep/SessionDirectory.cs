@@ -47,7 +47,7 @@ internal sealed class SessionDirectory(
     public SessionRecord? Find(ClientKey client) =>
         _records.GetValueOrDefault(SessionStore.KeyOf(client))?.Record;
 
-    public IEnumerable<ClientKey> FindKeys(string id) => _ids.Find(id);
+    public IEnumerable<ClientKey> ListKeysFrom(ClientKey first) => _ids.ListFrom(first);
 
     public async Task RunAsync(CancellationToken stop)
     {

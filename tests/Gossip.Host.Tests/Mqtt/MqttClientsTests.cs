@@ -66,6 +66,39 @@ public sealed class MqttClientsTests : IDisposable
     }
 
     [Fact]
+    public async Task A_later_page_has_the_present_clients_and_does_not_count_them_again()
+    {
+        await using var rig = await MqttRig.StartAsync(new Settings(new(), ""));
+        var listener = rig.Api.Node.Mqtt.Listeners.Single();
+        await ConnectAsync(rig, "a:1", "c");
+        var first = listener.ListClients(new() { Limit = 1 });
+        await listener.DeleteSessionAsync("a:1");
+        await ConnectAsync(rig, "b", "d");
+
+        var second = listener.ListClients(new() { After = first.Next });
+
+        Assert.Equal(["b", "c", "d"], second.Clients.Select(client => client.Id));
+        Assert.Equal((2, null), (second.Total, second.Next));
+    }
+
+    [Fact]
+    public async Task A_page_begins_only_after_another_page_or_a_known_client()
+    {
+        await using var rig = await MqttRig.StartAsync(new Settings(new(), ""));
+        await ConnectAsync(rig, "a", "b");
+        var http = rig.Api.Client();
+
+        Assert.Matches(
+            """^{"clients":\[{"id":"b".*"total":2""",
+            await http.GetStringAsync("/mqtt/clients?next=a"));
+        foreach (var next in new[] { "null", "x:a", "-1:a", "2:", "2:a:b" })
+        {
+            using var response = await http.GetAsync($"/mqtt/clients?next={next}");
+            Assert.Equal((400, "cursor-invalid"), await ApiAnswer.ReadAsync(response));
+        }
+    }
+
+    [Fact]
     public async Task A_node_without_a_listener_or_with_several_says_so()
     {
         await using var api = await ApiRig.StartAsync(new());
@@ -107,6 +140,16 @@ public sealed class MqttClientsTests : IDisposable
             using var listed = await http.GetAsync("/mqtt/clients");
             using var ended = await http.PostAsync("/mqtt/client/disconnect?id=a", null);
             Assert.Equal((list, disconnect), ((int)listed.StatusCode, (int)ended.StatusCode));
+        }
+    }
+
+    /// <summary>A client is certain to be listed once the listener answers its packets.</summary>
+    private static async Task ConnectAsync(MqttRig rig, params string[] ids)
+    {
+        foreach (var id in ids)
+        {
+            var client = await rig.ConnectAsync(id: id);
+            await client.SubscribeAsync("commands/#");
         }
     }
 

@@ -10,6 +10,15 @@ const REFRESH = 3000;
 const TYPING_PAUSE = 250;
 const MARKS = { connected: 'well', absent: 'away', unreachable: 'needs' };
 
+/** Only a first page counts the clients, and a later one can stay open for a long time. */
+async function readPage(query) {
+  const page = await get(`mqtt/clients?${query}`);
+  if (!query.get('next')) return page;
+  const first = new URLSearchParams({ ...Object.fromEntries(query), next: '', limit: 1 });
+  const { total } = await get(`mqtt/clients?${first}`);
+  return { ...page, total };
+}
+
 export class Clients {
   constructor(root) {
     Object.assign(this, { root, starts: [''], topics: $('[name=topic]', root) });
@@ -46,7 +55,7 @@ export class Clients {
     this.topic = this.topics.value;
     const query = new URLSearchParams(
       { topic: this.topic, search, ...state && { state }, next: starts.at(-1), limit: PAGE });
-    const request = (this.request = get(`mqtt/clients?${query}`));
+    const request = (this.request = readPage(query));
     const { clients = [], total, next, failure } = await request.catch((failure) => ({ failure }));
     if (request !== this.request) return;
     this.request = null;
