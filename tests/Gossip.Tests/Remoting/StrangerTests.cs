@@ -3,7 +3,6 @@ using Gossip.Actors;
 using Gossip.Actors.Keys;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Remoting;
-using Gossip.Actors.Transport;
 using Gossip.Actors.Wire;
 using Gossip.Tests.Hostile;
 using Gossip.Tests.Nodes;
