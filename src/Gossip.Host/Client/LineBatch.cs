@@ -40,6 +40,30 @@ internal sealed class LineBatch : IDisposable
 
     public ReadOnlyMemory<byte> Body => _body.WrittenMemory;
 
+    /// <summary>Splits messages by the limits of a batch. A large one is sent alone.</summary>
+    public static IEnumerable<List<T>> Split<T>(IEnumerable<T> messages, Func<T, long> sizeOf)
+    {
+        List<T> batch = [];
+        var bytes = 0L;
+        foreach (var message in messages)
+        {
+            var size = sizeOf(message);
+            if (batch.Count == LinesMax || (batch.Count > 0 && bytes + size > BytesMax))
+            {
+                yield return batch;
+                (batch, bytes) = ([], 0);
+            }
+
+            batch.Add(message);
+            bytes += size;
+        }
+
+        if (batch.Count > 0)
+        {
+            yield return batch;
+        }
+    }
+
     /// <summary>Adds a line; false when the batch is full. A large line is sent alone.</summary>
     public bool TryAdd(ReadOnlySequence<byte> line)
     {

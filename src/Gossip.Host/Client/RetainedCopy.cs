@@ -47,7 +47,7 @@ internal sealed class RetainedCopy(
             }
         }
 
-        foreach (var batch in SplitIntoBatches(wanted.Values))
+        foreach (var batch in LineBatch.Split(wanted.Values, SizeOf))
         {
             await WriteAsync(batch, stop);
         }
@@ -59,30 +59,8 @@ internal sealed class RetainedCopy(
         ? Encoding.UTF8.GetBytes(text)
         : Convert.FromBase64String(value.Base64!);
 
-    private static IEnumerable<List<ClientMessage>> SplitIntoBatches(
-        IEnumerable<ClientMessage> messages)
-    {
-        List<ClientMessage> batch = [];
-        var bytes = 0;
-        foreach (var message in messages)
-        {
-            var size = message.Name.Length + message.Payload.Length;
-            if (batch.Count == LineBatch.LinesMax
-                || (batch.Count > 0 && bytes + size > LineBatch.BytesMax))
-            {
-                yield return batch;
-                (batch, bytes) = ([], 0);
-            }
-
-            batch.Add(message);
-            bytes += size;
-        }
-
-        if (batch.Count > 0)
-        {
-            yield return batch;
-        }
-    }
+    private static long SizeOf(ClientMessage message) =>
+        message.Name.Length + message.Payload.Length;
 
     /// <summary>A message that the node refuses must not keep the others from being copied.
     /// </summary>

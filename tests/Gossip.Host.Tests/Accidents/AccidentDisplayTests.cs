@@ -89,6 +89,38 @@ public sealed class AccidentDisplayTests(Browser browser) : IClassFixture<Browse
             problem.Code == NodeProblemCodes.MessagesWithdrawn;
     }
 
+    [Fact]
+    public async Task An_export_is_imported_after_a_discard_and_is_read_once()
+    {
+        await using var cluster = new Cluster();
+        var (app, hub) = await StartSiteAsync(cluster);
+        await using var disposal = app;
+        await cluster.StopAsync(hub);
+        await app.Node.PublishAsync(FleetTopics.OwnSite, "Köln");
+        await app.Node.PublishAsync(FleetTopics.OwnSite, "Oslo");
+        hub = await RemoveAndAddAsync(cluster, hub, app.Node);
+        await Cluster.UntilAsync(
+            async () => await app.Node.Withdrawn.ListAsync() is [{ Messages: 2 }]
+                && (await app.Node.TopicsAsync()).Any(t => t.Policy?.MayWrite == true),
+            () => "The messages are not withdrawn.");
+        var file = cluster.DirectoryOf("export.ndjson");
+        await File.WriteAllTextAsync(file, await RunAsync("export"));
+        await RunAsync("discard");
+
+        Assert.Equal("2 messages imported\n", await RunAsync("import", file));
+        Assert.Equal("2 messages imported\n", await RunAsync("import", file));
+
+        await app.Node.PublishAsync(FleetTopics.OwnSite, "end");
+        Assert.Equal(["Köln", "Oslo", "end"], await hub.ReadTextsAsync(FleetTopics.AllSites, 3));
+
+        async Task<string> RunAsync(string action, params string[] rest)
+        {
+            var run = await InProcess.RunAsync(
+                ["withdrawn", action, FleetTopics.OwnSite, .. rest, "--api", app.Api]);
+            return run.Output + run.Error;
+        }
+    }
+
     [BrowserFact]
     public async Task A_clock_that_has_jumped_is_confirmed()
     {

@@ -49,6 +49,7 @@ internal static class JsonOutputSurface
             NullLoggerFactory.Instance, TimeProvider.System, default);
         await stored.DisposeAsync();
         await File.WriteAllTextAsync(Path.Combine(folder, "input.txt"), "hello\n");
+        await File.WriteAllTextAsync(Path.Combine(folder, "empty.txt"), "");
         await File.WriteAllTextAsync(Path.Combine(folder, "node.conf"), "gossip.push = on\n");
         var receipt = await rig.Node.PublishAsync(new("news"), "hello"u8.ToArray(), default);
         await rig.Node.StartResponderAsync<string, string>(

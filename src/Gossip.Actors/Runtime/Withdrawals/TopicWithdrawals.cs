@@ -153,9 +153,18 @@ internal sealed class TopicWithdrawals(
     /// <param name="after">Where to continue; empty at first. It stays valid as the list changes.
     /// </param>
     /// <param name="stop">Cancels the read.</param>
+    /// <exception cref="GossipException">cursor-invalid.</exception>
     public async Task<(List<WithdrawnMessage> Messages, string? Next)> ReadPageAsync(
         Did? author, string after, CancellationToken stop)
     {
+        if (after.Length > 0 && !IsPlace(after))
+        {
+            throw new GossipException(
+                GossipErrorCodes.CursorInvalid,
+                "The start of the page of withdrawn messages is invalid. Pass the value of 'next' "
+                + "from the previous page, or nothing for the first page.");
+        }
+
         var logs = LogsOf(author).OrderBy(log => LogKey.Of(log.Log));
         foreach (var log in logs)
         {
@@ -174,6 +183,9 @@ internal sealed class TopicWithdrawals(
         return ([], null);
 
         static string PlaceOf(LogKey log, long seq) => $"{log}{seq:x14}";
+
+        static bool IsPlace(string text) =>
+            text.Length == PlaceOf(default, 0).Length && text.All(char.IsAsciiHexDigitLower);
     }
 
     private static IEnumerable<WithdrawnMessage> Describe(

@@ -21,6 +21,7 @@ internal static class WithdrawnCommand
     {
         List(),
         Export(),
+        Import(),
         Republish(),
         Discard(),
     };
@@ -76,6 +77,36 @@ internal static class WithdrawnCommand
             return ExitCode.Done;
         });
     }
+
+    private static Command Import()
+    {
+        var topic = Topic();
+        var file = Argument("FILE", "The exported lines, or - for standard input.");
+        return new Command("import", CommandHelp.Of(
+            "Publishes withdrawn messages from an export.",
+            "It writes the same copies as republish, and also works after discard. If you repeat "
+            + "it, readers recognize the copies by their message ids.",
+            "gossip withdrawn import site@hub withdrawn.ndjson"))
+        {
+            topic, file,
+        }.Asks(async call =>
+        {
+            await using var export = OpenExport(call.Result.GetValue(file)!);
+            var imported = await WithdrawnImport.RunAsync(
+                call.Node, call.Result.GetValue(topic)!, export, call.Stop);
+            call.Terminal.Print(call.Terminal.IsJson
+                ? ApiJson.Text(imported)
+                : $"{Plural.Of(imported.Messages, "message")} imported");
+            return ExitCode.Done;
+        });
+    }
+
+    private static Stream OpenExport(string path) => path switch
+    {
+        "-" when !StandardStream.IsClosed(StandardStream.Input) => Console.OpenStandardInput(),
+        "-" or "" => throw CommandException.Usage("There is no input. Specify the export's file."),
+        _ => CommandException.Reading(() => File.OpenRead(path)),
+    };
 
     private static Command Republish()
     {
