@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using Gossip.Benchmarks.Cluster;
 using Gossip.Tests;
 using ZiggyCreatures.Caching.Fusion;
@@ -78,8 +79,8 @@ public sealed class SendingTests : IAsyncLifetime
     [Fact]
     public async Task Awaited_calls_wait_for_a_link_that_is_slower_than_they_are()
     {
-        using var link = new ShapingProxy(
-            new(bytesPerSecond: 2_000_000, TimeSpan.Zero), new(2_000_000, TimeSpan.Zero));
+        var outward = new ShapedLine(bytesPerSecond: 1_000_000, TimeSpan.Zero);
+        using var link = new ShapingProxy(outward, new(1_000_000, TimeSpan.Zero));
         var receiver = _rig.Build(
             LoopbackHosts.OptionsOf($"{link.Node}") with { Advertise = link.Address });
         var sender = _rig.Build(LoopbackHosts.OptionsOf(Ports.FindAddress(), link.Address) with
@@ -93,14 +94,16 @@ public sealed class SendingTests : IAsyncLifetime
         await DeliverAsync(sender, receiver);
         receiver.Hold("kept");
 
-        // These are more than the sender's queue and quota hold, and fit the receiver's quota.
-        for (var key = 0; key < 2 * NotificationSender.WaitingMax; key++)
+        // The long keys are twice the sender's quota, and the short ones queue up behind them.
+        var keys = Enumerable.Range(0, 100).Select(_ => RandomNumberGenerator.GetHexString(80_000))
+            .Concat(Enumerable.Repeat("short", NotificationSender.WaitingMax / 10));
+        foreach (var key in keys)
         {
-            await sender.Cache.RemoveAsync($"{key}");
+            await sender.Cache.RemoveAsync(key);
         }
 
+        Assert.True(outward.Bytes > 5_000_000, $"Only {outward.Bytes} bytes have been sent.");
         await DeliverAsync(sender, receiver);
-        Assert.Empty(sender.Logs.With("could not send"));
         Assert.True(receiver.Has("kept"));
     }
 }

@@ -9,7 +9,7 @@ namespace Gossip.FusionCache.Tests.Differential;
 /// <c>1..500</c>.
 /// </summary>
 [Slow]
-[Row("G40")]
+[Row("G44")]
 public sealed class DifferentialTests
 {
     private const int SeedsAtOnce = 4;
