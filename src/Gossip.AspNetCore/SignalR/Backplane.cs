@@ -1,4 +1,3 @@
-using Gossip.Actors;
 using Gossip.Actors.Packages;
 using Gossip.AspNetCore.SignalR.Clients;
 using Gossip.AspNetCore.SignalR.Instances;
@@ -24,9 +23,6 @@ internal sealed class Backplane
     private readonly Inbox _inbox;
     private readonly Roster _roster;
     private readonly BackplaneProblems _problems;
-    private readonly SendWindow _window;
-    private bool _needsFlush;
-    private bool _hasLeft;
 
     public Backplane(InstanceContext context)
     {
@@ -36,20 +32,28 @@ internal sealed class Backplane
         Outbox = new(context);
         Pauses = new(context);
         Rounds = new(context, Outbox, _roster);
-        _window = new(context, Outbox, Rounds);
-        Calls = new(context, Outbox, _window, _roster);
-        _inbox = new(context, Outbox, _roster, new Dispatcher(this, _problems));
+        Window = new(context, Outbox, Rounds);
+        Calls = new(context, Outbox, Window, _roster);
+        Dispatcher = new(this, _problems);
+        Departure = new(this, _roster);
+        _inbox = new(context, Outbox, _roster, Dispatcher);
     }
 
     public InstanceContext Context { get; }
 
     public BackplaneOutbox Outbox { get; }
 
+    public SendWindow Window { get; }
+
     public SendPauses Pauses { get; }
 
     public FlushRounds Rounds { get; }
 
     public RemoteCalls Calls { get; }
+
+    public Dispatcher Dispatcher { get; }
+
+    public Departure Departure { get; }
 
     public LocalHubs Hubs { get; } = new();
 
@@ -72,40 +76,20 @@ internal sealed class Backplane
         stop.Register(problems.Dispose);
         stop.Register(jobs.Dispose);
         stop.Register(EndWaits);
-        NodeShutdown.AddFlush(Context.Node, LeaveAsync);
+        NodeShutdown.AddFlush(Context.Node, end => Departure.LeaveAsync(isLastChance: true, end));
         Array.ForEach(DescribeJobs(), job => jobs.Start(job, stop));
-        Introduced = TryFlushAsync(Task.CompletedTask, IntroductionTimeout, stop);
+        Introduced = IntroduceAsync(stop);
     }
 
     /// <inheritdoc cref="SendWindow.QueueAsync"/>
     public Task QueueAsync(Delivery delivery)
     {
-        var queued = _window.QueueAsync(delivery);
-        Volatile.Write(ref _needsFlush, true);
+        var queued = Window.QueueAsync(delivery);
+        Departure.NoteMessage();
         return queued;
     }
 
     public PendingJoin BeginJoin(Sender? caller) => new(Context, Rounds.Begin(), caller);
-
-    /// <summary>
-    /// Waits until the other instances have handled this one's messages, and tells them not to
-    /// wait for it any more. They would discard the messages of an instance that ends before it
-    /// has answered their first probe. A further call waits for the messages since the last.
-    /// </summary>
-    public async Task LeaveAsync(CancellationToken stop)
-    {
-        Outbox.BeginClose();
-        if (Interlocked.Exchange(ref _needsFlush, false))
-        {
-            await FlushOrWarnAsync(stop).ConfigureAwait(false);
-        }
-
-        if (!Interlocked.Exchange(ref _hasLeft, true))
-        {
-            await Outbox.PostUncounted(new Goodbye()).Published.WaitAsync(stop)
-                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
-    }
 
     private PackageJob[] DescribeJobs() =>
     [
@@ -116,7 +100,7 @@ internal sealed class Backplane
             RetryDelay = TimeSpan.Zero,
             Finish = CloseAsync,
         },
-        new("signalr-confirm", "wait for the other instances", _window.ConfirmNextAsync)
+        new("signalr-confirm", "wait for the other instances", Window.ConfirmNextAsync)
         {
             Interval = TimeSpan.Zero,
             RetryDelay = TimeSpan.Zero,
@@ -137,34 +121,12 @@ internal sealed class Backplane
         },
     ];
 
-    private async Task FlushOrWarnAsync(CancellationToken stop)
+    private async Task IntroduceAsync(CancellationToken stop)
     {
-        var isConfirmed =
-            await TryFlushAsync(_window.Drained, Context.LeaveTime, stop).ConfigureAwait(false);
-        if (!_roster.HasMetAny && !_roster.IsAlone && !Hubs.HaveHadClients)
-        {
-            Context.Logger.NobodyReached(Context.Topic);
-        }
-        else if (!isConfirmed)
-        {
-            Context.Logger.LastMessagesUnconfirmed();
-        }
-    }
-
-    /// <summary>Waits for a publish, and returns whether the others confirm it in time.</summary>
-    private async Task<bool> TryFlushAsync(Task published, TimeSpan limit, CancellationToken stop)
-    {
-        using var late = new CancellationTokenSource(limit, Context.Time);
+        using var late = new CancellationTokenSource(IntroductionTimeout, Context.Time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(stop, late.Token);
-        try
-        {
-            await published.WaitAsync(either.Token).ConfigureAwait(false);
-            return await Rounds.FlushAsync(either.Token).ConfigureAwait(false);
-        }
-        catch (Exception e) when (e is OperationCanceledException or GossipException)
-        {
-            return false;
-        }
+        Task flush = Rounds.FlushAsync(either.Token);
+        await flush.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     private async Task ReadAsync(CancellationToken stop)
@@ -183,7 +145,7 @@ internal sealed class Backplane
         Calls.Review();
         Rounds.Repeat();
         Pauses.RemoveEnded();
-        if (!Volatile.Read(ref _hasLeft))
+        if (!Outbox.HasLeft)
         {
             Outbox.PostUncounted(new Heartbeat());
         }
@@ -211,7 +173,7 @@ internal sealed class Backplane
     {
         Calls.Close();
         Rounds.Close();
-        _window.Close();
+        Window.Close();
         _roster.EndCatchUp(hasReachedMembers: false);
     }
 }

@@ -6,10 +6,10 @@ namespace Gossip.AspNetCore.SignalR;
 /// </summary>
 internal sealed class BackplaneDisposal : IAsyncDisposable, IDisposable
 {
-    public Backplane? Backplane { get; set; }
+    public Departure? Departure { get; set; }
 
-    public ValueTask DisposeAsync() =>
-        new(Backplane?.LeaveAsync(CancellationToken.None) ?? Task.CompletedTask);
+    public ValueTask DisposeAsync() => new(
+        Departure?.LeaveAsync(isLastChance: true, CancellationToken.None) ?? Task.CompletedTask);
 
     public void Dispose() => DisposeAsync().AsTask().GetAwaiter().GetResult();
 }

@@ -39,7 +39,7 @@ internal sealed class BackplaneService : IHostedLifecycleService, IDisposable
     public Task StartedAsync(CancellationToken cancellationToken) => GetAsync(cancellationToken);
 
     public Task StopAsync(CancellationToken cancellationToken) =>
-        Current?.LeaveAsync(cancellationToken) ?? Task.CompletedTask;
+        Current?.Departure.LeaveAsync(isLastChance: false, cancellationToken) ?? Task.CompletedTask;
 
     public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
@@ -70,7 +70,7 @@ internal sealed class BackplaneService : IHostedLifecycleService, IDisposable
         var logger = services.GetRequiredService<ILoggerFactory>()
             .CreateLogger(typeof(Backplane).Namespace!);
         var backplane = new Backplane(new(node, topic, options.InstanceTimeout, time, logger));
-        services.GetRequiredService<BackplaneDisposal>().Backplane = backplane;
+        services.GetRequiredService<BackplaneDisposal>().Departure = backplane.Departure;
         backplane.Start(stop);
         return backplane;
     }

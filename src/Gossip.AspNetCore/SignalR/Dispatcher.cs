@@ -7,7 +7,7 @@ using Microsoft.AspNetCore.SignalR.Protocol;
 
 namespace Gossip.AspNetCore.SignalR;
 
-/// <summary>Applies the messages of other instances to the clients of this one.</summary>
+/// <summary>Applies the messages of all instances to the clients of this one.</summary>
 internal sealed class Dispatcher(Backplane backplane, BackplaneProblems problems) : IInboxHandler
 {
     public void Handle(Sender sender, BackplaneMessage message, TimeSpan sentBy)
@@ -17,8 +17,8 @@ internal sealed class Dispatcher(Backplane backplane, BackplaneProblems problems
             case Delivery delivery:
                 Deliver(sender, delivery, sentBy);
                 break;
-            case SlowDown slowDown when slowDown.Run == backplane.Context.Run:
-                backplane.Pauses.Add(slowDown.Audience, slowDown.Bytes);
+            case PaceReport report:
+                AcceptReport(sender, report);
                 break;
             case Request { Kind: CallKind.Flush } request:
                 backplane.Rounds.Answer(request);
@@ -53,15 +53,34 @@ internal sealed class Dispatcher(Backplane backplane, BackplaneProblems problems
         backplane.Rounds.Review();
     }
 
-    private void Deliver(Sender sender, Delivery delivery, TimeSpan sentBy)
+    /// <summary>Passes on a message of another instance or, without a sender, of this one.
+    /// </summary>
+    public void Deliver(Sender? sender, Delivery delivery, TimeSpan sentBy)
     {
         var (hub, audience, message) = delivery;
         var pauseBytes = backplane.Hubs.Find(hub)?.Send(audience, message, sender, sentBy) ?? 0;
         if (pauseBytes > 0)
         {
-            backplane.Outbox.PostUncounted(
-                new SlowDown(sender.Run, AudienceKey.Of(hub, audience), pauseBytes));
+            SendReport(
+                new(sender?.Run ?? backplane.Context.Run, hub, audience.Shorten(), pauseBytes));
         }
+    }
+
+    private void AcceptReport(Sender sender, PaceReport report)
+    {
+        var hub = backplane.Hubs.Find(report.Hub);
+        if (!report.IsKeepingUp && hub?.IsAnyKeepingUp(report.Audience) == true)
+        {
+            SendReport(report with { PauseBytes = 0 });
+        }
+
+        backplane.Pauses.Add(sender.Run, report);
+    }
+
+    private void SendReport(PaceReport report)
+    {
+        backplane.Pauses.Add(backplane.Context.Run, report);
+        backplane.Outbox.PostUncounted(report);
     }
 
     private void Answer(Sender sender, Request request, TimeSpan sentBy)
@@ -108,7 +127,7 @@ internal sealed class Dispatcher(Backplane backplane, BackplaneProblems problems
         var completion = await open.AskAsync(client, request.Message).ConfigureAwait(false);
         try
         {
-            backplane.Outbox.Post(completion is { HasResult: true }
+            backplane.Window.Post(completion is { HasResult: true }
                 ? new Reply(request.Id, ReplyKind.Result)
                 {
                     Result = HubPayload.Serialize(completion, [client.Protocol]),

@@ -220,17 +220,13 @@ internal sealed class GossipHubLifetimeManager<THub>(
         var message = HubPayload.Serialize(new InvocationMessage(methodName, args), protocols);
 
         // The other instances go first, so that nobody gets a message that is too large for them.
-        var queued = onlyRecipient is null
-            ? backplane.QueueAsync(new(HubName, audience, message))
-            : Task.CompletedTask;
-        var key = AudienceKey.Of(HubName, audience);
-        var pauseBytes = hub.Send(audience, message, sender: null, backplane.Context.Now);
-        if (pauseBytes > 0)
-        {
-            backplane.Pauses.Add(key, pauseBytes);
-        }
-
+        var delivery = new Delivery(HubName, audience, message);
+        var queued = onlyRecipient is null ? backplane.QueueAsync(delivery) : Task.CompletedTask;
+        backplane.Dispatcher.Deliver(sender: null, delivery, backplane.Context.Now);
         await queued.WaitAsync(stop).ConfigureAwait(false);
-        await backplane.Pauses.WaitAsync(key, stop).ConfigureAwait(false);
+        if (backplane.Pauses.Find(HubName, audience) is { Ticks: > 0 } pause)
+        {
+            await Task.Delay(pause, backplane.Context.Time, stop).ConfigureAwait(false);
+        }
     }
 }

@@ -11,6 +11,7 @@ namespace Gossip.AspNetCore.Tests.SignalR;
 public sealed class BackplaneFlowTests
 {
     private static readonly string Row = new('x', 100_000);
+    private static readonly string Hub = $"{typeof(WebInstance.ChatHub)}";
 
     [Theory]
     [InlineData(ExportEnding.Return, 100_000)]
@@ -68,10 +69,9 @@ public sealed class BackplaneFlowTests
         var b = isRemote ? await rig.StartAsync("b", clock: clock) : a;
         using var behind = await SocketClient.ConnectAsync($"{b.Address}/chat?user=ann");
         var other = await b.ConnectAsync();
-        var ann = new AudienceKey($"{typeof(WebInstance.ChatHub)}", AudienceKind.Users, "ann");
         var rows = 0;
 
-        for (; a.Backplane.Pauses.WaitAsync(ann, default).IsCompleted; rows++)
+        for (; a.Backplane.Pauses.Find(Hub, Audience.Users(["ann"])) == TimeSpan.Zero; rows++)
         {
             Assert.InRange(rows, 0, 1000);
             _ = a.Chat.Clients.User("ann").SendAsync("Row", Row);
@@ -91,6 +91,29 @@ public sealed class BackplaneFlowTests
                 return paused.IsCompletedSuccessfully;
             },
             "the pause ends");
+    }
+
+    /// <summary>The clock stands still, so a call that paused would never end.</summary>
+    [Fact]
+    public async Task A_slow_client_alone_on_its_instance_holds_up_no_broadcast()
+    {
+        await using var rig = new BackplaneRig
+        {
+            TuneBackplane = options => options.ClientBufferBytes = 1 << 20,
+        };
+        var clock = new FakeTimeProvider();
+        var a = await rig.StartAsync("a", clock: clock);
+        var b = await rig.StartAsync("b", clock: clock);
+        var reading = await a.ConnectAsync();
+        using var slow = await SocketClient.ConnectAsync($"{b.Address}/chat");
+
+        for (var i = 0; rig.Log.With("ClientBufferBytes") is []; i++)
+        {
+            Assert.InRange(i, 0, 2000);
+            await a.Chat.Clients.All.SayAsync(Row);
+            await reading.ExpectAsync(Row);
+            await a.Backplane.Rounds.Begin().Ended.WaitAsync(HubClient.Deadline);
+        }
     }
 
     [Fact]

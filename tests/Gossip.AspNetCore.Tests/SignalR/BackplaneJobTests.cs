@@ -1,4 +1,6 @@
 using Gossip.Actors;
+using Gossip.AspNetCore.SignalR;
+using Gossip.AspNetCore.SignalR.Messages;
 using Gossip.Tests;
 using Gossip.Tests.Nodes;
 using Microsoft.AspNetCore.SignalR;
@@ -69,12 +71,37 @@ public sealed class BackplaneJobTests : IDisposable
     }
 
     [Fact]
-    public async Task An_instance_that_stops_in_a_partition_warns()
+    public async Task An_instance_that_has_left_ends_every_later_batch_with_a_goodbye()
+    {
+        await using var rig = new BackplaneRig();
+        var a = await rig.StartAsync("a");
+        await a.StopAsync();
+
+        await a.Chat.Clients.All.SayAsync("farewell");
+
+        var messages = await a.Node.SubscribeAsync<byte[]>(BackplaneRig.Topic)
+            .Select(stored => MessageFormat.TryDecode(stored.Value)?.Message)
+            .SkipWhile(message => message is not Delivery).Where(m => m is not Heartbeat)
+            .Take(2).ToArrayAsync().AsTask().WaitAsync(HubClient.Deadline);
+        Assert.IsType<Goodbye>(messages[1]);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task An_instance_that_stops_in_a_partition_warns(bool isLong)
     {
         await using var rig = new BackplaneRig();
         var a = await rig.StartAsync("a");
         await rig.StartAsync("b");
         rig.Isolate(a.Node);
+        await BackplaneRig.UntilAsync(
+            () =>
+            {
+                rig.Clock.Skip(isLong ? BackplaneRig.InstanceTimeout / 50 : TimeSpan.Zero);
+                return !isLong || rig.Log.With("has been silent").Length >= 2;
+            },
+            "both instances give up");
 
         await a.Chat.Clients.All.SayAsync("last");
         await a.StopAsync();
@@ -90,7 +117,7 @@ public sealed class BackplaneJobTests : IDisposable
 
         await web.StartAsync();
 
-        var service = web.Services.GetRequiredService<AspNetCore.SignalR.BackplaneService>();
+        var service = web.Services.GetRequiredService<BackplaneService>();
         Assert.True(service.Current!.Introduced.IsCompleted);
         await Assert.ThrowsAsync<IOException>(() => web.Chat.Clients.Client("unknown")
             .InvokeAsync<int>("Wait", default).WaitAsync(HubClient.Deadline));

@@ -20,7 +20,7 @@ public sealed class ReleasedSignalRFormatTests() : ReleasedFormat("signalr")
         ("probe answer", new ProbeAnswer(Run: 6, TimeSpan.FromSeconds(7))),
         ("cancellation", new Cancellation("call-1")),
         ("part", new Part(Offset: 8, TotalBytes: 900, "abc"u8.ToArray())),
-        ("slow down", new SlowDown(Run: 9, new(Hub, AudienceKind.Groups, "room"), Bytes: 70_000)),
+        ("pace report", new PaceReport(Run: 9, Hub, Audience.Users(["Ada"]), PauseBytes: 70_000)),
         .. from kind in Enum.GetValues<AudienceKind>()
            let audience = new Audience(kind, Names: ["Zoë", "Ada"], Excluded: ["connection-1"])
            select ($"delivery {kind}", new Delivery(Hub, audience, Forms)),

@@ -43,6 +43,8 @@ internal sealed class LocalClient(
 
     public TimeSpan ConnectedAt => connectedAt;
 
+    public bool IsKeepingUp => !_isClosed && Volatile.Read(ref _waitingBytes) <= bufferBytes / 2;
+
     public CancellationToken Aborted => connection.ConnectionAborted;
 
     /// <summary>Its groups. The lock of its <see cref="LocalHub"/> guards them.</summary>
@@ -160,7 +162,7 @@ internal sealed class LocalClient(
             _waiting.Enqueue(write);
         }
 
-        return _waitingBytes <= bufferBytes / 2 ? ClientPace.KeepingUp
+        return IsKeepingUp ? ClientPace.KeepingUp
             : _unusedPauseBytes < UnusedPauseBytesMax ? ClientPace.Behind
             : ClientPace.Stalled;
     }

@@ -84,6 +84,9 @@ internal sealed class LocalHub
         return isAnyKeepingUp || behind is null ? 0 : behind.CountTowardPause(message);
     }
 
+    public bool IsAnyKeepingUp(Audience audience) => MembersOf(audience)
+        .Any(member => member.Key.IsKeepingUp && !audience.Excluded.Contains(member.Key.Id));
+
     private IEnumerable<KeyValuePair<LocalClient, Membership>> MembersOf(Audience audience) =>
         audience.Kind switch
         {

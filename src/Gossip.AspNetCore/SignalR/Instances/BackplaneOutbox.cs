@@ -25,6 +25,9 @@ internal sealed class BackplaneOutbox(InstanceContext context)
     private long _queuedBytes;
     private volatile bool _hasFailed;
     private volatile bool _isClosing;
+    private volatile bool _hasLeft;
+
+    public bool HasLeft => _hasLeft;
 
     /// <summary>Whether a sender must wait for the publish of its message.</summary>
     public bool IsCongested =>
@@ -71,6 +74,16 @@ internal sealed class BackplaneOutbox(InstanceContext context)
         var item = new OutboxItem(MessageFormat.Encode(message), isCounted: false);
         Add(item);
         return item;
+    }
+
+    /// <summary>
+    /// From now on, every batch ends with a goodbye, because an instance that starts later may get
+    /// only the last one.
+    /// </summary>
+    public Task SayGoodbyeAsync()
+    {
+        _hasLeft = true;
+        return PostUncounted(new Heartbeat()).Published;
     }
 
     public static GossipException CreateStoppedError() =>
@@ -125,6 +138,13 @@ internal sealed class BackplaneOutbox(InstanceContext context)
         try
         {
             var payloads = batch.SelectMany(NumberAndSplit).ToList();
+            if (_hasLeft)
+            {
+                var goodbye = MessageFormat.Encode(new Goodbye());
+                payloads.AddRange(
+                    NumberAndSplit(new(goodbye, isCounted: false) { Time = context.Now }));
+            }
+
             await context.Node.PublishManyAsync(context.Topic, payloads).ConfigureAwait(false);
         }
         catch (Exception e)

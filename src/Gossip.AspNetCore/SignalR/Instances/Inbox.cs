@@ -219,7 +219,7 @@ internal sealed class Inbox(
             handler.HandleLoss(sender, lost, sender.Clock.SentBy(envelope.PreviousTime));
         }
 
-        if (message is Goodbye)
+        if (message is Goodbye && sender.State != SenderState.Ended)
         {
             SetState(sender, SenderState.Ended);
             return;

@@ -36,6 +36,10 @@ internal sealed class Roster(InstanceContext context)
 
     public bool HasMetAny => _hasMetAny;
 
+    /// <summary>Whether it has reached neither a member at its start nor an instance since.
+    /// </summary>
+    public bool IsCutOffSinceStart => _hasStartedCutOff && !_hasMetAny;
+
     /// <summary>The nodes whose instances have neither ended nor been given up.</summary>
     public string[] RunningNodes => _running;
 
@@ -48,7 +52,7 @@ internal sealed class Roster(InstanceContext context)
     /// <summary>Whether an instance may have been out of reach ever since this one started.
     /// </summary>
     public bool MayLackInstances => context.Now < Memory
-        && (!HasCaughtUp || (_hasStartedCutOff && !_hasMetAny) || HasUnreachedAddress());
+        && (!HasCaughtUp || IsCutOffSinceStart || HasUnreachedAddress());
 
     public void EndCatchUp(bool hasReachedMembers)
     {

@@ -4,8 +4,8 @@ using Gossip.AspNetCore.SignalR.Messages;
 namespace Gossip.AspNetCore.SignalR.Instances;
 
 /// <summary>
-/// Slows the callers that send to an audience whose clients have all fallen behind. It delays no
-/// message, and no caller with another audience. Thread-safe.
+/// Slows the callers that send to an audience whose clients have all fallen behind, on every
+/// instance. It delays no message, and no caller with another audience. Thread-safe.
 /// </summary>
 internal sealed class SendPauses(InstanceContext context)
 {
@@ -13,28 +13,73 @@ internal sealed class SendPauses(InstanceContext context)
     /// </summary>
     private const double BytesPerSecondMin = 1 << 20;
 
-    private readonly ConcurrentDictionary<AudienceKey, TimeSpan> _pausedUntil = new();
+    /// <summary>
+    /// How long a report counts. Calls that are not awaited would otherwise add up a long pause.
+    /// </summary>
+    private static readonly TimeSpan ReportTime = TimeSpan.FromSeconds(2);
 
-    /// <summary>Gives the clients the time to read so many bytes.</summary>
-    public void Add(AudienceKey audience, int bytes)
+    private readonly Lock _gate = new();
+
+    /// <summary>The latest report of each run about an audience.</summary>
+    private readonly ConcurrentDictionary<AudienceKey, Dictionary<long, Report>> _reports = new();
+
+    public void Add(long reporter, PaceReport report)
     {
+        if (report.Run != context.Run)
+        {
+            return;
+        }
+
+        using var scope = _gate.EnterScope();
         var now = context.Now;
-        var pause = TimeSpan.FromSeconds(bytes / BytesPerSecondMin);
-        _pausedUntil.AddOrUpdate(
-            audience, now + pause, (_, until) => (until > now ? until : now) + pause);
+        var reports = _reports.GetOrAdd(AudienceKey.Of(report.Hub, report.Audience), _ => []);
+        if (report.IsKeepingUp)
+        {
+            reports[reporter] = new(IsKeepingUp: true, now + ReportTime);
+            return;
+        }
+
+        var earlier = reports.GetValueOrDefault(reporter);
+        var remaining = earlier.IsKeepingUp ? 0 : (earlier.Until - now).TotalSeconds;
+        var seconds = Math.Clamp(remaining, 0, ReportTime.TotalSeconds)
+            + (report.PauseBytes / BytesPerSecondMin);
+        reports[reporter] = new(IsKeepingUp: false, now + TimeSpan.FromSeconds(seconds));
     }
 
-    public Task WaitAsync(AudienceKey audience, CancellationToken stop) =>
-        _pausedUntil.TryGetValue(audience, out var until)
-            && until - context.Now is { Ticks: > 0 } remaining
-            ? Task.Delay(remaining, context.Time, stop)
-            : Task.CompletedTask;
+    /// <summary>Returns how long a caller waits after it has sent to an audience.</summary>
+    public TimeSpan Find(string hub, Audience audience)
+    {
+        if (!_reports.TryGetValue(AudienceKey.Of(hub, audience), out var reports))
+        {
+            return TimeSpan.Zero;
+        }
+
+        using var scope = _gate.EnterScope();
+        var now = context.Now;
+        var current = reports.Values.Where(report => report.Until > now).ToList();
+        return current is [] || current.Exists(report => report.IsKeepingUp)
+            ? TimeSpan.Zero
+            : current.Max(report => report.Until) - now;
+    }
 
     public void RemoveEnded()
     {
-        foreach (var pause in _pausedUntil.Where(pause => pause.Value <= context.Now))
+        using var scope = _gate.EnterScope();
+        foreach (var (audience, reports) in _reports)
         {
-            _pausedUntil.TryRemove(pause);
+            if (reports.Values.All(report => report.Until <= context.Now))
+            {
+                _reports.TryRemove(audience, out _);
+            }
         }
+    }
+
+    private readonly record struct Report(bool IsKeepingUp, TimeSpan Until);
+
+    /// <summary>The first name identifies an audience well enough to slow its senders.</summary>
+    private readonly record struct AudienceKey(string Hub, AudienceKind Kind, string? Name)
+    {
+        public static AudienceKey Of(string hub, Audience audience) =>
+            new(hub, audience.Kind, audience.Names.FirstOrDefault());
     }
 }

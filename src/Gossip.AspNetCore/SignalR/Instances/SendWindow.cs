@@ -7,7 +7,7 @@ namespace Gossip.AspNetCore.SignalR.Instances;
 /// <summary>
 /// Passes the application's messages to the outbox in order, and holds them back while a connected
 /// instance is far behind. The topic's quota would otherwise delete them on their way. Answers to
-/// other instances bypass it, or two busy instances would wait for each other. Thread-safe.
+/// their flushes bypass it, or two busy instances would wait for each other. Thread-safe.
 /// </summary>
 internal sealed class SendWindow(
     InstanceContext context, BackplaneOutbox outbox, FlushRounds rounds)

@@ -49,8 +49,15 @@ internal sealed record Cancellation(string Id) : BackplaneMessage;
 internal sealed record Part(int Offset, int TotalBytes, ReadOnlyMemory<byte> Bytes)
     : BackplaneMessage;
 
-/// <summary>Asks one run to give an audience the time to read so many bytes.</summary>
-internal sealed record SlowDown(long Run, AudienceKey Audience, int Bytes) : BackplaneMessage;
+/// <summary>
+/// Asks one run to give an audience the time to read so many bytes. Any instance on which a client
+/// of that audience keeps up objects to this with a report of zero bytes.
+/// </summary>
+internal sealed record PaceReport(long Run, string Hub, Audience Audience, int PauseBytes)
+    : BackplaneMessage
+{
+    public bool IsKeepingUp => PauseBytes == 0;
+}
 
 /// <summary>A message of a later release, which is counted but has no effect.</summary>
 internal sealed record UnknownMessage : BackplaneMessage;

@@ -21,7 +21,7 @@ internal static class MessageFormat
         Reply = 7,
         Cancellation = 8,
         Part = 9,
-        SlowDown = 10,
+        PaceReport = 10,
     }
 
     /// <summary>Leaves room for <see cref="WriteEnvelope"/>.</summary>
@@ -82,9 +82,7 @@ internal static class MessageFormat
             case Delivery delivery:
                 writer.Write((byte)Tag.Delivery);
                 writer.Write(delivery.Hub);
-                writer.Write((byte)delivery.Audience.Kind);
-                WriteNames(writer, delivery.Audience.Names);
-                WriteNames(writer, delivery.Audience.Excluded);
+                WriteAudience(writer, delivery.Audience);
                 WriteForms(writer, delivery.Message);
                 break;
             case Request request:
@@ -115,13 +113,12 @@ internal static class MessageFormat
                 writer.Write7BitEncodedInt(part.Bytes.Length);
                 writer.Write(part.Bytes.Span);
                 break;
-            case SlowDown slowDown:
-                writer.Write((byte)Tag.SlowDown);
-                writer.Write(slowDown.Run);
-                writer.Write(slowDown.Audience.Hub);
-                writer.Write((byte)slowDown.Audience.Kind);
-                writer.Write(slowDown.Audience.Name);
-                writer.Write(slowDown.Bytes);
+            case PaceReport report:
+                writer.Write((byte)Tag.PaceReport);
+                writer.Write(report.Run);
+                writer.Write(report.Hub);
+                WriteAudience(writer, report.Audience);
+                writer.Write(report.PauseBytes);
                 break;
             default:
                 throw new ArgumentOutOfRangeException(nameof(message));
@@ -134,10 +131,7 @@ internal static class MessageFormat
         Tag.Goodbye => new Goodbye(),
         Tag.Probe => new Probe(reader.ReadInt64()),
         Tag.ProbeAnswer => new ProbeAnswer(reader.ReadInt64(), ReadTime(reader)),
-        Tag.Delivery => new Delivery(
-            reader.ReadString(),
-            new((AudienceKind)reader.ReadByte(), ReadNames(reader), ReadNames(reader)),
-            ReadForms(reader)),
+        Tag.Delivery => new Delivery(reader.ReadString(), ReadAudience(reader), ReadForms(reader)),
         Tag.Request => new Request(
             reader.ReadString(), (CallKind)reader.ReadByte(), reader.ReadString(),
             reader.ReadString())
@@ -155,10 +149,8 @@ internal static class MessageFormat
         Tag.Cancellation => new Cancellation(reader.ReadString()),
         Tag.Part => new Part(
             reader.ReadInt32(), reader.ReadInt32(), reader.ReadBytes(ReadCount(reader))),
-        Tag.SlowDown => new SlowDown(
-            reader.ReadInt64(),
-            new(reader.ReadString(), (AudienceKind)reader.ReadByte(), reader.ReadString()),
-            reader.ReadInt32()),
+        Tag.PaceReport => new PaceReport(
+            reader.ReadInt64(), reader.ReadString(), ReadAudience(reader), reader.ReadInt32()),
         _ => new UnknownMessage(),
     };
 
@@ -176,6 +168,16 @@ internal static class MessageFormat
 
     private static bool HasMore(BinaryReader reader) =>
         reader.BaseStream.Position < reader.BaseStream.Length;
+
+    private static void WriteAudience(BinaryWriter writer, Audience audience)
+    {
+        writer.Write((byte)audience.Kind);
+        WriteNames(writer, audience.Names);
+        WriteNames(writer, audience.Excluded);
+    }
+
+    private static Audience ReadAudience(BinaryReader reader) =>
+        new((AudienceKind)reader.ReadByte(), ReadNames(reader), ReadNames(reader));
 
     private static void WriteNames(BinaryWriter writer, string[] names)
     {

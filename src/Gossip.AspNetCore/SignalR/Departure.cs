@@ -1,0 +1,99 @@
+using Gossip.Actors;
+using Gossip.AspNetCore.SignalR.Instances;
+using Gossip.AspNetCore.SignalR.Reports;
+
+namespace Gossip.AspNetCore.SignalR;
+
+/// <summary>
+/// Makes a stopping instance wait until the others have handled its messages, or warn. They would
+/// discard the messages of an instance that ends before it has answered their first probe.
+/// Thread-safe.
+/// </summary>
+internal sealed class Departure(Backplane backplane, Roster roster)
+{
+    /// <summary>Nodes reconnect within this time, and a crashed instance delays a stop by it.
+    /// </summary>
+    private static readonly TimeSpan ReconnectTime = TimeSpan.FromSeconds(3);
+
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(250);
+
+    private bool _needsFlush;
+
+    private InstanceContext Context => backplane.Context;
+
+    public void NoteMessage() => Volatile.Write(ref _needsFlush, true);
+
+    /// <summary>
+    /// Flushes the messages since the last call, and tells the others not to wait for this
+    /// instance any more.
+    /// </summary>
+    /// <param name="isLastChance">Whether no later call can continue a canceled flush.</param>
+    /// <param name="stop">Ends the wait.</param>
+    public async Task LeaveAsync(bool isLastChance, CancellationToken stop)
+    {
+        backplane.Outbox.BeginClose();
+        if (Interlocked.Exchange(ref _needsFlush, false))
+        {
+            var isConfirmed = await TryFlushAsync(stop).ConfigureAwait(false);
+            if (!isConfirmed && !isLastChance && stop.IsCancellationRequested)
+            {
+                NoteMessage();
+                return;
+            }
+
+            WarnOfPossibleLoss(isConfirmed);
+        }
+
+        if (!backplane.Outbox.HasLeft)
+        {
+            // Release 0.4.0 discards the later messages of an instance that leaves unconfirmed.
+            await backplane.Introduced.WaitAsync(stop)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await backplane.Outbox.SayGoodbyeAsync().WaitAsync(stop)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    private async Task<bool> TryFlushAsync(CancellationToken stop)
+    {
+        using var late = new CancellationTokenSource(Context.LeaveTime, Context.Time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(stop, late.Token);
+        try
+        {
+            await backplane.Window.Drained.WaitAsync(either.Token).ConfigureAwait(false);
+            var retryUntil = Context.Now + ReconnectTime;
+            while (!await backplane.Rounds.FlushAsync(either.Token).ConfigureAwait(false))
+            {
+                if (Context.Now > retryUntil)
+                {
+                    return false;
+                }
+
+                await Task.Delay(RetryDelay, Context.Time, either.Token).ConfigureAwait(false);
+            }
+
+            return true;
+        }
+        catch (Exception e) when (e is OperationCanceledException or GossipException)
+        {
+            return false;
+        }
+    }
+
+    private void WarnOfPossibleLoss(bool isConfirmed)
+    {
+        if (!roster.HasMetAny && roster.IsAlone)
+        {
+            return;
+        }
+
+        if (!roster.HasMetAny && !backplane.Hubs.HaveHadClients)
+        {
+            Context.Logger.NobodyReached(Context.Topic);
+        }
+        else if (!isConfirmed || roster.HasLost || roster.IsCutOffSinceStart)
+        {
+            Context.Logger.LastMessagesUnconfirmed();
+        }
+    }
+}
