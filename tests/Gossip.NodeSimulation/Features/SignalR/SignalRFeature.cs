@@ -42,7 +42,7 @@ internal sealed class SignalRFeature : Feature
             {
                 // The message is still on its way when the client joins.
                 plan.Add(at, $"send {node} group=blue");
-                plan.Add(at + 0.001.Seconds(), $"join at={home} {connection} group=blue");
+                plan.Add(at + 0.001, $"join at={home} {connection} group=blue");
             }
         }
     }
