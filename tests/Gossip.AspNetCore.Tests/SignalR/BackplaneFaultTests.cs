@@ -50,6 +50,11 @@ public sealed class BackplaneFaultTests
         var running = await rig.StartAsync("a");
         var dead = await rig.StartAsync("b");
         var witness = await running.ConnectAsync();
+
+        // A node fetches only what is published after it has joined the topic.
+        var node = await rig.StartNodeAsync("c");
+        rig.Isolate(node);
+        await node.ResolveStartAsync(BackplaneRig.Topic, StartAt.Now);
         await dead.Chat.Clients.All.SayAsync("of the dead");
         await witness.ExpectAsync("of the dead");
         await running.Chat.Clients.All.SayAsync("of the running");
@@ -57,8 +62,6 @@ public sealed class BackplaneFaultTests
         rig.Clock.Skip(Pause);
 
         // The client is there before the old messages arrive.
-        var node = await rig.StartNodeAsync("b");
-        rig.Isolate(node);
         var client = await (await rig.StartAsync(node)).ConnectAsync();
         await running.Chat.Clients.All.SayAsync("new");
         rig.Heal(node);

@@ -67,7 +67,7 @@ public sealed class BackplaneJobTests : IDisposable
 
         await job.RunJobAsync(kind, clients => clients.All.SayAsync("report"));
 
-        Assert.Single(_log.With("no client has got its SignalR messages"));
+        Assert.Single(_log.With("may have reached no client"));
     }
 
     [Fact]

@@ -35,7 +35,13 @@ internal sealed class ShopHost(Action<ISignalRServerBuilder> addBackplane) : IAs
         Network = "test",
         Listen = "127.0.0.1:0",
         Bootstrap = [.. others.Select(o => o.Services.GetRequiredService<GossipNode>().Address!)],
-        Times = new() { CatchUpTimeout = HubClient.Deadline, StopTimeout = HubClient.Deadline },
+        Retention = new() { Topics = [new(BackplaneRig.Topic) { Keep = TimeSpan.FromHours(1) }] },
+        Times = new()
+        {
+            CatchUpTimeout = HubClient.Deadline,
+            IdleTimeout = HubClient.Deadline,
+            StopTimeout = HubClient.Deadline,
+        },
     };
 
     public static void AddGossip(ISignalRServerBuilder signalR, GossipOptions node)

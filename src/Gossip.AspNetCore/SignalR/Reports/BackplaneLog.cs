@@ -44,9 +44,10 @@ internal static partial class BackplaneLog
     public static partial void LastMessagesUnconfirmed(this ILogger logger);
 
     [LoggerMessage(1408, LogLevel.Warning,
-        "This instance stops without having reached another one in {Topic}, so no client has got "
-        + "its SignalR messages. Check that the bootstrap addresses can be reached, and that all "
-        + "instances have the same member-secret-file and ApplicationName.")]
+        "This instance stops without an answer from any other in {Topic}, so its SignalR messages "
+        + "may have reached no client. If its node has not connected, check the bootstrap "
+        + "addresses. Otherwise, check that all instances have the same member-secret-file and "
+        + "ApplicationName, and that the link is not overloaded.")]
     public static partial void NobodyReached(this ILogger logger, string topic);
 
     [LoggerMessage(1409, LogLevel.Warning,

@@ -1,6 +1,8 @@
 using System.Collections.Concurrent;
 using Gossip.Tests;
+using Gossip.Tests.Nodes;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
 using StackExchange.Redis;
 
 namespace Gossip.AspNetCore.Tests.SignalR.Differential;
@@ -25,21 +27,26 @@ public sealed class DifferentialTests
         var seeds = SeedRanges.Read("GOSSIP_SIGNALR_SEEDS", "1..4");
         await Parallel.ForEachAsync(seeds, options, async (seed, _) =>
         {
-            var failure = await Record.ExceptionAsync(() => CompareAsync(seed, redis));
+            using var log = new LoggedWarnings { Level = LogLevel.Information };
+            var failure = await Record.ExceptionAsync(() => CompareAsync(seed, redis, log));
             if (failure is not null)
             {
-                failures.Enqueue($"Seed {seed}: {failure}");
+                var lines = log.With("did:key").Union(log.With("SignalR")).TakeLast(30);
+                failures.Enqueue($"Seed {seed}: {failure}\n{string.Join('\n', lines)}");
             }
         });
 
         Assert.True(failures.IsEmpty, string.Join('\n', failures));
     }
 
-    private static async Task CompareAsync(int seed, RedisServer redis)
+    private static async Task CompareAsync(int seed, RedisServer redis, LoggedWarnings log)
     {
         var expected = await RunAsync("Redis", seed, _ => CreateRedisHost(redis, seed));
-        var actual = await RunAsync("Gossip", seed, others =>
-            new(signalR => ShopHost.AddGossip(signalR, ShopHost.NodeBeside(others))));
+        var actual = await RunAsync("Gossip", seed, others => new(signalR =>
+        {
+            signalR.Services.AddSingleton<ILoggerFactory>(log);
+            ShopHost.AddGossip(signalR, ShopHost.NodeBeside(others));
+        }));
 
         Assert.Contains(expected, line => line.Contains(" got ", StringComparison.Ordinal));
         Assert.Equal(expected, actual);
