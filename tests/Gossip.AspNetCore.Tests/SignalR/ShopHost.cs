@@ -39,7 +39,9 @@ internal sealed class ShopHost(Action<ISignalRServerBuilder> addBackplane) : IAs
         Times = new()
         {
             CatchUpTimeout = HubClient.Deadline,
+            HandshakeTimeout = HubClient.Deadline,
             IdleTimeout = HubClient.Deadline,
+            PullTimeout = HubClient.Deadline,
             StopTimeout = HubClient.Deadline,
         },
     };
