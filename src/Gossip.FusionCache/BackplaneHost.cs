@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Akka.Actor;
 using Gossip.Actors;
 using Gossip.Actors.Hosting;
 using Gossip.Actors.Packages;
@@ -16,7 +17,7 @@ internal sealed class BackplaneHost : IHostedLifecycleService, IAsyncDisposable,
     private readonly TaskCompletionSource<GossipNode> _startedWithoutHost =
         new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    private readonly Task<GossipNode> _startedByHost;
+    private readonly Lazy<Task<GossipNode>> _startedByHost;
     private readonly TimeProvider? _time;
     private readonly ConcurrentDictionary<GossipBackplane, bool> _backplanes = [];
     private readonly Lock _gate = new();
@@ -38,8 +39,16 @@ internal sealed class BackplaneHost : IHostedLifecycleService, IAsyncDisposable,
         // Once the publisher has been injected, the node stops after all hosted services.
         services.GetRequiredService<IGossipPublisher>();
 
-        // This creates the node's service first, so the container disposes of it after this one.
-        _startedByHost = _gossip.NodeAsync(CancellationToken.None);
+        // The setup of an actor system can use a cache, which must not resolve that system in turn.
+        // Such a node is therefore left to the host.
+        _startedByHost = new(() => _gossip.NodeAsync(CancellationToken.None));
+        var registrations = services.GetService<IServiceProviderIsService>();
+        _isStarting = registrations?.IsService(typeof(ActorSystem)) == true;
+        if (!_isStarting)
+        {
+            // This creates the node's service first, so the container disposes of it later.
+            _ = _startedByHost.Value;
+        }
     }
 
     /// <summary>The time without the node's corrections, which is available before its start.
@@ -52,8 +61,8 @@ internal sealed class BackplaneHost : IHostedLifecycleService, IAsyncDisposable,
     public ILogger Logger { get; }
 
     /// <summary>False if the node may never come, as after a failed start.</summary>
-    public bool ExpectsNode => _hasStarted || _startedByHost.IsCompletedSuccessfully
-        || _startedWithoutHost.Task.IsCompleted;
+    public bool ExpectsNode => _hasStarted || _startedWithoutHost.Task.IsCompleted
+        || _startedByHost is { IsValueCreated: true, Value.IsCompletedSuccessfully: true };
 
     public bool IsStopping => _isStopping;
 
@@ -73,7 +82,7 @@ internal sealed class BackplaneHost : IHostedLifecycleService, IAsyncDisposable,
 
     public async Task<GossipNode> WaitForNodeAsync()
     {
-        var started = await Task.WhenAny(_startedByHost, _startedWithoutHost.Task)
+        var started = await Task.WhenAny(_startedByHost.Value, _startedWithoutHost.Task)
             .ConfigureAwait(false);
         var node = await started.ConfigureAwait(false);
         Attach(node);
@@ -128,7 +137,7 @@ internal sealed class BackplaneHost : IHostedLifecycleService, IAsyncDisposable,
         _hasStarted = true;
 
         // A job can end before a backplane has noticed the node.
-        if (_startedByHost.IsCompletedSuccessfully)
+        if (_startedByHost.Value.IsCompletedSuccessfully)
         {
             Attach(_gossip.Node);
         }

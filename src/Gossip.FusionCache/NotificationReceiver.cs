@@ -112,7 +112,11 @@ internal sealed class NotificationReceiver(
             await DropAsync($"it cannot read a message of {message.Author}", stop)
                 .ConfigureAwait(false);
         }
-        else if (batch.Channel == channel && batch.Sender != own.Id)
+        else if (batch.Channel != channel)
+        {
+            _wait?.NoteOtherCache(message.Author, Age);
+        }
+        else if (batch.Sender != own.Id)
         {
             await ReceiveAsync(message.Author, batch, stop).ConfigureAwait(false);
         }

@@ -11,6 +11,7 @@ internal sealed class WelcomeWait
 
     private readonly List<(string Node, NotificationBatch Batch)> _held = [];
     private readonly HashSet<string> _heardNodes = [];
+    private readonly Dictionary<string, TimeSpan> _withOtherCachesSince = [];
 
     /// <summary>Whether a welcome can still come from each sender that was heard.</summary>
     private readonly Dictionary<string, bool> _mayAnswer = [];
@@ -28,6 +29,16 @@ internal sealed class WelcomeWait
         _heardNodes.Add(node);
         _mayAnswer[batch.Sender] = _mayAnswer.GetValueOrDefault(batch.Sender, true)
             && !isAnswer && batch is { Age: not null, IsLeaving: false };
+    }
+
+    /// <summary>A node whose heartbeats all belong to other caches will send no welcome.</summary>
+    public void NoteOtherCache(string node, TimeSpan now)
+    {
+        _withOtherCachesSince.TryAdd(node, now);
+        if (now - _withOtherCachesSince[node] > NotificationReceiver.HeartbeatInterval)
+        {
+            _heardNodes.Add(node);
+        }
     }
 
     public bool ExpectsAnswer(IEnumerable<string> connectedNodes) =>

@@ -1,6 +1,9 @@
 using System.Security.Cryptography;
+using Akka.Hosting;
+using Gossip.Actors.Hosting;
 using Gossip.Benchmarks.Cluster;
 using Gossip.Tests;
+using Microsoft.Extensions.DependencyInjection;
 using ZiggyCreatures.Caching.Fusion;
 using static Gossip.FusionCache.Tests.CacheRig;
 
@@ -44,6 +47,29 @@ public sealed class SendingTests : IAsyncLifetime
         await web.UntilGoneAsync("removed");
         Assert.True(web.Has("kept"));
         Assert.Empty(job.Logs.With(NotPassedOn));
+    }
+
+    [Fact]
+    public async Task The_setup_of_an_actor_system_can_use_the_cache()
+    {
+        var address = Ports.FindAddress();
+        var web = _rig.Build(LoopbackHosts.OptionsOf(address));
+        web.Hold("removed", "kept");
+        await web.Host.StartAsync();
+        var builder = LoopbackHosts.CreateBuilder();
+        builder.Services.AddFusionCache().WithGossipBackplane();
+        builder.Services.AddGossipNode().AddAkka("shop", (akka, services) =>
+        {
+            services.GetRequiredService<IFusionCache>().Remove("removed");
+            akka.WithGossip(LoopbackHosts.OptionsOf(Ports.FindAddress(), address));
+        });
+        using var host = builder.Build();
+
+        await host.StartAsync();
+
+        await web.UntilGoneAsync("removed");
+        await host.StopAsync();
+        Assert.True(web.Has("kept"));
     }
 
     [Theory]

@@ -32,10 +32,21 @@ internal sealed class HostLifecycle(IHostApplicationLifetime? host = null) : IHo
         ?? new(services.GetService<IHostApplicationLifetime>()) { _isStartedByHost = true };
 
     /// <summary>Keeps a node from being ready while its responders decline requests.</summary>
-    public void AddToReadiness(GossipNode node) => node.Readiness.FindHostReason = () =>
-        IsStopping ? "the application is stopping, so its responders take no requests"
-        : IsStarting ? "the application is starting, so its responders take no requests yet"
-        : null;
+    /// <remarks>
+    /// A hosted service may itself wait for readiness in its start, so that wait must end.
+    /// </remarks>
+    public void AddToReadiness(GossipNode node)
+    {
+        var firstCheck = new Lazy<long>(node.Time.GetTimestamp);
+        node.Readiness.FindHostReason = () =>
+            IsStopping ? "the application is stopping, so its responders take no requests"
+            : IsStarting && !IsOverdue()
+                ? "the application is starting, so its responders take no requests yet"
+            : null;
+
+        bool IsOverdue() =>
+            node.Time.GetElapsedTime(firstCheck.Value) > node.Options.Times.CatchUpTimeout;
+    }
 
     /// <summary>Runs a step when the application begins to stop, or now if it has begun.</summary>
     /// <param name="node">The node that runs the handlers.</param>

@@ -196,6 +196,24 @@ public sealed class HostLifecycleTests : IAsyncLifetime
         Assert.Equal("host:x", await peer.AskAsync(Topic, "x"));
     }
 
+    [Fact]
+    public async Task A_service_can_wait_for_readiness_in_its_start()
+    {
+        var builder = Host.CreateEmptyApplicationBuilder(new());
+        var times = new GossipTimeoutOptions { CatchUpTimeout = TimeSpan.FromMilliseconds(100) };
+        Register(builder.Services.AddGossip(OptionsFor(peer: null) with { Times = times }));
+        builder.Services.AddSingleton(_service).AddSingleton<IHostedService>(_service);
+        using var host = builder.Build();
+        var health = host.Services.GetRequiredService<HealthCheckService>();
+        _service.OnStart = () => Cluster.UntilAsync(
+            async () => (await health.CheckHealthAsync()).Status != HealthStatus.Unhealthy,
+            () => "The node is not ready.");
+
+        Assert.Null(await Record.ExceptionAsync(() => host.StartAsync()));
+
+        await host.StopAsync();
+    }
+
     private static IGossipRequester RequesterOf(IHost host) =>
         host.Services.GetRequiredService<IGossipRequester>();
 

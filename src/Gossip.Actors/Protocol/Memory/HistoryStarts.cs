@@ -48,8 +48,12 @@ internal sealed class HistoryStarts(
     /// <param name="now">The monotonic time.</param>
     public ImmutableArray<Dot> Find(TimeSpan needed, TimeSpan keep, TimeSpan now)
     {
+        // A member that has never shared the topic usually has no use for it. But if the newcomer
+        // was cut off for a while, that member may have been cut off too.
+        var mayLackMember = needed > idleTimeout && absence.Awaited is { Keys.Count: > 0 };
         var outages = _relayedAuthors.Values.Select(written => written - idleTimeout)
             .Concat(absence.AbsentSince)
+            .Concat(Enumerable.Repeat(ownPeriod.Start.Elapsed, mayLackMember ? 1 : 0))
             .Where(since => now - since <= keep);
         var border = outages.Append(now - needed).Min();
         return
