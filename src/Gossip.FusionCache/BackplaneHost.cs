@@ -14,6 +14,7 @@ namespace Gossip.FusionCache;
 internal sealed class BackplaneHost : IHostedLifecycleService, IAsyncDisposable, IDisposable
 {
     private readonly HostedGossip _gossip;
+    private readonly NodeLaunch _launch;
     private readonly TaskCompletionSource<GossipNode> _startedWithoutHost =
         new(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -32,6 +33,7 @@ internal sealed class BackplaneHost : IHostedLifecycleService, IAsyncDisposable,
         _gossip = services.GetService<HostedGossip>() ?? throw new InvalidOperationException(
             "WithGossipBackplane needs a node. Call AddGossip on the application's services, or "
             + "AddGossipNode if the application uses Akka.Hosting.");
+        _launch = services.GetRequiredService<NodeLaunch>();
         _time = time;
         Logger = services.GetService<ILoggerFactory>()?.CreateLogger(BackplaneLog.Category)
             ?? NullLogger.Instance;
@@ -102,7 +104,7 @@ internal sealed class BackplaneHost : IHostedLifecycleService, IAsyncDisposable,
 
         try
         {
-            var node = NodeLaunch.StartNow(_gossip);
+            var node = _launch.StartNow();
             Attach(node);
             _startedWithoutHost.SetResult(node);
         }

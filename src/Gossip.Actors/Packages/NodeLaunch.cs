@@ -1,13 +1,11 @@
-using Gossip.Actors.Hosting;
-
 namespace Gossip.Actors.Packages;
 
-/// <summary>Lets a package take part in the start of its node.</summary>
-internal static class NodeLaunch
+/// <summary>A service that lets a package take part in the start of its node.</summary>
+internal sealed class NodeLaunch(Func<GossipNode> start)
 {
     /// <summary>Starts the node without its host, and blocks until it runs.</summary>
     /// <exception cref="GossipException">not-started, or why it could not start.</exception>
-    public static GossipNode StartNow(HostedGossip hosted) => hosted.Resolve();
+    public GossipNode StartNow() => start();
 
     /// <summary>How long a node waits for its members after it has joined a topic.</summary>
     public static TimeSpan CatchUpTimeout(GossipNode node) => node.Options.Times.CatchUpTimeout;
