@@ -103,7 +103,8 @@ internal sealed class Backplane
         new("signalr-confirm", "wait for the other instances", Window.ConfirmNextAsync)
         {
             Interval = TimeSpan.Zero,
-            RetryDelay = TimeSpan.Zero,
+            RetryDelay = RetryDelay,
+            HasRecovered = () => true,
         },
         new("signalr-read", "read its topic", ReadAsync)
         {

@@ -58,7 +58,8 @@ internal sealed class Dispatcher(Backplane backplane, BackplaneProblems problems
     public void Deliver(Sender? sender, Delivery delivery, TimeSpan sentBy)
     {
         var (hub, audience, message) = delivery;
-        var pauseBytes = backplane.Hubs.Find(hub)?.Send(audience, message, sender, sentBy) ?? 0;
+        var pauseBytes =
+            backplane.Hubs.Find(hub)?.Send(audience, message, sender?.Node, sentBy) ?? 0;
         if (pauseBytes > 0)
         {
             SendReport(
@@ -97,7 +98,7 @@ internal sealed class Dispatcher(Backplane backplane, BackplaneProblems problems
         {
             case (CallKind.AddToGroup, { } client):
                 var join = backplane.BeginJoin(sender);
-                hub!.AddToGroup(client, request.Group, new(sentBy, join));
+                hub!.AddToGroup(client, request.Group, new(sentBy, join.Excludes));
                 _ = ConfirmJoinAsync(join, request);
                 break;
             case (CallKind.RemoveFromGroup, { } client):

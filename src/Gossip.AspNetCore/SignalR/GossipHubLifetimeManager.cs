@@ -104,7 +104,7 @@ internal sealed class GossipHubLifetimeManager<THub>(
         if (hub.Find(connectionId) is { } client)
         {
             var join = backplane.BeginJoin(caller: null);
-            hub.AddToGroup(client, groupName, new(backplane.Context.Now, join));
+            hub.AddToGroup(client, groupName, new(backplane.Context.Now, join.Excludes));
             await join.WaitAsync().ConfigureAwait(false);
             return;
         }

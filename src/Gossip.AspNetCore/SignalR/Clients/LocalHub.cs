@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using Gossip.AspNetCore.SignalR.Instances;
 using Gossip.AspNetCore.SignalR.Messages;
 
 namespace Gossip.AspNetCore.SignalR.Clients;
@@ -66,14 +65,14 @@ internal sealed class LocalHub
     /// <returns>
     /// The bytes for which the sender should pause. It is zero if any recipient keeps up.
     /// </returns>
-    public int Send(Audience audience, HubPayload message, Sender? sender, TimeSpan sentBy)
+    public int Send(Audience audience, HubPayload message, string? node, TimeSpan sentBy)
     {
         var excluded = audience.Excluded is [] ? null : audience.Excluded.ToHashSet();
         LocalClient? behind = null;
         var isAnyKeepingUp = false;
         foreach (var (client, membership) in MembersOf(audience))
         {
-            if (membership.Covers(sender, sentBy) && excluded?.Contains(client.Id) != true)
+            if (membership.Covers(node, sentBy) && excluded?.Contains(client.Id) != true)
             {
                 var pace = client.Send(message);
                 isAnyKeepingUp |= pace == ClientPace.KeepingUp;

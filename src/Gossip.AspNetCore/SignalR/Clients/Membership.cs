@@ -1,12 +1,13 @@
-using Gossip.AspNetCore.SignalR.Instances;
-
 namespace Gossip.AspNetCore.SignalR.Clients;
 
 /// <summary>Says from when on a client gets the messages for an audience.</summary>
-internal readonly record struct Membership(TimeSpan Since, PendingJoin? Join = null)
+/// <param name="Since">When the client became a member.</param>
+/// <param name="Excludes">Tells whether a message of another node may be older than that.</param>
+internal readonly record struct Membership(
+    TimeSpan Since, Func<string, TimeSpan, bool>? Excludes = null)
 {
-    /// <param name="sender">The instance that has sent a message; null for this one.</param>
+    /// <param name="node">The node that has sent a message; null for this one.</param>
     /// <param name="sentBy">A time by which it had been sent.</param>
-    public bool Covers(Sender? sender, TimeSpan sentBy) =>
-        Since <= sentBy && (sender is null || Join?.Excludes(sender, sentBy) != true);
+    public bool Covers(string? node, TimeSpan sentBy) =>
+        Since <= sentBy && (node is null || Excludes?.Invoke(node, sentBy) != true);
 }

@@ -18,6 +18,6 @@ internal sealed class PendingJoin(InstanceContext context, FlushRound round, Sen
         .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
     /// <summary>Whether a message may be older than the join, and is older than its end.</summary>
-    public bool Excludes(Sender sender, TimeSpan sentBy) => sentBy < _deadline
-        && sender != caller && !round.Ended.IsCompleted && !round.IsAnsweredBy(sender.Node);
+    public bool Excludes(string node, TimeSpan sentBy) => sentBy < _deadline
+        && node != caller?.Node && !round.Ended.IsCompleted && !round.IsAnsweredBy(node);
 }
