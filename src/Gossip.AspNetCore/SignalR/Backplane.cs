@@ -103,6 +103,7 @@ internal sealed class Backplane
         new("signalr-confirm", "wait for the other instances", Window.ConfirmNextAsync)
         {
             Interval = TimeSpan.Zero,
+            HasLongPasses = true,
             RetryDelay = RetryDelay,
             HasRecovered = () => true,
         },
