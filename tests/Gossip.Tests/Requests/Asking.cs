@@ -36,12 +36,21 @@ internal static class Asking
         CompanionTopics.RequestsOf(node.GetTopic(node.Resolve(topic).Name).Id);
 
     /// <summary>Returns the bodies that a node holds in a topic.</summary>
-    public static async Task<List<string>> ReadBodiesAsync(this GossipNode node, TopicName topic) =>
-    [
-        .. from entry in await node.ReadAsync(topic, 0, 1000)
-           from payload in entry.Payloads
-           select Encoding.UTF8.GetString(payload.Data.Span),
-    ];
+    public static async Task<List<string>> ReadBodiesAsync(this GossipNode node, TopicName topic)
+    {
+        List<string> bodies = [];
+        var position = 0L;
+
+        // A page ends after 1 MiB, however few entries it has.
+        while (await node.ReadAsync(topic, position, 1000) is [.., var last] page)
+        {
+            var payloads = page.SelectMany(entry => entry.Payloads);
+            bodies.AddRange(payloads.Select(payload => Encoding.UTF8.GetString(payload.Data.Span)));
+            position = last.Position;
+        }
+
+        return bodies;
+    }
 
     public static Task WaitForRequestAsync(this GossipNode node, string topic, string text) =>
         Cluster.UntilAsync(
