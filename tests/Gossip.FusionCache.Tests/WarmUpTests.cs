@@ -91,6 +91,20 @@ public sealed class WarmUpTests : IAsyncLifetime
         Assert.Equal(second, journal.Read(["a"], Keep, bytesMax: 10).Covers);
     }
 
+    [Fact]
+    public void A_node_with_only_other_caches_is_awaited_for_one_heartbeat()
+    {
+        var wait = new WelcomeWait();
+
+        wait.NoteOtherCache("node", TimeSpan.Zero);
+        wait.NoteOtherCache("node", NotificationReceiver.HeartbeatInterval / 2);
+        Assert.True(wait.ExpectsAnswer(["node"]));
+
+        wait.NoteOtherCache("node", NotificationReceiver.HeartbeatInterval * 2);
+        Assert.False(wait.ExpectsAnswer(["node"]));
+        Assert.True(wait.ExpectsAnswer(["node", "silent"]));
+    }
+
     private static async Task RemoveAsOlderReleaseAsync(Instance witness, string key)
     {
         var own = await BatchesOf(witness).FirstAsync(batch => batch.Sender != "other");

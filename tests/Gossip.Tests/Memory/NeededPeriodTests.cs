@@ -124,6 +124,23 @@ public sealed class NeededPeriodTests
         Assert.Equal(fetched, _transferred.Count);
     }
 
+    [Theory]
+    [InlineData(1, 1)]
+    [InlineData(10, 5)]
+    public async Task A_newcomer_that_was_cut_off_fetches_what_an_unmet_member_may_lack(
+        int unconnectedSeconds, int fetched)
+    {
+        _member.AwaitedMembers = new([Some.Author(3)], _ => null);
+        _member.Restart();
+        JoinAfterFiveEntries();
+        Pass(unconnectedSeconds, _member, _newcomer);
+        Connect();
+
+        await ExchangeAsync();
+
+        Assert.Equal(fetched, _transferred.Count);
+    }
+
     [Fact]
     public async Task What_a_node_behind_a_relay_may_lack_is_fetched()
     {

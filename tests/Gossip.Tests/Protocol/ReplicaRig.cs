@@ -53,6 +53,9 @@ internal sealed class ReplicaRig
     /// <summary>The period whose entries the next machine needs; null for all entries.</summary>
     public NeededPeriod? Needed { get; set; }
 
+    /// <summary>The members that the next machine remembers, and has not met yet.</summary>
+    public AwaitedMembers? AwaitedMembers { get; set; }
+
     public long UnixMilliseconds { get; set; } = 1;
 
     /// <summary>The pull requests that it has accepted.</summary>
@@ -131,7 +134,11 @@ internal sealed class ReplicaRig
         var record = Done(_store.LoadAsync(_topic, ++_generation, default));
         var self = new LocalNode(_keys.Self, 1, "test", "");
         _rows.Clear();
-        _machine = new(record, self, _keys, Options, Draw) { Needed = Needed };
+        _machine = new(record, self, _keys, Options, Draw)
+        {
+            Needed = Needed,
+            AwaitedMembers = AwaitedMembers,
+        };
         Tell(new Signal.Started());
         Tell(new Signal.Subscribed(Peer, _keys.Self, _topic.Id, true));
     }
