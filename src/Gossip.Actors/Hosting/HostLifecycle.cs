@@ -23,6 +23,9 @@ internal sealed class HostLifecycle(IHostApplicationLifetime? host = null) : IHo
     public bool IsStopping =>
         _isDraining || host is { ApplicationStopping.IsCancellationRequested: true };
 
+    public bool AwaitsHandlers =>
+        _drains.Any(drain => drain.IsValueCreated && !drain.Value.IsCompleted);
+
     private bool IsStarting =>
         _isStartedByHost && host is { ApplicationStarted.IsCancellationRequested: false };
 

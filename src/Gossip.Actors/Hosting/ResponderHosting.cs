@@ -44,7 +44,11 @@ public static class ResponderHosting
         async Task StartNowAsync(CancellationToken cancellation)
         {
             var host = HostLifecycle.Of(services);
-            var hosted = (options ?? new()) with { IsOnStandby = () => !host.IsRunning };
+            var hosted = (options ?? new()) with
+            {
+                IsOnStandby = () => !host.IsRunning,
+                FindDrainTime = () => host.AwaitsHandlers ? node.HandlerStopTime : null,
+            };
             var running = await node.Requests
                 .StartResponderAsync<TRequest, TReply>(topic, RespondAsync, hosted, cancellation)
                 .ConfigureAwait(false);

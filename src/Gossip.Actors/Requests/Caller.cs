@@ -170,9 +170,7 @@ internal sealed class Caller(RequestParts parts, RequestChannel channel)
 
             givesUpAt = parts.Access.IsConnecting ? now + wait : givesUpAt;
             var end = choice.ExpectsOffer || givesUpAt > deadline ? deadline : givesUpAt;
-            var patience = parts.Access.IsAloneIn(channel.Topic)
-                ? TimeSpan.Zero
-                : Min(end - began, (deadline - began) * PatienceShare);
+            var patience = Min(end - began, FindPatience(deadline - began));
             if (_responders.ChooseLastResort(kind, began, now, patience) is { } lastResort)
             {
                 return lastResort with { NeedsProbe = choice.NeedsProbe };
@@ -192,6 +190,14 @@ internal sealed class Caller(RequestParts parts, RequestChannel channel)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             stop.ThrowIfCancellationRequested();
         }
+    }
+
+    /// <summary>Returns how long a call may look for a responder that is not on standby.</summary>
+    private TimeSpan FindPatience(TimeSpan timeout)
+    {
+        // The call may come from a handler, which must finish before its host stops.
+        var available = Min(timeout, channel.DrainTime ?? timeout);
+        return parts.Access.IsAloneIn(channel.Topic) ? TimeSpan.Zero : available * PatienceShare;
     }
 
     private GossipException ExplainFailedSearch(RequestKind kind, bool isSlow, bool isCutShort)

@@ -56,6 +56,9 @@ internal sealed class RequestChannel
     public bool IsClosed =>
         Topic.Left.IsCancellationRequested || _messages.Left.IsCancellationRequested;
 
+    /// <inheritdoc cref="ResponderOptions.FindDrainTime"/>
+    public TimeSpan? DrainTime => _responders.Min(own => own.DrainTime);
+
     public void Attach(Responder responder) => ImmutableInterlocked.Update(
         ref _responders, all => all.Contains(responder) ? all : all.Add(responder));
 

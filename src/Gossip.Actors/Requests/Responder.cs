@@ -37,6 +37,9 @@ internal sealed partial class Responder(
     /// <inheritdoc cref="ResponderOptions.IsOnStandby"/>
     public bool IsOnStandby => options.IsOnStandby?.Invoke() == true;
 
+    /// <inheritdoc cref="ResponderOptions.FindDrainTime"/>
+    public TimeSpan? DrainTime => options.FindDrainTime?.Invoke();
+
     /// <summary>Handlers that ignore their token take a place until they return.</summary>
     public NodeProblem? Problem
     {

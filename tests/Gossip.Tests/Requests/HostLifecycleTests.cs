@@ -27,6 +27,7 @@ public sealed class HostLifecycleTests : IAsyncLifetime
     private readonly P256Signer _key = P256Signer.Generate();
     private ResponderOptions _responder = new() { MaxConcurrency = 1, LeaveTimeout = Asking.Long };
     private string _groupTopic = Orders;
+    private TimeSpan _stopTimeout = 4 * Asking.Long;
 
     public enum Setup
     {
@@ -117,6 +118,27 @@ public sealed class HostLifecycleTests : IAsyncLifetime
 
         await host.StartAsync();
         await host.StopAsync();
+    }
+
+    [Fact]
+    public async Task The_search_for_another_responder_leaves_a_handler_time_to_finish()
+    {
+        // Handlers get a minute, of which the search takes 15 seconds.
+        _stopTimeout = TimeSpan.FromMinutes(4);
+        _responder = _responder with { MaxConcurrency = 2 };
+        var peer = await _cluster.StartAsync("peer", null);
+        using var host = Build(Setup.GossipFirst, peer);
+        await host.StartAsync();
+        var held = peer.AskAsync(Topic, Slow);
+        await _service.Handler.WaitUntilHeldAsync();
+
+        var stopping = host.StopAsync();
+        var options = Asking.Patient with { Timeout = TimeSpan.FromHours(1) };
+        var nested = await RequesterOf(host).AskAsync(Topic, "nested", options);
+        _service.Handler.Open();
+        await stopping;
+
+        Assert.Equal(("host:nested", "host:slow"), (nested, await held));
     }
 
     [Fact]
@@ -217,13 +239,13 @@ public sealed class HostLifecycleTests : IAsyncLifetime
     private static IGossipRequester RequesterOf(IHost host) =>
         host.Services.GetRequiredService<IGossipRequester>();
 
-    private static GossipOptions OptionsFor(GossipNode? peer) => new()
+    private GossipOptions OptionsFor(GossipNode? peer) => new()
     {
         Network = "test",
         Listen = peer is null ? null : "127.0.0.1:0",
         Bootstrap = peer is null ? [] : [peer.Address!],
         Cluster = false,
-        Times = new() { StopTimeout = 4 * Asking.Long, CatchUpTimeout = Asking.Long },
+        Times = new() { StopTimeout = _stopTimeout, CatchUpTimeout = Asking.Long },
     };
 
     private void Register(GossipBuilder gossip) => gossip

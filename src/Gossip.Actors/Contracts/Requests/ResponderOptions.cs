@@ -44,6 +44,11 @@ public sealed record ResponderOptions
     /// </summary>
     internal Func<bool>? IsOnStandby { get; init; }
 
+    /// <summary>
+    /// Returns the time that a stopping host gives its handlers, or null unless it waits for them.
+    /// </summary>
+    internal Func<TimeSpan?>? FindDrainTime { get; init; }
+
     /// <summary>Whether the handler only passes requests on, and so may use the node's error codes.
     /// </summary>
     internal bool IsRelay { get; init; }
