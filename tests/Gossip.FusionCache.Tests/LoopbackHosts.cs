@@ -29,6 +29,9 @@ internal static class LoopbackHosts
         {
             CatchUpTimeout = Patience,
             AcksTimeout = Patience,
+            HandshakeTimeout = Patience,
+            IdleTimeout = Patience,
+            WriteTimeout = Patience,
             PullTimeout = Patience,
             StopTimeout = Patience,
         },

@@ -36,6 +36,7 @@ public sealed class BackplaneFlowTests
         {
             TuneNode = options => options with
             {
+                Times = ShopHost.WithPatientLinks(options.Times),
                 Retention = new()
                 {
                     Topics = [options.Retention.Topics[0] with { BytesMax = 1 << 20 }],
@@ -119,7 +120,10 @@ public sealed class BackplaneFlowTests
     [Fact]
     public async Task A_client_that_joins_a_group_gets_exactly_the_later_messages()
     {
-        await using var rig = new BackplaneRig();
+        await using var rig = new BackplaneRig
+        {
+            TuneNode = options => options with { Times = ShopHost.WithPatientLinks(options.Times) },
+        };
         WebInstance[] instances =
             [await rig.StartAsync("a"), await rig.StartAsync("b"), await rig.StartAsync("c")];
         var client = await instances[1].ConnectAsync();

@@ -91,14 +91,19 @@ public sealed class BackplaneJobTests : IDisposable
     [InlineData(true)]
     public async Task An_instance_that_stops_in_a_partition_warns(bool isLong)
     {
-        await using var rig = new BackplaneRig();
+        // Each skip must be far shorter than the time after which a lost instance is forgotten.
+        var skip = TimeSpan.FromMilliseconds(isLong ? 250 : 0);
+        await using var rig = new BackplaneRig
+        {
+            TuneBackplane = options => options.InstanceTimeout = TimeSpan.FromMinutes(1),
+        };
         var a = await rig.StartAsync("a");
         await rig.StartAsync("b");
         rig.Isolate(a.Node);
         await BackplaneRig.UntilAsync(
             () =>
             {
-                rig.Clock.Skip(isLong ? BackplaneRig.InstanceTimeout / 50 : TimeSpan.Zero);
+                rig.Clock.Skip(skip);
                 return !isLong || rig.Log.With("has been silent").Length >= 2;
             },
             "both instances give up");

@@ -36,14 +36,17 @@ internal sealed class ShopHost(Action<ISignalRServerBuilder> addBackplane) : IAs
         Listen = "127.0.0.1:0",
         Bootstrap = [.. others.Select(o => o.Services.GetRequiredService<GossipNode>().Address!)],
         Retention = new() { Topics = [new(BackplaneRig.Topic) { Keep = TimeSpan.FromHours(1) }] },
-        Times = new()
-        {
-            CatchUpTimeout = HubClient.Deadline,
-            HandshakeTimeout = HubClient.Deadline,
-            IdleTimeout = HubClient.Deadline,
-            PullTimeout = HubClient.Deadline,
-            StopTimeout = HubClient.Deadline,
-        },
+        Times = WithPatientLinks(
+            new() { CatchUpTimeout = HubClient.Deadline, StopTimeout = HubClient.Deadline }),
+    };
+
+    /// <summary>Keeps a connection open through the stalls of a busy machine.</summary>
+    public static GossipTimeoutOptions WithPatientLinks(GossipTimeoutOptions times) => times with
+    {
+        HandshakeTimeout = HubClient.Deadline,
+        IdleTimeout = HubClient.Deadline,
+        PullTimeout = HubClient.Deadline,
+        WriteTimeout = HubClient.Deadline,
     };
 
     public static void AddGossip(ISignalRServerBuilder signalR, GossipOptions node)

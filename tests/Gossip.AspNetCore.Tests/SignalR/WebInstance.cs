@@ -52,6 +52,7 @@ internal sealed class WebInstance(Application app, GossipNode node) : IAsyncDisp
         web.MapHub<ChatHub>("/chat", endpoint =>
         {
             endpoint.TransportSendTimeout = Never;
+            endpoint.WebSockets.CloseTimeout = HubClient.Deadline;
             endpoint.AllowStatefulReconnects = true;
         });
     }

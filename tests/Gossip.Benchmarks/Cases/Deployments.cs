@@ -107,6 +107,7 @@ internal sealed class Deployments : ICase
                 await node.PublishAsync(ServiceWorker.Topic, "order");
             }
         }));
+        await OccupiedSeats.WaitUntilAtMostAsync(_database, _running.Count);
     }
 
     /// <summary>Waits until the instances have all messages, and list only each other.</summary>

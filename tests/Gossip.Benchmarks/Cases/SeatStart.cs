@@ -76,9 +76,11 @@ internal sealed class SeatStart : ICase
             return (await cluster.RestartAsync(Last, phase: 0, command: command)).ReadySeconds;
         }
 
+        await OccupiedSeats.WaitUntilAtMostAsync(ageIn, Instances - 1);
         await PostgresServer.QueryAsync(
             ageIn,
-            "UPDATE gossip_seats.seats SET used_at = now() - interval '1h' WHERE is_released");
+            "UPDATE gossip_seats.seats SET used_at = now() - interval '1h' "
+            + $"WHERE NOT ({OccupiedSeats.Condition})");
         return await StartWithAllAsync(cluster, Last, await CountAsync(cluster.Nodes[0]));
     }
 

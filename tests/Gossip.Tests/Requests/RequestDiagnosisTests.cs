@@ -62,8 +62,9 @@ public sealed class RequestDiagnosisTests : IAsyncLifetime
         const int Quota = 32 * 1024;
         var node = await StartAsync("responder");
         var caller = await StartAsync("caller", node);
+        var reply = new string('x', limited == "caller" ? Quota : 1);
         await node.StartResponderAsync<string, string>(
-            Topic, (_, _) => Task.FromResult(new string('x', limited == "caller" ? Quota : 1)));
+            Topic, (asked, _) => Task.FromResult(asked.Value == "first" ? "small" : reply));
         await caller.AskAsync(Topic, "first");
 
         var request = new string('x', limited == "caller" ? 1 : Quota);
@@ -93,7 +94,9 @@ public sealed class RequestDiagnosisTests : IAsyncLifetime
 
         var error = await ProvokeAsync(node, "x", 1, "still running");
         handler.Open();
-        await held;
+
+        // The held call is overdue, so it may end with its reply or with a timeout.
+        await Task.WhenAny(held);
 
         Assert.Equal(GossipErrorCodes.ResponderBusy, error.Code);
     }

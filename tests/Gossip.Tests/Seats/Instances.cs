@@ -82,8 +82,17 @@ internal sealed class Instances(string database) : IAsyncDisposable
     }
 
     /// <summary>Moves the last use of a seat into the past.</summary>
-    public Task AgeAsync(long seat, string interval) => QueryAsync(
-        $"UPDATE gossip_seats.seats SET used_at = now() - interval '{interval}' WHERE id = {seat}");
+    public async Task AgeAsync(long seat, string interval)
+    {
+        // A stop waits only briefly for the release, which would set the time again.
+        var isHeld = "SELECT holder = occupant AND NOT is_released "
+            + $"FROM gossip_seats.seats WHERE id = {seat}";
+        await Cluster.UntilAsync(
+            async () => await QueryAsync(isHeld) is false, () => "The seat is not released.");
+        await QueryAsync(
+            $"UPDATE gossip_seats.seats SET used_at = now() - interval '{interval}' "
+            + $"WHERE id = {seat}");
+    }
 
     public Task<object?> QueryAsync(string sql) => PostgresServer.QueryAsync(database, sql);
 

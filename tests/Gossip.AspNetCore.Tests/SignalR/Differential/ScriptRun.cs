@@ -82,6 +82,9 @@ internal sealed class ScriptRun(int seed, Func<IEnumerable<ShopHost>, ShopHost> 
         await host.StartAsync();
         _witnesses.Add(await ScriptClient.ConnectAsync(host, "witness", usesMessagePack: false));
         await SendAsync(host);
+
+        // An instance waits only three seconds for the others to know it, which a stall outlasts.
+        await SettleAsync();
     }
 
     /// <summary>The instance stops right after its last messages.</summary>
