@@ -31,6 +31,11 @@ public sealed partial class GossipNode
                 && (limits.Effective.IsBounded || retention.BytesMax > 0));
     }
 
+    /// <summary>Sets <see cref="NeededPeriod.IsUnused"/>, also before the topic is joined.
+    /// </summary>
+    internal void SkipWhileUnused(TopicName topic, Func<bool> isUnused) =>
+        _node.Outputs.Facts.UnusedChecks[topic] = isUnused;
+
     internal ChosenLimits ChooseLimits(TopicName topic)
     {
         var declared = _node.Outputs.Facts.DeclaredLimits.GetValueOrDefault(topic);

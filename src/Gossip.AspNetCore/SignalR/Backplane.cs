@@ -91,6 +91,22 @@ internal sealed class Backplane
 
     public PendingJoin BeginJoin(Sender? caller) => new(Context, Rounds.Begin(), caller);
 
+    /// <summary>
+    /// Lets an instance skip the messages so far, unless a client or a call may need them. A job
+    /// would otherwise wait behind a burst for the confirmation of its own message.
+    /// </summary>
+    public bool TryForgoEarlierMessages()
+    {
+        var now = Context.Now;
+        if (Hubs.HaveHadClients || Calls.HasAsked)
+        {
+            return false;
+        }
+
+        _inbox.IgnoreLossesBefore(now);
+        return true;
+    }
+
     private PackageJob[] DescribeJobs() =>
     [
         // Each pass waits for its own batch, so no pause is needed.

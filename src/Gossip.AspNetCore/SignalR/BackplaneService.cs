@@ -65,11 +65,13 @@ internal sealed class BackplaneService : IHostedLifecycleService, IDisposable
         await publisher.DeclareLimitsAsync(limits, stop).ConfigureAwait(false);
 
         var node = services.GetRequiredService<GossipNode>();
+        Backplane? backplane = null;
+        NodeLaunch.SkipWhileUnused(node, topic, () => backplane?.TryForgoEarlierMessages() ?? true);
         await node.ResolveStartAsync(topic, StartAt.Now, stop).ConfigureAwait(false);
         var time = Clocks.Of(node, services.GetService<TimeProvider>());
         var logger = services.GetRequiredService<ILoggerFactory>()
             .CreateLogger(typeof(Backplane).Namespace!);
-        var backplane = new Backplane(new(node, topic, options.InstanceTimeout, time, logger));
+        backplane = new(new(node, topic, options.InstanceTimeout, time, logger));
         services.GetRequiredService<BackplaneDisposal>().Departure = backplane.Departure;
         backplane.Start(stop);
         return backplane;

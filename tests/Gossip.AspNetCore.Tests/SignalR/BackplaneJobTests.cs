@@ -40,6 +40,34 @@ public sealed class BackplaneJobTests : IDisposable
         Assert.Empty(_log.With("SignalR"));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_new_instance_fetches_a_burst_only_if_it_has_a_client(bool hasClient)
+    {
+        await using var rig = new BackplaneRig
+        {
+            TuneNode = options => options with { Times = ShopHost.WithPatientLinks(options.Times) },
+        };
+        var a = await rig.StartAsync("a");
+        rig.Cut("a", "b");
+        var b = await rig.StartAsync(await rig.StartNodeAsync("b"));
+        var client = hasClient ? await b.ConnectAsync() : null;
+        string[] burst = [.. Enumerable.Range(0, 8).Select(i => $"{i}".PadRight(60_000))];
+        foreach (var text in burst)
+        {
+            await a.Chat.Clients.All.SayAsync(text);
+        }
+
+        rig.Heal(b.Node);
+        var first = await b.Node.SubscribeAsync<byte[]>(BackplaneRig.Topic)
+            .Select(stored => MessageFormat.TryDecode(stored.Value)!.Value)
+            .FirstAsync(sent => sent.Message is Delivery).AsTask().WaitAsync(HubClient.Deadline);
+
+        Assert.Equal(hasClient, first.Envelope.Count == 0);
+        await (client?.ExpectAsync(burst) ?? Task.CompletedTask);
+    }
+
     [Fact]
     public async Task A_service_that_stops_after_the_backplane_can_still_send()
     {

@@ -86,6 +86,9 @@ internal sealed class BackplaneRig : IAsyncDisposable
         return instance;
     }
 
+    /// <summary>Keeps two nodes from connecting, also before they have started.</summary>
+    public void Cut(string one, string other) => _network.Cut(one, other);
+
     public void Isolate(GossipNode node) =>
         _nodes.ForEach(other => _network.Cut(NameOf(node), NameOf(other)));
 

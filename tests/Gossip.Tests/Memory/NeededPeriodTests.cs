@@ -54,6 +54,39 @@ public sealed class NeededPeriodTests
         Assert.Equal([0, 0, 0, 0], _newcomer.Missed);
     }
 
+    [Theory]
+    [InlineData(false, false, 8)]
+    [InlineData(true, false, 5)]
+    [InlineData(false, true, 5)]
+    public async Task A_burst_is_skipped_only_by_a_node_that_has_no_use_for_it(
+        bool isUsedAtAnswer, bool hasOtherMember, int firstFetched)
+    {
+        var isUnused = true;
+        JoinAfterFiveEntries();
+        _newcomer.Needed = _newcomer.Needed! with { IsUnused = () => isUnused };
+        _newcomer.Restart();
+        for (var i = 0; i < 5; i++)
+        {
+            _member.Publish(new string('x', 100_000));
+            Pass(1, _member, _newcomer);
+        }
+
+        Connect();
+        isUnused = !isUsedAtAnswer;
+        if (hasOtherMember)
+        {
+            var answer =
+                new GossipMessage.PullResponse(Topic.Id, HistorySkipping.Request, [], [], []);
+            _newcomer.Tell(MemberWith(3) with { Link = Third });
+            _newcomer.Tell(new Signal.Received(Third, MemberWith(3).Did, answer, 1));
+        }
+
+        await ExchangeAsync();
+
+        Assert.Equal((firstFetched, 10), (_transferred[0], _transferred[^1]));
+        Assert.Equal(_member.Root, _newcomer.Root);
+    }
+
     [Fact]
     public async Task The_time_in_which_the_newcomer_was_frozen_counts()
     {

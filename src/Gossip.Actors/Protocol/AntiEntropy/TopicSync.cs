@@ -32,7 +32,7 @@ internal sealed class TopicSync(
 
     /// <summary>In a memory topic, finds the starts for a period's length at a monotonic time.
     /// </summary>
-    public Func<TimeSpan, TimeSpan, ImmutableArray<Dot>> FindStarts { get; set; } = (_, _) => [];
+    public Func<KeepBounds, TimeSpan, ImmutableArray<Dot>> FindStarts { get; set; } = (_, _) => [];
 
     /// <summary>The links whose peers carry this topic.</summary>
     public IReadOnlyCollection<Link> Subscribers => _subscribers.Keys;
@@ -428,7 +428,7 @@ internal sealed class TopicSync(
             BytesMax = said.BytesMax,
             WantsAges = said.WantsAges,
             WantsStartsWithin = topic.Name.IsInMemory ? default : within,
-            Starts = within.Keep > TimeSpan.Zero ? FindStarts(within.Keep, now.Elapsed) : [],
+            Starts = within.Keep > TimeSpan.Zero ? FindStarts(within, now.Elapsed) : [],
             NeedsOwnLogsCopied = !_members.GetValueOrDefault(link),
         });
     }

@@ -43,19 +43,25 @@ internal sealed class HistoryStarts(
     /// Returns the last entry of each log that the member does not need. The member fetches that
     /// one, so that its heads equal those of its peers even if the log never grows again.
     /// </summary>
-    /// <param name="needed">The length of the member's period.</param>
+    /// <param name="needed">The length of the member's period, and how much of it it wants.</param>
     /// <param name="keep">The age limit. A longer outage loses entries in any case.</param>
     /// <param name="now">The monotonic time.</param>
-    public ImmutableArray<Dot> Find(TimeSpan needed, TimeSpan keep, TimeSpan now)
+    public ImmutableArray<Dot> Find(KeepBounds needed, TimeSpan keep, TimeSpan now)
     {
         // A member that has never shared the topic usually has no use for it. But if the newcomer
         // was cut off for a while, that member may have been cut off too.
-        var mayLackMember = needed > idleTimeout && absence.Awaited is { Keys.Count: > 0 };
+        var mayLackMember = needed.Keep > idleTimeout && absence.Awaited is { Keys.Count: > 0 };
         var outages = _relayedAuthors.Values.Select(written => written - idleTimeout)
             .Concat(absence.AbsentSince)
             .Concat(Enumerable.Repeat(ownPeriod.Start.Elapsed, mayLackMember ? 1 : 0))
             .Where(since => now - since <= keep);
-        var border = outages.Append(now - needed).Min();
+        var wantedSince = now - needed.Keep;
+        if (needed.Bytes > 0 && window.FindArrivalOfNewest(needed.Bytes) is { } arrival)
+        {
+            wantedSince = arrival > wantedSince ? arrival : wantedSince;
+        }
+
+        var border = outages.Append(wantedSince).Min();
         return
         [
             .. window.FindLastArrivedBefore(border).Where(start => start.Seq > 1)

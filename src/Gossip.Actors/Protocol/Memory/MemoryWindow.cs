@@ -62,6 +62,24 @@ internal sealed class MemoryWindow(TopicState topic, Delivery delivery)
         group item.Element.Floor.Seq by item.Element.Floor.Log into floors
         select new Dot(floors.Key, floors.Max() - 1);
 
+    /// <summary>
+    /// Returns the earliest time since which at most so many bytes have arrived; null if all fit.
+    /// </summary>
+    public TimeSpan? FindArrivalOfNewest(long bytes)
+    {
+        var entries = _entries.UnorderedItems.Select(item => item.Element);
+        foreach (var entry in entries.OrderByDescending(entry => entry.Arrived))
+        {
+            bytes -= entry.Bytes;
+            if (bytes < 0)
+            {
+                return entry.Arrived + TimeSpan.FromTicks(1);
+            }
+        }
+
+        return null;
+    }
+
     private void Add(Entry entry, TimeSpan written, TimeSpan arrived)
     {
         var floor = entry.Dot.Seq + (StoredPolicy.Includes(entry, topic) ? 0 : 1);

@@ -20,6 +20,12 @@ internal sealed class HistorySkipping(TopicState topic, GossipOptions options, A
     /// <summary>The logs in one answer, which must fit into the smallest frame.</summary>
     public const int StartsMax = 4096;
 
+    /// <summary>
+    /// What a node fetches of a period in which it has had no use for entries. It takes half a
+    /// second at 4 Mbit/s, and usually includes the calls that still wait for an answer.
+    /// </summary>
+    private const int UnusedPeriodBytesMax = 256 * 1024;
+
     /// <summary>The members to ask, with the time that each is expected to take.</summary>
     private readonly SortedDictionary<Link, TimeSpan> _unasked = [];
     private readonly Dictionary<Link, (TimeSpan At, KeepBounds Bounds)> _asked = [];
@@ -30,6 +36,8 @@ internal sealed class HistorySkipping(TopicState topic, GossipOptions options, A
 
     /// <summary>The starts that were reached, until their log's floor is there too.</summary>
     private readonly Dictionary<LogId, long> _reached = [];
+
+    private bool _hasAcceptedAnswer;
 
     /// <summary>Tells whether the application needs entries regardless of their age.</summary>
     public Func<bool> NeedsHistory { get; set; } = () => false;
@@ -49,6 +57,12 @@ internal sealed class HistorySkipping(TopicState topic, GossipOptions options, A
         Needed is not null || (ages.IsNew() && !KeepsForCustodians && !NeedsHistory());
 
     private KeepBounds Bounds => topic.AppliedLimits?.Sparing ?? default;
+
+    /// <summary>
+    /// Before its first answer, a node whose reader is unused could as well have joined just now.
+    /// Afterwards, other nodes may rely on it to pass entries on.
+    /// </summary>
+    private bool MaySkipInPeriod => !_hasAcceptedAnswer && Needed?.IsUnused() == true;
 
     public void Add(Signal.Subscribed peer)
     {
@@ -106,8 +120,7 @@ internal sealed class HistorySkipping(TopicState topic, GossipOptions options, A
         {
             foreach (var (link, roundTrip) in MaySkip ? _unasked : [])
             {
-                var bounds = Needed is null ? Bounds : new(Needed.LengthAfter(roundTrip, now), 0);
-                Ask(link, bounds, now, outbox);
+                Ask(link, ChooseBounds(roundTrip, now), now, outbox);
             }
 
             _unasked.Clear();
@@ -127,12 +140,13 @@ internal sealed class HistorySkipping(TopicState topic, GossipOptions options, A
             return;
         }
 
-        if (!starts.IsEmpty && Needed?.LengthAt(now) > asked.Bounds.Keep)
+        if (!starts.IsEmpty && MayOmitNeeded(asked.Bounds, now))
         {
-            // The member may have answered so late that needed entries had passed the limit.
             _unasked[link] = now.Elapsed - asked.At;
             return;
         }
+
+        _hasAcceptedAnswer = true;
 
         // In a period, a log keeps its first start, whose entries may be on their way already.
         _answers[link] = starts.DistinctBy(start => start.Log)
@@ -175,6 +189,15 @@ internal sealed class HistorySkipping(TopicState topic, GossipOptions options, A
             }
         }
     }
+
+    private KeepBounds ChooseBounds(TimeSpan roundTrip, ClockReading now) => Needed is null
+        ? Bounds
+        : new(Needed.LengthAfter(roundTrip, now), MaySkipInPeriod ? UnusedPeriodBytesMax : 0);
+
+    /// <summary>Whether an answer is so late that the limits in its question no longer hold.
+    /// </summary>
+    private bool MayOmitNeeded(KeepBounds asked, ClockReading now) => Needed is not null
+        && (Needed.LengthAt(now) > asked.Keep || (asked.Bytes > 0 && !MaySkipInPeriod));
 
     private void Ask(Link link, KeepBounds bounds, ClockReading now, Outbox outbox)
     {

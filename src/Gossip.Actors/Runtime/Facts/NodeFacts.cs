@@ -57,6 +57,9 @@ internal sealed class NodeFacts
     /// </summary>
     public ConcurrentDictionary<TopicId, NeededPeriod> NeededPeriods { get; } = new();
 
+    /// <summary>What packages have registered as <see cref="NeededPeriod.IsUnused"/>.</summary>
+    public ConcurrentDictionary<TopicName, Func<bool>> UnusedChecks { get; } = new();
+
     /// <summary>What libraries have declared, also for topics that are not joined.</summary>
     public ConcurrentDictionary<TopicName, TopicLimits> DeclaredLimits { get; } = new();
 

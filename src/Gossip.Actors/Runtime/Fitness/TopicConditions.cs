@@ -123,7 +123,10 @@ internal sealed class TopicConditions(
 
         if (NeededPeriod.Of(topic.Name, node.Now, node.Clock.Preparation) is { } period)
         {
-            facts.NeededPeriods[topic.Id] = period;
+            facts.NeededPeriods[topic.Id] = period with
+            {
+                IsUnused = () => facts.UnusedChecks.GetValueOrDefault(topic.Name)?.Invoke() == true,
+            };
         }
 
         await startActor().ConfigureAwait(false);

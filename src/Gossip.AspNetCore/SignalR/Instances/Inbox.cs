@@ -24,6 +24,11 @@ internal sealed class Inbox(
     private readonly Lock _gate = new();
     private readonly Dictionary<long, Sender> _senders = [];
     private bool _hasReportedMalformed;
+    private long _neededFromTicks;
+
+    /// <summary>It takes no lock, because the topic's actor calls it.</summary>
+    public void IgnoreLossesBefore(TimeSpan time) =>
+        Volatile.Write(ref _neededFromTicks, time.Ticks);
 
     public void Receive(string author, byte[] encoded)
     {
@@ -214,7 +219,8 @@ internal sealed class Inbox(
         sender.Count = envelope.Count + (envelope.IsCounted ? 1 : 0);
 
         // An instance does not get the messages from before its start, which no client has missed.
-        if (lost > 0 && sender.Clock.SentAfter(envelope.PreviousTime) > TimeSpan.Zero)
+        var neededFrom = TimeSpan.FromTicks(Volatile.Read(ref _neededFromTicks));
+        if (lost > 0 && sender.Clock.SentAfter(envelope.PreviousTime) > neededFrom)
         {
             handler.HandleLoss(sender, lost, sender.Clock.SentBy(envelope.PreviousTime));
         }

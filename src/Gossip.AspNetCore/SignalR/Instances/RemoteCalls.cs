@@ -8,6 +8,9 @@ internal sealed class RemoteCalls(
 {
     private readonly Lock _gate = new();
     private readonly Dictionary<string, Call> _open = [];
+    private volatile bool _hasAsked;
+
+    public bool HasAsked => _hasAsked;
 
     /// <summary>
     /// Returns the last reply of the instance that has the connection, or
@@ -16,6 +19,7 @@ internal sealed class RemoteCalls(
     /// <exception cref="IOException">An instance that may have it does not answer.</exception>
     public async Task<Reply> AskAsync(Request request, CancellationToken stop)
     {
+        _hasAsked = true;
         var call = new Call(request);
         lock (_gate)
         {
