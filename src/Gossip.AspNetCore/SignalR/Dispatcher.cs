@@ -62,8 +62,7 @@ internal sealed class Dispatcher(Backplane backplane, BackplaneProblems problems
             backplane.Hubs.Find(hub)?.Send(audience, message, sender?.Node, sentBy) ?? 0;
         if (pauseBytes > 0)
         {
-            SendReport(
-                new(sender?.Run ?? backplane.Context.Run, hub, audience.Shorten(), pauseBytes));
+            SendReport(new(sender?.Run ?? backplane.Context.Run, hub, audience, pauseBytes));
         }
     }
 

@@ -83,6 +83,7 @@ public sealed class BackplaneFlowTests
         var paused = a.Chat.Clients.User("ann").SendAsync("Row", Row);
         await a.Chat.Clients.All.SayAsync(Row);
         await other.ExpectAsync(Row);
+        Assert.Equal(TimeSpan.Zero, a.Backplane.Pauses.Find(Hub, Audience.Users(["ann", "bob"])));
         Assert.Equal(rows + 1, await behind.CountRowsAsync(rows + 1));
         Assert.False(paused.IsCompleted);
         await BackplaneRig.UntilAsync(
@@ -95,8 +96,10 @@ public sealed class BackplaneFlowTests
     }
 
     /// <summary>The clock stands still, so a call that paused would never end.</summary>
-    [Fact]
-    public async Task A_slow_client_alone_on_its_instance_holds_up_no_broadcast()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_slow_client_alone_on_its_instance_holds_up_no_broadcast(bool listsUsers)
     {
         await using var rig = new BackplaneRig
         {
@@ -105,13 +108,15 @@ public sealed class BackplaneFlowTests
         var clock = new FakeTimeProvider();
         var a = await rig.StartAsync("a", clock: clock);
         var b = await rig.StartAsync("b", clock: clock);
-        var reading = await a.ConnectAsync();
-        using var slow = await SocketClient.ConnectAsync($"{b.Address}/chat");
+        var reading = await a.ConnectAsync("chat?user=ann");
+        using var slow = await SocketClient.ConnectAsync($"{b.Address}/chat?user=bob");
+        string[] users = [.. Enumerable.Range(0, 100).Select(i => $"{i}"), "ann", "bob"];
+        var audience = listsUsers ? a.Chat.Clients.Users(users) : a.Chat.Clients.All;
 
         for (var i = 0; rig.Log.With("ClientBufferBytes") is []; i++)
         {
             Assert.InRange(i, 0, 2000);
-            await a.Chat.Clients.All.SayAsync(Row);
+            await audience.SayAsync(Row);
             await reading.ExpectAsync(Row);
             await a.Backplane.Rounds.Begin().Ended.WaitAsync(HubClient.Deadline);
         }

@@ -150,6 +150,7 @@ internal sealed class LocalClient(
             // One awaited message at a time is no backlog, however large it is.
             write = _lastDirectWrite.IsCompleted ? write with { Bytes = 0 } : write;
             _lastDirectWrite = written;
+            WriteFewWaiting();
         }
 
         _waitingBytes += write.Bytes;
@@ -165,6 +166,18 @@ internal sealed class LocalClient(
         return IsKeepingUp ? ClientPace.KeepingUp
             : _unusedPauseBytes < UnusedPauseBytesMax ? ClientPace.Behind
             : ClientPace.Stalled;
+    }
+
+    /// <summary>
+    /// Keeps a direct message from waiting here behind a few broadcasts, where a hub method's
+    /// result would overtake it unless it is awaited.
+    /// </summary>
+    private void WriteFewWaiting()
+    {
+        while (_waiting.Count <= OpenWritesMax && _waiting.TryDequeue(out var next))
+        {
+            Write(next);
+        }
     }
 
     /// <summary>The connection handles a failed write itself, by logging it and ending.</summary>

@@ -68,7 +68,7 @@ internal sealed class BackplaneOutbox(InstanceContext context)
     /// <exception cref="GossipException">payload-too-large.</exception>
     public void Post(BackplaneMessage message) => Add(Encode(message));
 
-    /// <summary>Queues a small message whose loss concerns no client.</summary>
+    /// <summary>Queues a message whose loss concerns no client.</summary>
     public OutboxItem PostUncounted(BackplaneMessage message)
     {
         var item = new OutboxItem(MessageFormat.Encode(message), isCounted: false);

@@ -32,7 +32,7 @@ internal sealed class SendPauses(InstanceContext context)
 
         using var scope = _gate.EnterScope();
         var now = context.Now;
-        var reports = _reports.GetOrAdd(AudienceKey.Of(report.Hub, report.Audience), _ => []);
+        var reports = _reports.GetOrAdd(new(report.Hub, report.Audience), _ => []);
         if (report.IsKeepingUp)
         {
             reports[reporter] = new(IsKeepingUp: true, now + ReportTime);
@@ -49,7 +49,7 @@ internal sealed class SendPauses(InstanceContext context)
     /// <summary>Returns how long a caller waits after it has sent to an audience.</summary>
     public TimeSpan Find(string hub, Audience audience)
     {
-        if (!_reports.TryGetValue(AudienceKey.Of(hub, audience), out var reports))
+        if (!_reports.TryGetValue(new(hub, audience), out var reports))
         {
             return TimeSpan.Zero;
         }
@@ -76,10 +76,5 @@ internal sealed class SendPauses(InstanceContext context)
 
     private readonly record struct Report(bool IsKeepingUp, TimeSpan Until);
 
-    /// <summary>The first name identifies an audience well enough to slow its senders.</summary>
-    private readonly record struct AudienceKey(string Hub, AudienceKind Kind, string? Name)
-    {
-        public static AudienceKey Of(string hub, Audience audience) =>
-            new(hub, audience.Kind, audience.Names.FirstOrDefault());
-    }
+    private readonly record struct AudienceKey(string Hub, Audience Audience);
 }

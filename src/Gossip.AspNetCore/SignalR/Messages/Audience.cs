@@ -6,8 +6,6 @@ namespace Gossip.AspNetCore.SignalR.Messages;
 /// <param name="Excluded">The ids of connections that are left out.</param>
 internal sealed record Audience(AudienceKind Kind, string[] Names, string[] Excluded)
 {
-    private const int SampleNames = 16;
-
     public static Audience All(IReadOnlyList<string> excluded) =>
         new(AudienceKind.All, [], DistinctOf(excluded));
 
@@ -20,9 +18,12 @@ internal sealed record Audience(AudienceKind Kind, string[] Names, string[] Excl
     public static Audience Users(IReadOnlyList<string> ids) =>
         new(AudienceKind.Users, DistinctOf(ids), []);
 
-    /// <summary>Shortens long lists, so that a report about the audience stays small.</summary>
-    public Audience Shorten() =>
-        new(Kind, [.. Names.Take(SampleNames)], [.. Excluded.Take(SampleNames)]);
+    public bool Equals(Audience? other) => other is not null && Kind == other.Kind
+        && Names.SequenceEqual(other.Names) && Excluded.SequenceEqual(other.Excluded);
+
+    /// <summary>Every send needs it, so it does not read whole lists.</summary>
+    public override int GetHashCode() =>
+        HashCode.Combine(Kind, Names.FirstOrDefault(), Excluded.FirstOrDefault());
 
     /// <summary>A null name, such as the user id of an anonymous caller, selects nobody.</summary>
     private static string[] DistinctOf(IReadOnlyList<string> names) =>

@@ -13,7 +13,7 @@ internal sealed class MessageParts
     private const int HeaderBytes = 64;
 
     private ArrayBufferWriter<byte>? _received;
-    private long _messageCount;
+    private SenderEnvelope _envelope;
 
     public static IEnumerable<byte[]> Split(byte[] encoded, SenderEnvelope envelope, int bytesMax)
     {
@@ -33,10 +33,10 @@ internal sealed class MessageParts
         if (part.Offset == 0)
         {
             _received = new();
-            _messageCount = envelope.Count;
+            _envelope = envelope;
         }
 
-        if (_received?.WrittenCount != part.Offset || envelope.Count != _messageCount)
+        if (_received?.WrittenCount != part.Offset || envelope != _envelope)
         {
             _received = null;
             return null;
