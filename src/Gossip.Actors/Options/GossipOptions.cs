@@ -601,6 +601,9 @@ public sealed record GossipTimeoutOptions
     /// </summary>
     public TimeSpan RedialMax { get; init; } = TimeSpan.FromSeconds(5);
 
+    /// <summary>The time after a start within which members have dialed this node again.</summary>
+    internal TimeSpan RedialWait => RedialMax * 1.2;
+
     /// <summary>Time within which a stop of the node must finish.</summary>
     public TimeSpan StopTimeout { get; init; } = TimeSpan.FromSeconds(10);
 

@@ -24,6 +24,11 @@ internal static class NodePeers
     public static bool MayConnect(GossipNode node, bool isFirstStart) =>
         node.PeerExpectations.MayConnect(isFirstStart);
 
+    /// <summary>For how long after its start members that it does not know may dial the node.
+    /// </summary>
+    public static TimeSpan RedialWait(GossipNode node) =>
+        node.PeerExpectations.AwaitsMembers ? node.Options.Times.RedialWait : TimeSpan.Zero;
+
     /// <summary>Whether the node is meant to have peers that are not cluster members.</summary>
     public static bool CanBeGuests(GossipNode node) => node.Options.HasGuests;
 

@@ -24,6 +24,14 @@ internal sealed class Departure(Backplane backplane, Roster roster)
     public void NoteMessage() => Volatile.Write(ref _needsFlush, true);
 
     /// <summary>
+    /// Flushes the messages of a job before any hosted service stops. An actor system can stop
+    /// before the backplane, and leaves it too little time to connect.
+    /// </summary>
+    public Task PrepareAsync(CancellationToken stop) => backplane.Hubs.HaveHadClients
+        ? Task.CompletedTask
+        : FlushOrWarnAsync(isLastChance: false, stop);
+
+    /// <summary>
     /// Flushes the messages since the last call, and tells the others not to wait for this
     /// instance any more.
     /// </summary>
@@ -32,19 +40,8 @@ internal sealed class Departure(Backplane backplane, Roster roster)
     public async Task LeaveAsync(bool isLastChance, CancellationToken stop)
     {
         backplane.Outbox.BeginClose();
-        if (Interlocked.Exchange(ref _needsFlush, false))
-        {
-            var isConfirmed = await TryFlushAsync(stop).ConfigureAwait(false);
-            if (!isConfirmed && !isLastChance && stop.IsCancellationRequested)
-            {
-                NoteMessage();
-                return;
-            }
-
-            WarnOfPossibleLoss(isConfirmed);
-        }
-
-        if (!backplane.Outbox.HasLeft)
+        var isSettled = await FlushOrWarnAsync(isLastChance, stop).ConfigureAwait(false);
+        if (isSettled && !backplane.Outbox.HasLeft)
         {
             // Release 0.4.0 discards the later messages of an instance that leaves unconfirmed.
             await backplane.Introduced.WaitAsync(stop)
@@ -54,6 +51,25 @@ internal sealed class Departure(Backplane backplane, Roster roster)
         }
     }
 
+    /// <summary>Returns false if the flush was canceled, and is left to a later call.</summary>
+    private async Task<bool> FlushOrWarnAsync(bool isLastChance, CancellationToken stop)
+    {
+        if (!Interlocked.Exchange(ref _needsFlush, false))
+        {
+            return true;
+        }
+
+        var isConfirmed = await TryFlushAsync(stop).ConfigureAwait(false);
+        if (!isConfirmed && !isLastChance && stop.IsCancellationRequested)
+        {
+            NoteMessage();
+            return false;
+        }
+
+        WarnOfPossibleLoss(isConfirmed);
+        return true;
+    }
+
     private async Task<bool> TryFlushAsync(CancellationToken stop)
     {
         using var late = new CancellationTokenSource(Context.LeaveTime, Context.Time);
@@ -61,9 +77,15 @@ internal sealed class Departure(Backplane backplane, Roster roster)
         try
         {
             await backplane.Window.Drained.WaitAsync(either.Token).ConfigureAwait(false);
-            var retryUntil = Context.Now + ReconnectTime;
+            while (roster.AwaitsDials)
+            {
+                await Task.Delay(RetryDelay, Context.Time, either.Token).ConfigureAwait(false);
+            }
+
+            TimeSpan? retryUntil = null;
             while (!await backplane.Rounds.FlushAsync(either.Token).ConfigureAwait(false))
             {
+                retryUntil ??= Context.Now + ReconnectTime;
                 if (Context.Now > retryUntil)
                 {
                     return false;

@@ -4,6 +4,7 @@ using Gossip.AspNetCore.SignalR.Messages;
 using Gossip.Tests;
 using Gossip.Tests.Nodes;
 using Microsoft.AspNetCore.SignalR;
+using Microsoft.AspNetCore.SignalR.Client;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -99,6 +100,48 @@ public sealed class BackplaneJobTests : IDisposable
     }
 
     [Fact]
+    public async Task A_job_flushes_before_a_service_that_is_registered_later_stops()
+    {
+        await using var web = await StartAsync();
+        var later = new StopWatcher(_log);
+        var job = new ShopHost(signalR =>
+        {
+            signalR.Services.AddSingleton<ILoggerFactory>(_log);
+            ShopHost.AddGossip(signalR, ShopHost.NodeBeside(web) with { Listen = null });
+            signalR.Services.AddHostedService(_ => later);
+        });
+
+        await job.RunJobAsync(JobKind.StartsAndStops, clients => clients.All.SayAsync("report"));
+
+        Assert.True(later.HasSeenWarning);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task An_instance_without_a_bootstrap_address_waits_to_be_dialed(bool invokes)
+    {
+        var address = Ports.FindAddress();
+        var node = ShopHost.NodeBeside();
+        await using var web = Create(node);
+        await web.StartAsync();
+        await using var client = await HubClient.ConnectAsync(web.Url, usesMessagePack: false);
+        client.Connection.On("Answer", () => 42);
+        var times = node.Times with { RedialMax = HubClient.Deadline };
+        await using var seed = Create(node with { Listen = address, Times = times });
+        await seed.StartAsync();
+
+        await seed.Chat.Clients.All.SayAsync("report");
+        var waiting = invokes
+            ? seed.Chat.Clients.Client(client.Id).InvokeAsync<int>("Answer", default)
+            : seed.StopAsync();
+        await web.Services.GetRequiredService<GossipNode>().ConnectAsync(address);
+
+        await waiting.WaitAsync(HubClient.Deadline);
+        await client.ExpectAsync("report");
+    }
+
+    [Fact]
     public async Task An_instance_that_has_left_ends_every_later_batch_with_a_goodbye()
     {
         await using var rig = new BackplaneRig();
@@ -167,6 +210,19 @@ public sealed class BackplaneJobTests : IDisposable
         var host = Create(ShopHost.NodeBeside(others));
         await host.StartAsync();
         return host;
+    }
+
+    private sealed class StopWatcher(LoggedWarnings log) : IHostedService
+    {
+        public bool HasSeenWarning { get; private set; }
+
+        public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+        public Task StopAsync(CancellationToken cancellationToken)
+        {
+            HasSeenWarning = log.With("may have reached no client") is not [];
+            return Task.CompletedTask;
+        }
     }
 
     private sealed class Farewell(IHubContext<WebInstance.ChatHub> hub) : IHostedService

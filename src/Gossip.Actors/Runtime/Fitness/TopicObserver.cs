@@ -37,8 +37,7 @@ internal sealed class TopicObserver(
         var answered = ExpectedPeers.FindAnsweredAddresses(dialed, byTrust[true]);
         var silent = dialed.FindAll(peer => peer.IsDialed && !answered.Contains(peer.Address));
 
-        // Members that dial this node try again within redial-max.
-        var hasJustStarted = peers.AwaitsMembers && uptime < times.RedialMax * 1.2;
+        var hasJustStarted = peers.AwaitsMembers && uptime < times.RedialWait;
         var mayBeDialed =
             hasJustStarted && (peers.DiscoversPeers || !_expected.AreAllConnected(byTrust[true]));
         return new(

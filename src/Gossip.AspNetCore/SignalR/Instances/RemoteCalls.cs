@@ -118,7 +118,8 @@ internal sealed class RemoteCalls(
     private void EndIfDeclinedByAll(Call call, string[] nodes)
     {
         using var scope = _gate.EnterScope();
-        if (call.Request.Kind == CallKind.Invoke && nodes is [] && roster.IsAlone)
+        if (call.Request.Kind == CallKind.Invoke && nodes is []
+            && roster is { AwaitsDials: false, IsAlone: true })
         {
             // Unlike a change of a group, this fails at once with Redis too.
             call.Outcome.TrySetResult(new(call.Request.Id, ReplyKind.NotHere));

@@ -34,6 +34,9 @@ internal sealed class Roster(InstanceContext context)
     /// <summary>Whether the node has never had a peer, and has no way to find one.</summary>
     public bool IsAlone => !NodePeers.AreExpected(context.Node);
 
+    /// <summary>Whether it seems alone, but may have replaced a node that others dial.</summary>
+    public bool AwaitsDials => context.Now < NodePeers.RedialWait(context.Node) && IsAlone;
+
     public bool HasMetAny => _hasMetAny;
 
     /// <summary>Whether it has reached neither a member at its start nor an instance since.
