@@ -43,6 +43,6 @@ internal static partial class BackplaneLog
 
     [LoggerMessage(1306, LogLevel.Warning,
         "The application is stopping without having reached a cluster member. If other instances "
-        + "are running, they do not get the changes of the cache '{cache}'.")]
+        + "are running, they may lack the last changes of the cache '{cache}'.")]
     public static partial void NotPassedOn(this ILogger logger, string cache);
 }

@@ -116,10 +116,7 @@ internal sealed class GossipBackplane : IFusionCacheBackplane
         }
     }
 
-    /// <summary>
-    /// Sends what is waiting. An instance that stops before it has heard another one, such as a
-    /// short job, also waits until a cluster member has its changes.
-    /// </summary>
+    /// <summary>Waits until a cluster member has the changes, or warns.</summary>
     public async Task LeaveAsync(CancellationToken stop)
     {
         if (_settledChanges == _sender.ChangeCount)
@@ -130,8 +127,8 @@ internal sealed class GossipBackplane : IFusionCacheBackplane
         // FusionCache publishes in the background, so the last change may not have arrived yet.
         _sender.MarkAsLeaving();
         var changes = _sender.ChangeCount;
-        var isPassedOn = _receiver is { HasHeardAny: true }
-            ? await _sender.FlushAsync(needsPeer: false, stop).ConfigureAwait(false)
+        var isPassedOn = _receiver is { HasHeardAny: true } receiver
+            ? await TryReachKnownInstanceAsync(receiver, stop).ConfigureAwait(false)
             : _host.ExpectsNode && await TryReachMemberAsync(stop).ConfigureAwait(false);
         var settled = isPassedOn ? changes : _sender.ChangeCount;
 
@@ -163,6 +160,18 @@ internal sealed class GossipBackplane : IFusionCacheBackplane
 
         _sender.Close();
         _host.Remove(this);
+    }
+
+    /// <summary>Also returns true if all other instances have left.</summary>
+    private async Task<bool> TryReachKnownInstanceAsync(
+        NotificationReceiver receiver, CancellationToken stop)
+    {
+        // Without a connection, waiting would delay every stop that follows another's crash.
+        var needsPeer = _sender.ChangeCount > 0 && receiver.KnowsRunningInstance
+            && await _connected.Task.ConfigureAwait(false) is { } node
+            && OtherInstances.AreConnected(node);
+        var isSent = await _sender.FlushAsync(needsPeer, stop).ConfigureAwait(false);
+        return (isSent && needsPeer) || !receiver.KnowsRunningInstance;
     }
 
     /// <summary>Also returns true if the node is meant to be alone.</summary>

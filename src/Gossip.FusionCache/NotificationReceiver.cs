@@ -41,6 +41,9 @@ internal sealed class NotificationReceiver(
 
     public bool HasHeardAny { get; private set; }
 
+    /// <inheritdoc cref="SenderLedger.HasRunning"/>
+    public bool KnowsRunningInstance => _senders.HasRunning;
+
     private TimeSpan Age => host.Time.GetElapsedTime(_startedAt);
 
     public Task RunAsync(PackageJobs jobs, CancellationToken stop)

@@ -14,6 +14,18 @@ internal sealed class SenderLedger(TimeProvider time)
     /// <summary>Whether a sender that is unknown may have been known before.</summary>
     public bool HasForgottenAny { get; private set; }
 
+    /// <summary>Whether a sender has neither announced its end nor been forgotten.</summary>
+    public bool HasRunning
+    {
+        get
+        {
+            lock (_gate)
+            {
+                return _senders.Values.Any(sender => !sender.IsLeaving);
+            }
+        }
+    }
+
     public bool Knows(string sender)
     {
         lock (_gate)

@@ -1,3 +1,5 @@
+using System.Net;
+using System.Net.Sockets;
 using System.Security.Cryptography;
 using Akka.Hosting;
 using Gossip.Actors.Hosting;
@@ -84,6 +86,46 @@ public sealed class SendingTests : IAsyncLifetime
         await _rig.DisposeOfAsync(job);
 
         Assert.Single(job.Logs.With(NotPassedOn));
+    }
+
+    [Theory]
+    [InlineData(false, 0)]
+    [InlineData(true, 1)]
+    public async Task A_job_that_has_lost_its_connection_warns(bool isCut, int warnings)
+    {
+        _rig.MemberWait = TimeSpan.FromMinutes(1);
+        _rig.Adjust = options => isCut ? options : options with
+        {
+            Times = options.Times with { IdleTimeout = _rig.MemberWait },
+        };
+        var (_, job) = await _rig.StartPairAsync();
+        await (isCut ? _rig.CutAsync() : Task.CompletedTask);
+
+        await job.Cache.RemoveAsync("removed");
+        await job.Host.StopAsync();
+        await _rig.DisposeOfAsync(job);
+
+        Assert.Equal(warnings, job.Logs.With(NotPassedOn).Length);
+    }
+
+    [Fact]
+    public async Task A_host_starts_although_its_node_could_not_start_for_an_early_change()
+    {
+        var (address, taken) = (Ports.FindAddress(), Ports.FindAddress());
+        var web = _rig.Build(LoopbackHosts.OptionsOf(address));
+        web.Hold("removed");
+        await web.Host.StartAsync();
+        var next = _rig.Build(LoopbackHosts.OptionsOf(taken, address));
+        using (var obstacle = new TcpListener(IPEndPoint.Parse(taken)))
+        {
+            obstacle.Start();
+            await next.Cache.RemoveAsync("removed");
+            Assert.Single(next.Logs.With("the node has not started"));
+        }
+
+        await next.Host.StartAsync();
+
+        await web.UntilGoneAsync("removed");
     }
 
     [Theory]

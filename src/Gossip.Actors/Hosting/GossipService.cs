@@ -16,11 +16,12 @@ internal sealed class GossipService : IHostedLifecycleService, IAsyncDisposable
 {
     private readonly IServiceProvider _services;
     private readonly GossipBuilder _builder;
-    private readonly Lazy<Task<GossipNode>> _node;
+    private readonly Func<Task<GossipNode>> _startNode;
     private readonly CancellationTokenSource _abort = new();
     private readonly TaskCompletionSource<GossipNode> _started =
         new(TaskCreationOptions.RunContinuationsAsynchronously);
 
+    private volatile Lazy<Task<GossipNode>> _node;
     private bool _stopsLast;
 
     public GossipService(
@@ -28,7 +29,8 @@ internal sealed class GossipService : IHostedLifecycleService, IAsyncDisposable
         Func<IServiceProvider, OptionsSource> source)
     {
         (_services, _builder) = (services, builder);
-        _node = new(() => StartNodeAsync(source));
+        _startNode = () => StartNodeAsync(source);
+        _node = new(_startNode);
     }
 
     /// <summary>Completes when the node runs and its topic actors are attached.</summary>
@@ -42,6 +44,23 @@ internal sealed class GossipService : IHostedLifecycleService, IAsyncDisposable
 
     /// <summary>Starts the node if it has not started yet. Actors wait for the host.</summary>
     public Task<GossipNode> StartNodeAsync() => _node.Value;
+
+    /// <summary>
+    /// Starts the node although the application has not asked for it, and blocks. After a failure,
+    /// the host tries again, because the application may still have to prepare the node's store.
+    /// </summary>
+    public GossipNode StartNodeTentatively()
+    {
+        try
+        {
+            return _node.Value.GetAwaiter().GetResult();
+        }
+        catch
+        {
+            _node = new(_startNode);
+            throw;
+        }
+    }
 
     public async Task StartAsync(CancellationToken cancellationToken)
     {

@@ -176,7 +176,9 @@ public static class GossipServiceCollectionExtensions
         // Binding the settings and starting Akka.Hosting would fail before the node can check this.
         Trimming.ThrowIfTrimmed();
         services.AddSingleton(hosted)
-            .AddSingleton(p => new NodeLaunch(p.GetRequiredService<HostedGossip>().Resolve))
+            .AddSingleton(p => new NodeLaunch(() =>
+                p.GetService<GossipService>()?.StartNodeTentatively()
+                ?? p.GetRequiredService<HostedGossip>().Resolve()))
             .AddSingleton(p => p.GetRequiredService<HostedGossip>().Resolve())
             .AddSingleton<SubscriberDrain>()
             .AddSingleton<HostLifecycle>()
