@@ -154,6 +154,11 @@ internal sealed class BackplaneHost : IHostedLifecycleService, IAsyncDisposable,
     public ValueTask DisposeAsync()
     {
         _isStopping = true;
+        if (_node is { } node)
+        {
+            NodeShutdown.AnnounceFlush(node);
+        }
+
         return new(Task.WhenAll(_backplanes.Keys.Select(each => each.CloseAsync())));
     }
 

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Gossip.Actors.Packages;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
 
 namespace Gossip.Actors.Hosting;
 
@@ -10,13 +11,15 @@ namespace Gossip.Actors.Hosting;
 /// before the first service stops. A host calls every <c>StoppingAsync</c> before any
 /// <c>StopAsync</c>, so the order of registration does not matter. Thread-safe.
 /// </summary>
-internal sealed class HostLifecycle(IHostApplicationLifetime? host = null) : IHostedLifecycleService
+internal sealed class HostLifecycle(
+    IHostApplicationLifetime? host = null, ILoggerFactory? logs = null) : IHostedLifecycleService
 {
     private readonly ConcurrentQueue<Lazy<Task>> _drains = new();
 
     /// <summary>A program that starts the hosted services itself never reports its start.</summary>
     private volatile bool _isStartedByHost;
     private volatile bool _isDraining;
+    private bool _hasWarnedOfSlowStart;
 
     public bool IsRunning => !IsStarting && !IsStopping;
 
@@ -32,7 +35,11 @@ internal sealed class HostLifecycle(IHostApplicationLifetime? host = null) : IHo
     /// <summary>Without <c>AddGossipNode</c>, only the actor system waits for handlers.</summary>
     public static HostLifecycle Of(IServiceProvider services) =>
         services.GetService<HostLifecycle>()
-        ?? new(services.GetService<IHostApplicationLifetime>()) { _isStartedByHost = true };
+        ?? new(
+            services.GetService<IHostApplicationLifetime>(), services.GetService<ILoggerFactory>())
+        {
+            _isStartedByHost = true,
+        };
 
     /// <summary>Keeps a node from being ready while its responders decline requests.</summary>
     /// <remarks>
@@ -41,14 +48,26 @@ internal sealed class HostLifecycle(IHostApplicationLifetime? host = null) : IHo
     public void AddToReadiness(GossipNode node)
     {
         var firstCheck = new Lazy<long>(node.Time.GetTimestamp);
+        var limit = node.Options.Times.CatchUpTimeout;
         node.Readiness.FindHostReason = () =>
             IsStopping ? "the application is stopping, so its responders take no requests"
-            : IsStarting && !IsOverdue()
-                ? "the application is starting, so its responders take no requests yet"
+            : IsStarting ? ExplainStart()
             : null;
 
-        bool IsOverdue() =>
-            node.Time.GetElapsedTime(firstCheck.Value) > node.Options.Times.CatchUpTimeout;
+        string? ExplainStart()
+        {
+            if (node.Time.GetElapsedTime(firstCheck.Value) <= limit)
+            {
+                return "the application is starting, so its responders take no requests yet";
+            }
+
+            if (!Interlocked.Exchange(ref _hasWarnedOfSlowStart, true))
+            {
+                logs?.CreateLogger(HostingLog.Category).ReadyBeforeResponders(limit.TotalSeconds);
+            }
+
+            return null;
+        }
     }
 
     /// <summary>Runs a step when the application begins to stop, or now if it has begun.</summary>
@@ -60,6 +79,7 @@ internal sealed class HostLifecycle(IHostApplicationLifetime? host = null) : IHo
         var limit = node.HandlerStopTime;
         _drains.Enqueue(new(() => Clocks.WaitInShutdownAsync(drain(limit), 2 * limit, node.Time)));
         host?.ApplicationStopping.Register(BeginDrain);
+        node.Flushes.Beginning += BeginDrain;
         AkkaDrainPhase.Add(node, "gossip-handlers", DrainAsync);
         if (IsStopping)
         {

@@ -14,4 +14,10 @@ internal static partial class HostingLog
         "IGossipPublisher, IGossipSubscriber and GossipNode cannot be injected. Add "
         + "services.AddGossipNode() beside services.AddAkka(…).")]
     public static partial void ServicesMissing(this ILogger logger);
+
+    [LoggerMessage(243, LogLevel.Warning,
+        "The application is still starting after {seconds} s, so its responders take no requests, "
+        + "but the node's readiness no longer waits for them. If a deployment relies on that "
+        + "readiness, raise times.catch-up-timeout above the time that the start takes.")]
+    public static partial void ReadyBeforeResponders(this ILogger logger, double seconds);
 }

@@ -9,4 +9,7 @@ internal static class NodeShutdown
     /// </summary>
     public static void AddFlush(GossipNode node, Func<CancellationToken, Task> flush) =>
         node.Flushes.Add(flush);
+
+    /// <summary>Ends the host's handlers. Call it before a flush that delays a disposal.</summary>
+    public static void AnnounceFlush(GossipNode node) => node.Flushes.Announce();
 }

@@ -1,3 +1,5 @@
+using Gossip.Actors.Packages;
+
 namespace Gossip.AspNetCore.SignalR;
 
 /// <summary>
@@ -6,10 +8,18 @@ namespace Gossip.AspNetCore.SignalR;
 /// </summary>
 internal sealed class BackplaneDisposal : IAsyncDisposable, IDisposable
 {
-    public Departure? Departure { get; set; }
+    public Backplane? Backplane { get; set; }
 
-    public ValueTask DisposeAsync() => new(
-        Departure?.LeaveAsync(isLastChance: true, CancellationToken.None) ?? Task.CompletedTask);
+    public ValueTask DisposeAsync()
+    {
+        if (Backplane is not { } backplane)
+        {
+            return ValueTask.CompletedTask;
+        }
+
+        NodeShutdown.AnnounceFlush(backplane.Context.Node);
+        return new(backplane.Departure.LeaveAsync(isLastChance: true, CancellationToken.None));
+    }
 
     public void Dispose() => DisposeAsync().AsTask().GetAwaiter().GetResult();
 }

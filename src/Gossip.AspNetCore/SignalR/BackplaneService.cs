@@ -73,7 +73,7 @@ internal sealed class BackplaneService : IHostedLifecycleService, IDisposable
         var logger = services.GetRequiredService<ILoggerFactory>()
             .CreateLogger(typeof(Backplane).Namespace!);
         backplane = new(new(node, topic, options.InstanceTimeout, time, logger));
-        services.GetRequiredService<BackplaneDisposal>().Departure = backplane.Departure;
+        services.GetRequiredService<BackplaneDisposal>().Backplane = backplane;
         backplane.Start(stop);
         return backplane;
     }

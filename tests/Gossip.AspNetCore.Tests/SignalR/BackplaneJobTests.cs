@@ -1,4 +1,5 @@
 using Gossip.Actors;
+using Gossip.Actors.Hosting;
 using Gossip.AspNetCore.SignalR;
 using Gossip.AspNetCore.SignalR.Messages;
 using Gossip.Tests;
@@ -142,6 +143,33 @@ public sealed class BackplaneJobTests : IDisposable
     }
 
     [Fact]
+    public async Task A_host_takes_no_requests_while_its_disposal_flushes()
+    {
+        // The peer shares the topic without a backplane, so the flush waits for its answer.
+        await using var peer = new ShopHost(s => s.Services.AddGossip(ShopHost.NodeBeside()));
+        await peer.StartAsync();
+        var caller = peer.Services.GetRequiredService<GossipNode>();
+        await caller.ResolveStartAsync(BackplaneRig.Topic, StartAt.Now);
+        var job = new ShopHost(signalR => ShopHost.AddGossip(signalR, ShopHost.NodeBeside(peer))
+            .WithResponder<Echo, string, string>("stock"));
+        await job.StartAsync();
+        await AskAsync(HubClient.Deadline);
+        await job.Chat.Clients.All.SayAsync("report");
+
+        var disposal = job.DisposeAsync();
+
+        await Cluster.UntilAsync(
+            async () => await Record.ExceptionAsync(() => AskAsync(TimeSpan.FromSeconds(1)))
+                is { Message: var text } && text.Contains("or stopping", StringComparison.Ordinal),
+            () => "The responder still takes requests.");
+        await peer.StopAsync();
+        await disposal;
+
+        Task AskAsync(TimeSpan wait) => caller.RequestAsync<string, string>(
+            "stock", "x", new() { Timeout = HubClient.Deadline, ResponderWait = wait });
+    }
+
+    [Fact]
     public async Task An_instance_that_has_left_ends_every_later_batch_with_a_goodbye()
     {
         await using var rig = new BackplaneRig();
@@ -210,6 +238,13 @@ public sealed class BackplaneJobTests : IDisposable
         var host = Create(ShopHost.NodeBeside(others));
         await host.StartAsync();
         return host;
+    }
+
+    private sealed class Echo : IGossipResponder<string, string>
+    {
+        public Task<string> RespondAsync(
+            Message<string> request, CancellationToken cancellationToken) =>
+            Task.FromResult(request.Value);
     }
 
     private sealed class StopWatcher(LoggedWarnings log) : IHostedService

@@ -49,14 +49,15 @@ internal sealed class ShopHost(Action<ISignalRServerBuilder> addBackplane) : IAs
         WriteTimeout = HubClient.Deadline,
     };
 
-    public static void AddGossip(ISignalRServerBuilder signalR, GossipOptions node)
+    public static GossipBuilder AddGossip(ISignalRServerBuilder signalR, GossipOptions node)
     {
-        signalR.Services.AddGossip(node);
+        var gossip = signalR.Services.AddGossip(node);
         signalR.AddGossipBackplane(options =>
         {
             options.ApplicationName = "shop";
             options.InstanceTimeout = BackplaneRig.InstanceTimeout;
         });
+        return gossip;
     }
 
     public Task StartAsync() => _app.StartAsync();

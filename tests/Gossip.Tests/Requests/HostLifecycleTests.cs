@@ -7,6 +7,7 @@ using Gossip.Tests.Nodes;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
 
 namespace Gossip.Tests.Requests;
 
@@ -225,6 +226,8 @@ public sealed class HostLifecycleTests : IAsyncLifetime
         var times = new GossipTimeoutOptions { CatchUpTimeout = TimeSpan.FromMilliseconds(100) };
         Register(builder.Services.AddGossip(OptionsFor(peer: null) with { Times = times }));
         builder.Services.AddSingleton(_service).AddSingleton<IHostedService>(_service);
+        using var logs = new LoggedWarnings();
+        builder.Services.AddSingleton<ILoggerFactory>(logs);
         using var host = builder.Build();
         var health = host.Services.GetRequiredService<HealthCheckService>();
         _service.OnStart = () => Cluster.UntilAsync(
@@ -233,6 +236,23 @@ public sealed class HostLifecycleTests : IAsyncLifetime
 
         Assert.Null(await Record.ExceptionAsync(() => host.StartAsync()));
 
+        Assert.Single(logs.With("no longer waits for them"));
+        await host.StopAsync();
+    }
+
+    [Fact]
+    public async Task An_early_health_check_does_not_end_the_start_of_the_node()
+    {
+        using var host = Build(Setup.GossipFirst, null);
+        _service.OnStart = () =>
+        {
+            var node = host.Services.GetRequiredService<GossipNode>();
+            Assert.NotEmpty(node.Readiness.Known);
+            Assert.False(node.Conditions.HasReportedReady);
+            return Task.CompletedTask;
+        };
+
+        await host.StartAsync();
         await host.StopAsync();
     }
 

@@ -267,7 +267,8 @@ internal sealed class TopicConditions(
     /// Lists why the node is not ready. An empty list ends the start, because the caller may now
     /// send traffic here.
     /// </summary>
-    public ImmutableArray<string> ReportReadiness()
+    /// <param name="isHostReady">False if the application keeps the start from ending.</param>
+    public ImmutableArray<string> ReportReadiness(bool isHostReady = true)
     {
         lock (_gate)
         {
@@ -277,7 +278,7 @@ internal sealed class TopicConditions(
                 return [ConditionText.Describe(WhileJoining.Cause, names, node.Self.Did)];
             }
 
-            HasReportedReady |= reasons.IsEmpty;
+            HasReportedReady |= reasons.IsEmpty && isHostReady;
             return reasons;
         }
     }

@@ -12,6 +12,14 @@ internal sealed class ShutdownFlushes(TimeProvider time)
     private ImmutableList<Func<CancellationToken, Task>> _flushes = [];
     private Lazy<Task<TimeSpan>>? _run;
 
+    /// <summary>
+    /// Tells the application's handlers to take no more work, without waiting. Their container
+    /// may be disposed of already, so they would fail for as long as a flush takes.
+    /// </summary>
+    public event Action? Beginning;
+
+    public void Announce() => Beginning?.Invoke();
+
     public void Add(Func<CancellationToken, Task> flush) =>
         ImmutableInterlocked.Update(ref _flushes, all => all.Add(flush));
 
@@ -29,6 +37,7 @@ internal sealed class ShutdownFlushes(TimeProvider time)
             return TimeSpan.Zero;
         }
 
+        Announce();
         var began = time.GetTimestamp();
         using var deadline =
             new CancellationTokenSource(limit > TimeSpan.Zero ? limit : TimeSpan.Zero, time);

@@ -36,12 +36,12 @@ internal sealed class NodeReadiness(
         return ReasonsWith(fault);
     }
 
-    private ImmutableArray<string> ReasonsWith(string? storeFault) =>
-    [
-        .. FaultsWith(storeFault),
-        .. conditions.ReportReadiness(),
-        .. new[] { FindHostReason() }.OfType<string>(),
-    ];
+    private ImmutableArray<string> ReasonsWith(string? storeFault)
+    {
+        string[] ofHost = FindHostReason() is { } reason ? [reason] : [];
+        var ofTopics = conditions.ReportReadiness(isHostReady: ofHost is []);
+        return [.. FaultsWith(storeFault), .. ofTopics, .. ofHost];
+    }
 
     private IEnumerable<string> FaultsWith(string? storeFault) => machines.Faults
         .Concat(new[]
