@@ -124,7 +124,7 @@ public sealed class BackplaneJobTests : IDisposable
     {
         var address = Ports.FindAddress();
         var node = ShopHost.NodeBeside();
-        await using var web = Create(node);
+        await using var web = Create(node with { Bootstrap = [address] });
         await web.StartAsync();
         await using var client = await HubClient.ConnectAsync(web.Url, usesMessagePack: false);
         client.Connection.On("Answer", () => 42);
@@ -136,7 +136,6 @@ public sealed class BackplaneJobTests : IDisposable
         var waiting = invokes
             ? seed.Chat.Clients.Client(client.Id).InvokeAsync<int>("Answer", default)
             : seed.StopAsync();
-        await web.Services.GetRequiredService<GossipNode>().ConnectAsync(address);
 
         await waiting.WaitAsync(HubClient.Deadline);
         await client.ExpectAsync("report");
