@@ -167,11 +167,11 @@ internal sealed class GossipBackplane : IFusionCacheBackplane
         NotificationReceiver receiver, CancellationToken stop)
     {
         // Without a connection, waiting would delay every stop that follows another's crash.
-        var needsPeer = _sender.ChangeCount > 0 && receiver.KnowsRunningInstance
+        var needsPeer = _sender.ChangeCount > 0 && receiver.ExpectsOtherInstance
             && await _connected.Task.ConfigureAwait(false) is { } node
             && OtherInstances.AreConnected(node);
         var isSent = await _sender.FlushAsync(needsPeer, stop).ConfigureAwait(false);
-        return (isSent && needsPeer) || !receiver.KnowsRunningInstance;
+        return (isSent && needsPeer) || !receiver.ExpectsOtherInstance;
     }
 
     /// <summary>Also returns true if the node is meant to be alone.</summary>

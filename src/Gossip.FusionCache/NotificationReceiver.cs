@@ -41,8 +41,8 @@ internal sealed class NotificationReceiver(
 
     public bool HasHeardAny { get; private set; }
 
-    /// <inheritdoc cref="SenderLedger.HasRunning"/>
-    public bool KnowsRunningInstance => _senders.HasRunning;
+    /// <summary>A new cache records the senders that it hears only after its welcome.</summary>
+    public bool ExpectsOtherInstance => _wait is { HoldsAny: true } || _senders.HasRunning;
 
     private TimeSpan Age => host.Time.GetElapsedTime(_startedAt);
 

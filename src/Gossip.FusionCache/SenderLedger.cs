@@ -11,17 +11,21 @@ internal sealed class SenderLedger(TimeProvider time)
     /// </summary>
     private readonly Dictionary<string, long> _runs = [];
 
+    /// <summary>Whether a sender was forgotten for its silence, and none has been heard since.
+    /// </summary>
+    private bool _hasLostContact;
+
     /// <summary>Whether a sender that is unknown may have been known before.</summary>
     public bool HasForgottenAny { get; private set; }
 
-    /// <summary>Whether a sender has neither announced its end nor been forgotten.</summary>
+    /// <summary>Whether a sender may still run, because it has not announced its end.</summary>
     public bool HasRunning
     {
         get
         {
             lock (_gate)
             {
-                return _senders.Values.Any(sender => !sender.IsLeaving);
+                return _hasLostContact || _senders.Values.Any(sender => !sender.IsLeaving);
             }
         }
     }
@@ -75,6 +79,7 @@ internal sealed class SenderLedger(TimeProvider time)
     {
         lock (_gate)
         {
+            _hasLostContact = false;
             var hasHeardEachRun = _senders.ContainsKey(batch.Sender) || RecordRun(node, batch.Run);
             var known = _senders.GetValueOrDefault(batch.Sender);
             var count = Math.Max(known.Count, batch.Before + batch.Notifications.Count);
@@ -97,7 +102,9 @@ internal sealed class SenderLedger(TimeProvider time)
                 .Where(sender => time.GetElapsedTime(sender.Value.HeardAt) > silenceMax).ToList();
             silent.ForEach(sender => _senders.Remove(sender.Key));
             HasForgottenAny |= silent.Count > 0;
-            return silent.Exists(sender => !sender.Value.IsLeaving);
+            var isAnyLost = silent.Exists(sender => !sender.Value.IsLeaving);
+            _hasLostContact |= isAnyLost;
+            return isAnyLost;
         }
     }
 

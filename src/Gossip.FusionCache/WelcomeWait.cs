@@ -20,6 +20,8 @@ internal sealed class WelcomeWait
     /// <summary>Whether the node has reported a gap that no welcome has explained.</summary>
     public bool HasGap { get; set; }
 
+    public bool HoldsAny => _held.Count > 0;
+
     public bool IsFull => _heldNotifications > HeldMax;
 
     public bool HasHeard(string sender) => _mayAnswer.ContainsKey(sender);

@@ -6,6 +6,7 @@ using Gossip.Actors.Hosting;
 using Gossip.Benchmarks.Cluster;
 using Gossip.Tests;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Time.Testing;
 using ZiggyCreatures.Caching.Fusion;
 using static Gossip.FusionCache.Tests.CacheRig;
 
@@ -106,6 +107,21 @@ public sealed class SendingTests : IAsyncLifetime
         await _rig.DisposeOfAsync(job);
 
         Assert.Equal(warnings, job.Logs.With(NotPassedOn).Length);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_silent_instance_counts_as_running_unless_it_has_left(bool hasLeft)
+    {
+        var time = new FakeTimeProvider();
+        var ledger = new SenderLedger(time);
+        ledger.Record("node", new("channel", "sender", Before: 0, hasLeft, []));
+
+        time.Advance(2 * Keep);
+        ledger.ForgetSilent(Keep);
+
+        Assert.Equal((false, !hasLeft), (ledger.Knows("sender"), ledger.HasRunning));
     }
 
     [Fact]
