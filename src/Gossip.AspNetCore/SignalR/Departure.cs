@@ -18,6 +18,7 @@ internal sealed class Departure(Backplane backplane, Roster roster)
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(250);
 
     private bool _needsFlush;
+    private volatile bool _hasWarned;
 
     private InstanceContext Context => backplane.Context;
 
@@ -72,7 +73,9 @@ internal sealed class Departure(Backplane backplane, Roster roster)
 
     private async Task<bool> TryFlushAsync(CancellationToken stop)
     {
-        using var late = new CancellationTokenSource(Context.LeaveTime, Context.Time);
+        // A second long wait would use up the rest of the host's shutdown timeout.
+        var limit = _hasWarned ? ReconnectTime : Context.LeaveTime;
+        using var late = new CancellationTokenSource(limit, Context.Time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(stop, late.Token);
         try
         {
@@ -104,17 +107,19 @@ internal sealed class Departure(Backplane backplane, Roster roster)
 
     private void WarnOfPossibleLoss(bool isConfirmed)
     {
-        if (!roster.HasMetAny && roster.IsAlone)
+        if (_hasWarned || (!roster.HasMetAny && roster.IsAlone))
         {
             return;
         }
 
         if (!roster.HasMetAny && !backplane.Hubs.HaveHadClients)
         {
+            _hasWarned = true;
             Context.Logger.NobodyReached(Context.Topic);
         }
         else if (!isConfirmed || roster.HasLost || roster.IsCutOffSinceStart)
         {
+            _hasWarned = true;
             Context.Logger.LastMessagesUnconfirmed();
         }
     }

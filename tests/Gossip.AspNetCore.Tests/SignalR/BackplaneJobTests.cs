@@ -109,12 +109,13 @@ public sealed class BackplaneJobTests : IDisposable
         {
             signalR.Services.AddSingleton<ILoggerFactory>(_log);
             ShopHost.AddGossip(signalR, ShopHost.NodeBeside(web) with { Listen = null });
-            signalR.Services.AddHostedService(_ => later);
+            signalR.Services.AddHostedService<Farewell>().AddHostedService(_ => later);
         });
 
         await job.RunJobAsync(JobKind.StartsAndStops, clients => clients.All.SayAsync("report"));
 
         Assert.True(later.HasSeenWarning);
+        Assert.Single(_log.With("may have reached no client"));
     }
 
     [Theory]

@@ -5,6 +5,7 @@ using Gossip.AspNetCore.Tests.Embedded;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.SignalR;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 
@@ -43,6 +44,7 @@ internal sealed class WebInstance(Application app, GossipNode node) : IAsyncDisp
         node);
 
     public static ISignalRServerBuilder AddHubs(IServiceCollection services) => services
+        .Configure<HostOptions>(host => host.ShutdownTimeout = HubClient.Deadline)
         .AddSingleton<IUserIdProvider, UserInQuery>()
         .AddSignalR(SetLongTimeouts).AddMessagePackProtocol();
 
