@@ -1,6 +1,7 @@
 using Gossip.AspNetCore.SignalR.Messages;
 using Gossip.Tests;
 using Microsoft.AspNetCore.SignalR;
+using Microsoft.AspNetCore.SignalR.Client;
 using Microsoft.Extensions.Time.Testing;
 
 namespace Gossip.AspNetCore.Tests.SignalR;
@@ -27,6 +28,28 @@ public sealed class BackplaneFlowTests
         using var client = await SocketClient.ConnectAsync($"{a.Address}/chat");
 
         Assert.Equal(700, await client.ExportAsync(700, 20_000, ending));
+    }
+
+    [Fact]
+    public async Task A_large_audience_gets_broadcasts_and_direct_messages_in_order()
+    {
+        await using var rig = new BackplaneRig();
+        var a = await rig.StartAsync("a");
+        List<HubClient> clients = [];
+        while (clients.Count < 20)
+        {
+            clients.Add(await a.ConnectAsync());
+        }
+
+        string[] texts = [.. Enumerable.Range(0, 100).Select(i => $"{i}".PadRight(i * 10))];
+        await Task.WhenAll(texts.Select(a.Chat.Clients.All.SayAsync));
+        await Task.WhenAll(clients.Select(each => a.Chat.Clients.Client(each.Id).SayAsync("own")));
+        await Task.WhenAll(clients.Select(each => each.ExpectAsync([.. texts, "own"])));
+
+        // No later message makes the sender write this one itself.
+        await a.Chat.Clients.All.SayAsync("last");
+        await Task.WhenAll(clients.Select(each => each.ExpectAsync("last")));
+        Assert.True(await clients[0].Connection.InvokeAsync<bool>("KnowsCaller"));
     }
 
     [Fact]

@@ -31,6 +31,22 @@ public sealed class LocalClientTests
     }
 
     [Fact]
+    public void A_hub_method_writes_a_broadcast_to_its_own_caller_itself()
+    {
+        var hub = new LocalHub();
+        var connections = Enumerable.Range(0, 50)
+            .Select(_ => new HangingConnection(new DefaultConnectionContext())).ToList();
+        connections.ForEach(each => hub.Add(new(each, default, 1 << 20, NullLogger.Instance)));
+        var audience = Audience.Connections([.. connections.Select(each => each.ConnectionId)]);
+        CallingConnection.Id = connections[^1].ConnectionId;
+
+        hub.Send(audience, CreateMessage(1), node: null, sentBy: default);
+
+        Assert.Equal(Environment.CurrentManagedThreadId, connections[^1].WritingThread);
+        Assert.NotEqual(Environment.CurrentManagedThreadId, connections[^2].WritingThread);
+    }
+
+    [Fact]
     public async Task A_write_that_throws_closes_the_connection_and_not_the_send()
     {
         using var log = new LoggedWarnings();
@@ -56,6 +72,8 @@ public sealed class LocalClientTests
 
         public bool IsAborted { get; private set; }
 
+        public int? WritingThread { get; private set; }
+
         public List<SerializedHubMessage> Written { get; } = [];
 
         public override void Abort() => IsAborted = true;
@@ -63,6 +81,7 @@ public sealed class LocalClientTests
         public override ValueTask WriteAsync(
             SerializedHubMessage message, CancellationToken cancellationToken = default)
         {
+            WritingThread = Environment.CurrentManagedThreadId;
             Written.Add(message);
             return Throws ? throw new IOException("broken") : new(new TaskCompletionSource().Task);
         }

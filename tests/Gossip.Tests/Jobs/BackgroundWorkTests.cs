@@ -53,6 +53,10 @@ public sealed partial class BackgroundWorkTests
             ("AspNetCore/Embedding/EmbeddedApi.cs", 1), ("FusionCache/GossipBackplane.cs", 2),
             ("AspNetCore/SignalR/BackplaneService.cs", 1),
         ]),
+        ("It only passes queued messages to connections, and a failure closes its connection.",
+        [
+            ("AspNetCore/SignalR/Clients/BatchWriter.cs", 1),
+        ]),
         ("A job gets its exception.",
         [
             ("EntityFrameworkCore/Relay/PublishedRows.cs", 1),

@@ -26,6 +26,9 @@ internal sealed class LocalClient(
     /// </summary>
     private const int UnusedPauseBytesMax = 3 << 20;
 
+    /// <summary>A larger batch would save no further writes to the socket.</summary>
+    private const int BatchBytesMax = 16 << 10;
+
     private readonly Lock _gate = new();
     private readonly Queue<PendingWrite> _waiting = new();
     private Task _lastDirectWrite = Task.CompletedTask;
@@ -33,6 +36,7 @@ internal sealed class LocalClient(
     private int _nextPauseBytes;
     private long _unusedPauseBytes;
     private int _openWrites;
+    private bool _isBatchScheduled;
     private bool _isClosed;
 
     public string Id { get; } = connection.ConnectionId;
@@ -51,7 +55,10 @@ internal sealed class LocalClient(
     public HashSet<string> Groups { get; } = [];
 
     /// <summary>Queues a message without waiting. A failure affects only this client.</summary>
-    public ClientPace Send(HubPayload message) => Send(message, written: null);
+    /// <param name="message">The message.</param>
+    /// <param name="batches">If it is given, it may write the message with later ones.</param>
+    public ClientPace Send(HubPayload message, BatchWriter? batches = null) =>
+        Send(message, written: null, batches);
 
     /// <summary>
     /// Sends a message that is only for this client. The task completes when the connection has
@@ -60,7 +67,23 @@ internal sealed class LocalClient(
     public Task SendDirectAsync(HubPayload message)
     {
         var written = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        return Send(message, written) == ClientPace.Closed ? Task.CompletedTask : written.Task;
+        var pace = Send(message, written, batches: null);
+        return pace == ClientPace.Closed ? Task.CompletedTask : written.Task;
+    }
+
+    /// <summary>Writes the messages that were left to the <see cref="BatchWriter"/>.</summary>
+    public void WriteBatch()
+    {
+        try
+        {
+            using var scope = _gate.EnterScope();
+            _isBatchScheduled = false;
+            WriteWaiting();
+        }
+        catch (Exception e)
+        {
+            CloseAfter(e);
+        }
     }
 
     /// <summary>Returns the bytes for which the sender should pause now, which may be none.
@@ -106,7 +129,7 @@ internal sealed class LocalClient(
         return true;
     }
 
-    private ClientPace Send(HubPayload message, TaskCompletionSource? written)
+    private ClientPace Send(HubPayload message, TaskCompletionSource? written, BatchWriter? batches)
     {
         try
         {
@@ -117,7 +140,7 @@ internal sealed class LocalClient(
                     logger.ProtocolMissing(Id, Protocol.Name);
                 }
             }
-            else if (TryEnqueue(new(message.Serialized, bytes, written)) is { } pace)
+            else if (TryEnqueue(new(message.Serialized, bytes, written), batches) is { } pace)
             {
                 return pace;
             }
@@ -128,16 +151,21 @@ internal sealed class LocalClient(
         }
         catch (Exception e)
         {
-            if (TryClose())
-            {
-                logger.WriteFailed(e, Id);
-            }
+            CloseAfter(e);
         }
 
         return ClientPace.Closed;
     }
 
-    private ClientPace? TryEnqueue(PendingWrite write)
+    private void CloseAfter(Exception failure)
+    {
+        if (TryClose())
+        {
+            logger.WriteFailed(failure, Id);
+        }
+    }
+
+    private ClientPace? TryEnqueue(PendingWrite write, BatchWriter? batches)
     {
         using var scope = _gate.EnterScope();
         if (_isClosed || _waitingBytes > bufferBytes)
@@ -150,17 +178,18 @@ internal sealed class LocalClient(
             // One awaited message at a time is no backlog, however large it is.
             write = _lastDirectWrite.IsCompleted ? write with { Bytes = 0 } : write;
             _lastDirectWrite = written;
-            WriteFewWaiting();
         }
 
         _waitingBytes += write.Bytes;
-        if (_waiting.Count == 0 && (_openWrites < OpenWritesMax || write.Written is not null))
+        _waiting.Enqueue(write);
+        if (batches is null || _waitingBytes > BatchBytesMax)
         {
-            Write(write);
+            WriteWaiting(endsWithDirect: write.Written is not null);
         }
-        else
+        else if (!_isBatchScheduled)
         {
-            _waiting.Enqueue(write);
+            _isBatchScheduled = true;
+            batches.Schedule(this);
         }
 
         return IsKeepingUp ? ClientPace.KeepingUp
@@ -169,12 +198,13 @@ internal sealed class LocalClient(
     }
 
     /// <summary>
-    /// Keeps a direct message from waiting here behind a few broadcasts, where a hub method's
-    /// result would overtake it unless it is awaited.
+    /// Passes on as many messages as may wait in the connection. A direct message does not stay
+    /// here behind a few broadcasts, because a hub method's result could overtake it.
     /// </summary>
-    private void WriteFewWaiting()
+    private void WriteWaiting(bool endsWithDirect = false)
     {
-        while (_waiting.Count <= OpenWritesMax && _waiting.TryDequeue(out var next))
+        while ((_openWrites < OpenWritesMax || (endsWithDirect && _waiting.Count <= OpenWritesMax))
+            && _waiting.TryDequeue(out var next))
         {
             Write(next);
         }
@@ -201,11 +231,7 @@ internal sealed class LocalClient(
         using var scope = _gate.EnterScope();
         _openWrites--;
         Finish(write);
-        while (_openWrites < OpenWritesMax && _waiting.TryDequeue(out var next))
-        {
-            Write(next);
-        }
-
+        WriteWaiting();
         if (_openWrites == 0)
         {
             _waiting.TrimExcess();

@@ -6,10 +6,17 @@ namespace Gossip.AspNetCore.SignalR.Clients;
 /// <summary>The connections, groups and users of one hub on this instance. Thread-safe.</summary>
 internal sealed class LocalHub
 {
+    /// <summary>
+    /// The sender writes to so many recipients itself. If it did so for hundreds, it would be too
+    /// slow for two of its messages ever to share a write to a socket.
+    /// </summary>
+    private const int UnbatchedRecipientsMax = 16;
+
     private readonly Lock _gate = new();
     private readonly ConcurrentDictionary<string, LocalClient> _clients = new();
     private readonly ClientSets _groups = new();
     private readonly ClientSets _users = new();
+    private readonly BatchWriter _batches = new();
 
     public IEnumerable<LocalClient> Clients => _clients.Select(pair => pair.Value);
 
@@ -70,11 +77,15 @@ internal sealed class LocalHub
         var excluded = audience.Excluded is [] ? null : audience.Excluded.ToHashSet();
         LocalClient? behind = null;
         var isAnyKeepingUp = false;
+        var recipients = 0;
+        var caller = CallingConnection.Id;
         foreach (var (client, membership) in MembersOf(audience))
         {
             if (membership.Covers(node, sentBy) && excluded?.Contains(client.Id) != true)
             {
-                var pace = client.Send(message);
+                recipients++;
+                var mayBatch = recipients > UnbatchedRecipientsMax && client.Id != caller;
+                var pace = client.Send(message, mayBatch ? _batches : null);
                 isAnyKeepingUp |= pace == ClientPace.KeepingUp;
                 behind ??= pace == ClientPace.Behind ? client : null;
             }
