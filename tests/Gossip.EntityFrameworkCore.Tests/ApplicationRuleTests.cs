@@ -80,8 +80,7 @@ public sealed class ApplicationRuleTests(PostgresServer server) : DatabaseTests(
         await using var database = await CreateShopAsync(provider);
         await using var shop = new Shop(null)
         {
-            Provider = options => options.UseNpgsql(database.Connection)
-                .ReplaceService<IModelCustomizer, RequiredTimes>(),
+            Provider = options => UseModel<RequiredTimes>(options.UseNpgsql(database.Connection)),
         };
         var app = shop.Add(FastPolling);
         await using var db = app.Open();
@@ -246,8 +245,8 @@ public sealed class ApplicationRuleTests(PostgresServer server) : DatabaseTests(
         {
             Provider = options =>
             {
-                options.UseSqlite($"Data Source={shop.PathOf("shop.db")};Default Timeout=120")
-                    .ReplaceService<IModelCustomizer, TModel>();
+                options.UseSqlite($"Data Source={shop.PathOf("shop.db")};Default Timeout=120");
+                UseModel<TModel>(options);
                 configure?.Invoke(options);
             },
         };
@@ -255,6 +254,14 @@ public sealed class ApplicationRuleTests(PostgresServer server) : DatabaseTests(
         await db.Database.EnsureCreatedAsync();
         return shop;
     }
+
+    /// <summary>
+    /// Each model needs service providers of its own. They are not cached, because EF Core throws
+    /// in whichever test adds the 21st of the process.
+    /// </summary>
+    private static void UseModel<TModel>(DbContextOptionsBuilder options)
+        where TModel : IModelCustomizer =>
+        options.ReplaceService<IModelCustomizer, TModel>().EnableServiceProviderCaching(false);
 
     private class GossipOnlyModel : IModelCustomizer
     {
