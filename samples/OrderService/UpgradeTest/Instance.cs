@@ -97,18 +97,15 @@ internal sealed class Instance : IDisposable
         using var signal = Process.Start("sh", ["-c", $"kill -TERM {_process!.Id}"]);
         await _process.WaitForExitAsync().WaitAsync(Wait.Limit);
         Assert.Equal(0, _process.ExitCode);
+        ChangeClusterAddress();
     }
 
-    /// <summary>
-    /// Sends SIGKILL. The next process gets another address in the Akka cluster, as a new container
-    /// does. At the old one, which the others keep dialling, it sometimes never joins. Akka.Remote
-    /// causes that by itself: see tests/upstream/akka-remote-deaf-after-restart.sh.
-    /// </summary>
+    /// <summary>Sends SIGKILL.</summary>
     public void Kill()
     {
         _process?.Kill();
         _process?.WaitForExit();
-        _clusterPort = FreePort();
+        ChangeClusterAddress();
     }
 
     public async Task<T> GetAsync<T>(string path) => (await Http.GetFromJsonAsync<T>(path))!;
@@ -128,6 +125,13 @@ internal sealed class Instance : IDisposable
         _process?.Dispose();
         Http.Dispose();
     }
+
+    /// <summary>
+    /// Gives the next process another address in the Akka cluster, as a new container has. At the
+    /// old one, it sometimes never hears a peer, even after a clean shutdown. Akka.Remote causes
+    /// that by itself: see tests/upstream/akka-remote-deaf-after-restart.sh.
+    /// </summary>
+    private void ChangeClusterAddress() => _clusterPort = FreePort();
 
     private static int FreePort()
     {
