@@ -72,6 +72,11 @@ step() {
     echo "$result: $name ($(describe_time_since "$started" "$ticks"))" > "$step_results/$name"
 }
 
+# Prints the name and the error of each failed test in a log of `dotnet test`.
+list_failed_tests() {
+    awk '/^  Failed |running when the crash occurred/ { left = 4 } left-- > 0 { print substr($0, 1, 300) }' "$1"
+}
+
 has_passed() {
     grep -qs '^passed' "$step_results/$1"
 }
