@@ -25,7 +25,8 @@ internal sealed class GossipRun(Script script, string redis) : ScriptRun(script,
 
         _addresses[instance] = Ports.FindAddress();
         cache.Services.AddSingleton<ILoggerFactory>(Logs);
-        cache.Services.AddGossip(LoopbackHosts.OptionsOf(
-            _addresses[instance], [.. Running.Select(other => _addresses[other])]));
+        var node = LoopbackHosts.OptionsOf(
+            _addresses[instance], [.. Running.Select(other => _addresses[other])]);
+        cache.Services.AddGossip(node with { Network = $"cache{Script.Seed}" });
     }
 }

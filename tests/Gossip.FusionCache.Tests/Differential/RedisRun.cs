@@ -10,6 +10,9 @@ internal sealed class RedisRun(Script script, string redis) : ScriptRun(script, 
 {
     private readonly ConcurrentDictionary<CountingBackplane, bool> _subscribed = [];
 
+    /// <summary>Removes the second of the differences that the guide lists.</summary>
+    public bool ReadsChangeNothing { get; init; }
+
     /// <summary>This is the first of the differences that the guide lists.</summary>
     protected override bool HidesLoads => !Script.IsShared;
 
@@ -18,6 +21,10 @@ internal sealed class RedisRun(Script script, string redis) : ScriptRun(script, 
         var backplane = new RedisBackplane(new RedisBackplaneOptions { Configuration = Redis });
         cache.WithBackplane(new CountingBackplane(backplane, _subscribed))
             .WithOptions(options => options.WaitForInitialBackplaneSubscribe = true);
+        if (ReadsChangeNothing)
+        {
+            cache.WithPostSetup((_, built) => TagCascade.Disable(built, new()));
+        }
     }
 
     /// <summary>That backplane handles its notifications in parallel.</summary>

@@ -11,6 +11,9 @@ namespace Gossip.FusionCache.Tests.Differential;
 /// </summary>
 internal abstract class ScriptRun(Script script, string redis)
 {
+    private static int _runs;
+
+    private readonly int _number = Interlocked.Increment(ref _runs);
     private readonly Dictionary<int, ScriptInstance> _running = [];
     private readonly List<IHost> _hosts = [];
     private int _barriers;
@@ -143,7 +146,7 @@ internal abstract class ScriptRun(Script script, string redis)
             builder.Services.AddSingleton(_ => new RedisCache(new RedisCacheOptions
             {
                 Configuration = redis,
-                InstanceName = $"{GetType().Name}{script.Seed}:",
+                InstanceName = $"run{_number}:",
             }));
             cache.WithSystemTextJsonSerializer()
                 .WithDistributedCache(services => services.GetRequiredService<RedisCache>());

@@ -45,12 +45,27 @@ public sealed class DifferentialTests
         var actual = await RunAsync("Gossip", seed, others => new(signalR =>
         {
             signalR.Services.AddSingleton<ILoggerFactory>(log);
-            ShopHost.AddGossip(signalR, ShopHost.NodeBeside(others));
+
+            // A node can get the port of one that has stopped, which another seed still dials.
+            var node = ShopHost.NodeBeside(others) with { Network = $"signalr{seed}" };
+            ShopHost.AddGossip(signalR, node);
         }));
 
-        Assert.Contains(expected, line => line.Contains(" got ", StringComparison.Ordinal));
-        Assert.Equal(expected, actual);
+        Assert.Contains(expected, IsReceipt);
+        if (!expected.SequenceEqual(actual))
+        {
+            var equal = expected.Zip(actual).TakeWhile(line => line.First == line.Second).Count();
+            Assert.Fail($"""
+                After: {string.Join(", ", expected.Take(equal).Where(line => !IsReceipt(line)))}
+                Redis: {string.Join("; ", expected.Skip(equal).Take(3))}
+                Gossip: {string.Join("; ", actual.Skip(equal).Take(3))}
+                Only Redis: {string.Join("; ", expected.Except(actual))}
+                Only Gossip: {string.Join("; ", actual.Except(expected))}
+                """);
+        }
     }
+
+    private static bool IsReceipt(string line) => line.Contains(" got ", StringComparison.Ordinal);
 
     private static async Task<List<string>> RunAsync(
         string backplane, int seed, Func<IEnumerable<ShopHost>, ShopHost> createHost)

@@ -38,7 +38,7 @@ internal sealed class ScriptRun(int seed, Func<IEnumerable<ShopHost>, ShopHost> 
         for (var step = 0; step < Steps; step++)
         {
             var next = ChooseStep();
-            Transcript.Add(next.Method.Name);
+            Transcript.Add($"{next.Method.Name} at #{_numbers}");
             await next().WaitAsync(HubClient.Deadline);
         }
 
