@@ -18,6 +18,7 @@ internal sealed class Departure(Backplane backplane, Roster roster)
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(250);
 
     private bool _needsFlush;
+    private long _waitedTicks;
     private volatile bool _hasWarned;
 
     private InstanceContext Context => backplane.Context;
@@ -73,9 +74,8 @@ internal sealed class Departure(Backplane backplane, Roster roster)
 
     private async Task<bool> TryFlushAsync(CancellationToken stop)
     {
-        // A second long wait would use up the rest of the host's shutdown timeout.
-        var limit = _hasWarned ? ReconnectTime : Context.LeaveTime;
-        using var late = new CancellationTokenSource(limit, Context.Time);
+        var startedAt = Context.Now;
+        using var late = new CancellationTokenSource(FindWaitLimit(), Context.Time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(stop, late.Token);
         try
         {
@@ -103,6 +103,17 @@ internal sealed class Departure(Backplane backplane, Roster roster)
         {
             return false;
         }
+        finally
+        {
+            Interlocked.Add(ref _waitedTicks, (Context.Now - startedAt).Ticks);
+        }
+    }
+
+    /// <summary>A second long wait in vain would use up the host's shutdown timeout.</summary>
+    private TimeSpan FindWaitLimit()
+    {
+        var left = Context.LeaveTime.Ticks - Interlocked.Read(ref _waitedTicks);
+        return _hasWarned ? new(Math.Max(left, ReconnectTime.Ticks)) : Context.LeaveTime;
     }
 
     private void WarnOfPossibleLoss(bool isConfirmed)

@@ -26,11 +26,13 @@ internal sealed class GossipHubLifetimeManager<THub>(
             .Select(name => resolver.GetProtocol(name, null)).OfType<IHubProtocol>().Distinct(),
     ];
 
-    public override Task OnConnectedAsync(HubConnectionContext connection)
+    public override async Task OnConnectedAsync(HubConnectionContext connection)
     {
-        // This method is not async, so the value flows to its caller, which runs the hub methods.
-        CallingConnection.Id = connection.ConnectionId;
-        return AddClientAsync(connection);
+        var backplane = await service.GetAsync(CancellationToken.None).ConfigureAwait(false);
+        var context = backplane.Context;
+        backplane.Hubs.Open(HubName).Add(
+            new(connection, context.Now, options.Value.ClientBufferBytes, context.Logger));
+        await backplane.Introduced.ConfigureAwait(false);
     }
 
     public override Task OnDisconnectedAsync(HubConnectionContext connection)
@@ -183,15 +185,6 @@ internal sealed class GossipHubLifetimeManager<THub>(
         await open.AskAsync(client, HubPayload.Serialize(invocation, [client.Protocol]))
             .ConfigureAwait(false)
         ?? throw new IOException($"Connection '{client.Id}' disconnected.");
-
-    private async Task AddClientAsync(HubConnectionContext connection)
-    {
-        var backplane = await service.GetAsync(CancellationToken.None).ConfigureAwait(false);
-        var context = backplane.Context;
-        backplane.Hubs.Open(HubName).Add(
-            new(connection, context.Now, options.Value.ClientBufferBytes, context.Logger));
-        await backplane.Introduced.ConfigureAwait(false);
-    }
 
     private async Task<CompletionMessage> InvokeRemoteAsync(
         Backplane backplane, Request request, InvocationMessage invocation, OpenInvocation open)

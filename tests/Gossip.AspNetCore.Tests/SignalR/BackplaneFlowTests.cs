@@ -1,7 +1,6 @@
 using Gossip.AspNetCore.SignalR.Messages;
 using Gossip.Tests;
 using Microsoft.AspNetCore.SignalR;
-using Microsoft.AspNetCore.SignalR.Client;
 using Microsoft.Extensions.Time.Testing;
 
 namespace Gossip.AspNetCore.Tests.SignalR;
@@ -35,10 +34,11 @@ public sealed class BackplaneFlowTests
     {
         await using var rig = new BackplaneRig();
         var a = await rig.StartAsync("a");
+        var b = await rig.StartAsync("b");
         List<HubClient> clients = [];
         while (clients.Count < 20)
         {
-            clients.Add(await a.ConnectAsync());
+            clients.Add(await b.ConnectAsync());
         }
 
         string[] texts = [.. Enumerable.Range(0, 100).Select(i => $"{i}".PadRight(i * 10))];
@@ -46,10 +46,9 @@ public sealed class BackplaneFlowTests
         await Task.WhenAll(clients.Select(each => a.Chat.Clients.Client(each.Id).SayAsync("own")));
         await Task.WhenAll(clients.Select(each => each.ExpectAsync([.. texts, "own"])));
 
-        // No later message makes the sender write this one itself.
+        // No later message pushes this one out of its batch.
         await a.Chat.Clients.All.SayAsync("last");
         await Task.WhenAll(clients.Select(each => each.ExpectAsync("last")));
-        Assert.True(await clients[0].Connection.InvokeAsync<bool>("KnowsCaller"));
     }
 
     [Fact]

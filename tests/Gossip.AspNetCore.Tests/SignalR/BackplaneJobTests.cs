@@ -214,6 +214,32 @@ public sealed class BackplaneJobTests : IDisposable
     }
 
     [Fact]
+    public async Task A_warning_about_one_instance_does_not_end_the_wait_for_another()
+    {
+        await using var rig = new BackplaneRig
+        {
+            TuneNode = options => options with { Times = ShopHost.WithPatientLinks(options.Times) },
+        };
+        var a = await rig.StartAsync("a");
+        var lost = await rig.StartAsync("b");
+        rig.Isolate(lost.Node);
+        await a.Chat.Clients.All.SayAsync("first");
+        await a.Backplane.Departure.LeaveAsync(isLastChance: false, default);
+        Assert.Single(rig.Log.With("has confirmed its last SignalR messages"));
+        var slow = await rig.StartNodeAsync("c");
+        await slow.ResolveStartAsync(BackplaneRig.Topic, StartAt.Now);
+        await BackplaneRig.UntilAsync(
+            () => a.Node.ConnectedPeersOf(BackplaneRig.Topic).Contains($"{slow.Did}"), "c joins");
+
+        await a.Chat.Clients.All.SayAsync("last");
+        var flush = a.Backplane.Departure.LeaveAsync(isLastChance: false, default);
+
+        await Assert.ThrowsAsync<TimeoutException>(() => flush.WaitAsync(TimeSpan.FromSeconds(4)));
+        rig.Isolate(slow);
+        await flush.WaitAsync(HubClient.Deadline);
+    }
+
+    [Fact]
     public async Task A_lone_instance_waits_for_nobody()
     {
         var times = new GossipTimeoutOptions { CatchUpTimeout = TimeSpan.FromHours(1) };

@@ -30,20 +30,23 @@ public sealed class LocalClientTests
         Assert.Equal(messages.Select(message => message.Serialized), connection.Written);
     }
 
-    [Fact]
-    public void A_hub_method_writes_a_broadcast_to_its_own_caller_itself()
+    [Theory]
+    [InlineData(null, 1 << 20, false)]
+    [InlineData("other", 1 << 20, true)]
+    [InlineData("other", 50, false)]
+    public void Only_a_remote_broadcast_that_leaves_room_in_the_buffer_is_written_later(
+        string? node, int bufferBytes, bool isWrittenLater)
     {
         var hub = new LocalHub();
         var connections = Enumerable.Range(0, 50)
             .Select(_ => new HangingConnection(new DefaultConnectionContext())).ToList();
-        connections.ForEach(each => hub.Add(new(each, default, 1 << 20, NullLogger.Instance)));
+        connections.ForEach(each => hub.Add(new(each, default, bufferBytes, NullLogger.Instance)));
         var audience = Audience.Connections([.. connections.Select(each => each.ConnectionId)]);
-        CallingConnection.Id = connections[^1].ConnectionId;
 
-        hub.Send(audience, CreateMessage(1), node: null, sentBy: default);
+        hub.Send(audience, CreateMessage(1), node, sentBy: default);
 
-        Assert.Equal(Environment.CurrentManagedThreadId, connections[^1].WritingThread);
-        Assert.NotEqual(Environment.CurrentManagedThreadId, connections[^2].WritingThread);
+        var sender = Environment.CurrentManagedThreadId;
+        Assert.Equal(isWrittenLater, connections.Exists(each => each.WritingThread != sender));
     }
 
     [Fact]

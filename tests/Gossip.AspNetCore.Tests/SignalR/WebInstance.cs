@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using Gossip.Actors;
 using Gossip.AspNetCore.SignalR;
-using Gossip.AspNetCore.SignalR.Clients;
 using Gossip.AspNetCore.Tests.Embedded;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.SignalR;
@@ -99,8 +98,6 @@ internal sealed class WebInstance(Application app, GossipNode node) : IAsyncDisp
         /// <summary>SignalR calls no hub method before the backplane knows the connection.
         /// </summary>
         public string GetId() => Context.ConnectionId;
-
-        public bool KnowsCaller() => CallingConnection.Id == Context.ConnectionId;
 
         public async Task Export(int count, int size, ExportEnding ending)
         {

@@ -182,7 +182,7 @@ internal sealed class LocalClient(
 
         _waitingBytes += write.Bytes;
         _waiting.Enqueue(write);
-        if (batches is null || _waitingBytes > BatchBytesMax)
+        if (batches is null || _waitingBytes > BatchBytesMax || !IsKeepingUp)
         {
             WriteWaiting(endsWithDirect: write.Written is not null);
         }

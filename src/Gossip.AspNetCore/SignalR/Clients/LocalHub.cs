@@ -7,8 +7,8 @@ namespace Gossip.AspNetCore.SignalR.Clients;
 internal sealed class LocalHub
 {
     /// <summary>
-    /// The sender writes to so many recipients itself. If it did so for hundreds, it would be too
-    /// slow for two of its messages ever to share a write to a socket.
+    /// The reader of the topic writes to so many recipients itself. If it did so for hundreds, it
+    /// would be too slow for two messages ever to share a write to a socket.
     /// </summary>
     private const int UnbatchedRecipientsMax = 16;
 
@@ -78,14 +78,16 @@ internal sealed class LocalHub
         LocalClient? behind = null;
         var isAnyKeepingUp = false;
         var recipients = 0;
-        var caller = CallingConnection.Id;
+
+        // A local sender may close a recipient or stop the host next, which would discard a batch.
+        var batches = node is null ? null : _batches;
         foreach (var (client, membership) in MembersOf(audience))
         {
             if (membership.Covers(node, sentBy) && excluded?.Contains(client.Id) != true)
             {
                 recipients++;
-                var mayBatch = recipients > UnbatchedRecipientsMax && client.Id != caller;
-                var pace = client.Send(message, mayBatch ? _batches : null);
+                var mayBatch = recipients > UnbatchedRecipientsMax;
+                var pace = client.Send(message, mayBatch ? batches : null);
                 isAnyKeepingUp |= pace == ClientPace.KeepingUp;
                 behind ??= pace == ClientPace.Behind ? client : null;
             }
