@@ -125,6 +125,7 @@ public sealed class BackplaneFlowTests
     {
         await using var rig = new BackplaneRig
         {
+            TuneNode = options => options with { Times = ShopHost.WithPatientLinks(options.Times) },
             TuneBackplane = options => options.ClientBufferBytes = 1 << 20,
         };
         var clock = new FakeTimeProvider();
