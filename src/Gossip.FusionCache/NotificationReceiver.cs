@@ -208,8 +208,7 @@ internal sealed class NotificationReceiver(
         }
 
         var isOver = wait.IsFull || Age > NodeLaunch.CatchUpTimeout(node);
-        var releasesAll =
-            isOver || !wait.ExpectsAnswer(node.ConnectedPeersOf(NotificationBatch.Topic));
+        var releasesAll = isOver || !MayGetWelcome(wait);
         _wait = isOver ? null : wait;
         if (releasesAll && wait.HasGap)
         {
@@ -221,6 +220,13 @@ internal sealed class NotificationReceiver(
         {
             await ApplyAsync(author, batch, stop).ConfigureAwait(false);
         }
+    }
+
+    private bool MayGetWelcome(WelcomeWait wait)
+    {
+        // A member's first entries can arrive a moment before the topic lists it.
+        var peers = node.ConnectedPeersOf(NotificationBatch.Topic);
+        return wait.ExpectsAnswer(peers) || (peers is [] && NodePeers.IncludeConnectedMember(node));
     }
 
     private async Task ApplyAsync(string author, NotificationBatch batch, CancellationToken stop)

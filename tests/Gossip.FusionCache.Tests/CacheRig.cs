@@ -46,6 +46,12 @@ internal sealed class CacheRig : IAsyncDisposable
     public static FusionCacheEntryOptions Local => new FusionCacheEntryOptions(Keep)
         .SetSkipDistributedCache(true, skipBackplaneNotifications: true);
 
+    /// <summary>Keeps a connection open through the stalls of a busy machine.</summary>
+    public static GossipOptions WithPatientLinks(GossipOptions options) => options with
+    {
+        Times = options.Times with { IdleTimeout = LongAgo, WriteTimeout = LongAgo },
+    };
+
     public static Task UntilAsync(Func<bool> condition, string expected) =>
         Cluster.UntilAsync(() => Task.FromResult(condition()), () => expected);
 
@@ -91,7 +97,8 @@ internal sealed class CacheRig : IAsyncDisposable
                 PullTimeout = TimeSpan.FromMinutes(1),
             },
         };
-        return Build(Adjust(options), new()
+        options = Adjust(options);
+        return Build(options, new()
         {
             Signer = key,
             Transport = new MemoryTransport(

@@ -95,10 +95,7 @@ public sealed class SendingTests : IAsyncLifetime
     public async Task A_job_that_has_lost_its_connection_warns(bool isCut, int warnings)
     {
         _rig.MemberWait = TimeSpan.FromMinutes(1);
-        _rig.Adjust = options => isCut ? options : options with
-        {
-            Times = options.Times with { IdleTimeout = _rig.MemberWait },
-        };
+        _rig.Adjust = options => isCut ? options : WithPatientLinks(options);
         var (_, job) = await _rig.StartPairAsync();
         await (isCut ? _rig.CutAsync() : Task.CompletedTask);
 

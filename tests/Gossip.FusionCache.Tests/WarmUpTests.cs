@@ -60,6 +60,31 @@ public sealed class WarmUpTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_welcome_is_awaited_from_a_peer_that_the_topic_does_not_list_yet()
+    {
+        _rig.Adjust = WithPatientLinks;
+        var a = _rig.Build("a");
+        await a.Host.StartAsync();
+        var lastBatch = new NotificationBatch(
+            "FusionCache.Backplane:v2", "departed", Before: 5, IsLeaving: true, []);
+        await a.Node.PublishAsync(NotificationBatch.Topic, lastBatch.ToBytes());
+        a.Hold("any");
+        var own = await BatchesOf(a).FirstAsync(batch => batch.Sender != lastBatch.Sender);
+        Assert.Equal(own.Channel, lastBatch.Channel);
+        await RemoveAsOlderReleaseAsync(a, "earlier");
+
+        // A node updates the list of a topic's peers at this interval.
+        _rig.Adjust = options =>
+            WithPatientLinks(options with { Times = options.Times with { HeadsInterval = Keep } });
+        var b = WarmUp("kept");
+        await b.Host.StartAsync();
+        await DeliverAsync(a, b);
+
+        Assert.Empty(b.Node.ConnectedPeersOf(NotificationBatch.Topic));
+        Assert.True(b.Has("kept"));
+    }
+
+    [Fact]
     public async Task A_change_that_no_instance_remembers_causes_a_drop_with_a_warning()
     {
         var a = await StartFirstAsync();
@@ -139,7 +164,7 @@ public sealed class WarmUpTests : IAsyncLifetime
 
     private async Task<Instance> StartFirstAsync()
     {
-        _rig.Adjust = options => options with
+        _rig.Adjust = options => WithPatientLinks(options) with
         {
             Retention = options.Retention with { MemoryTopicBytesMax = 1024 * 1024 },
         };

@@ -34,6 +34,8 @@ internal static class NodePeers
 
     public static bool IsConnected(PeerView peer) => peer.IsConnected;
 
+    public static bool IncludeConnectedMember(GossipNode node) => !node.Contact.Links.IsEmpty;
+
     /// <summary>Whether a connected peer counts toward <see cref="Acks.Peers"/>.</summary>
     public static bool CanAcknowledge(GossipNode node, string topic) => node.HasCountedPeer(topic);
 
