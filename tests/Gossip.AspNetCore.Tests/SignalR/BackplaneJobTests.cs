@@ -221,8 +221,9 @@ public sealed class BackplaneJobTests : IDisposable
             TuneNode = options => options with { Times = ShopHost.WithPatientLinks(options.Times) },
         };
         var a = await rig.StartAsync("a");
-        var lost = await rig.StartAsync("b");
-        rig.Isolate(lost.Node);
+        await rig.StartAsync("b");
+        rig.Cut("a", "b");
+        rig.Cut("b", "c");
         await a.Chat.Clients.All.SayAsync("first");
         await a.Backplane.Departure.LeaveAsync(isLastChance: false, default);
         Assert.Single(rig.Log.With("has confirmed its last SignalR messages"));
