@@ -70,7 +70,10 @@ public sealed class DifferentialTests
     private static async Task<List<string>> RunAsync(
         string backplane, int seed, Func<IEnumerable<ShopHost>, ShopHost> createHost)
     {
-        await using var run = new ScriptRun(seed, createHost);
+        await using var run = new ScriptRun(seed, createHost)
+        {
+            ConnectsJobsFirst = backplane == "Redis",
+        };
         if (await Record.ExceptionAsync(run.RunAsync) is { } error)
         {
             Assert.Fail($"{backplane}: {string.Join(", ", run.Transcript.TakeLast(5))}: {error}");

@@ -31,6 +31,12 @@ internal sealed class ScriptRun(int seed, Func<IEnumerable<ShopHost>, ShopHost> 
 
     public List<string> Transcript { get; } = [];
 
+    /// <summary>
+    /// Microsoft's backplane can throw a <see cref="NullReferenceException"/> if it connects during
+    /// a send to several recipients.
+    /// </summary>
+    public bool ConnectsJobsFirst { get; init; }
+
     public async Task RunAsync()
     {
         await StartHostAsync();
@@ -103,7 +109,15 @@ internal sealed class ScriptRun(int seed, Func<IEnumerable<ShopHost>, ShopHost> 
     private async Task RunJobAsync()
     {
         var job = createHost(_hosts);
-        await job.RunJobAsync(Pick(Enum.GetValues<JobKind>()), _ => SendAsync(job));
+        await job.RunJobAsync(Pick(Enum.GetValues<JobKind>()), async clients =>
+        {
+            if (ConnectsJobsFirst)
+            {
+                await clients.Client("unknown").SendAsync("Connect");
+            }
+
+            await SendAsync(job);
+        });
     }
 
     private async Task ConnectAsync()
