@@ -1,4 +1,5 @@
 using Gossip.Actors;
+using Gossip.Actors.Packages;
 using Gossip.AspNetCore.SignalR.Instances;
 using Gossip.AspNetCore.SignalR.Reports;
 
@@ -82,7 +83,7 @@ internal sealed class Departure(Backplane backplane, Roster roster)
             await backplane.Window.Drained.WaitAsync(either.Token).ConfigureAwait(false);
             while (roster.AwaitsDials)
             {
-                await Task.Delay(RetryDelay, Context.Time, either.Token).ConfigureAwait(false);
+                await Task.Delay(RetryDelay, Clocks.Default, either.Token).ConfigureAwait(false);
             }
 
             TimeSpan? retryUntil = null;

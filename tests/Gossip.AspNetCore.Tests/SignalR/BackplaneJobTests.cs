@@ -119,9 +119,11 @@ public sealed class BackplaneJobTests : IDisposable
     }
 
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task An_instance_without_a_bootstrap_address_waits_to_be_dialed(bool invokes)
+    [InlineData(false, false)]
+    [InlineData(true, false)]
+    [InlineData(false, true)]
+    public async Task An_instance_without_a_bootstrap_address_waits_to_be_dialed(
+        bool invokes, bool hasOwnClock)
     {
         var address = Ports.FindAddress();
         var node = ShopHost.NodeBeside();
@@ -130,7 +132,8 @@ public sealed class BackplaneJobTests : IDisposable
         await using var client = await HubClient.ConnectAsync(web.Url, usesMessagePack: false);
         client.Connection.On("Answer", () => 42);
         var times = node.Times with { RedialMax = HubClient.Deadline };
-        await using var seed = Create(node with { Listen = address, Times = times });
+        var clock = hasOwnClock ? new ShiftedClock() : null;
+        await using var seed = Create(node with { Listen = address, Times = times }, clock);
         await seed.StartAsync();
 
         await seed.Chat.Clients.All.SayAsync("report");
@@ -254,8 +257,9 @@ public sealed class BackplaneJobTests : IDisposable
             .InvokeAsync<int>("Wait", default).WaitAsync(HubClient.Deadline));
     }
 
-    private ShopHost Create(GossipOptions node) => new(signalR =>
+    private ShopHost Create(GossipOptions node, ShiftedClock? clock = null) => new(signalR =>
     {
+        clock?.AddTo(signalR.Services);
         signalR.Services.AddSingleton<ILoggerFactory>(_log);
         ShopHost.AddGossip(signalR, node);
     });

@@ -16,6 +16,7 @@ internal sealed class Roster(InstanceContext context)
         new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     private readonly Lock _gate = new();
+    private readonly long _startedAt = Clocks.Default.GetTimestamp();
     private volatile Sender[] _senders = [];
     private Dictionary<string, TimeSpan> _peersSince = [];
     private volatile string[] _running = [];
@@ -36,10 +37,10 @@ internal sealed class Roster(InstanceContext context)
 
     /// <summary>
     /// Whether it seems alone, but may have replaced a node that others dial. A test's clock may
-    /// stand still, and would never end this wait.
+    /// stand still, so this wait is measured in real time.
     /// </summary>
     public bool AwaitsDials =>
-        Clocks.IsReal(context.Time) && context.Now < NodePeers.RedialWait(context.Node) && IsAlone;
+        Clocks.Default.GetElapsedTime(_startedAt) < NodePeers.RedialWait(context.Node) && IsAlone;
 
     public bool HasMetAny => _hasMetAny;
 
