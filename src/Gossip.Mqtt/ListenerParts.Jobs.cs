@@ -21,7 +21,7 @@ internal sealed partial class ListenerParts
         PackageJob[] others =
         [
             .. ListSessionJobs(), .. ListDeliveryJobs(), .. ListMemoryJobs(), .. ListPeerJobs(),
-            .. ListConnectionJobs(),
+            .. ListConnectionJobs(), .. ListAclJobs(),
         ];
         var queues = Every(
             OfflineQueues.Interval, "fill-queues", "fill and save the offline queues",
@@ -73,7 +73,7 @@ internal sealed partial class ListenerParts
         Every(GroupCleanupInterval, "gaps", "check skipped shared messages", Restarts.RepairAsync),
         Every(
             GroupCleanupInterval, "unused-groups", "delete unused groups",
-            stop => Shared.DeleteUnusedAsync(Directory.SharedFilters, stop)),
+            stop => Shared.DeleteUnusedAsync(Directory.ListSharedFilters(), stop)),
         Every(
             LeftoverTopics.Interval, "unused-topics", "leave unused topics",
             stop => LeftoverTopics.LeaveEmptyAsync(Context.Node, stop)),
@@ -83,6 +83,15 @@ internal sealed partial class ListenerParts
     [
         Continuous("memory-live", "read its memory topic", _memory.RunAsync),
         Every(Tick, "memory-check", "use its memory topic", _memory.CheckAsync),
+    ];
+
+    /// <summary>Without an ACL file, a member may read all messages of its shared subscription.
+    /// </summary>
+    private PackageJob[] ListAclJobs() => !_relay.IsEnabled ? [] :
+    [
+        Continuous(
+            "shared-relay", "accept shared messages from other nodes",
+            stop => _relay.RunAsync(Shared.FindMembers, stop)),
     ];
 
     private PackageJob[] ListPeerJobs() =>

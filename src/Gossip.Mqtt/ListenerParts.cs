@@ -9,6 +9,7 @@ using Gossip.Mqtt.Delivery;
 using Gossip.Mqtt.Messages;
 using Gossip.Mqtt.Peers;
 using Gossip.Mqtt.Requests;
+using Gossip.Mqtt.Sessions;
 using Gossip.Mqtt.Storage;
 using Gossip.Mqtt.Transport;
 using Gossip.Mqtt.Upkeep;
@@ -27,13 +28,16 @@ internal sealed partial class ListenerParts : IConnectionFactory
     private readonly StalledClients _stalled;
     private readonly QueueSaver _queueSaver;
     private readonly RetainedQuota _retained;
+    private readonly SharedRelay _relay;
+    private readonly SharedQuota _sharedQuota;
     private readonly MemoryReader? _memory;
 
     private ListenerParts(
         ListenerContext context, PackageJobs jobs, PeerWatch peers, IrreversibleSteps steps,
         ListenerTopic topic, ListenerTopic clientsTopic, TopicPlace end, StartAt clientsEnd,
-        MemoryRoute? memory)
+        MemoryRoute? memory, AccessControl access)
     {
+        Access = access;
         Jobs = jobs;
         Silence = new(context);
         Steps = steps;
@@ -70,9 +74,12 @@ internal sealed partial class ListenerParts : IConnectionFactory
         var queues = new QueueStore(clientsTopic.Values);
         _queueSaver = new(context, Messages, queues, Records, steps);
         Queues = new(context, topic.Values.Topic, Messages, queues, _queueSaver);
-        Shared = SharedSubscriptions.Create(context, StartJob, topic.Values.Topic, peers, memory);
+        _relay = new(context, ClientsTopic) { IsEnabled = access.HasAclFile };
+        Shared = SharedSubscriptions.Create(
+            context, StartJob, topic.Values.Topic, peers, _relay, memory);
         Salvaged = new(context, Records, Exchanges);
         Directory = new(context, Records, Clients, Roster, Quota, Silence, peers, Salvaged);
+        _sharedQuota = new(context.Options.MaxSharedSubscriptions, Shared, Directory);
         Settler = new(context, Records, Wills, Directory, Clients, Silence, Gate, steps);
         _undated = new(context, Records, Directory, steps);
         _upkeep = new(Clients, Records, Live, Pauses);
@@ -89,7 +96,7 @@ internal sealed partial class ListenerParts : IConnectionFactory
 
     public string ClientsTopic { get; }
 
-    public required AccessControl Access { get; init; }
+    public AccessControl Access { get; }
 
     public ListenerTopic Topic { get; }
 
@@ -171,10 +178,8 @@ internal sealed partial class ListenerParts : IConnectionFactory
             await node.ResolveStartAsync(records.Topic, StartAt.Now, stop).ConfigureAwait(false);
         var clientsTopic = new ListenerTopic(context, records, peers);
         var parts = new ListenerParts(
-            context, jobs, peers, steps, topic, clientsTopic, end, clientsEnd.FromPosition, memory)
-        {
-            Access = access,
-        };
+            context, jobs, peers, steps, topic, clientsTopic, end, clientsEnd.FromPosition, memory,
+            access);
         await AttemptAsync(parts._memory?.CheckAsync(stop)).ConfigureAwait(false);
         await parts.Roster.OpenAsync(stop).ConfigureAwait(false);
         await parts.Gate.CheckAsync(hasCaughtUp, records.Topic, stop).ConfigureAwait(false);
@@ -220,8 +225,13 @@ internal sealed partial class ListenerParts : IConnectionFactory
         new(Context, Writer, ToClients, FromClients, session, sender, recoverIfPaused, abort);
 
     public SubscriptionChanges CreateSubscriptionChanges(
-        ActiveSession session, PacketSender sender) =>
-        new(Context, Messages, Records, Live, Restarts, Shared, Roster, Quota, session, sender);
+        ActiveSession session, PacketSender sender) => new(
+        Context, Messages, Records, Live, Restarts, Shared, Roster, Quota, _sharedQuota, session,
+        sender);
+
+    public EarlyMessages CreateEarlyMessages(
+        ConnectionControl control, ConnectionTerms terms, DateTimeOffset? sentAt) =>
+        new(Context, Writer, FromClients, control, terms, sentAt);
 
     /// <summary>Tells the other listeners that this one has ended.</summary>
     public async Task WithdrawAsync()

@@ -183,6 +183,9 @@ public sealed class MqttListener : IMqttClientAdministration, IAsyncDisposable
     /// <summary>Disconnects all clients, saves their sessions and publishes their wills.</summary>
     public ValueTask DisposeAsync() => new(_stopped.Value);
 
+    /// <summary>Looks at the files for access ahead of their job.</summary>
+    internal void ReloadFiles() => _parts.Access.Reload();
+
     /// <summary>Serves a connection without a socket, for tests and fuzzing.</summary>
     internal Task ServeAsync(IDuplexPipe transport) =>
         ServeAsync(new ClientLink(transport.Input, transport.Output));

@@ -8,7 +8,11 @@ namespace Gossip.Actors.Storage;
 
 /// <summary>A file that users other than its owner could read, change or replace.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class FileExposedException(string message) : IOException(message);
+public sealed class FileExposedException(string message) : IOException(message)
+{
+    /// <summary>Whether the file itself is private, but others can write to its folder.</summary>
+    internal bool IsCausedByFolder { get; init; }
+}
 
 /// <summary>
 /// Reads and writes files with secrets, for their owner only (0600). A file with wider permissions
@@ -162,7 +166,10 @@ public static class PrivateFile
         {
             throw new FileExposedException(
                 $"Other users could replace {path}. Run: "
-                + $"{ShellCommand.Format("chmod go-w", [folder])}.");
+                + $"{ShellCommand.Format("chmod go-w", [folder])}.")
+            {
+                IsCausedByFolder = true,
+            };
         }
     }
 

@@ -7,7 +7,7 @@ namespace Gossip.Actors.Transport;
 internal sealed record TlsPolicy(TlsVersion Version)
 {
     /// <summary>Those of TLS 1.3, and those of TLS 1.2 with forward secrecy and AEAD.</summary>
-    private static readonly TlsCipherSuite[] Suites =
+    public static readonly IReadOnlyList<TlsCipherSuite> Suites =
     [
         TlsCipherSuite.TLS_AES_256_GCM_SHA384,
         TlsCipherSuite.TLS_CHACHA20_POLY1305_SHA256,

@@ -57,9 +57,14 @@ internal sealed class BrokerReader(BrokerEndpoint broker, TimeProvider time) : I
     /// How many retained messages the broker counts but has not sent, or null if it shows no count.
     /// Mosquitto's count includes those in <c>$SYS</c>.
     /// </summary>
-    public int? Missing => _received.TryGetValue(CountName, out var count)
+    public int? Missing => Count is { } total ? Math.Max(0, total - Present.Count()) : null;
+
+    /// <summary>An outdated count could hide missing messages behind as many new ones.</summary>
+    public bool HasAll => _uptimes > 1 && Count == Present.Count();
+
+    private int? Count => _received.TryGetValue(CountName, out var count)
         && int.TryParse(count.Payload.Span, CultureInfo.InvariantCulture, out var total)
-            ? Math.Max(0, total - Present.Count())
+            ? total
             : null;
 
     /// <summary>A deletion that arrives meanwhile is an empty message.</summary>

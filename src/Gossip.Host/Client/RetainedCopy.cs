@@ -3,6 +3,7 @@ using Gossip.AspNetCore.Contracts;
 using Gossip.Host.Contracts;
 using Gossip.Host.Output;
 using Gossip.Mqtt.Messages;
+using Gossip.Mqtt.Topics;
 
 namespace Gossip.Host.Client;
 
@@ -21,7 +22,15 @@ internal sealed class RetainedCopy(
 
     private readonly List<string> _kept = [];
     private readonly List<RefusedNameShape> _refused = [];
+    private readonly List<(string Name, long Version)> _stale = [];
     private int _copied;
+
+    /// <summary>The filters with which the messages were read.</summary>
+    public IReadOnlyList<string> Filters { get; init; } = ["#"];
+
+    /// <summary>Whether to delete the values of an earlier copy that are not among the messages.
+    /// </summary>
+    public bool Prunes { get; init; }
 
     public async Task<RetainedCopyShape> RunAsync(
         IReadOnlyList<ClientMessage> messages, CancellationToken stop)
@@ -32,6 +41,7 @@ internal sealed class RetainedCopy(
         {
             if (!wanted.TryGetValue(value.Key, out var message))
             {
+                NoteIfStale(value);
                 continue;
             }
 
@@ -52,7 +62,11 @@ internal sealed class RetainedCopy(
             await WriteAsync(batch, stop);
         }
 
-        return new(_copied, unchanged, [.. _kept], [.. _refused]);
+        return new(_copied, unchanged, [.. _kept], [.. _refused])
+        {
+            Deleted = Prunes ? await DeleteStaleAsync(stop) : 0,
+            Stale = Prunes ? [] : [.. _stale.Select(value => value.Name)],
+        };
     }
 
     private static byte[] BytesOf(LatestValueShape value) => value.Data is { } text
@@ -61,6 +75,34 @@ internal sealed class RetainedCopy(
 
     private static long SizeOf(ClientMessage message) =>
         message.Name.Length + message.Payload.Length;
+
+    private void NoteIfStale(LatestValueShape value)
+    {
+        if (value.Headers?.ContainsKey(MqttHeaders.Copied) == true
+            && Filters.Any(filter => TopicFilter.Matches(filter, value.Key)))
+        {
+            _stale.Add((value.Key, value.Version));
+        }
+    }
+
+    /// <summary>The version of a deletion loses to a value that a client writes meanwhile.
+    /// </summary>
+    private async Task<int> DeleteStaleAsync(CancellationToken stop)
+    {
+        var headers = new Dictionary<string, string> { [MqttHeaders.Copied] = "true" };
+        var deleted = 0;
+        foreach (var batch in LineBatch.Split(_stale, value => value.Name.Length))
+        {
+            var deletions = batch.Select(
+                value => new ClientMessage(value.Name, default, headers, IsRetained: true, null));
+            var version = batch.Max(value => value.Version) + 1;
+            var request = target.CreateWrite(deletions, acks, version);
+            var receipts = (await node.SendAsync<LatestReceiptsShape>(request, stop)).Receipts;
+            deleted += receipts.Count(receipt => !receipt.Superseded);
+        }
+
+        return deleted;
+    }
 
     /// <summary>A message that the node refuses must not keep the others from being copied.
     /// </summary>

@@ -9,6 +9,10 @@ namespace Gossip.Host.Configuration;
 /// <summary>Adds the settings of the MQTT listener that only the command has.</summary>
 internal sealed record MqttSettings : ListenerSettings
 {
+    public string? CertificateIssuers { get; init; }
+
+    public bool ReloadOnSighup { get; init; }
+
     public TlsVersion TlsVersion { get; init; } = TlsVersion.Any;
 
     public MqttFilters Anonymous { get; init; } = MqttFilters.Everything;
@@ -32,6 +36,11 @@ internal sealed record MqttSettings : ListenerSettings
         if ((Certificate is null) != (CertificateKey is null))
         {
             yield return "mqtt.certificate: must be set together with certificate-key";
+        }
+
+        if (CertificateIssuers is not null && Certificate is null)
+        {
+            yield return "mqtt.certificate-issuers: needs gossip.mqtt.certificate";
         }
 
         if (Topic == ClientsTopic)

@@ -43,6 +43,8 @@ internal static class Schema
         new("http.requests-burst", Count(1, MiB)),
         .. ListenerKeys.All.Select(setting =>
             new SettingKey($"{MqttSection}.{setting.Key.Name}", setting.Key.Type)),
+        new("mqtt.certificate-issuers", FileName.OrNull("only those in mqtt.certificate")),
+        new("mqtt.reload-on-sighup", Switch),
         new("mqtt.tls-version", TlsVersions),
         new("mqtt.anonymous.publish", ListOf<string>(MqttFilter)),
         new("mqtt.anonymous.subscribe", ListOf<string>(MqttFilter)),

@@ -3,7 +3,7 @@ using System.Text.Json.Serialization;
 namespace Gossip.Host.Contracts;
 
 /// <summary>JSON output of <c>gossip mqtt import</c>.</summary>
-/// <param name="Complete">Whether no listener is left out and all files are usable.</param>
+/// <param name="Complete">Whether the node serves everything that Mosquitto does.</param>
 /// <param name="Output">The file that was written, or null.</param>
 /// <param name="Configuration">The HOCON text.</param>
 /// <param name="Notes">What was not carried over, and what differs.</param>
@@ -24,6 +24,14 @@ internal enum ImportNoteKind
     /// <summary>A file keeps the node from starting.</summary>
     [JsonStringEnumMemberName("unusable-file")]
     UnusableFile,
+
+    /// <summary>The node starts, but something that Mosquitto does stops working.</summary>
+    [JsonStringEnumMemberName("stops-working")]
+    StopsWorking,
+
+    /// <summary>The node is as open as Mosquitto, which may not be what the user wants.</summary>
+    [JsonStringEnumMemberName("warning")]
+    Warning,
 
     /// <summary>A setting is not in the result.</summary>
     [JsonStringEnumMemberName("dropped")]

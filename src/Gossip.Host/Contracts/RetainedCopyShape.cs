@@ -10,6 +10,14 @@ internal sealed record RetainedCopyShape(
 {
     /// <summary>The messages that the broker counts but has not sent, if that is known.</summary>
     public int? Missing { get; init; }
+
+    /// <summary>The values of an earlier copy that were deleted, because the broker lacks them.
+    /// </summary>
+    public int Deleted { get; init; }
+
+    /// <summary>The names of an earlier copy that remain, although the broker has not sent them.
+    /// </summary>
+    public string[] Stale { get; init; } = [];
 }
 
 internal sealed record RefusedNameShape(string Name, string Reason);

@@ -76,8 +76,11 @@ internal static class MqttCheck
             return
             [
                 .. unused,
+                .. files.All.SelectMany(AccessFiles.WarningsOf)
+                    .Concat(mqtt.Listen.SelectMany(address => address.DescribeRisks()))
+                    .Select(warning => new Finding(Name, FindingLevel.Warning, warning)),
                 .. from file in files.All.OfType<WatchedFiles<PasswordFile>>()
-                   let count = file.Current.Count
+                   let count = file.Current.CountUsers()
                    select new Finding(Name, count > 0 ? FindingLevel.Ok : FindingLevel.Warning,
                        $"The number of MQTT users in {file.Name} is {count}."),
                 .. files.FindProblems(time.GetUtcNow())
@@ -97,7 +100,8 @@ internal static class MqttCheck
         {
             _ = ApiCertificate.Load(
                 mqtt.Certificate ?? settings.Http.Certificate,
-                mqtt.CertificateKey ?? settings.Http.CertificateKey, NullLogger.Instance);
+                mqtt.CertificateKey ?? settings.Http.CertificateKey, NullLogger.Instance,
+                mqtt.CertificateIssuers);
             var hasOtherWay = mqtt.Listen.Select(mqtt.AccessAt).Any(access =>
                 access.PasswordFile is not null || access.CertificateNamesUser)
                 || mqtt.Listen.Any(at => mqtt.AdmitsAnonymousAt(at, settings.Http.Tokens != null));

@@ -5,10 +5,6 @@ namespace Gossip.Host.Import;
 internal sealed class AccessMapping(
     MosquittoConfiguration source, MosquittoSection listener, IMachine machine, ImportNotes notes)
 {
-    private const string OwnChain =
-        "The node sends only the certificates in certfile. If clients need intermediate "
-        + "certificates from here, append them to that file.";
-
     private readonly MosquittoSection _security = source.SecurityOf(listener);
 
     public bool HasTls => (listener["certfile"] ?? listener["keyfile"]) is not null;
@@ -126,8 +122,8 @@ internal sealed class AccessMapping(
         if (UserAsId is { } line)
         {
             notes.Drop(line,
-                "Clients keep their own ids, which are separate for each user. Anonymous clients "
-                + "are refused.");
+                "Clients keep their own ids, which are separate for each user. A client that "
+                + "changes its id therefore starts a new session. Anonymous clients are refused.");
         }
 
         if (AdmitsAnonymous && _security["password_file"] is null
@@ -150,23 +146,28 @@ internal sealed class AccessMapping(
             return;
         }
 
-        notes.Remark(Authority, OwnChain);
-        if (listener["cafile"] is not null && listener["capath"] is { } more)
+        if (listener.IsOn("disable_client_cert_date_checks"))
         {
-            notes.Drop(more, "The node trusts only cafile. Append these authorities to that file.");
+            notes.ReportLoss(
+                listener["disable_client_cert_date_checks"]!,
+                "The node refuses clients whose certificates have expired.");
+        }
+
+        if (listener["cafile"] is not null && listener["capath"] is { } more
+            && machine.ListFiles(PathOf(more)!)?.Any(ClientTrust.HasHashedName) != false)
+        {
+            notes.ReportLoss(
+                more, "The node trusts only cafile. Append these authorities to that file.");
         }
     }
 
     private void DropIfUnused(MosquittoLine line)
     {
-        if (HasTls && line.Name is "cafile" or "capath")
-        {
-            notes.Drop(line, OwnChain);
-        }
-        else if (line.Name is "cafile" or "capath" or "crlfile"
-            || (line.Name is "tls_version" && !HasTls)
+        if (line.Name is "crlfile"
+            || (line.Name is "cafile" or "capath" or "tls_version" or "ciphers" && !HasTls)
             || (line.Name is "require_certificate" or "use_identity_as_username"
-                or "use_subject_as_username" && line.ToSwitch()))
+                or "use_subject_as_username" or "disable_client_cert_date_checks"
+                && line.ToSwitch()))
         {
             notes.Drop(line, HasTls
                 ? "It has no effect without require_certificate."
@@ -174,7 +175,7 @@ internal sealed class AccessMapping(
         }
     }
 
-    private string? PathOf(MosquittoLine? line) => line?.ToPath(machine.WorkingDirectory);
+    private string? PathOf(MosquittoLine? line) => line?.ToPath(machine.Paths);
 
     private string? Checked(MosquittoLine? line, string? partner = null) =>
         ImportedFile.PathOf(line, machine, notes, partner);

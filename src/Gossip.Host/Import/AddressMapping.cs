@@ -44,7 +44,7 @@ internal sealed class AddressMapping(
         {
             var twins = result.RemoveAll(other =>
                 other.EndPoint.Equals(new IPEndPoint(IPAddress.Any, both.EndPoint.Port))
-                && (other.Scheme, other.Access) == (both.Scheme, both.Access));
+                && other with { Source = both.Source, EndPoint = both.EndPoint } == both);
             if (twins == 0)
             {
                 result.Remove(both);

@@ -57,18 +57,21 @@ internal sealed class ConfigurationMapping
                 + "the file; copy it to the others."),
             new("member-secret-file", "./gossip-data/members.secret"),
             .. MapTokens(),
-            new("mqtt.listen", _listeners.Select(AddressOf).ToArray()),
+            new("mqtt.listen", _listeners.Select(MapAddress).ToArray()),
             .. from key in AccessKeys
                let value = CommonValueOf(key)
                where value is not null
                select new ImportedSetting($"mqtt.{key.Name}", value),
-            .. MapTls(),
+            .. MapPlaintext(),
+            .. new TlsMapping(_machine, _notes)
+                .Map([.. _listeners.Where(l => l.HasTls).Select(l => l.Source).Distinct()]),
+            new("mqtt.reload-on-sighup", true,
+                "As with Mosquitto, SIGHUP reloads the files instead of stopping the node."),
             new("mqtt.log-connections", _source.Broker["connection_messages"]?.ToSwitch() ?? true),
             .. limits.Map(_listeners.Select(listener => listener.Source).Distinct()),
         ];
         NoteDroppedSettings();
         NoteDefaults();
-        NoteOrigins();
         return new(_source.File, settings, _notes.ToArray(), RestrictsAccess);
     }
 
@@ -87,7 +90,7 @@ internal sealed class ConfigurationMapping
         && _listeners.Select(listener => key.ValueIn(listener.Access)).Distinct().ToArray()
             is [var value] ? value : null;
 
-    private string AddressOf(ImportedListener listener)
+    private string MapAddress(ImportedListener listener)
     {
         var query = string.Join('&',
             from key in AccessKeys
@@ -96,42 +99,28 @@ internal sealed class ConfigurationMapping
             select $"{key.Name}={Uri.EscapeDataString(value as string ?? "true")}");
         var overrides = query is "" ? AddressQuery.Empty
             : AddressQuery.TryParse(query) ?? throw new UnreachableException();
-        return $"{listener.Scheme}://{listener.EndPoint}{overrides}";
+        var address = new ListenAddress(listener.Scheme, listener.EndPoint)
+        {
+            Query = overrides with
+            {
+                CheckOrigin = listener.NeedsAnyOrigin ? false : null,
+                ExtraCiphers = listener.ExtraCiphers,
+            },
+        };
+        foreach (var risk in address.DescribeRisks())
+        {
+            _notes.Warn(listener.Source["listener"], $"{risk} Mosquitto is just as open.");
+        }
+
+        return $"{address}";
     }
 
-    private IEnumerable<ImportedSetting> MapTls()
+    private IEnumerable<ImportedSetting> MapPlaintext()
     {
         if (_listeners.Exists(listener => listener is { HasTls: false, IsLoopback: false }))
         {
             yield return new("mqtt.allow-plaintext", true,
                 "As with Mosquitto, passwords and messages travel unencrypted without TLS.");
-        }
-
-        var sections = _listeners.Where(l => l.HasTls).Select(l => l.Source).Distinct().ToArray();
-        if (sections is not [var first, ..])
-        {
-            yield break;
-        }
-
-        var key = ImportedFile.PathOf(first["keyfile"], _machine, _notes)!;
-        yield return new(
-            "mqtt.certificate", ImportedFile.PathOf(first["certfile"], _machine, _notes, key)!);
-        yield return new("mqtt.certificate-key", key);
-
-        var versions = sections.Select(section => section["tls_version"]).OfType<MosquittoLine>()
-            .ToLookup(line => line.ToChoice("tlsv1.3", "tlsv1.2", "tlsv1.1", "tlsv1"));
-        foreach (var line in versions["tlsv1.1"].Concat(versions["tlsv1"]))
-        {
-            _notes.Drop(line, "The node needs TLS 1.2 or later.");
-        }
-
-        if (versions["tlsv1.3"].ToArray() is [var strictest, ..] all)
-        {
-            yield return new("mqtt.tls-version", "1.3");
-            if (all.Length < sections.Length)
-            {
-                _notes.Remark(strictest, "The node requires TLS 1.3 at all addresses with TLS.");
-            }
         }
     }
 
@@ -147,7 +136,16 @@ internal sealed class ConfigurationMapping
         foreach (var line in _source.Lines.Except(_source.Unused))
         {
             var setting = MosquittoSettings.Of(line);
-            if (!setting.Restricts && setting.ReasonFor(line) is { } reason)
+            if (setting.Restricts || setting.ReasonFor(line) is not { } reason)
+            {
+                continue;
+            }
+
+            if (setting.IsMissed)
+            {
+                _notes.ReportLoss(line, reason);
+            }
+            else
             {
                 _notes.Drop(line, reason);
             }
@@ -156,6 +154,13 @@ internal sealed class ConfigurationMapping
 
     private void NoteDefaults()
     {
+        if (_machine.Paths.Mounts is not [] && _listeners.Exists(listener => !listener.IsLoopback))
+        {
+            _notes.Warn(null,
+                "The addresses are those inside the container. If it publishes other ports, or "
+                + "does not publish one to every network, change mqtt.listen accordingly.");
+        }
+
         if (_source.IsLocalOnly)
         {
             _notes.Remark(null,
@@ -179,20 +184,6 @@ internal sealed class ConfigurationMapping
             _notes.Remark(null,
                 "Where allow_anonymous is not set, the node refuses anonymous clients. That is "
                 + "the stricter of the defaults of Mosquitto's versions.");
-        }
-    }
-
-    private void NoteOrigins()
-    {
-        foreach (var listener in _listeners.Where(listener => listener.Scheme is "ws" or "wss"))
-        {
-            if (listener.Access is not
-                { AllowAnonymous: false, ClientCertificate: null or "required" })
-            {
-                _notes.Remark(listener.Source["protocol"],
-                    "Web pages that are not on loopback need an entry in mqtt.origins, unless the "
-                    + "password file verifies them.");
-            }
         }
     }
 

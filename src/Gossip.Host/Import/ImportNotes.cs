@@ -12,9 +12,16 @@ internal sealed class ImportNotes(MosquittoConfiguration source)
     public void LeaveOut(MosquittoLine? line, string reason) =>
         _notes.Add((line, ImportNoteKind.LeftOut, reason));
 
-    /// <summary>Notes why the node cannot start with the file that a line names.</summary>
-    public void RejectFile(MosquittoLine line, string reason) =>
-        _notes.Add((line, ImportNoteKind.UnusableFile, reason));
+    public void Add(MosquittoLine line, FileFinding finding) =>
+        _notes.Add((line, finding.Kind, finding.Text));
+
+    /// <summary>Notes something that works with Mosquitto, but not with the node.</summary>
+    public void ReportLoss(MosquittoLine line, string reason) =>
+        _notes.Add((line, ImportNoteKind.StopsWorking, reason));
+
+    /// <summary>Notes a risk that the node inherits from Mosquitto.</summary>
+    public void Warn(MosquittoLine? line, string risk) =>
+        _notes.Add((line, ImportNoteKind.Warning, risk));
 
     /// <summary>Notes a setting that is not in the result.</summary>
     public void Drop(MosquittoLine line, string reason) =>

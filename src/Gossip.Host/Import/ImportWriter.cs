@@ -24,6 +24,8 @@ internal static class ImportWriter
     {
         ImportNoteKind.LeftOut => "Listeners that are left out",
         ImportNoteKind.UnusableFile => "Files that the node cannot use",
+        ImportNoteKind.StopsWorking => "What stops working",
+        ImportNoteKind.Warning => "Warnings",
         ImportNoteKind.Dropped => "Settings that are not carried over",
         _ => "Check before you start the node",
     };

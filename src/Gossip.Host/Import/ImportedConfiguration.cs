@@ -10,7 +10,8 @@ namespace Gossip.Host.Import;
 internal sealed record ImportedConfiguration(
     string Source, IReadOnlyList<ImportedSetting> Settings, ImportNote[] Notes, bool NeedsToken)
 {
-    public bool IsComplete => !Has(ImportNoteKind.LeftOut) && !Has(ImportNoteKind.UnusableFile);
+    public bool IsComplete => !Has(ImportNoteKind.LeftOut) && !Has(ImportNoteKind.UnusableFile)
+        && !Has(ImportNoteKind.StopsWorking);
 
     public bool Has(ImportNoteKind kind) => Notes.Any(note => note.Kind == kind);
 }

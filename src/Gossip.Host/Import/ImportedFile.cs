@@ -12,17 +12,17 @@ internal static class ImportedFile
             return null;
         }
 
-        var path = line.ToPath(machine.WorkingDirectory);
-        if (path != line.Value)
+        var path = line.ToPath(machine.Paths);
+        if (path != line.Value && machine.Paths.Mounts is [])
         {
             notes.Remark(line,
                 $"The relative path was resolved to {path}. If Mosquitto runs in another "
                 + "directory, import from there.");
         }
 
-        if (machine.FindProblem(line.Name, path, partner) is { } problem)
+        foreach (var finding in machine.Inspect(line.Name, path, partner))
         {
-            notes.RejectFile(line, problem);
+            notes.Add(line, finding);
         }
 
         return path;

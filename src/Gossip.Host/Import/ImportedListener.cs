@@ -6,6 +6,14 @@ namespace Gossip.Host.Import;
 internal sealed record ImportedListener(
     MosquittoSection Source, string Scheme, IPEndPoint EndPoint, ImportedAccess Access)
 {
+    /// <summary>The value of extra-ciphers, or null.</summary>
+    public string? ExtraCiphers { get; init; }
+
+    /// <summary>Mosquitto checks no origin, and the node checks none if it verifies a password.
+    /// </summary>
+    public bool NeedsAnyOrigin => Scheme is "ws" or "wss"
+        && Access is not { AllowAnonymous: false, ClientCertificate: null or "required" };
+
     public bool HasTls => Scheme is "mqtts" or "wss";
 
     public bool IsLoopback => IPAddress.IsLoopback(EndPoint.Address);

@@ -10,9 +10,17 @@ internal sealed class LimitMapping(MosquittoSection broker, ImportNotes notes)
     private const long Day = 24 * 3600;
 
     /// <summary>It leaves room for a message's name and properties in an entry.</summary>
-    private const long PayloadBytesMax = 900 * KiB;
+    public const long PayloadBytesMax = 900 * KiB;
+
+    /// <summary>Mosquitto has no limit, but each one slows the node, as it reads all messages.
+    /// </summary>
+    public const int SharedSubscriptionsMax = 256;
 
     private static readonly MqttOptions Defaults = new();
+
+    private static readonly string DropsLargeMessages =
+        $"drops and logs each message above {PayloadBytesMax / KiB} KiB. Its client stays "
+        + "connected.";
 
     public IEnumerable<ImportedSetting> Map(IEnumerable<MosquittoSection> listeners) =>
         [.. MapConnections([.. listeners]), .. MapSessions(), .. MapPayloads()];
@@ -51,14 +59,18 @@ internal sealed class LimitMapping(MosquittoSection broker, ImportNotes notes)
         }
         else
         {
-            RemarkOnDefault(Defaults.MaxConnections, "connections", "mqtt.connections-max");
+            RemarkOnLimit(Defaults.MaxConnections, "connections", "mqtt.connections-max");
         }
 
-        RemarkOnDefault(
+        RemarkOnLimit(
             Defaults.MaxSubscriptions, "subscriptions of each client", "mqtt.subscriptions-max");
+
+        const string Shared = "mqtt.shared-subscriptions-max";
+        RemarkOnLimit(SharedSubscriptionsMax, "shared subscriptions of each user", Shared);
+        yield return new(Shared, (long)SharedSubscriptionsMax);
     }
 
-    private void RemarkOnDefault(int limit, string things, string key) => notes.Remark(null,
+    private void RemarkOnLimit(int limit, string things, string key) => notes.Remark(null,
         "Unlike Mosquitto, the node accepts at most "
         + limit.ToString("N0", CultureInfo.InvariantCulture)
         + $" {things}. To change that, set {key}.");
@@ -88,6 +100,7 @@ internal sealed class LimitMapping(MosquittoSection broker, ImportNotes notes)
         const string NodeLimit = "sizes.payload-bytes-max";
         if (Lowest("message_size_limit", "max_packet_size") is not var (line, limit))
         {
+            notes.Remark(null, $"Unlike Mosquitto, the node {DropsLargeMessages}");
             yield return new(NodeLimit, PayloadBytesMax,
                 "Mosquitto accepts larger messages than this, which is the most for a node.");
             yield break;
@@ -98,8 +111,13 @@ internal sealed class LimitMapping(MosquittoSection broker, ImportNotes notes)
             notes.Remark(line, "The node applies this limit to the payload, not to the packet.");
         }
 
+        if (limit > PayloadBytesMax)
+        {
+            notes.Remark(line, $"The node {DropsLargeMessages}");
+        }
+
         // Session records must fit into the node's limit, so it is never lowered.
-        var bytes = Clamp(line, limit, 1, PayloadBytesMax, "bytes");
+        var bytes = Math.Min(limit, PayloadBytesMax);
         yield return new(bytes > 256 * KiB ? NodeLimit : "mqtt.payload-bytes-max", bytes);
     }
 

@@ -19,7 +19,8 @@ internal sealed class ListenerMapping(
         var protocol = listener["protocol"]?.ToChoice("mqtt", "websockets", "http_api", "mqttsn");
         if (protocol is "http_api" or "mqttsn")
         {
-            notes.Drop(listener.Start!, $"The node has no listener for the protocol {protocol}.");
+            notes.ReportLoss(
+                listener.Start!, $"The node has no listener for the protocol {protocol}.");
             return [];
         }
 
@@ -43,7 +44,9 @@ internal sealed class ListenerMapping(
 
         _certified ??= mapping.HasTls ? listener : null;
         var scheme = (protocol is "websockets" ? "ws" : "mqtt") + (mapping.HasTls ? "s" : "");
-        return endPoints.Select(at => new ImportedListener(listener, scheme, at, access));
+        var ciphers = mapping.HasTls ? new TlsMapping(machine, notes).MapCiphers(listener) : null;
+        return endPoints.Select(
+            at => new ImportedListener(listener, scheme, at, access) { ExtraCiphers = ciphers });
     }
 
     private IEnumerable<(MosquittoLine?, string)> FindObstacles(MosquittoSection listener)
@@ -70,7 +73,7 @@ internal sealed class ListenerMapping(
         }
 
         if (listener["certfile"] is { } own && _certified?["certfile"] is { } first
-            && own.ToPath(machine.WorkingDirectory) != first.ToPath(machine.WorkingDirectory))
+            && own.ToPath(machine.Paths) != first.ToPath(machine.Paths))
         {
             yield return (own, $"The node has one certificate for all addresses, {first.Value}.");
         }

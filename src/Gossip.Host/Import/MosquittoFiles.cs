@@ -1,4 +1,4 @@
-using Gossip.Actors.Storage;
+using Gossip.Actors.Packages;
 using Gossip.Host.Output;
 
 namespace Gossip.Host.Import;
@@ -8,16 +8,20 @@ internal static class MosquittoFiles
 {
     private const string Extension = ".conf";
 
+    /// <summary>It is a hundred times Mosquitto's annotated example, so more is another file.
+    /// </summary>
+    private const int BytesMax = 4 << 20;
+
     /// <exception cref="CommandException">usage: a file is unreadable or invalid.</exception>
-    public static MosquittoConfiguration Read(string path, string workingDirectory) =>
-        new(path, Parse(path), line => Include(line, workingDirectory));
+    public static MosquittoConfiguration Read(string path, MosquittoPaths paths) =>
+        new(path, Parse(path), line => Include(line, paths));
 
     private static IReadOnlyList<MosquittoLine> Parse(string path)
     {
         try
         {
-            var text = SavedText.Decode(File.ReadAllBytes(path), isStrict: false);
-            return MosquittoParser.Parse(path, text);
+            var source = FileSet.Of(path) with { BytesMax = BytesMax };
+            return MosquittoParser.Parse(path, source.ReadAll()[0].ReadText());
         }
         catch (Exception e) when (
             e is IOException or UnauthorizedAccessException or ArgumentException)
@@ -29,13 +33,13 @@ internal static class MosquittoFiles
     }
 
     private static IReadOnlyList<MosquittoLine>[] Include(
-        MosquittoLine line, string workingDirectory)
+        MosquittoLine line, MosquittoPaths paths)
     {
         try
         {
             return
             [
-                .. Directory.GetFiles(line.ToPath(workingDirectory))
+                .. Directory.GetFiles(line.ToPath(paths))
                     .Where(IsIncluded)
                     .OrderBy(SortKey, StringComparer.Ordinal)
                     .Select(Parse),
@@ -43,7 +47,9 @@ internal static class MosquittoFiles
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw line.Error($"The directory of include_dir cannot be read: {e.Message}");
+            throw line.Error(
+                $"The directory of include_dir cannot be read: {e.Message} "
+                + MosquittoPaths.Advice);
         }
     }
 

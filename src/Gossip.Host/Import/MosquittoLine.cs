@@ -59,11 +59,12 @@ internal sealed record MosquittoLine(string File, int Number, string Name, strin
                 : throw Invalid("a positive number followed by h, d, w, m or y, such as 14d");
     }
 
-    /// <summary>Mosquitto starts at its working directory, not at that of the file.</summary>
-    /// <exception cref="CommandException">usage: the value contains a line end.</exception>
-    public string ToPath(string workingDirectory) => Value.Contains('\r', StringComparison.Ordinal)
+    /// <exception cref="CommandException">usage: the value is no path of this machine.</exception>
+    public string ToPath(MosquittoPaths paths) => Value.Contains('\r', StringComparison.Ordinal)
         ? throw Invalid("a path")
-        : Path.Combine(workingDirectory, Value);
+        : paths.Resolve(Value) ?? throw Error(
+            $"The path of {Name} is in no --volume. Copy it out of the container, and add a "
+            + "--volume for the copy.");
 
     public CommandException Error(string problem) =>
         CommandException.Usage($"{Locate(File, Number)}: {problem}");

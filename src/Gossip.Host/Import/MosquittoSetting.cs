@@ -24,6 +24,9 @@ internal enum SettingScope
 internal sealed record MosquittoSetting(
     SettingScope Scope, string? Reason = null, bool Restricts = false, string? Same = null)
 {
+    /// <summary>Whether clients lose messages or a service without it.</summary>
+    public bool IsMissed { get; init; }
+
     /// <summary>Returns null if nothing is lost without the line.</summary>
     public string? ReasonFor(MosquittoLine line)
     {

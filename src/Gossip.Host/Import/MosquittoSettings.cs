@@ -16,14 +16,15 @@ internal static class MosquittoSettings
 
     private static readonly MosquittoSetting OfPlugin = new(Broker, "The node has no plugins.");
 
-    private static readonly MosquittoSetting OfBridge = new(
-        Broker, "The node has no outgoing bridge. The other broker can connect to it instead.");
+    /// <summary>The note on its first line, connection, stands for the whole bridge.</summary>
+    private static readonly MosquittoSetting OfBridge = new(Broker);
 
     private static readonly (string Names, MosquittoSetting Setting)[] Mapped =
     [
         ("port bind_address", new(DefaultListener)),
         ("listener protocol socket_domain max_connections listener_allow_anonymous certfile "
-            + "keyfile cafile capath crlfile tls_version require_certificate "
+            + "keyfile cafile capath crlfile tls_version ciphers require_certificate "
+            + "disable_client_cert_date_checks "
             + "use_identity_as_username use_subject_as_username use_username_as_clientid",
             new(Listener)),
         ("password_file acl_file allow_anonymous", new(Security)),
@@ -50,6 +51,16 @@ internal static class MosquittoSettings
         ("tls_keyform", new(Listener, "The node reads its key from a PEM file.", Same: "pem")),
     ];
 
+    private static readonly (string Names, MosquittoSetting Setting)[] Missed =
+    [
+        ("connection", new(Broker,
+            "The messages of this bridge stop flowing, because the node opens no bridges. Let the "
+            + "other broker connect to the node, or keep a Mosquitto that connects to both.")),
+        ("queue_qos0_messages", new(Broker,
+            "The node keeps no QoS 0 messages for absent clients.", Same: "false")),
+        ("http_dir", new(Listener, "The node serves no files. Move them to a web server.")),
+    ];
+
     private static readonly (string Names, MosquittoSetting Setting)[] Dropped =
     [
         ("pid_file user", new(Broker, "Leave this to the service manager that starts the node.")),
@@ -65,8 +76,6 @@ internal static class MosquittoSettings
         ("max_queued_messages", new(Broker, "The node limits queues by mqtt.queue-bytes-max.")),
         ("max_inflight_messages max_inflight_bytes",
             new(Broker, "The node sends a client up to 256 unacknowledged messages or 1 MiB.")),
-        ("queue_qos0_messages", new(Broker,
-            "The node keeps no QoS 0 messages for absent clients.", Same: "false")),
         ("upgrade_outgoing_qos", new(Broker,
             "The node never raises the QoS of a message.", Same: "false")),
         ("allow_duplicate_messages", new(Broker,
@@ -92,13 +101,10 @@ internal static class MosquittoSettings
         ("accept_protocol_versions", new(Listener, "The node accepts every version of MQTT.")),
         ("max_topic_alias max_topic_alias_broker",
             new(Listener, "The node accepts 16 topic aliases from a client, and sends none.")),
-        ("ciphers ciphers_tls1.3 dhparamfile",
-            new(Listener, "The node chooses the cipher suites and key exchanges by itself.")),
+        ("ciphers_tls1.3", new(Listener, "With TLS 1.3, the node offers AES-GCM and ChaCha20.")),
+        ("dhparamfile", new(Listener, "The node exchanges keys with ECDHE or RSA, but not DHE.")),
         ("tls_engine tls_engine_kpass_sha1", new(Listener, "The node uses no OpenSSL engine.")),
-        ("disable_client_cert_date_checks", new(Listener,
-            "The node refuses expired certificates.", Same: "false")),
-        ("http_dir", new(Listener, "The node serves no files.")),
-        ("connection address addresses topic cleansession clientid idle_timeout keepalive_interval "
+        ("address addresses topic cleansession clientid idle_timeout keepalive_interval "
             + "local_cleansession local_clientid local_password local_username notification_topic "
             + "notifications notifications_local_only password remote_clientid remote_password "
             + "remote_username restart_timeout round_robin start_type threshold try_private "
@@ -107,6 +113,7 @@ internal static class MosquittoSettings
 
     private static readonly FrozenDictionary<string, MosquittoSetting> ByName = Restricting
         .Select(row => row with { Setting = row.Setting with { Restricts = true } })
+        .Concat(Missed.Select(row => row with { Setting = row.Setting with { IsMissed = true } }))
         .Concat(Mapped)
         .Concat(Dropped)
         .SelectMany(row => row.Names.Split(' ').Select(name => (Name: name, row.Setting)))

@@ -5,6 +5,7 @@ using Gossip.AspNetCore.Api;
 using Gossip.Host.Configuration;
 using Gossip.Host.Contracts;
 using Gossip.Host.Output;
+using Gossip.Host.Platform;
 using Gossip.Host.Server;
 
 namespace Gossip.Host.Node;
@@ -19,6 +20,7 @@ internal static class NodeProcess
     public static async Task<int> RunAsync(
         Settings settings, Terminal terminal, TimeProvider time, CancellationToken stop)
     {
+        using var reload = settings.Mqtt.ReloadOnSighup ? new ReloadSignal() : null;
         StartupProfile.Begin(settings.Options.DataDirectory);
         var classes = new TopicActorLoader();
         TopicActorRegistration[] actors = [.. settings.Actors.Select(source =>
@@ -29,7 +31,7 @@ internal static class NodeProcess
         while (true)
         {
             var (code, api) = await RunAsync(
-                settings, actors, logs, telemetry, terminal, time, stop);
+                settings, actors, logs, reload, telemetry, terminal, time, stop);
             if (code != ExitCode.Done || stop.IsCancellationRequested)
             {
                 return code;
@@ -46,7 +48,8 @@ internal static class NodeProcess
     /// <summary>Runs until stopped or removed from the cluster; returns the API address.</summary>
     private static async Task<(int Code, string Api)> RunAsync(
         Settings settings, TopicActorRegistration[] actors, ILoggerFactory logs,
-        TelemetryExport? telemetry, Terminal terminal, TimeProvider time, CancellationToken stop)
+        ReloadSignal? reload, TelemetryExport? telemetry, Terminal terminal, TimeProvider time,
+        CancellationToken stop)
     {
         using var abandon = CancellationTokenSource.CreateLinkedTokenSource(stop);
         var building = Task.Run(() => new ApiServer(settings, logs, time), CancellationToken.None);
@@ -62,6 +65,7 @@ internal static class NodeProcess
         }
 
         await using var mqtt = await MqttServer.StartAsync(node, settings, api, logs, time, stop);
+        reload?.Received = mqtt?.StartReload;
         try
         {
             // A stop can arrive while the MQTT listener waits for peers.
@@ -78,6 +82,7 @@ internal static class NodeProcess
         var systemd = SystemdNotifier.OfProcess(terminal);
         systemd.Ready();
         await Task.WhenAny(stop.AsTask(), RemovedAsync(node, settings.Options));
+        reload?.Received = null;
         if (stop.IsCancellationRequested)
         {
             systemd.Stopping();

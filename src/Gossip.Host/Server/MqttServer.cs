@@ -17,6 +17,9 @@ internal sealed class MqttServer(MqttListener listener, MqttAuthentication authe
     public string[] Addresses { get; } =
         [.. listener.Addresses.Select(at => $"{at.Scheme}://{at.Host}:{at.Port}")];
 
+    /// <summary>Starts a job that reloads the listener's files and certificate at once.</summary>
+    public required Action StartReload { get; init; }
+
     /// <summary>Returns null without an address for MQTT, or if stopped meanwhile.</summary>
     /// <exception cref="CommandException">The listener cannot start.</exception>
     public static async Task<MqttServer?> StartAsync(
@@ -30,7 +33,8 @@ internal sealed class MqttServer(MqttListener listener, MqttAuthentication authe
         }
 
         var certificate = ApiCertificate.Load(
-            mqtt.Certificate, mqtt.CertificateKey, logs.CreateLogger("Gossip.Host.Mqtt"));
+            mqtt.Certificate, mqtt.CertificateKey, logs.CreateLogger("Gossip.Host.Mqtt"),
+            mqtt.CertificateIssuers);
         if (certificate is not null)
         {
             ReloadJob.Start(node, "mqtt-certificate", certificate.Reload, time);
@@ -51,7 +55,16 @@ internal sealed class MqttServer(MqttListener listener, MqttAuthentication authe
         {
             var listener = await MqttListener.StartAsync(node, options, logs, time, stop);
             api.NoteMqttStarted();
-            return new(listener, authentication);
+            return new(listener, authentication)
+            {
+                StartReload = ReloadJob.Prepare(node, "mqtt-sighup", Reload, time),
+            };
+
+            void Reload()
+            {
+                (certificate ?? api.Certificate)?.Reload();
+                listener.ReloadFiles();
+            }
         }
         catch (Exception e)
         {

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Gossip.Actors;
+using Gossip.Actors.Packages;
 using Gossip.Mqtt.Transport;
 using Microsoft.Extensions.Logging;
 
@@ -29,6 +30,7 @@ internal sealed class AccessControl
             WarnOfRisks(address, rules.Options);
         }
 
+        WarnOfLines(_files.All);
         if (_files.HasUnusedAuthority)
         {
             _logger.AuthorityUnused();
@@ -40,6 +42,8 @@ internal sealed class AccessControl
     public TimeProvider Time { get; }
 
     public HashQueue Hashes { get; }
+
+    public bool HasAclFile => _files.Addresses.Values.Any(rules => rules.Acl is not null);
 
     /// <summary>A connection without a socket counts as one to the first address.</summary>
     public Admission Begin(ClientLink link) => new(
@@ -63,14 +67,28 @@ internal sealed class AccessControl
         }
 
         changed.ForEach(files => _logger.Reloaded(files.Name));
+        WarnOfLines(changed);
         foreach (var admission in _admitted.Keys)
         {
             admission.Review();
         }
     }
 
+    private void WarnOfLines(IEnumerable<WatchedFiles> files)
+    {
+        foreach (var warning in files.SelectMany(AccessFiles.WarningsOf))
+        {
+            _logger.LineDoubtful(warning);
+        }
+    }
+
     private void WarnOfRisks(ListenAddress address, AddressAccess access)
     {
+        foreach (var risk in address.DescribeRisks())
+        {
+            _logger.AddressWeakened(risk);
+        }
+
         if (!address.HasTls && !address.IsLoopback)
         {
             _logger.PasswordsUnencrypted(address.Location);

@@ -36,6 +36,14 @@ internal sealed class AccessFiles
     public bool HasUnusedAuthority => _addresses.Values.All(rules => rules.Trust is null)
         && _addresses.Values.Any(rules => rules.Options.Authority is not null);
 
+    /// <summary>Describes the lines that probably do not mean what their author wanted.</summary>
+    public static IReadOnlyList<string> WarningsOf(WatchedFiles files) => files switch
+    {
+        WatchedFiles<PasswordFile> passwords => passwords.Current.Warnings,
+        WatchedFiles<AclFile> acl => acl.Current.Warnings,
+        _ => [],
+    };
+
     /// <summary>Describes the files that are not in use, and the lists that have expired.</summary>
     public IEnumerable<NodeProblem> FindProblems(DateTimeOffset now) =>
     [
@@ -50,14 +58,12 @@ internal sealed class AccessFiles
                Subject = file.Name,
            },
         .. from trust in All.OfType<WatchedFiles<ClientTrust>>()
-           from issuer in trust.Current.FindExpiredLists(now)
+           from list in trust.Current.FindOutdatedLists(now)
            select new NodeProblem(
-               MqttProblemCodes.AccessFile,
-               $"The revocation list of {issuer} has expired, so the MQTT listener refuses the "
-               + "certificates of that authority.",
+               MqttProblemCodes.AccessFile, list.Problem,
                "Write a new list to the file in mqtt.client-revocations.")
            {
-               Subject = issuer,
+               Subject = list.Issuer,
            },
     ];
 

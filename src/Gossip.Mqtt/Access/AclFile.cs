@@ -1,24 +1,29 @@
+using System.Collections.Concurrent;
 using Gossip.Actors.Packages;
 using Gossip.Mqtt.Topics;
 
 namespace Gossip.Mqtt.Access;
 
-/// <summary>The rules of an ACL file of Mosquitto.</summary>
+/// <summary>The rules of an ACL file of Mosquitto. Thread-safe.</summary>
 internal sealed class AclFile
 {
-    /// <summary>No user has this name, so it holds the lines before the first user.</summary>
-    private const string Anonymous = "";
-
     private static readonly Own WithoutLines = ToOwn([]);
 
-    private readonly Dictionary<string, Own> _users;
-    private readonly List<Line> _patterns;
+    private readonly AccessText _text;
+    private readonly OffsetIndex _users;
+    private readonly List<Line> _patterns = [];
 
-    private AclFile(Dictionary<string, List<Line>> topics, List<Line> patterns)
+    /// <summary>The lines before the first user.</summary>
+    private readonly Own _anonymous;
+
+    /// <summary>The rules of the users who have connected.</summary>
+    private readonly ConcurrentDictionary<string, Lazy<Own>> _used = new(StringComparer.Ordinal);
+
+    private AclFile(FileContent file)
     {
-        _users = topics.ToDictionary(
-            user => user.Key, user => ToOwn(user.Value), StringComparer.Ordinal);
-        _patterns = patterns;
+        _text = new(file);
+        (_users, Warnings) = _text.Index(CheckAndCollect);
+        _anonymous = ToOwn([.. ReadTopics(_text.ReadLinesFrom(0))]);
     }
 
     [Flags]
@@ -29,26 +34,10 @@ internal sealed class AclFile
         Write = 2,
     }
 
-    /// <exception cref="AccessFileException">A line is invalid.</exception>
-    public static AclFile Parse(FileContent file)
-    {
-        var topics = new Dictionary<string, List<Line>>(StringComparer.Ordinal);
-        List<Line> patterns = [];
-        var user = Anonymous;
-        foreach (var (number, line) in file.ReadLines())
-        {
-            try
-            {
-                user = Add(line, user, topics, patterns);
-            }
-            catch (FormatException e)
-            {
-                throw AccessFileException.At(file.Path, number, e.Message);
-            }
-        }
+    public IReadOnlyList<string> Warnings { get; }
 
-        return new(topics, patterns);
-    }
+    /// <exception cref="AccessFileException">A line is invalid.</exception>
+    public static AclFile Parse(FileContent file) => new(file);
 
     /// <summary>
     /// A user's own lines decide before the patterns do, and in both, denials come first.
@@ -62,7 +51,7 @@ internal sealed class AclFile
             ? []
             : [.. _patterns.Where(line => user is not null || !HasUser(line.Filter))
                 .Select(line => line with { Filter = Fill(line.Filter, user, clientId) })];
-        var own = _users.GetValueOrDefault(user ?? Anonymous, WithoutLines);
+        var own = user is null ? _anonymous : FindOwn(user);
         return new(
             new(own.Publish, Select(patterns, Permission.Write)),
             new(own.Subscribe, Select(patterns, Permission.Read)));
@@ -90,7 +79,7 @@ internal sealed class AclFile
 
     private static (string Word, string Remainder) SplitWord(string text) =>
         text.Split(' ', 2) is [var word, var rest]
-            ? (word, rest.Trim(FileContent.Blanks))
+            ? (word, rest.Trim(AccessText.Blanks))
             : (text, "");
 
     private static Line ReadRule(string text)
@@ -113,23 +102,44 @@ internal sealed class AclFile
                 + "must be the last one.");
     }
 
-    /// <summary>Returns the user to whom the next line belongs.</summary>
-    private static string Add(
-        string text, string user, Dictionary<string, List<Line>> topics, List<Line> patterns)
+    /// <summary>Returns the topic lines before the next user.</summary>
+    private static IEnumerable<Line> ReadTopics(IEnumerable<string> lines) => lines
+        .Select(SplitWord)
+        .TakeWhile(line => line.Word is not "user")
+        .Where(line => line.Word is "topic")
+        .Select(line => ReadRule(line.Remainder));
+
+    /// <summary>An unknown name is not remembered, because clients can invent any number.</summary>
+    private Own FindOwn(string user)
+    {
+        if (_used.TryGetValue(user, out var own))
+        {
+            return own.Value;
+        }
+
+        var sections = _users.Find(OffsetIndex.HashOf(user)).Select(_text.ReadLinesFrom)
+            .Where(section => SplitWord(section.First()).Remainder == user).ToList();
+        var topics = sections.SelectMany(section => ReadTopics(section.Skip(1)));
+
+        // A whole fleet can connect at once as one user with many lines.
+        own = new(() => ToOwn([.. topics]));
+        return sections.Count == 0 ? WithoutLines : _used.GetOrAdd(user, own).Value;
+    }
+
+    /// <summary>Checks a line, and keeps it if it is a pattern.</summary>
+    private (string? User, string? Warning) CheckAndCollect(string text)
     {
         switch (SplitWord(text))
         {
             case ("user", ""):
                 throw new FormatException("The user name is missing.");
             case ("user", var name):
-                return name;
+                return (name, LikelyMistakes.FindInUser(name));
             case ("topic", var rule):
-                topics.TryAdd(user, []);
-                topics[user].Add(ReadRule(rule));
-                return user;
+                return (null, LikelyMistakes.FindInFilter(ReadRule(rule).Filter, isPattern: false));
             case ("pattern", var rule):
-                patterns.Add(ReadRule(rule));
-                return user;
+                _patterns.Add(ReadRule(rule));
+                return (null, LikelyMistakes.FindInFilter(_patterns[^1].Filter, isPattern: true));
             default:
                 throw new FormatException(
                     "The line must begin with user, topic or pattern, followed by a space.");

@@ -39,10 +39,14 @@ internal sealed class Admission(AccessControl control, AddressRules rules, Clien
     /// <summary>What a reload has taken from the client, or null.</summary>
     public string? Loss => _loss;
 
+    private bool ChecksPasswords => rules.Passwords is not null
+        || (control.Options.Authenticate is not null
+            && rules.Options is { AllowsAnonymous: not true, CertificateNamesUser: false });
+
     /// <exception cref="MqttRefusalException">The client is refused.</exception>
     public async Task<MqttAccess> AdmitAsync(MqttCredentials client, CancellationToken stop)
     {
-        CheckOrigin(client);
+        CheckOrigin(hasPassword: ChecksPasswords && !client.Password.IsEmpty);
         var access = CheckCertificate() is { } user
             ? ApplyAcl(new(user), user, client)
             : await AuthenticateAsync(client, stop).ConfigureAwait(false);
@@ -93,17 +97,20 @@ internal sealed class Admission(AccessControl control, AddressRules rules, Clien
     /// Any web page can open a WebSocket to loopback or to a private network, and the browser adds
     /// its client certificate. Only a password shows that the page itself may connect.
     /// </summary>
-    private void CheckOrigin(MqttCredentials client)
+    private void CheckOrigin(bool hasPassword)
     {
-        var checksPasswords = rules.Passwords is not null
-            || (control.Options.Authenticate is not null
-                && rules.Options is { AllowsAnonymous: not true, CertificateNamesUser: false });
-        var isAllowed = link.Origin is not { } origin
-            || (checksPasswords && !client.Password.IsEmpty)
+        if (link.Origin is not { } origin || link.Address?.Query.CheckOrigin == false)
+        {
+            return;
+        }
+
+        var isAllowed = hasPassword
             || control.Options.AllowedOrigins.Contains(origin, StringComparer.OrdinalIgnoreCase)
             || (Uri.TryCreate(origin, UriKind.Absolute, out var page) && page.IsLoopback);
         MqttRefusalException.ThrowIf(
-            !isAllowed, Reason.NotAuthorized, "Its web page is not in mqtt.origins.");
+            !isAllowed, Reason.NotAuthorized,
+            $"The origin '{MqttLog.Printable(origin)}' of its WebSocket is not in mqtt.origins. To "
+            + "admit all origins, add check-origin=false to the query of the address.");
     }
 
     /// <summary>Returns the user name, if the certificate provides it.</summary>
@@ -166,7 +173,7 @@ internal sealed class Admission(AccessControl control, AddressRules rules, Clien
             return access;
         }
 
-        if (passwords is not null && (user is not null || !client.Password.IsEmpty))
+        if (passwords is not null && user is not null)
         {
             await ImitateCheckAsync(passwords, client, stop).ConfigureAwait(false);
             throw new MqttRefusalException(
@@ -177,6 +184,11 @@ internal sealed class Admission(AccessControl control, AddressRules rules, Clien
             rules.Options.AllowsAnonymous == false && (access != null || client.Password.IsEmpty),
             Reason.BadCredentials, "It is anonymous, and mqtt.allow-anonymous is not set.");
         MqttRefusalException.ThrowIf(access is null, Reason.BadCredentials, NotAccepted);
+        if (passwords is not null)
+        {
+            // As in Mosquitto, a password without a user name is ignored, so it proves nothing.
+            CheckOrigin(hasPassword: false);
+        }
 
         // The name stays empty, so that the client cannot take the session of a verified user.
         return ApplyAcl(access, user, client);

@@ -24,4 +24,11 @@ internal static partial class AdmissionLog
 
     [LoggerMessage(1073, LogLevel.Warning, AuthorityUnusedText)]
     public static partial void AuthorityUnused(this ILogger logger);
+
+    [LoggerMessage(1074, LogLevel.Warning,
+        "A file of the MQTT listener probably has a mistake. {detail}")]
+    public static partial void LineDoubtful(this ILogger logger, string detail);
+
+    [LoggerMessage(1075, LogLevel.Warning, "{risk}")]
+    public static partial void AddressWeakened(this ILogger logger, string risk);
 }

@@ -32,10 +32,10 @@ internal static class CertificateStrength
         _ => null,
     };
 
-    private static bool HasWeakSignature(X509Certificate2 certificate) =>
+    public static bool HasWeakSignature(X509Certificate2 certificate) =>
         WeakSignatures.Contains(certificate.SignatureAlgorithm.Value);
 
-    private static bool HasShortKey(X509Certificate2 certificate)
+    public static bool HasShortKey(X509Certificate2 certificate)
     {
         using var key = certificate.GetRSAPublicKey();
         return key?.KeySize < RsaBitsMin;

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Formats.Asn1;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Gossip.Actors.Packages;
@@ -13,20 +14,23 @@ namespace Gossip.Mqtt.Access;
 /// </summary>
 internal sealed class ClientTrust
 {
-    private const string ClientAuthentication = "1.3.6.1.5.5.7.3.2";
+    private const string NetscapeType = "2.16.840.1.113730.1.1";
     private const string NotForClients = "Its certificate is not meant for TLS clients.";
 
     private readonly X509Certificate2Collection _authorities;
     private readonly HashSet<string> _identities;
+    private readonly HashSet<string> _rejected;
     private readonly List<RevocationList>? _lists;
     private readonly ConcurrentDictionary<string, CertificateIssuer> _issuers = new();
     private readonly ConcurrentDictionary<string, RevocationList[]> _listsByIssuer = new();
 
-    private ClientTrust(X509Certificate2Collection authorities, List<RevocationList>? lists)
+    private ClientTrust(List<AuthorityCertificate> all, FileContent? revocations)
     {
-        _authorities = authorities;
-        _identities = [.. authorities.Select(IdentityOf)];
-        _lists = lists;
+        var byTrust = all.ToLookup(one => one.IsForClients, one => one.Certificate);
+        _authorities = [.. byTrust[true]];
+        _identities = [.. _authorities.Select(IdentityOf)];
+        _rejected = [.. byTrust[false].Select(IdentityOf).Except(_identities)];
+        _lists = revocations is null ? null : ReadLists(revocations, _authorities);
     }
 
     /// <summary>
@@ -49,12 +53,8 @@ internal sealed class ClientTrust
     public static ClientTrust Parse(
         string path, IEnumerable<FileContent> authorityFiles, FileContent? revocations)
     {
-        X509Certificate2Collection authorities =
-        [
-            .. authorityFiles.SelectMany(file =>
-                PemBlocks.Read(file, "CERTIFICATE", X509CertificateLoader.LoadCertificate)),
-        ];
-        if (!authorities.Any(one => one.SubjectName.Name == one.IssuerName.Name))
+        var authorities = AuthorityCertificate.ReadAll(authorityFiles);
+        if (!authorities.Exists(one => one is { IsRoot: true, IsForClients: true }))
         {
             throw new AccessFileException(
                 $"{path} has no root certificate in PEM format. Add the self-signed certificate "
@@ -62,13 +62,38 @@ internal sealed class ClientTrust
                 + "the links of openssl rehash count, or else *.pem, *.crt and *.cer.");
         }
 
-        return new(authorities, revocations is null ? null : ReadLists(revocations, authorities));
+        return new(authorities, revocations);
     }
 
-    /// <summary>Returns the issuers whose revocation lists have all expired.</summary>
-    public IEnumerable<string> FindExpiredLists(DateTimeOffset now) => (_lists ?? [])
-        .GroupBy(list => list.Issuer).Where(lists => lists.All(list => list.ExpiresAt < now))
-        .Select(lists => lists.Key);
+    /// <summary>Describes the issuers whose lists do not say which clients are revoked now.
+    /// </summary>
+    public IEnumerable<(string Issuer, string Problem, bool RefusesAll)> FindOutdatedLists(
+        DateTimeOffset now)
+    {
+        // A root whose intermediates issue the clients needs only a list for authorities.
+        var all = _lists ?? [];
+        var needed = all.FindAll(list => !list.Scope.IsForAuthorities);
+        foreach (var lists in (needed is [] ? all : needed).GroupBy(list => list.Issuer))
+        {
+            var usable = lists.Where(list => list.Scope.IsForClients).ToList();
+            var current = usable.FindAll(list => list.ExpiresAt >= now);
+            if (current is [])
+            {
+                var cause = usable is not [] ? "has expired"
+                    : "is only for authorities or for some reasons, or has an unknown critical "
+                        + "extension";
+                yield return (lists.Key,
+                    $"The revocation list of {lists.Key} {cause}, so the MQTT listener refuses the "
+                    + "certificates of that authority.", true);
+            }
+            else if (current.TrueForAll(list => list.Scope.IsDelta))
+            {
+                yield return (lists.Key,
+                    $"The full revocation list of {lists.Key} is missing or has expired. Only a "
+                    + "delta list is current, so revoked clients may be admitted.", false);
+            }
+        }
+    }
 
     /// <exception cref="MqttRefusalException">The certificate is not accepted.</exception>
     public CertificatePath Validate(
@@ -86,9 +111,11 @@ internal sealed class ClientTrust
     {
         _ when !path.Authorities.All(_identities.Contains) =>
             "The authority of its certificate is no longer in mqtt.client-authority.",
+        _ when path.Links.Any(link => _rejected.Contains(link.Issuer.Identity)) =>
+            "An issuer of its certificate is not trusted for clients in mqtt.client-authority.",
         _ when _lists is null => null,
-        _ when ListsOf(path.Links[0].Issuer).Length == 0 =>
-            "The issuer of its certificate has no list in mqtt.client-revocations.",
+        _ when !ListsFor(path).Any() =>
+            "The issuer of its certificate has no list in mqtt.client-revocations that covers it.",
         _ when IsRevoked(path.Links[0]) => "Its certificate is revoked.",
         _ when path.Links.Any(IsRevoked) => "An issuer of its certificate is revoked.",
         _ => null,
@@ -129,11 +156,20 @@ internal sealed class ClientTrust
         SHA512.HashData([.. authority.SubjectName.RawData, .. authority.GetPublicKey()]));
 
     private static string? FindWrongUsage(X509Certificate2 certificate) =>
-        certificate.Extensions.OfType<X509KeyUsageExtension>().All(usage =>
-            usage.KeyUsages.HasFlag(X509KeyUsageFlags.DigitalSignature)
-            || usage.KeyUsages.HasFlag(X509KeyUsageFlags.KeyAgreement))
-            ? null
-            : NotForClients;
+        certificate.Extensions.All(AllowsClients) ? null : NotForClients;
+
+    private static bool AllowsClients(X509Extension extension) => extension switch
+    {
+        X509KeyUsageExtension { KeyUsages: var usages } =>
+            usages.HasFlag(X509KeyUsageFlags.DigitalSignature)
+            || usages.HasFlag(X509KeyUsageFlags.KeyAgreement),
+
+        // Its first bit stands for TLS clients.
+        { Oid.Value: NetscapeType } =>
+            new AsnReader(extension.RawData, AsnEncodingRules.BER).ReadBitString(out _)
+                is [>= 0x80, ..],
+        _ => true,
+    };
 
     private static string Describe(X509ChainStatusFlags flags) => flags switch
     {
@@ -154,7 +190,7 @@ internal sealed class ClientTrust
         policy.CustomTrustStore.AddRange(_authorities);
         policy.ExtraStore.AddRange(_authorities);
         policy.ExtraStore.AddRange(sent);
-        policy.ApplicationPolicy.Add(new(ClientAuthentication));
+        policy.ApplicationPolicy.Add(new(AuthorityCertificate.ClientAuthentication));
         policy.VerificationTime = now.UtcDateTime;
         using var chain = new X509Chain { ChainPolicy = policy };
         var isValid = chain.Build(certificate);
@@ -182,16 +218,20 @@ internal sealed class ClientTrust
             .ToList();
         return new(
             [.. chain.Zip(issuers, (own, issuer) => (own.SerialNumberBytes.ToArray(), issuer))],
-            [.. issuers.Select(issuer => issuer.Identity).Where(_identities.Contains)]);
+            [.. issuers.Select(issuer => issuer.Identity).Where(_identities.Contains)],
+            _lists is null ? [] : RevocationScope.DistributionPointsOf(chain[0]));
     }
 
     private string? FindExpiredList(CertificatePath path, DateTimeOffset now) =>
-        _lists is not null && ListsOf(path.Links[0].Issuer).All(list => list.ExpiresAt < now)
+        _lists is not null && ListsFor(path).All(list => list.ExpiresAt < now)
             ? "The revocation list of its certificate's issuer has expired."
             : null;
 
     private bool IsRevoked((byte[] Serial, CertificateIssuer Issuer) link) =>
         ListsOf(link.Issuer).Any(list => list.Contains(link.Serial));
+
+    private IEnumerable<RevocationList> ListsFor(CertificatePath client) =>
+        ListsOf(client.Links[0].Issuer).Where(list => list.Scope.Covers(client));
 
     private RevocationList[] ListsOf(CertificateIssuer issuer) => _listsByIssuer.GetOrAdd(
         issuer.Identity, _ => [.. _lists!.Where(list => list.IsSignedBy(issuer.Encoded))]);

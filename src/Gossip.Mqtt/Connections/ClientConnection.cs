@@ -17,6 +17,11 @@ internal sealed class ClientConnection(
     IConnectionFactory factory, ClientLink link) : IDisposable
 {
     /// <summary>
+    /// A low limit on payloads must not refuse a SUBSCRIBE. This holds 2,000 filters of 128 bytes.
+    /// </summary>
+    public const int PacketLimitMin = 256 * 1024;
+
+    /// <summary>
     /// How long a closing connection waits for its last messages to be stored and its last packets
     /// to be sent. It allows for two writes that each wait for an absent peer.
     /// </summary>
@@ -30,7 +35,8 @@ internal sealed class ClientConnection(
 
     private readonly Admission _admission = access.Begin(link);
 
-    private readonly PacketReader _reader = new(context.Options.MaxPacketBytes);
+    private readonly PacketReader _reader =
+        new(Math.Max(context.Options.MaxPacketBytes, PacketLimitMin));
 
     private readonly CancellationTokenSource _abort = new(Timeout.InfiniteTimeSpan, context.Time);
 
@@ -38,6 +44,12 @@ internal sealed class ClientConnection(
     private Task? _sending;
 
     private volatile ClientRegistry.Claim? _claim;
+
+    /// <summary>Null until the client has been accepted.</summary>
+    private PacketInput? _input;
+
+    /// <summary>Whether the last packet may be the answer to an invalid message.</summary>
+    private bool _hasAnsweredInvalid;
 
     public async Task RunAsync(CancellationToken listenerStopped)
     {
@@ -49,7 +61,7 @@ internal sealed class ClientConnection(
             NameInLog(terms.Client);
             using var revocation = revoked.Register(Revoke);
             _admission.FollowUse(() => FindRightsInUse(terms));
-            await RunSessionAsync(terms, listenerStopped).ConfigureAwait(false);
+            await RunSessionAsync(terms, revoked, listenerStopped).ConfigureAwait(false);
         }
         catch (Exception e)
         {
@@ -83,27 +95,65 @@ internal sealed class ClientConnection(
         _control.Refuse(Reason.NotAuthorized, _admission.Loss ?? "Its access was revoked.");
     }
 
-    private async Task RunSessionAsync(ConnectionTerms terms, CancellationToken listenerStopped)
+    private async Task RunSessionAsync(
+        ConnectionTerms terms, CancellationToken revoked, CancellationToken listenerStopped)
     {
         context.Reports.Input.Add(packets: 1, terms.ConnectBytes);
         var screen = factory.CreateScreen(_control, link.Input);
-        var stored = await AdmitAsync(screen, terms, listenerStopped).ConfigureAwait(false);
-        _control.Closing.ThrowIfCancellationRequested();
-        var ticket = handover.Begin(terms.Client, _control, stored);
-        _claim = ticket.Claim;
-        var lifecycle = factory.CreateLifecycle(ticket);
+        SessionLifecycle? lifecycle = null;
         var expiry = terms.Expiry;
         try
         {
+            var stored = await AdmitAsync(screen, terms, listenerStopped).ConfigureAwait(false);
+            _control.Closing.ThrowIfCancellationRequested();
+            var ticket = handover.Begin(terms.Client, _control, stored);
+            _claim = ticket.Claim;
+            lifecycle = factory.CreateLifecycle(ticket);
             link.Admit();
             await OpenAsync(lifecycle, terms, screen).ConfigureAwait(false);
             expiry = await ExchangePacketsAsync(ticket.Claim.Session!, lifecycle)
                 .ConfigureAwait(false);
         }
+        catch (Exception e)
+        {
+            _control.Fail(e);
+        }
+
+        try
+        {
+            await StoreEarlyMessagesAsync(terms, screen, revoked).ConfigureAwait(false);
+        }
         finally
         {
-            await lifecycle.CloseAsync(expiry).ConfigureAwait(false);
+            await (lifecycle?.CloseAsync(expiry) ?? Task.CompletedTask).ConfigureAwait(false);
         }
+    }
+
+    /// <summary>The client id is still claimed, so the messages keep their order.</summary>
+    private async Task StoreEarlyMessagesAsync(
+        ConnectionTerms terms, ConnectScreen screen, CancellationToken revoked)
+    {
+        if (_input is { HasBegun: true } || !EarlyMessages.AreOwedTo(_control))
+        {
+            return;
+        }
+
+        if (_input is null)
+        {
+            context.Reports.ReportDisconnect(
+                _control.Client, _control.CloseReason!.Value, hasDisconnected: false);
+        }
+
+        await (_claim?.EarlierReleased ?? Task.CompletedTask).ConfigureAwait(false);
+
+        // Unless a later connection waits for this one, it may already have written newer values.
+        var isOvertaken = _claim is null
+            || _control is { CloseReason: Reason.SessionTakenOver, IsTakenOver: false };
+        var sentAt = screen.PausedSince ?? (isOvertaken ? screen.ArrivedAt : null);
+        using var late = new CancellationTokenSource(context.Options.ConnectTimeout, context.Time);
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(late.Token, revoked);
+        await factory.CreateEarlyMessages(_control, terms, sentAt)
+            .StoreAsync(link.Input, _reader, stop.Token).ConfigureAwait(false);
     }
 
     /// <summary>A client that waits here is not in the registry, which closes all others.</summary>
@@ -149,9 +199,9 @@ internal sealed class ClientConnection(
         var sender = factory.CreateSender(session, link.Output);
         var recover = lifecycle.RecoverIfPausedAsync;
         var publishes = factory.CreateBatcher(session, sender, recover, _abort.Token);
-        var input = new PacketInput(context, _control, link.Input, _reader, recover);
+        _input = new(context, _control, link.Input, _reader, recover);
         var subscriptions = factory.CreateSubscriptionChanges(session, sender);
-        var receiver = new PacketReceiver(session, input, sender, publishes, subscriptions);
+        var receiver = new PacketReceiver(session, _input, sender, publishes, subscriptions);
         _control.NoteActivity();
         session.IsAccepted = true;
         _sending = sender.RunAsync(_abort.Token);
@@ -159,6 +209,11 @@ internal sealed class ClientConnection(
         {
             await receiver.RunAsync().ConfigureAwait(false);
             _control.Close(Reason.Success);
+        }
+        catch (MqttRefusalException e) when (e.Publish is { } invalid)
+        {
+            publishes.RefuseInvalid(invalid, e);
+            _hasAnsweredInvalid = true;
         }
         catch (Exception e)
         {
@@ -185,14 +240,16 @@ internal sealed class ClientConnection(
         var last = _control.CloseReason is not ({ } reason and not Reason.Success) ? null
             : _sending is null ? Replies.RefuseConnect(reason, _reader.IsVersion5)
             : Replies.Disconnect(reason, _reader.IsVersion5);
-        if (last is null)
+        if (last is not null)
         {
-            return;
+            Write(last);
+            await link.Output.FlushAsync(_abort.Token).ConfigureAwait(false);
         }
 
-        Write(last);
-        await link.Output.FlushAsync(_abort.Token).ConfigureAwait(false);
-        await link.Input.CopyToAsync(Stream.Null, _abort.Token).ConfigureAwait(false);
+        if (last is not null || _hasAnsweredInvalid)
+        {
+            await link.Input.CopyToAsync(Stream.Null, _abort.Token).ConfigureAwait(false);
+        }
     }
 
     private void Write(MqttPacket packet)

@@ -18,6 +18,11 @@ internal sealed class ConnectScreen(
 
     private readonly long _arrivedAt = context.Time.GetTimestamp();
 
+    /// <summary>The beginning of a pause in which the CONNECT may have arrived, or null.</summary>
+    public DateTimeOffset? PausedSince => pauses.CheckSince(_arrivedAt)?.Since;
+
+    public DateTimeOffset ArrivedAt => context.Now - context.Time.GetElapsedTime(_arrivedAt);
+
     private bool HasWaited => context.Time.GetElapsedTime(_arrivedAt) >= Patience;
 
     /// <summary>Waits until the node may act on sessions, and returns the client's record.

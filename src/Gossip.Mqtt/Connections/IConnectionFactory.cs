@@ -1,6 +1,7 @@
 using System.IO.Pipelines;
 using Gossip.Mqtt.Delivery;
 using Gossip.Mqtt.Peers;
+using Gossip.Mqtt.Sessions;
 
 namespace Gossip.Mqtt.Connections;
 
@@ -18,4 +19,7 @@ internal interface IConnectionFactory
         CancellationToken abort);
 
     SubscriptionChanges CreateSubscriptionChanges(ActiveSession session, PacketSender sender);
+
+    EarlyMessages CreateEarlyMessages(
+        ConnectionControl control, ConnectionTerms terms, DateTimeOffset? sentAt);
 }

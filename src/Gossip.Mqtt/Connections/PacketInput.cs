@@ -31,6 +31,9 @@ internal sealed class PacketInput(
     /// </summary>
     private (int Packets, long Bytes) _uncounted;
 
+    /// <summary>Whether any input has been read from the connection.</summary>
+    public bool HasBegun { get; private set; }
+
     /// <summary>Waits for more bytes. Returns false if the client has sent its last.</summary>
     public async ValueTask<bool> TryFillAsync()
     {
@@ -43,6 +46,14 @@ internal sealed class PacketInput(
         control.Reader = reading.IsCompleted ? ReaderState.Busy : ReaderState.Idle;
         await reading.ConfigureAwait(false);
         control.Reader = ReaderState.Busy;
+        HasBegun = true;
+
+        // A client cannot ping while it sends a large message over a slow link.
+        if (!_hasEnded && !_buffer.IsEmpty)
+        {
+            control.NoteActivity();
+        }
+
         await recoverIfPaused().ConfigureAwait(false);
         return true;
     }
@@ -70,7 +81,7 @@ internal sealed class PacketInput(
         where T : MqttPacket
     {
         var rest = _buffer;
-        return TryPeek(ref rest) is { Content: T } ? (T)TryRead()!.Value.Content : null;
+        return reader.TryPeek(ref rest) is { Content: T } ? (T)TryRead()!.Value.Content : null;
     }
 
     /// <summary>Waits for the work of a packet, and reports each ping that arrives meanwhile.
@@ -140,7 +151,7 @@ internal sealed class PacketInput(
     private bool TryAnswerPings(Action answerPing)
     {
         var rest = _buffer.Slice(_searched);
-        while (TryPeek(ref rest) is { } packet)
+        while (reader.TryPeek(ref rest) is { } packet)
         {
             _searched += packet.Bytes;
             control.NoteActivity();
@@ -151,18 +162,5 @@ internal sealed class PacketInput(
         }
 
         return _buffer.Length < LookAheadBytesMax;
-    }
-
-    /// <summary>A malformed packet is refused in its turn, after the packets before it.</summary>
-    private ClientPacket? TryPeek(ref ReadOnlySequence<byte> rest)
-    {
-        try
-        {
-            return reader.TryRead(ref rest);
-        }
-        catch (MqttRefusalException)
-        {
-            return null;
-        }
     }
 }

@@ -1,7 +1,6 @@
 using Gossip.Mqtt.Delivery;
 using Gossip.Mqtt.Wire;
 using MQTTnet.Packets;
-using MQTTnet.Protocol;
 
 namespace Gossip.Mqtt.Connections;
 
@@ -144,11 +143,7 @@ internal sealed class PacketReceiver(
     private void Disconnect(MqttDisconnectPacket packet, PropertySet present)
     {
         Expiry = session.Terms.ExpiryAfter(packet, present);
-        if (packet.ReasonCode == MqttDisconnectReasonCode.NormalDisconnection)
-        {
-            session.Control.DiscardWill();
-        }
-
+        session.Control.NoteDisconnect(packet);
         HasDisconnected = true;
         session.Control.Close(Reason.Success);
     }

@@ -37,7 +37,7 @@ internal sealed class PublishBatcher(
     /// <exception cref="MqttRefusalException">The message is invalid.</exception>
     public bool Add(MqttPublishPacket packet, PropertySet present, int packetBytes)
     {
-        var (message, reason) = Read(packet, present);
+        var (message, reason) = Read(packet, present, packetBytes);
         var answer = Replies.ToPublish(packet, reason);
         var write = (message is { IsRetained: true }
             ? message.From(session.Record.Connection)
@@ -56,6 +56,22 @@ internal sealed class PublishBatcher(
 
         batch.Bytes += packetBytes;
         return batch.Bytes < BatchBytesMax && batch.Writes.Count < PublishRules.ReceiveMaximum;
+    }
+
+    /// <summary>Answers a message that breaks the protocol, and closes the connection.</summary>
+    public void RefuseInvalid(MqttPublishPacket packet, MqttRefusalException violation)
+    {
+        var reason = violation.Reason;
+        var code = reason == Reason.NameInvalid ? reason : Reason.UnspecifiedError;
+        if (Replies.ToPublish(packet, code) is { } answer)
+        {
+            using var scope = session.Gate.EnterScope();
+            _waiting ??= new();
+            _waiting.Answers.Add(answer);
+        }
+
+        var detail = ListenerReports.DescribeDropped(packet.Topic, violation.Message);
+        session.Control.Refuse(reason, detail);
     }
 
     /// <summary>Starts to write, unless a write is in flight. Only the reader calls it.</summary>
@@ -100,20 +116,20 @@ internal sealed class PublishBatcher(
         return session.State.Inbound.TryBegin(packet.PacketIdentifier, message, ExchangesMax);
     }
 
-    /// <summary>Returns the message to store, or else the reason with which it is answered.
+    /// <summary>
+    /// Returns the message to store, or else the reason with which it is answered. Version 3.1.1
+    /// has only a positive answer, without which its client would repeat the message forever.
     /// </summary>
     private (ClientMessage? Message, Reason Reason) Read(
-        MqttPublishPacket packet, PropertySet present)
+        MqttPublishPacket packet, PropertySet present, int packetBytes)
     {
         var rules = session.Terms.Publishing;
         var message = rules.Read(packet, present);
         var isReply = ReplyNames.Includes(packet.Topic);
-        var isAwaited = isReply && toClients.TryTakeReply(session, packet);
-        if (rules.IsTooLarge(packet))
+        var isAwaited = isReply && toClients.TryTakeReply(session, packet, packetBytes);
+        if (rules.IsTooLarge(packet, packetBytes))
         {
-            MqttRefusalException.ThrowIf(
-                !session.Terms.Format.IsVersion5, Reason.PacketTooLarge, rules.TooLarge);
-            ReportRefusal(Reason.PacketTooLarge, rules.TooLarge);
+            ReportDropped(packet.Topic, Reason.PacketTooLarge, rules.TooLarge);
 
             // PUBACK and PUBREC have no code for a size.
             return (null, Reason.QuotaExceeded);
@@ -126,8 +142,9 @@ internal sealed class PublishBatcher(
 
         if (message is null)
         {
-            RefuseName(packet);
-            return (null, Reason.NotAuthorized);
+            var (reason, detail) = rules.ExplainRefusalOf(packet.Topic);
+            ReportDropped(packet.Topic, reason, detail);
+            return (null, reason);
         }
 
         return fromClients.IsRequest(packet)
@@ -150,38 +167,29 @@ internal sealed class PublishBatcher(
         return reason;
     }
 
-    private void RefuseName(MqttPublishPacket packet)
-    {
-        var detail = $"It may not publish under the name '{MqttLog.Printable(packet.Topic)}'.";
-
-        // Version 3.1.1 has no negative answer, and a positive one would promise delivery.
-        var needsAnswer = packet.QualityOfServiceLevel != MqttQualityOfServiceLevel.AtMostOnce
-            && !session.Terms.Publishing.DropsIfForbidden(packet.Topic);
-        MqttRefusalException.ThrowIf(
-            needsAnswer && !session.Terms.Format.IsVersion5, Reason.NotAuthorized, detail);
-        ReportRefusal(
-            Reason.NotAuthorized, $"{detail} The message is dropped, and it stays connected.");
-    }
-
-    private void ReportRefusal(Reason reason, string detail) =>
-        context.Reports.ReportRefusal(session.Control.Client, reason, detail);
+    private void ReportDropped(string name, Reason reason, string detail) =>
+        context.Reports.ReportDropped(session.Control.Client, name, reason, detail);
 
     /// <summary>Refuses a message for which there was no room.</summary>
     private void RefuseWrite(PendingWrite write)
     {
-        if (write.Answer is not null)
+        var (name, isVersion5) = (write.Message.Name, session.Terms.Format.IsVersion5);
+        if (write.Answer is null || (write.CanNeverFit && !isVersion5))
         {
-            WithdrawAnswer(write.Answer);
+            ReportDropped(name, Reason.QuotaExceeded, write.Refusal!);
+            return;
         }
 
-        if (write.Answer is null || session.Terms.Format.IsVersion5)
+        WithdrawAnswer(write.Answer);
+        var detail = $"Its message to '{MqttLog.Printable(name)}' is not stored. {write.Refusal}";
+        if (isVersion5)
         {
-            ReportRefusal(Reason.QuotaExceeded, write.Refusal!);
+            context.Reports.ReportRefusal(session.Control.Client, Reason.QuotaExceeded, detail);
         }
         else
         {
-            // Version 3.1.1 has no negative answer. The other answers are still sent.
-            session.Control.Refuse(Reason.QuotaExceeded, write.Refusal!);
+            // The client repeats the message, which may fit then. The other answers are still sent.
+            session.Control.Refuse(Reason.QuotaExceeded, detail);
         }
     }
 

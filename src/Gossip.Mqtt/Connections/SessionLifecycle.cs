@@ -5,6 +5,7 @@ using Gossip.Mqtt.Peers;
 using Gossip.Mqtt.Sessions;
 using Gossip.Mqtt.Sessions.Handover;
 using Gossip.Mqtt.Storage;
+using Gossip.Mqtt.Telemetry;
 using Gossip.Mqtt.Upkeep;
 using Gossip.Mqtt.Wire;
 using MQTTnet.Packets;
@@ -155,11 +156,12 @@ internal sealed class SessionLifecycle(
             session.ReconnectIfItLacks(later);
         }
 
-        if (terms.HasIgnoredWill)
+        if (terms.IgnoredWillName is { } name)
         {
+            var (reason, detail) = terms.Publishing.ExplainRefusalOf(name);
             context.Reports.ReportRefusal(
-                session.Control.Client, Reason.NotAuthorized,
-                "Its will is ignored, because it may not publish under that name.");
+                session.Control.Client, reason,
+                $"Its will is ignored, because of the name '{MqttLog.Printable(name)}'. {detail}");
         }
 
         live.Attach(session);

@@ -17,7 +17,7 @@ namespace Gossip.Mqtt.Connections;
 internal sealed class SubscriptionChanges(
     ListenerContext context, MessageStore messages, SessionStore records, LiveReader live,
     SharedRestarts restarts, SharedSubscriptions shared, ListenerRoster roster, RecordQuota quota,
-    ActiveSession session, PacketSender sender)
+    SharedQuota sharedQuota, ActiveSession session, PacketSender sender)
 {
     /// <summary>Whether a subscription differs from the record that the last answer waited for.
     /// </summary>
@@ -49,6 +49,7 @@ internal sealed class SubscriptionChanges(
         }
 
         var joins = new List<Task>();
+        var tryCharge = sharedQuota.BeginCharging(session.Terms.Client.Name);
         var newShared = packets.SelectMany(p => p.TopicFilters).Select(wish => wish.Topic)
             .Where(filter => TopicFilter.IsShared(filter) && Subscriptions.Find(filter) is null)
             .ToList();
@@ -56,7 +57,7 @@ internal sealed class SubscriptionChanges(
         {
             PacketIdentifier = packet.PacketIdentifier,
             ReasonCodes = packet.TopicFilters.ConvertAll(
-                wish => Add(SubscriptionOf(wish, packet), wish.RetainHandling, joins)),
+                wish => Add(SubscriptionOf(wish, packet), wish.RetainHandling, tryCharge, joins)),
         });
         await Task.WhenAll(joins).ConfigureAwait(false);
         await MoveGroupStartsAsync(newShared).ConfigureAwait(false);
@@ -75,8 +76,9 @@ internal sealed class SubscriptionChanges(
         ClientSubscription SubscriptionOf(MqttTopicFilter wish, MqttSubscribePacket packet) =>
             new(wish.Topic, (int)wish.QualityOfServiceLevel)
             {
-                NoLocal = wish.NoLocal
-                    || (session.Terms.IsBridge && !TopicFilter.IsShared(wish.Topic)),
+                // MQTT forbids this option in a shared subscription, but Mosquitto ignores it.
+                NoLocal = (wish.NoLocal || session.Terms.IsBridge)
+                    && !TopicFilter.IsShared(wish.Topic),
                 RetainAsPublished = wish.RetainAsPublished || session.Terms.IsBridge,
                 Id = packet.SubscriptionIdentifier,
                 Since = end.Position,
@@ -102,15 +104,19 @@ internal sealed class SubscriptionChanges(
     /// <summary>Adds the join of a shared subscription to a list, because each takes a while.
     /// </summary>
     private MqttSubscribeReasonCode Add(
-        ClientSubscription subscription, MqttRetainHandling retained, List<Task> joins)
+        ClientSubscription subscription, MqttRetainHandling retained, Func<string, bool> tryCharge,
+        List<Task> joins)
     {
-        MqttRefusalException.ThrowIf(
-            subscription is { IsShared: true, NoLocal: true },
-            Reason.ProtocolError, "A shared subscription cannot have the option No Local.");
         var old = Subscriptions.Find(subscription.Filter);
         var isNew = old is null;
-        if ((FindRefusal(subscription.Filter, isNew) ?? FindLackOfRoom(subscription, isNew))
-            is var (reason, detail))
+        var refusal = FindRefusal(subscription.Filter, isNew)
+            ?? FindLackOfRoom(subscription, isNew);
+        if (refusal is null && subscription.IsShared && !tryCharge(subscription.Filter))
+        {
+            refusal = (Reason.QuotaExceeded, SharedQuota.Refusal);
+        }
+
+        if (refusal is var (reason, detail))
         {
             context.Reports.ReportRefusal(session.Control.Client, reason, detail);
             return (MqttSubscribeReasonCode)reason;
@@ -173,8 +179,6 @@ internal sealed class SubscriptionChanges(
             (Reason.NotAuthorized, "It may not subscribe to this filter."),
         _ when isNew && Subscriptions.Count >= context.Options.MaxSubscriptions =>
             (Reason.QuotaExceeded, "It has reached mqtt.subscriptions-max."),
-        _ when TopicFilter.IsShared(filter) && !shared.HasRoomFor(filter) =>
-            (Reason.QuotaExceeded, "The listener has reached mqtt.shared-subscriptions-max."),
         _ => null,
     };
 

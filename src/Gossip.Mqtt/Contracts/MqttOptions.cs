@@ -148,7 +148,10 @@ public sealed record MqttOptions
     /// <summary>The most subscriptions of a client. All are part of its stored record.</summary>
     public int MaxSubscriptions { get; init; } = 2000;
 
-    /// <summary>The most shared subscriptions. Each of them reads the whole topic.</summary>
+    /// <summary>
+    /// The most shared subscriptions of one user. All users of all nodes together can have twice as
+    /// many. Each of them reads the whole topic.
+    /// </summary>
     public int MaxSharedSubscriptions { get; init; } = 64;
 
     /// <summary>The longest that a session outlasts its connection.</summary>

@@ -4,6 +4,8 @@ using Gossip.Actors;
 using Gossip.Mqtt.Context;
 using Gossip.Mqtt.Transport;
 using Gossip.Mqtt.Wire;
+using MQTTnet.Packets;
+using MQTTnet.Protocol;
 
 namespace Gossip.Mqtt.Delivery;
 
@@ -19,7 +21,7 @@ internal sealed class ConnectionControl(
     /// </summary>
     private static readonly TimeSpan EndedDrainTimeout = TimeSpan.FromSeconds(5);
 
-    private static readonly TimeSpan DrainPollInterval = TimeSpan.FromMilliseconds(1);
+    public static readonly TimeSpan DrainPollInterval = TimeSpan.FromMilliseconds(1);
 
     // It has no timer and is never disposed, so a late Close is harmless.
     private readonly CancellationTokenSource _closing = new();
@@ -77,6 +79,10 @@ internal sealed class ConnectionControl(
     /// </summary>
     public bool HasClientLeft => arrivals?.HasEnded == true;
 
+    /// <summary>Whether bytes, or the end of the connection, are on their way to the reader.
+    /// </summary>
+    public bool HasArrivals => arrivals is { HasUnread: true } or { HasEnded: true };
+
     /// <summary>The time since the client's last packet.</summary>
     public TimeSpan Silence => context.Time.GetElapsedTime(Volatile.Read(ref _seenAt));
 
@@ -86,6 +92,15 @@ internal sealed class ConnectionControl(
     public void NoteActivity() => Volatile.Write(ref _seenAt, context.Time.GetTimestamp());
 
     public void DiscardWill() => _discardsWill = true;
+
+    /// <summary>Discards the will, unless the client has asked for it.</summary>
+    public void NoteDisconnect(MqttDisconnectPacket packet)
+    {
+        if (packet.ReasonCode == MqttDisconnectReasonCode.NormalDisconnection)
+        {
+            DiscardWill();
+        }
+    }
 
     public void Close(Reason reason)
     {
@@ -164,7 +179,7 @@ internal sealed class ConnectionControl(
     {
         var start = context.Time.GetTimestamp();
         while (CloseReason is null
-            && (arrivals is { HasUnread: true } || Reader != ReaderState.Idle || HasClientLeft)
+            && (HasArrivals || Reader != ReaderState.Idle)
             && context.Time.GetElapsedTime(start)
                 < (HasClientLeft ? EndedDrainTimeout : DrainTimeout))
         {

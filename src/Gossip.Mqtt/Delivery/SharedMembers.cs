@@ -1,4 +1,5 @@
 using Gossip.Mqtt.Context;
+using Gossip.Mqtt.Messages;
 using Gossip.Mqtt.Wire;
 
 namespace Gossip.Mqtt.Delivery;
@@ -25,27 +26,27 @@ internal sealed class SharedMembers(ListenerContext context)
         _members.Remove(session);
     }
 
-    /// <summary>
-    /// Chooses the member with the fewest unacknowledged messages for one more. A member that may
-    /// not read its name would drop it, and is chosen only if no other may.
-    /// </summary>
-    public ActiveSession? Assign(string name)
+    /// <summary>Queues a message for a member, or returns false if none may read it.</summary>
+    /// <param name="filter">The filter of the subscription.</param>
+    /// <param name="message">The message.</param>
+    /// <param name="settle">
+    /// Gets the member, and whether it has handled the message. It runs under the member's lock,
+    /// and must lead to a later call of <see cref="NoteSettled"/>.
+    /// </param>
+    public bool TryDeliver(string filter, Publication message, Action<ActiveSession, bool> settle)
     {
-        using var scope = _gate.EnterScope();
-        if (FindLeastLoaded(_members.Values) is not { } chosen)
+        if (Assign(message.Name) is not { } session)
         {
-            return null;
+            return false;
         }
 
-        if (!chosen.MayRead(name))
+        lock (session.Gate)
         {
-            chosen = FindReader(name) ?? chosen;
+            session.State.AddShared(filter, message, isHandled => settle(session, isHandled));
         }
 
-        chosen.ActiveAt = chosen.Load == 0 ? context.Time.GetTimestamp() : chosen.ActiveAt;
-        chosen.Load++;
-        chosen.Turn = ++_turns;
-        return chosen.Session;
+        session.Wake();
+        return true;
     }
 
     public void NoteSettled(ActiveSession session)
@@ -73,6 +74,24 @@ internal sealed class SharedMembers(ListenerContext context)
 
     private static Member? FindLeastLoaded(IEnumerable<Member> members) =>
         members.MinBy(member => (member.Load, member.Turn));
+
+    /// <summary>Chooses the member with the fewest unacknowledged messages that may read a name.
+    /// </summary>
+    private ActiveSession? Assign(string name)
+    {
+        using var scope = _gate.EnterScope();
+        var chosen = FindLeastLoaded(_members.Values);
+        chosen = chosen?.MayRead(name) == false ? FindReader(name) : chosen;
+        if (chosen is null)
+        {
+            return null;
+        }
+
+        chosen.ActiveAt = chosen.Load == 0 ? context.Time.GetTimestamp() : chosen.ActiveAt;
+        chosen.Load++;
+        chosen.Turn = ++_turns;
+        return chosen.Session;
+    }
 
     private Member? FindReader(string name) =>
         FindLeastLoaded(_members.Values.Where(member => member.MayRead(name)));

@@ -9,7 +9,8 @@ namespace Gossip.Mqtt.Delivery;
 /// With a memory topic, each subscription has a second group there, which a second instance runs.
 /// </remarks>
 internal sealed class SharedSubscriptions(
-    ListenerContext context, MqttJob.Starter startJob, string topic, PeerWatch peers)
+    ListenerContext context, MqttJob.Starter startJob, string topic, PeerWatch peers,
+    SharedRelay relay)
 {
     private readonly Lock _gate = new();
     private readonly Dictionary<string, SharedWorker> _workers = [];
@@ -34,23 +35,30 @@ internal sealed class SharedSubscriptions(
 
     public static SharedSubscriptions Create(
         ListenerContext context, MqttJob.Starter startJob, string topic, PeerWatch peers,
-        MemoryRoute? memory) =>
-        new(context, startJob, topic, peers)
+        SharedRelay relay, MemoryRoute? memory) =>
+        new(context, startJob, topic, peers, relay)
         {
             InMemory = memory is null
                 ? null
-                : new(context, startJob, memory.Topic, peers) { Route = memory },
+                : new(context, startJob, memory.Topic, peers, relay) { Route = memory },
         };
 
     public static string GroupOf(string filter) => SharedGroup.Of(filter).Name;
 
-    public bool HasRoomFor(string filter)
+    /// <summary>Returns the names of the groups of all nodes.</summary>
+    public HashSet<string> ListGroups()
     {
         var groups = Groups.Select(group => group.Of.Name).ToHashSet();
         using var scope = _gate.EnterScope();
         groups.UnionWith(_workers.Keys);
-        return groups.Count < context.Options.MaxSharedSubscriptions
-            || groups.Contains(GroupOf(filter));
+        return groups;
+    }
+
+    /// <summary>Returns null if the subscription has no member at this node.</summary>
+    public SharedMembers? FindMembers(string filter)
+    {
+        using var scope = _gate.EnterScope();
+        return _workers.GetValueOrDefault(GroupOf(filter))?.Members;
     }
 
     /// <summary>Completes when the group will get all messages that are published later.</summary>
@@ -65,12 +73,18 @@ internal sealed class SharedSubscriptions(
         if (!_workers.TryGetValue(group, out var worker))
         {
             var start = session.State.Subscriptions.Find(filter)!.GroupStart;
-            worker = _workers[group] = new(context, startJob, filter, start, Route);
+            worker = _workers[group] = new(context, startJob, relay, filter, start, Route);
             var previous = _endings.Remove(group, out var ending) ? ending : Task.CompletedTask;
+
+            // A running worker drops a message that none of its members may read.
+            worker.Members.Add(session);
             worker.Start(previous, prepare);
         }
+        else
+        {
+            worker.Members.Add(session);
+        }
 
-        worker.Members.Add(session);
         var joined = Route is { IsUsable: false } ? Task.CompletedTask : worker.Joined;
         return Task.WhenAll(joined, inMemory).WaitAsync(session.Control.Closing);
     }

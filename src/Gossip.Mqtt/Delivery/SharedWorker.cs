@@ -12,8 +12,8 @@ namespace Gossip.Mqtt.Delivery;
 /// <remarks>With a memory route, it works in the subscription's group in the memory topic.
 /// </remarks>
 internal sealed class SharedWorker(
-    ListenerContext context, MqttJob.Starter startJob, string filter, string startCursor,
-    MemoryRoute? memory)
+    ListenerContext context, MqttJob.Starter startJob, SharedRelay relay, string filter,
+    string startCursor, MemoryRoute? memory)
 {
     private static readonly TimeSpan FetchWait = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
@@ -106,8 +106,8 @@ internal sealed class SharedWorker(
         _existed = groups.Find(topic, _group.Name) is { Workers: [] };
         var finding = memory is null ? FindStartAsync() : SkipToPresentAsync(topic);
         var start = await finding.ConfigureAwait(false);
-        return await groups.JoinAsync(topic, _group.Name, Options with { Start = start })
-            .ConfigureAwait(false);
+        var options = Options with { Start = start, WorkerName = relay.WorkerName };
+        return await groups.JoinAsync(topic, _group.Name, options).ConfigureAwait(false);
     }
 
     /// <summary>Nothing in the memory topic waits for a group that has no members.</summary>
@@ -172,7 +172,7 @@ internal sealed class SharedWorker(
                 .ConfigureAwait(false);
             foreach (var fetched in page)
             {
-                Dispatch(fetched.Token, Read(fetched.Message));
+                Dispatch(worker.Topic, fetched);
             }
 
             // A stalled member is left alone if nobody else could take its messages.
@@ -192,24 +192,39 @@ internal sealed class SharedWorker(
         _ => null,
     };
 
-    private void Dispatch(long token, Publication? message)
+    private void Dispatch(string topic, FetchedMessage fetched)
     {
-        var isWanted = message is not null && TopicFilter.Matches(_names, message.Name)
-            && !SystemNames.IsFigure(message.Name);
-        if (!isWanted || Members.Assign(message!.Name) is not { } session)
+        var (token, message) = (fetched.Token, Read(fetched.Message));
+        if (message is null || !TopicFilter.Matches(_names, message.Name)
+            || SystemNames.IsFigure(message.Name))
         {
-            _settlements.Writer.TryWrite(new(token, IsHandled: !isWanted, null));
-            return;
+            Settle(null, isHandled: true);
+        }
+        else if (!Members.TryDeliver(filter, message, Settle))
+        {
+            _ = RelayAsync(topic, token, fetched.Message.Id, message);
         }
 
-        lock (session.Gate)
+        void Settle(ActiveSession? member, bool isHandled) =>
+            _settlements.Writer.TryWrite(new(token, isHandled, member));
+    }
+
+    /// <summary>A worker without members is leaving, so the group passes the message on.</summary>
+    private async Task RelayAsync(string topic, long token, string id, Publication message)
+    {
+        var isHandled = false;
+        try
         {
-            session.State.AddShared(
-                filter, message,
-                isHandled => _settlements.Writer.TryWrite(new(token, isHandled, session)));
+            var workers = context.Node.Groups.Find(topic, _group.Name)?.Workers ?? [];
+            isHandled = Members.Count > 0 && await relay
+                .OfferAsync(workers, filter, id, message, _leaving.Token).ConfigureAwait(false);
+        }
+        catch (Exception e)
+        {
+            context.Reports.ReportFailure(SharedRelay.Work, e);
         }
 
-        session.Wake();
+        _settlements.Writer.TryWrite(new(token, isHandled, null));
     }
 
     /// <summary>The lists outlast a failure, because a lost token would block its bucket.</summary>

@@ -16,7 +16,8 @@ internal static class ListenerKeys
     private const string NoCertificate = "no certificate of its own";
 
     /// <summary>An application has the callbacks of <see cref="MqttOptions"/> instead.</summary>
-    public static readonly IReadOnlyList<string> OfCommandOnly = ["tls-version", "anonymous"];
+    public static readonly IReadOnlyList<string> OfCommandOnly =
+        ["tls-version", "anonymous", "certificate-issuers", "reload-on-sighup"];
 
     public static readonly IReadOnlyList<PackageSetting> All =
     [

@@ -62,7 +62,8 @@ internal static class OptionRules
             [
                 $"The address '{text}' in Listen must be IP:PORT, optionally after mqtt://, "
                 + "mqtts://, ws:// or wss://. A query can set password-file, acl-file, "
-                + "client-certificate, client-authority, client-revocations and allow-anonymous.",
+                + "client-certificate, client-authority, client-revocations, allow-anonymous, "
+                + "check-origin and extra-ciphers.",
             ];
         }
 

@@ -58,7 +58,7 @@ internal sealed class RequestsToClients(ListenerContext context, string topic, L
     /// Takes a message to one of the <see cref="ReplyNames"/>. Returns false if it is late or
     /// repeated, or if the request was not sent to this connection.
     /// </summary>
-    public bool TryTakeReply(ActiveSession session, MqttPublishPacket reply)
+    public bool TryTakeReply(ActiveSession session, MqttPublishPacket reply, int packetBytes)
     {
         if (_calls.GetValueOrDefault(reply.Topic) is not { } call || call.Session != session)
         {
@@ -66,7 +66,7 @@ internal sealed class RequestsToClients(ListenerContext context, string topic, L
         }
 
         var rules = session.Terms.Publishing;
-        var error = rules.IsTooLarge(reply)
+        var error = rules.IsTooLarge(reply, packetBytes)
             ? new ResponderException(
                 GossipErrorCodes.PayloadTooLarge,
                 $"The reply of the MQTT client '{session.Terms.Client}' was refused. "

@@ -54,7 +54,7 @@ internal sealed class ConnectionTerms
         }
 
         Will = connect.WillFlag ? Publishing.ReadWill(connect, packet.WillProperties) : null;
-        HasIgnoredWill = connect.WillFlag && Will is null;
+        IgnoredWillName = connect.WillFlag && Will is null ? connect.WillTopic : null;
         WillDelay = TimeSpan.FromSeconds(connect.WillDelayInterval);
     }
 
@@ -87,8 +87,8 @@ internal sealed class ConnectionTerms
 
     public ClientMessage? Will { get; }
 
-    /// <summary>Whether the client has a will under a forbidden name, which is ignored.</summary>
-    public bool HasIgnoredWill { get; }
+    /// <summary>The name of a will that is ignored because of that name, or null.</summary>
+    public string? IgnoredWillName { get; }
 
     public TimeSpan WillDelay { get; }
 

@@ -25,39 +25,36 @@ internal sealed class PublishRules(ClientKey client, ClientRights rights, MqttOp
     public string? LastName { get; private set; }
 
     public string TooLarge =>
-        $"A payload is larger than {options.MaxPayloadBytes} bytes. The limit is "
-        + "sizes.payload-bytes-max, or mqtt.payload-bytes-max if that is lower.";
+        $"A payload is larger than {options.MaxPayloadBytes} bytes, or its packet is larger than "
+        + $"{options.MaxPacketBytes}. The limit is sizes.payload-bytes-max, or "
+        + "mqtt.payload-bytes-max if that is lower.";
 
-    /// <summary>
-    /// Whether a forbidden message or will is dropped while the client stays, as in Mosquitto. A
-    /// bridge announces itself in $SYS at every connect, so closing would lock it out.
-    /// </summary>
-    public bool DropsIfForbidden(string name) => rights.HasAcl || SystemNames.Includes(name);
+    public bool IsTooLarge(MqttPublishPacket packet, int packetBytes) =>
+        packet.Payload.Length > options.MaxPayloadBytes || packetBytes > options.MaxPacketBytes;
 
-    public bool IsTooLarge(MqttPublishPacket packet) =>
-        packet.Payload.Length > options.MaxPayloadBytes;
+    /// <summary>Says why <see cref="Read"/> has returned null for a name.</summary>
+    public (Reason Reason, string Detail) ExplainRefusalOf(string name) => IsTooLong(name)
+        ? (Reason.NameInvalid, "The name is longer than mqtt.name-bytes-max.")
+        : (Reason.NotAuthorized, "It may not publish under that name.");
 
-    /// <summary>Returns null if the client has no right to the name, and for a reply.</summary>
-    /// <exception cref="MqttRefusalException">The message is invalid.</exception>
+    /// <summary>Returns null if the name is too long or forbidden, and for a reply.</summary>
+    /// <exception cref="MqttRefusalException">The message breaks the protocol.</exception>
     public ClientMessage? Read(MqttPublishPacket packet, PropertySet present)
     {
         if (present.Has(MqttPropertyId.TopicAlias))
         {
-            packet.Topic = ResolveAlias(packet.TopicAlias, packet.Topic);
+            packet.Topic = ResolveAlias(packet);
         }
 
-        MqttRefusalException.ThrowIf(
-            !TopicFilter.IsValidName(packet.Topic),
-            Reason.NameInvalid, "A topic name is empty or contains a wildcard.");
-        if (ReplyNames.Includes(packet.Topic))
+        var name = packet.Topic;
+        if (!TopicFilter.IsValidName(name))
         {
-            return null;
+            throw Violation(
+                packet, Reason.NameInvalid, "A topic name is empty or contains a wildcard.");
         }
 
-        MqttRefusalException.ThrowIf(
-            Encoding.UTF8.GetByteCount(packet.Topic) > options.MaxNameBytes,
-            Reason.NameInvalid, "A topic name is longer than mqtt.name-bytes-max.");
-        if (!rights.Allows(packet.Topic) || SystemNames.IsReadOnly(packet.Topic))
+        if (ReplyNames.Includes(name) || IsTooLong(name) || !rights.Allows(name)
+            || SystemNames.IsReadOnly(name))
         {
             return null;
         }
@@ -83,13 +80,27 @@ internal sealed class PublishRules(ClientKey client, ClientRights rights, MqttOp
             ResponseTopic = connect.WillResponseTopic,
             UserProperties = connect.WillUserProperties,
         };
-        MqttRefusalException.ThrowIf(IsTooLarge(packet), Reason.PacketTooLarge, TooLarge);
+        MqttRefusalException.ThrowIf(
+            packet.Payload.Length > options.MaxPayloadBytes, Reason.PacketTooLarge, TooLarge);
         var will = Read(packet, present);
         MqttRefusalException.ThrowIf(
-            will is null && !DropsIfForbidden(packet.Topic),
+            will is null && !MayIgnoreWillTo(packet.Topic),
             Reason.NotAuthorized, "The client may not publish under the name of its will.");
         return will;
     }
+
+    private static MqttRefusalException Violation(
+        MqttPublishPacket packet, Reason reason, string detail) =>
+        new(reason, detail) { Publish = packet };
+
+    private bool IsTooLong(string name) => Encoding.UTF8.GetByteCount(name) > options.MaxNameBytes;
+
+    /// <summary>
+    /// Mosquitto admits a client with such a will, so a refusal would lock it out. A bridge, for
+    /// example, has a will in $SYS.
+    /// </summary>
+    private bool MayIgnoreWillTo(string name) =>
+        rights.HasAcl || SystemNames.Includes(name) || IsTooLong(name);
 
     private Dictionary<string, string> HeadersOf(MqttPublishPacket packet, PropertySet present)
     {
@@ -106,17 +117,22 @@ internal sealed class PublishRules(ClientKey client, ClientRights rights, MqttOp
         return _plain.Headers;
     }
 
-    private string ResolveAlias(int alias, string name)
+    private string ResolveAlias(MqttPublishPacket packet)
     {
-        MqttRefusalException.ThrowIf(
-            alias is 0 or > AliasesMax, Reason.AliasInvalid, "A topic alias is out of range.");
+        var (alias, name) = (packet.TopicAlias, packet.Topic);
+        if (alias is 0 or > AliasesMax)
+        {
+            throw Violation(packet, Reason.AliasInvalid, "A topic alias is out of range.");
+        }
+
         _aliases ??= new string[AliasesMax];
         if (name.Length > 0)
         {
-            _aliases[alias - 1] = name;
+            // A name that is cut here is still too long, but takes less memory.
+            _aliases[alias - 1] = name[..Math.Min(name.Length, MqttNames.KeyBytesMax + 1)];
         }
 
         return _aliases[alias - 1]
-            ?? throw new MqttRefusalException(Reason.ProtocolError, "A topic alias is unknown.");
+            ?? throw Violation(packet, Reason.ProtocolError, "A topic alias is unknown.");
     }
 }

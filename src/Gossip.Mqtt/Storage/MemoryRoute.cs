@@ -85,8 +85,8 @@ internal sealed class MemoryRoute
         }
     }
 
-    public bool Takes(PendingWrite write) =>
-        _isUsable && write is { Answer: null, Message.IsRetained: false } && Matches(write.Message);
+    public bool Takes(PendingWrite write) => _isUsable
+        && write is { NeedsDisk: false, Message.IsRetained: false } && Matches(write.Message);
 
     /// <summary>Returns null if the messages are published, or else why they are dropped.</summary>
     public async Task<string?> TryWriteAsync(PendingWrite[] writes, CancellationToken stop)

@@ -12,10 +12,17 @@ internal sealed class PendingWrite(ClientMessage message, LatestWrite write, Mqt
     public LatestWrite Write { get; private set; } = write;
 
     /// <summary>The packet that promises the write. It is null for QoS 0.</summary>
-    public MqttPacket? Answer => answer;
+    public MqttPacket? Answer { get; } = answer;
+
+    /// <summary>Whether its QoS is above 0. Its client may have left, and then gets no answer.
+    /// </summary>
+    public bool NeedsDisk { get; init; } = answer is not null;
 
     /// <summary>Says why the message is not stored. It is null unless there is no room.</summary>
     public string? Refusal { get; set; }
+
+    /// <summary>Whether it was refused for its own size, so that repeating it is useless.</summary>
+    public bool CanNeverFit => Refusal == PublishWriter.TooLarge;
 
     /// <summary>Whether <see cref="LoseTo"/> was called.</summary>
     public bool HasLost { get; private set; }

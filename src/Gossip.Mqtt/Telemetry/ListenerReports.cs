@@ -82,6 +82,12 @@ internal sealed class ListenerReports(ILogger logger, TimeProvider time)
         logger.Refused(level, client, name, detail, error);
     }
 
+    public void ReportDropped(object? client, string name, Reason reason, string detail) =>
+        ReportRefusal(client, reason, DescribeDropped(name, detail));
+
+    public static string DescribeDropped(string name, string detail) =>
+        $"Its message to '{MqttLog.Printable(name)}' is dropped. {detail}";
+
     public void ReportFullQueue(object client, int bytes)
     {
         FullQueues.Add(1);

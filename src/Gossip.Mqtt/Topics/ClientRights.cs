@@ -30,8 +30,8 @@ internal sealed class ClientRights
     }
 
     /// <summary>
-    /// Whether an ACL file applies. Its clients expect, as at Mosquitto, that forbidden messages
-    /// are dropped and that nothing else is refused.
+    /// Whether an ACL file applies. Its clients expect, as at Mosquitto, that a forbidden will is
+    /// dropped and that nothing else is refused.
     /// </summary>
     public bool HasAcl => _acl is not null;
 

@@ -20,6 +20,12 @@ internal sealed record AddressQuery
 
     public bool? AllowAnonymous { get; init; }
 
+    /// <summary>False admits a WebSocket from any origin.</summary>
+    public bool? CheckOrigin { get; init; }
+
+    /// <summary>A list in the format of <see cref="ExtraCipherSuites"/>.</summary>
+    public string? ExtraCiphers { get; init; }
+
     /// <summary>Returns null if a name is unknown or repeated, or a value is invalid.</summary>
     /// <param name="text">The text after the question mark.</param>
     public static AddressQuery? TryParse(string text)
@@ -47,6 +53,8 @@ internal sealed record AddressQuery
             ("client-authority", ClientAuthority),
             ("client-revocations", ClientRevocations),
             ("allow-anonymous", AllowAnonymous?.ToString().ToLowerInvariant()),
+            ("check-origin", CheckOrigin?.ToString().ToLowerInvariant()),
+            ("extra-ciphers", ExtraCiphers),
         ];
         var text = string.Join('&', pairs.Where(pair => pair.Value is not null)
             .Select(pair => $"{pair.Name}={Escape(pair.Value!)}"));
@@ -54,7 +62,8 @@ internal sealed record AddressQuery
     }
 
     private static string Escape(string value) =>
-        string.Join('/', value.Split('/').Select(Uri.EscapeDataString));
+        Uri.EscapeDataString(value).Replace("%2F", "/", StringComparison.Ordinal)
+            .Replace("%3A", ":", StringComparison.Ordinal);
 
     private AddressQuery? With(string name, string value) => (name, value) switch
     {
@@ -69,6 +78,9 @@ internal sealed record AddressQuery
         ("client-revocations", _) => this with { ClientRevocations = value },
         ("allow-anonymous", "true") => this with { AllowAnonymous = true },
         ("allow-anonymous", "false" or "") => this with { AllowAnonymous = false },
+        ("check-origin", "true" or "false") => this with { CheckOrigin = value is "true" },
+        ("extra-ciphers", _) when ExtraCipherSuites.TryParse(value) is not null =>
+            this with { ExtraCiphers = value },
         _ => null,
     };
 }

@@ -11,6 +11,7 @@ using Microsoft.AspNetCore.Server.Kestrel.Https;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
 
 namespace Gossip.Mqtt.Transport;
 
@@ -30,6 +31,7 @@ internal sealed class KestrelEndpoints(
         var builder =
             WebApplication.CreateEmptyBuilder(new() { ContentRootPath = AppContext.BaseDirectory });
         builder.Services.AddSingleton<IHostLifetime>(new NoLifetime());
+        builder.Services.AddSingleton<ILoggerFactory>(new HandshakeErrors());
         builder.WebHost.UseKestrelCore().ConfigureKestrel(Configure);
         builder.Services.RemoveAll<IConnectionListenerFactory>()
             .AddSingleton<IConnectionListenerFactory>(new SocketAcceptor.Factory(time));
@@ -83,9 +85,11 @@ internal sealed class KestrelEndpoints(
         if (address.HasTls)
         {
             var needsCertificate = requiresCertificate(address);
+            var suites = ExtraCipherSuites.CreatePolicy(address.Query.ExtraCiphers);
             socket.UseHttps(new TlsHandshakeCallbackOptions
             {
-                OnConnection = client => new(CreateTls(client.Connection, needsCertificate)),
+                OnConnection = client =>
+                    new(CreateTls(client.Connection, needsCertificate, suites)),
                 HandshakeTimeout = options.ConnectTimeout,
             });
             socket.Use(next => connection => RunOverTlsAsync(connection, next));
@@ -128,18 +132,42 @@ internal sealed class KestrelEndpoints(
         await tls.ShutdownAsync().WaitAsync(StopTimeout, time).ConfigureAwait(false);
 
     private SslServerAuthenticationOptions CreateTls(
-        ConnectionContext connection, bool needsCertificate)
+        ConnectionContext connection, bool needsCertificate, CipherSuitesPolicy? suites)
     {
         var tls = options.Tls!();
-        if (!needsCertificate)
+        if (!needsCertificate && suites is null)
         {
             return tls;
         }
 
-        var presented = new PresentedCertificates();
-        connection.Features.Set(presented);
-        return presented.AddRequest(tls);
+        tls = Copy(tls);
+        tls.CipherSuitesPolicy = suites ?? tls.CipherSuitesPolicy;
+        if (needsCertificate)
+        {
+            var presented = new PresentedCertificates();
+            connection.Features.Set(presented);
+            presented.AddRequest(tls);
+        }
+
+        return tls;
     }
+
+    /// <summary>An application can return the same instance for all addresses.</summary>
+    private static SslServerAuthenticationOptions Copy(SslServerAuthenticationOptions tls) => new()
+    {
+        ServerCertificate = tls.ServerCertificate,
+        ServerCertificateContext = tls.ServerCertificateContext,
+        ServerCertificateSelectionCallback = tls.ServerCertificateSelectionCallback,
+        ApplicationProtocols = tls.ApplicationProtocols,
+        EnabledSslProtocols = tls.EnabledSslProtocols,
+        CipherSuitesPolicy = tls.CipherSuitesPolicy,
+        ClientCertificateRequired = tls.ClientCertificateRequired,
+        RemoteCertificateValidationCallback = tls.RemoteCertificateValidationCallback,
+        CertificateRevocationCheckMode = tls.CertificateRevocationCheckMode,
+        CertificateChainPolicy = tls.CertificateChainPolicy,
+        AllowRenegotiation = tls.AllowRenegotiation,
+        AllowTlsResume = tls.AllowTlsResume,
+    };
 
     /// <summary>Leaves the signals of the process to the application.</summary>
     private sealed class NoLifetime : IHostLifetime

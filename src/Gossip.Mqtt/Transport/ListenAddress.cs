@@ -18,6 +18,23 @@ internal sealed record ListenAddress(string Scheme, IPEndPoint EndPoint)
 
     public override string ToString() => $"{Location}{Query}";
 
+    /// <summary>Describes the protections that its query turns off.</summary>
+    public IEnumerable<string> DescribeRisks()
+    {
+        if (IsWebSocket && Query.CheckOrigin == false)
+        {
+            yield return $"Any web page can use {Location} through its visitor's browser, because "
+                + "the address has check-origin=false. If you know the origins of your clients, "
+                + "list them in mqtt.origins instead.";
+        }
+
+        if (HasTls && Query.ExtraCiphers is not null)
+        {
+            yield return $"Clients of {Location} can use weaker cipher suites, because the address "
+                + "has extra-ciphers. Remove that setting if no device needs it.";
+        }
+    }
+
     public static ListenAddress? TryParse(string text)
     {
         var halves = text.Split('?', 2);

@@ -12,8 +12,9 @@ internal sealed class PendingConnections(
     MqttOptions options, TimeProvider time, ListenerReports reports)
 {
     /// <summary>Each can buffer a CONNECT, so together they hold at most 320 MiB.</summary>
-    private readonly int _countMax = Math.Clamp(options.MaxConnections, 64, 4096);
+    private const int CountMax = 4096;
 
+    private readonly int _countMax = Math.Clamp(options.MaxConnections, 64, CountMax);
     private readonly Lock _gate = new();
     private readonly LinkedList<Ticket> _tickets = new();
 
@@ -31,10 +32,11 @@ internal sealed class PendingConnections(
             null, options.ConnectTimeout, Timeout.InfiniteTimeSpan);
         try
         {
+            var tlsError = hasTls ? HandshakeErrors.Capture() : null;
             await next(connection).ConfigureAwait(false);
             if (!ticket.IsServed && connection.Features.Get<IArrivals>() is { HasBegun: true })
             {
-                ReportFailedHandshake(ticket);
+                ReportFailedHandshake(ticket, tlsError?.Value);
             }
         }
         finally
@@ -49,14 +51,13 @@ internal sealed class PendingConnections(
         connection.Abort();
     }
 
-    /// <summary>Kestrel ends such a connection itself, and does not pass its reason on.</summary>
-    private void ReportFailedHandshake(Ticket ticket)
+    /// <summary>Kestrel ends such a connection itself.</summary>
+    private void ReportFailedHandshake(Ticket ticket, Exception? tlsError)
     {
         if (Remove(ticket))
         {
             var detail = ticket.LacksTls
-                ? "Its TLS handshake has failed. It may not use TLS, lack TLS 1.2, or distrust the "
-                    + "listener's certificate."
+                ? HandshakeErrors.Describe(tlsError)
                 : "It has not asked for a WebSocket with the subprotocol mqtt.";
             reports.ReportRefusal(ticket.Connection.RemoteEndPoint, Reason.ProtocolError, detail);
         }

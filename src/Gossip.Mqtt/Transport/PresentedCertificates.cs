@@ -18,26 +18,18 @@ internal sealed class PresentedCertificates
 
     public IReadOnlyList<byte[]> Intermediates { get; private set; } = [];
 
-    /// <summary>
-    /// Returns options that ask for a certificate. They are a copy, because an application can
-    /// return the same instance for all addresses.
-    /// </summary>
-    public SslServerAuthenticationOptions AddRequest(SslServerAuthenticationOptions tls) => new()
+    /// <summary>Makes the options of one connection ask for a certificate.</summary>
+    public void AddRequest(SslServerAuthenticationOptions tls)
     {
-        ServerCertificate = tls.ServerCertificate,
-        ServerCertificateContext = tls.ServerCertificateContext,
-        ServerCertificateSelectionCallback = tls.ServerCertificateSelectionCallback,
-        ApplicationProtocols = tls.ApplicationProtocols,
-        EnabledSslProtocols = tls.EnabledSslProtocols,
-        CipherSuitesPolicy = tls.CipherSuitesPolicy,
-        ClientCertificateRequired = true,
-        RemoteCertificateValidationCallback = (_, own, chain, _) => Collect(own, chain),
-        CertificateChainPolicy = CreateOfflinePolicy(),
-        AllowRenegotiation = false,
+        tls.ClientCertificateRequired = true;
+        tls.RemoteCertificateValidationCallback = (_, own, chain, _) => Collect(own, chain);
+        tls.CertificateRevocationCheckMode = X509RevocationMode.NoCheck;
+        tls.CertificateChainPolicy = CreateOfflinePolicy();
+        tls.AllowRenegotiation = false;
 
         // A resumed session would not repeat the client's intermediate certificates.
-        AllowTlsResume = false,
-    };
+        tls.AllowTlsResume = false;
+    }
 
     /// <summary>Returns a policy that trusts nobody yet, and downloads nothing.</summary>
     public static X509ChainPolicy CreateOfflinePolicy() => new()

@@ -38,8 +38,10 @@ internal sealed class SessionDirectory(
         }
     }
 
-    public IEnumerable<string> SharedFilters =>
+    /// <summary>Returns the shared subscriptions of one user's sessions, or of all.</summary>
+    public IEnumerable<string> ListSharedFilters(string? user = null) =>
         from record in Resumable
+        where user is null || record.Client.Name == user
         from subscription in record.Subscriptions
         where subscription.IsShared
         select subscription.Filter;

@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using MQTTnet.Packets;
 
 namespace Gossip.Mqtt.Wire;
 
@@ -7,6 +8,12 @@ internal sealed class MqttRefusalException(Reason reason, string message, Except
     : Exception(message, cause)
 {
     public Reason Reason => reason;
+
+    /// <summary>
+    /// The PUBLISH that breaks the protocol, or null. It must be answered before the connection
+    /// ends, because its client would otherwise repeat it after every connect.
+    /// </summary>
+    public MqttPublishPacket? Publish { get; init; }
 
     public static void ThrowIf([DoesNotReturnIf(true)] bool condition, Reason reason, string text)
     {

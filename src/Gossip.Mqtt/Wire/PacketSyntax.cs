@@ -140,10 +140,8 @@ internal ref struct PacketSyntax(ReadOnlySpan<byte> body, bool isVersion5)
             CheckId();
         }
 
+        // Like Mosquitto, the listener ignores the subscription identifier of a forwarded message.
         Properties = ReadProperties();
-        Require(
-            !Properties.Has(MqttPropertyId.SubscriptionIdentifier),
-            "A client's PUBLISH has a subscription identifier.");
     }
 
     private void CheckFilters(bool haveOptions)

@@ -1,5 +1,6 @@
 using System.Net.Http.Headers;
 using System.Text;
+using Gossip.Tests;
 
 namespace Gossip.Host.Tests.Api;
 

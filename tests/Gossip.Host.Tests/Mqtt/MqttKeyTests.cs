@@ -69,11 +69,12 @@ public sealed class MqttKeyTests : IDisposable
 
     public static TheoryData<string> RowKeys => [.. Rows.Select(row => row.Key)];
 
-    /// <summary>The keys that this class and <see cref="MqttAccessTests"/> cover.</summary>
+    /// <summary>The keys that this class and the tests of access and of the import cover.</summary>
     internal static IEnumerable<string> Covered =>
     [
         .. Rows.Select(row => row.Key), .. PassedOn.Keys, "mqtt.listen", "mqtt.allow-anonymous",
         "mqtt.certificate", "mqtt.certificate-key", "mqtt.tls-version",
+        "mqtt.certificate-issuers", "mqtt.reload-on-sighup",
     ];
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);

@@ -114,6 +114,32 @@ public sealed class RetainedCopyTests : IAsyncLifetime, IDisposable
         Assert.Equal(ExitCode.Unreachable, (await RunAsync(Guarded)).Code);
     }
 
+    [Fact]
+    public async Task Pruning_deletes_only_copies_that_the_broker_is_known_to_lack()
+    {
+        using var old = await RecordingClient.ConnectAsync(Open);
+        using var moved = await RecordingClient.ConnectAsync(_rig.Address);
+        await old.PublishAllAsync("n", 3);
+        await CopyAsync(ExitCode.Done, $"{Open}");
+        await moved.PublishAsync("n/2", "own");
+        await old.PublishAsync("n/1", "");
+        await old.PublishAsync("n/2", "");
+
+        var unsure = await CopyAsync(ExitCode.Failed, $"{Open}", "--prune", "--filter", "n/#");
+
+        Assert.Equal("""["n/1"]""", unsure.GetProperty("stale").GetRawText());
+
+        // Mosquitto's count includes the deleted messages until its next update.
+        using var deadline = new CancellationTokenSource(GossipProcess.Deadline);
+        while ((await RunAsync($"{Open}", "--prune")).Code != ExitCode.Done)
+        {
+            deadline.Token.ThrowIfCancellationRequested();
+        }
+
+        var values = await _rig.Api.Node.OpenLatestAsync("mqtt");
+        Assert.Equal(["n/0", "n/2"], (await values.ListAsync("n/")).Select(value => value.Key));
+    }
+
     private async Task<JsonElement> CopyAsync(int expected, params string[] words)
     {
         var (code, output, error) = await RunAsync(words);

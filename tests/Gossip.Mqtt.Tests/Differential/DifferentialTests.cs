@@ -18,9 +18,11 @@ public sealed class DifferentialTests
     [ShellFact($"test -x {Mosquitto.Program}")]
     public async Task Clients_see_the_same_at_Mosquitto_at_one_node_and_at_two_nodes()
     {
-        using var mosquitto = await Mosquitto.StartAsync();
-        await using var one = await Brokers.StartAsync(1);
-        await using var two = await Brokers.StartAsync(2);
+        using var mosquitto =
+            await Mosquitto.StartAsync($"message_size_limit {Note.PayloadBytesMax}");
+        var limited = Brokers.Defaults with { MaxPayloadBytes = Note.PayloadBytesMax };
+        await using var one = await Brokers.StartAsync(1, limited);
+        await using var two = await Brokers.StartAsync(2, limited);
         Target[] targets =
         [
             new("Mosquitto", [mosquitto.Address], Deviations.Mosquitto),

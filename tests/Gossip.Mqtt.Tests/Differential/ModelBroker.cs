@@ -102,7 +102,7 @@ internal sealed class ModelBroker(Deviations deviations)
 
     private void Accept(string client, Note note)
     {
-        if (_accepted.Exists(earlier => earlier.Note == note))
+        if (note.IsOversized || _accepted.Exists(earlier => earlier.Note == note))
         {
             return;
         }

@@ -115,6 +115,11 @@ internal sealed class ScriptClient(Stage stage, string id, bool isVersion5)
     private async Task BeginSessionAsync(Step.Connect connect)
     {
         var isPresent = Model.Connect(id, connect);
+        if (connect.Early is { } early)
+        {
+            await BeginAsync(early);
+        }
+
         var answer = await ReadAsync("CONNACK");
         DisagreementException.ThrowUnless(
             answer is MqttConnAckPacket { ReasonCode: 0, ReturnCode: 0 } accepted
@@ -215,7 +220,8 @@ internal sealed class ScriptClient(Stage stage, string id, bool isVersion5)
         }
 
         Model.Publish(id, note);
-        var packet = RawClient.Publish(stage.Prefix + note.Name, note.Text, note.Qos, packetId);
+        var text = note.Text.PadRight(note.Bytes);
+        var packet = RawClient.Publish(stage.Prefix + note.Name, text, note.Qos, packetId);
         (packet.Retain, packet.Dup) = (note.Retain, isRepeat);
         return SendAsync(packet);
     }
@@ -289,6 +295,13 @@ internal sealed class ScriptClient(Stage stage, string id, bool isVersion5)
                 return SendAsync(_incoming.Answer(packetId, note));
             case (MqttPubRelPacket, _):
                 return SendAsync(_incoming.Release(packetId));
+            case (MqttPubAckPacket or MqttPubRecPacket, { Note.IsOversized: true }) when isVersion5:
+                var code = (int?)(packet as MqttPubAckPacket)?.ReasonCode
+                    ?? (int)((MqttPubRecPacket)packet).ReasonCode;
+                DisagreementException.ThrowUnless(
+                    code >= 0x80, $"A message above the limit was accepted: {id} got {packet}.");
+                _outgoing.Remove(packetId);
+                return Task.CompletedTask;
             case (MqttPubAckPacket { ReasonCode: < MqttPubAckReasonCode.UnspecifiedError },
                 { Note.Qos: 1 }):
             case (MqttPubCompPacket, { IsReleased: true }):

@@ -54,9 +54,12 @@ internal sealed class ScriptRun
 
         for (; _turn < turns.Length; _turn++)
         {
-            await (turns[_turn] is Turn.Solo solo
-                ? PlayAsync(solo)
-                : PlayAsync((Turn.Race)turns[_turn]));
+            await (turns[_turn] switch
+            {
+                Turn.Solo solo => PlayAsync(solo),
+                Turn.Burst burst => PlayAsync(burst),
+                var race => PlayAsync((Turn.Race)race),
+            });
             await SettleAsync([.. _clients.Values.Where(client => client.IsConnected)]);
         }
 
@@ -101,6 +104,29 @@ internal sealed class ScriptRun
             }
         }
 
+        Model.Race = null;
+    }
+
+    /// <summary>Connections that overlap have no order, so they count as a race.</summary>
+    private async Task PlayAsync(Turn.Burst burst)
+    {
+        _stage.Log($"{_turn,2}. {burst}");
+        Model.Race = _turn;
+        foreach (var (node, note) in burst.Notes)
+        {
+            using var wire = await _stage.OpenAsync(node, burst.IsVersion5);
+            Model.Publish($"script for {note.Text}", note);
+            await wire.SendAsync(
+                new MqttConnectPacket { ClientId = $"{_stage.Prefix}script", CleanSession = true },
+                RawClient.Publish(_stage.Prefix + note.Name, note.Text, note.Qos),
+                new MqttDisconnectPacket());
+            if (Model.Has(Deviations.DropsLastPackets))
+            {
+                await wire.Closed.WaitAsync(Brokers.Patience);
+            }
+        }
+
+        await WaitForReplicationAsync();
         Model.Race = null;
     }
 

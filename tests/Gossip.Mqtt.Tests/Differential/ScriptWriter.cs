@@ -41,6 +41,12 @@ internal sealed class ScriptWriter(int seed)
                 index => (ready[index % ready.Length].Id, model with { Text = NextText() }))]);
         }
 
+        if (Chance(8))
+        {
+            return new Turn.Burst(Chance(50), [.. Enumerable.Range(0, 6).Select(
+                _ => (_random.Next(2), NextNote() with { Qos = OneOf(0, 1), Retain = false }))]);
+        }
+
         var actor = OneOf(actors);
         if (!actor.IsConnected)
         {
@@ -113,7 +119,10 @@ internal sealed class ScriptWriter(int seed)
         actor.IsPersistent = actor.IsVersion5 ? Chance(85) : !isClean;
         actor.IsConnected = true;
         var will = Chance(50) ? NextNote() : null;
-        _steps.Add(new Step.Connect(_random.Next(2), isClean, actor.IsPersistent, will));
+        _steps.Add(new Step.Connect(_random.Next(2), isClean, actor.IsPersistent, will)
+        {
+            Early = Chance(20) ? NextNote() with { Qos = 0 } : null,
+        });
         if (isFresh && Chance(80))
         {
             Subscribe(actor);
@@ -144,6 +153,9 @@ internal sealed class ScriptWriter(int seed)
                     break;
                 case 4:
                     _steps.Add(new Step.Receive());
+                    break;
+                case 5:
+                    _steps.Add(new Step.Publish(NextOversized(), Progress.Finished));
                     break;
                 default:
                     _steps.Add(new Step.Publish(NextNote(), Progress.Finished));
@@ -199,6 +211,16 @@ internal sealed class ScriptWriter(int seed)
     }
 
     private Note NextNote() => new(OneOf(Names), NextText(), _random.Next(3), Chance(40));
+
+    /// <summary>
+    /// The largest one exceeds what the listener buffers. With QoS 0, it could still be in the
+    /// client's own buffer when a reset discards that.
+    /// </summary>
+    private Note NextOversized()
+    {
+        var note = NextNote() with { Bytes = Note.PayloadBytesMax + 1 };
+        return note.Qos == 0 ? note : note with { Bytes = OneOf(note.Bytes, 30_000, 400_000) };
+    }
 
     private string NextText() => $"m{++_notes}";
 

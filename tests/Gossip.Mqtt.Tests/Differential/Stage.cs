@@ -26,8 +26,8 @@ internal sealed class Stage(Target target, int seed) : IDisposable
     }
 
     public Note NoteOf(MqttPublishPacket packet) => new(
-        packet.Topic.Replace(Prefix, "", StringComparison.Ordinal), RawClient.TextOf(packet),
-        (int)packet.QualityOfServiceLevel, packet.Retain);
+        packet.Topic.Replace(Prefix, "", StringComparison.Ordinal),
+        RawClient.TextOf(packet).TrimEnd(), (int)packet.QualityOfServiceLevel, packet.Retain);
 
     public void Log(string line) => _trace.Append(line).Append('\n');
 

@@ -36,14 +36,27 @@ internal enum Ending
 /// <summary>A message. No two messages of a script have the same name and text.</summary>
 internal sealed record Note(string Name, string Text, int Qos, bool Retain)
 {
-    public override string ToString() => $"{Name}='{Text}' q{Qos}{(Retain ? " retain" : "")}";
+    /// <summary>The limit of all brokers.</summary>
+    public const int PayloadBytesMax = 1000;
+
+    /// <summary>The size to which its text is padded.</summary>
+    public int Bytes { get; init; }
+
+    public bool IsOversized => Bytes > PayloadBytesMax;
+
+    public override string ToString() => $"{Name}='{Text}' q{Qos}{(Retain ? " retain" : "")}"
+        + (IsOversized ? $" in {Bytes} bytes" : "");
 }
 
 /// <summary>Something that one client does.</summary>
 internal abstract record Step
 {
     /// <summary>Connects, which is a takeover if the client is still connected.</summary>
-    public sealed record Connect(int Node, bool IsClean, bool IsPersistent, Note? Will) : Step;
+    public sealed record Connect(int Node, bool IsClean, bool IsPersistent, Note? Will) : Step
+    {
+        /// <summary>A message with QoS 0 that is sent without waiting for CONNACK.</summary>
+        public Note? Early { get; init; }
+    }
 
     /// <summary>A race, in which two connections resume the session at the same time.</summary>
     public sealed record ConnectTwice : Step;
@@ -71,6 +84,15 @@ internal abstract record Turn
     {
         public override string ToString() =>
             $"{Client}:{string.Concat(Steps.Select(step => $"\n      {step}"))}";
+    }
+
+    /// <summary>
+    /// For each message, a script connects under the same id, publishes and disconnects, without
+    /// waiting for anything.
+    /// </summary>
+    public sealed record Burst(bool IsVersion5, (int Node, Note Note)[] Notes) : Turn
+    {
+        public override string ToString() => $"burst: {string.Join(' ', Notes)}";
     }
 
     /// <summary>Several clients publish to one name at the same time.</summary>

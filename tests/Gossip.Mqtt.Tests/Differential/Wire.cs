@@ -31,7 +31,7 @@ internal sealed class Wire : IDisposable
         return new(socket, isVersion5);
     }
 
-    public Task SendAsync(MqttPacket packet) => _client.SendAsync(packet);
+    public Task SendAsync(params MqttPacket[] packets) => _client.SendAsync(packets);
 
     /// <summary>Returns null when the broker has closed the connection.</summary>
     public async Task<MqttPacket?> ReadAsync() =>

@@ -28,8 +28,8 @@ public sealed class AccessTests
         Assert.Equal(4, brokers[0].Status().MessagesReceived);
 
         var old = await brokers.ConnectAsync(0, "3", As("ann"), isVersion5: false);
-        await old.SendAsync(RawClient.Publish("bob/x", "forged"));
-        Assert.Null(await old.ReadAsync());
+        await old.PublishAsync("bob/x", "forged");
+        Assert.Equal(4, brokers[0].Status().MessagesReceived);
         var testator = await brokers.ConnectAsync(0, "w", As("ann", will: "bob/x"));
         Assert.Equal(0x87, (int)testator.ConnAck.ReasonCode);
     }

@@ -56,8 +56,8 @@ public sealed class LimitTests
         var bystander = await brokers.SubscriberAsync(0, "bystander", "#");
         (string Hex, int Reason)[] packets =
         [
-            ("30040001FF00", 0x81), ("30FFFFFF7F", 0x95),
-            ("300400012300", 0x90), ("3006000361616100", 0x90), ("300700016103230000", 0x94),
+            ("30040001FF00", 0x81), ("82FFFFFF7F", 0x95),
+            ("300400012300", 0x90), ("3003000000", 0x90), ("300700016103230000", 0x94),
             ("3006000003230001", 0x82),
         ];
 

@@ -36,7 +36,10 @@ public sealed partial class ListenerJobTests
             new GossipOptions { Listen = null, DataDirectory = null, Cluster = false },
             new GossipDependencies { DecorateJob = faults.Decorate }, log, TimeProvider.System,
             CancellationToken.None);
-        await using var listener = await MqttListener.StartAsync(node, WithEveryJob, log);
+        await using var files = new AccessRig();
+        var options =
+            WithEveryJob with { AclFile = files.Write("acl", "topic #"), AllowAnonymous = true };
+        await using var listener = await MqttListener.StartAsync(node, options, log);
         using var client = await RawClient.OpenAsync(listener.Addresses[0]);
         await client.SendAsync(new MqttConnectPacket { ClientId = "id", CleanSession = true });
         await client.ExpectAsync<MqttConnAckPacket>();

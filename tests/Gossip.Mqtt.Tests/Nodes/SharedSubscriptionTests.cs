@@ -75,7 +75,8 @@ public sealed class SharedSubscriptionTests
         var context =
             new ListenerContext(node, Brokers.Defaults, time, new(NullLogger.Instance, time));
         var peers = new PeerWatch(context, brokers[0].Parts.Steps);
-        var shared = new SharedSubscriptions(context, brokers[0].Parts.StartJob, "mqtt", peers);
+        var shared = new SharedSubscriptions(
+            context, brokers[0].Parts.StartJob, "mqtt", peers, new(context, "mqtt.clients"));
         await Brokers.UntilAsync(peers.MayDeleteUnused);
 
         peers.NoteDoubt();
@@ -210,7 +211,8 @@ public sealed class SharedSubscriptionTests
         var time = TimeProvider.System;
         var context =
             new ListenerContext(node, Brokers.Defaults, time, new(NullLogger.Instance, time));
-        return new(context, brokers[0].Parts.StartJob, "mqtt", new(context, steps));
+        var relay = new SharedRelay(context, "mqtt.clients");
+        return new(context, brokers[0].Parts.StartJob, "mqtt", new(context, steps), relay);
     }
 
     /// <summary>A group is deleted at the second pass that finds it unused.</summary>

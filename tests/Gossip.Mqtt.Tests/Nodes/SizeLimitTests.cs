@@ -181,7 +181,7 @@ public sealed class SizeLimitTests
     }
 
     [Fact]
-    public async Task A_payload_above_the_limit_is_refused_alone_in_version_5()
+    public async Task A_payload_above_the_limit_is_refused_alone()
     {
         await using var brokers =
             await Brokers.StartAsync(1, Brokers.Defaults with { MaxPayloadBytes = 4 });
@@ -189,8 +189,7 @@ public sealed class SizeLimitTests
         var client = await brokers.ConnectAsync(0, "new");
         var old = await brokers.ConnectAsync(0, "old", isVersion5: false);
 
-        await old.SendAsync(RawClient.Publish("a", "large"));
-        Assert.Null(await old.ReadAsync());
+        await old.PublishAsync("a", "large");
         await client.SendAsync(
             RawClient.Publish("a", "large", qos: 0), RawClient.Publish("a", "large", qos: 2));
 

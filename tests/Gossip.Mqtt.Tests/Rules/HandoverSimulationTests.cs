@@ -43,7 +43,7 @@ public sealed class HandoverSimulationTests
         {
             var random = new Random(seed);
             var world = new World(listeners, random);
-            for (var connects = 0; connects < 4; connects++)
+            for (var connects = 0; connects < 4 + (seed % 5); connects++)
             {
                 world.Connect();
                 for (var steps = random.Next(8); steps > 0; steps--)
@@ -107,24 +107,17 @@ public sealed class HandoverSimulationTests
             }
         }
 
-        /// <summary>A connection ends before its CONNACK only if nothing else can happen.</summary>
+        /// <summary>There are no timeouts, so connections that wait for each other stay stuck.
+        /// </summary>
         public bool TryStep()
         {
             var steps = FindSteps().ToList();
-            if (steps.Count > 0)
-            {
-                steps[random.Next(steps.Count)]();
-            }
-            else if (Live.FirstOrDefault(c => c is { MustEnd: true, FollowsEarlier: true })
-                is { } overdue)
-            {
-                End(overdue);
-            }
-            else
+            if (steps.Count == 0)
             {
                 return false;
             }
 
+            steps[random.Next(steps.Count)]();
             Assert.InRange(Live.Count(connection => connection.IsOpen), 0, 1);
             return true;
         }

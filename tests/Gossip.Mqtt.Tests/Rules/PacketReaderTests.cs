@@ -24,7 +24,7 @@ public sealed class PacketReaderTests
     [InlineData("C0 01 00", 0x81)] // surplus bytes
     [InlineData("20 02 0000", 0x81)] // a server's packet
     [InlineData("30 FFFFFFFF", 0x81)] // a length of five bytes
-    [InlineData("30 FFFFFF7F", 0x95)] // too large, which is known before the body arrives
+    [InlineData("82 FFFFFF7F", 0x95)] // too large, which is known before the body arrives
     [InlineData(Connect, 0x82)]
     public void A_malformed_packet_is_refused(string packet, int reason) => Assert.Equal(
         reason, (int)Assert.Throws<MqttRefusalException>(() => Read(Connect + packet)).Reason);
@@ -57,6 +57,34 @@ public sealed class PacketReaderTests
         }
 
         Assert.Equal(124, ((MqttPublishPacket)Read(Connect + publish)[1].Content).Payload.Length);
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(700)]
+    [InlineData(10_000)]
+    public void The_payload_of_a_large_message_is_skipped_as_it_arrives(int pieceBytes)
+    {
+        var large = "32 8827 0001 61 0007 00" + new string('C', 2 * 4994);
+        var bytes = Convert.FromHexString(string.Concat($"{Connect} {large} C000".Split()));
+        var reader = new PacketReader(1000);
+        List<MqttPacket> packets = [];
+        var buffer = ReadOnlySequence<byte>.Empty;
+
+        foreach (var piece in bytes.Chunk(pieceBytes))
+        {
+            buffer = new((byte[])[.. buffer.ToArray(), .. piece]);
+            while (reader.TryRead(ref buffer) is { } packet)
+            {
+                packets.Add(packet.Content);
+            }
+
+            Assert.InRange(buffer.Length, 0, 999);
+        }
+
+        Assert.True(packets is [_, MqttPublishPacket, MqttPingReqPacket]);
+        var read = (MqttPublishPacket)packets[1];
+        Assert.Equal(("a", 7, 0L), (read.Topic, (int)read.PacketIdentifier, read.Payload.Length));
     }
 
     private static List<ClientPacket> Read(string hex)

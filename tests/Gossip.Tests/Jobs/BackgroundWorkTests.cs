@@ -71,8 +71,11 @@ public sealed partial class BackgroundWorkTests
         ]),
         ("It only runs the callbacks of a cancellation on another thread.",
         [
-            ("Mqtt/Access/Admission.cs", 1), ("Mqtt/Delivery/SharedWorker.cs", 1),
-            ("Mqtt/Transport/PendingConnections.cs", 1),
+            ("Mqtt/Access/Admission.cs", 1), ("Mqtt/Transport/PendingConnections.cs", 1),
+        ]),
+        ("One is such a cancellation, and one waits for a single message and reports its failure.",
+        [
+            ("Mqtt/Delivery/SharedWorker.cs", 2),
         ]),
         ("It only brings forward what the next request for an entity does in any case.",
         [

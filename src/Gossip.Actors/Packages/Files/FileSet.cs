@@ -1,3 +1,6 @@
+using System.Buffers;
+using Gossip.Actors.Storage;
+
 namespace Gossip.Actors.Packages;
 
 /// <summary>Files that are reloaded together, and the rules for reading them.</summary>
@@ -19,4 +22,55 @@ internal sealed record FileSet(string Name, Func<IEnumerable<string>> List)
     /// <summary>Turns the reason why a file is unreadable into an error message.</summary>
     public Func<string, string> DescribeUnreadable { get; init; } =
         reason => $"{Name} cannot be read. {reason}";
+
+    public static FileSet Of(string path) => new(path, () => [path]);
+
+    /// <exception cref="IOException">A file is unreadable or too large.</exception>
+    public List<FileContent> ReadAll() => [.. List().Select(Read)];
+
+    /// <summary>Passes on a file's bytes in pieces, and returns the last one.</summary>
+    public byte? Scan(string path, Action<ReadOnlySpan<byte>> consume)
+    {
+        using var file = Open(path);
+        return Scan(file, consume);
+    }
+
+    private FileStream Open(string path) => path == PrivatePath
+        ? PrivateFile.Open(path)
+        : new(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
+
+    /// <summary>A growing buffer would take three times the size of the file.</summary>
+    private FileContent Read(string path)
+    {
+        using var file = Open(path);
+        var length = file.CanSeek ? file.Length : 0;
+        ThrowIfTooLarge(length);
+        using var bytes = new MemoryStream((int)length);
+        Scan(file, bytes.Write);
+        return new(path, bytes.Length == bytes.Capacity ? bytes.GetBuffer() : bytes.ToArray());
+    }
+
+    private byte? Scan(FileStream file, Action<ReadOnlySpan<byte>> consume)
+    {
+        using var buffer = MemoryPool<byte>.Shared.Rent(64 * 1024);
+        var total = 0L;
+        byte? last = null;
+        for (int count; (count = file.Read(buffer.Memory.Span)) > 0;)
+        {
+            total += count;
+            ThrowIfTooLarge(total);
+            last = buffer.Memory.Span[count - 1];
+            consume(buffer.Memory.Span[..count]);
+        }
+
+        return last;
+    }
+
+    private void ThrowIfTooLarge(long bytes)
+    {
+        if (bytes > BytesMax)
+        {
+            throw new IOException($"The file is larger than {BytesMax >> 20} MiB.");
+        }
+    }
 }

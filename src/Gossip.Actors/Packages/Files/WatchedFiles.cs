@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Security.Cryptography;
 using Gossip.Actors.Storage;
 
@@ -82,7 +81,7 @@ internal abstract class WatchedFiles(FileSet source)
     {
         try
         {
-            return _hasPipe || Look().Fingerprint == _parsed ? null : ReadAll();
+            return _hasPipe || Look().Fingerprint == _parsed ? null : source.ReadAll();
         }
         catch (Exception e) when (IsUnreadable(e))
         {
@@ -96,7 +95,7 @@ internal abstract class WatchedFiles(FileSet source)
     {
         try
         {
-            var files = ReadAll();
+            var files = source.ReadAll();
             Replace(files);
             _parsed = FingerprintOf(files);
             _hasPipe = files.Exists(file => FileIdentity.IsPipe(file.Path));
@@ -116,29 +115,6 @@ internal abstract class WatchedFiles(FileSet source)
     private static string FingerprintOf(IEnumerable<FileContent> files) =>
         string.Concat(files.Select(file => Convert.ToHexString(SHA512.HashData(file.Bytes))));
 
-    private FileStream Open(string path) => path == source.PrivatePath
-        ? PrivateFile.Open(path)
-        : new(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
-
-    /// <summary>Passes on a file's bytes in pieces, and returns the last one.</summary>
-    private byte? Scan(string path, Action<ReadOnlySpan<byte>> take)
-    {
-        using var file = Open(path);
-        using var buffer = MemoryPool<byte>.Shared.Rent(64 * 1024);
-        var total = 0L;
-        byte? last = null;
-        for (int count; (count = file.Read(buffer.Memory.Span)) > 0;)
-        {
-            total += count;
-            last = buffer.Memory.Span[count - 1];
-            take(total <= source.BytesMax
-                ? buffer.Memory.Span[..count]
-                : throw new IOException($"The file is larger than {source.BytesMax >> 20} MiB."));
-        }
-
-        return last;
-    }
-
     /// <summary>The content is compared, because copies and mounts can keep a file's time.
     /// </summary>
     private (string Fingerprint, bool IsIncomplete) Look()
@@ -148,7 +124,7 @@ internal abstract class WatchedFiles(FileSet source)
         var isIncomplete = false;
         foreach (var path in source.List())
         {
-            var last = Scan(path, hash.AppendData);
+            var last = source.Scan(path, hash.AppendData);
             isIncomplete |= last is null || (source.EndsWithLineFeed && last != '\n');
             hashes.Add(Convert.ToHexString(hash.GetHashAndReset()));
         }
@@ -156,16 +132,9 @@ internal abstract class WatchedFiles(FileSet source)
         return (string.Concat(hashes), isIncomplete);
     }
 
-    private List<FileContent> ReadAll() => [.. source.List().Select(path =>
-    {
-        using var bytes = new MemoryStream();
-        Scan(path, bytes.Write);
-        return new FileContent(path, bytes.ToArray());
-    })];
-
     private bool TryReplace(string fingerprint)
     {
-        var files = ReadAll();
+        var files = source.ReadAll();
         if (FingerprintOf(files) != fingerprint)
         {
             return false;

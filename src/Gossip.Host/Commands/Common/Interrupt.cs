@@ -80,7 +80,7 @@ internal sealed class Interrupt : IDisposable
         {
             Raise();
         }
-        else
+        else if (!ReloadSignal.IsInUse)
         {
             TryStop(); // A closing terminal sends several, which must not abort.
         }

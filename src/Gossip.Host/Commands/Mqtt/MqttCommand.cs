@@ -12,6 +12,6 @@ internal static class MqttCommand
     {
         ClientsCommand.Create(),
         RetainedCommand.Create(TimeProvider.System),
-        MqttImportCommand.Create(),
+        MqttImportCommand.Create(TimeProvider.System),
     };
 }

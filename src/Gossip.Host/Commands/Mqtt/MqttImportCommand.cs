@@ -11,31 +11,54 @@ namespace Gossip.Host.Commands;
 /// <summary><c>gossip mqtt import</c>: writes a configuration from Mosquitto's.</summary>
 internal static class MqttImportCommand
 {
-    public static Command Create()
+    public static Command Create(TimeProvider time)
     {
         var file = Argument("FILE", "Mosquitto's configuration file.");
         var output = Option<string?>("--output", "FILE",
                 "Write the configuration to a new file instead of printing it.")
             .Check(path => path is "" ? "--output needs the name of a file." : null);
+        var root = Option<string?>("--root", "DIRECTORY",
+                "The directory that stands for / in the paths of a container.")
+            .Check(path => path is null || Directory.Exists(path)
+                ? null
+                : $"--root needs a directory, but '{path}' is none.");
+        var volumes = Option<string[]>("--volume", "HOST:CONTAINER",
+                "A path of this machine and its path in the container, as for docker run. Can be "
+                + "repeated.")
+            .Check(all => all.All(volume => MosquittoPaths.TryParseVolume(volume) is not null)
+                ? null
+                : "--volume needs two paths, such as ./config:/mosquitto/config.");
         return new Command("import",
             CommandHelp.Of(
                 "Writes a node's configuration from that of Mosquitto.",
-                "Lists every setting that is not carried over, including limits on protocol "
-                + "features such as max_qos. A listener is left out if the node cannot serve it, "
-                + "or lacks a setting that decides who may connect or which names they may use. "
-                + "The exit code is then 1, as it is if the node cannot use a file. Relative "
-                + "paths start at the current directory, as in Mosquitto.",
+                "Reads the files that the configuration names, and lists every setting that is not "
+                + "carried over. If something would stop working, such as a listener, a file or a "
+                + "bridge, that comes first, and the exit code is 1. Relative paths start at the "
+                + "current directory, as in Mosquitto.",
                 "gossip mqtt import /etc/mosquitto/mosquitto.conf --output node.conf"))
         {
-            file, output,
+            file, output, root, volumes,
         }.Does((result, terminal, _) =>
-            Task.FromResult(Run(result.GetValue(file)!, result.GetValue(output), terminal)));
+        {
+            var paths = PathsOf(result.GetValue(root), result.GetValue(volumes) ?? []);
+            var machine = new LocalMachine(paths, time);
+            return Task.FromResult(
+                Run(result.GetValue(file)!, result.GetValue(output), machine, terminal));
+        });
     }
 
-    private static int Run(string file, string? output, Terminal terminal)
+    private static MosquittoPaths PathsOf(string? root, string[] volumes)
     {
-        var machine = new LocalMachine();
-        var source = MosquittoFiles.Read(file, machine.WorkingDirectory);
+        var mounts = volumes.Select(volume => MosquittoPaths.TryParseVolume(volume)!.Value);
+        return new(Environment.CurrentDirectory)
+        {
+            Mounts = root is null ? [.. mounts] : [.. mounts, ("/", root)],
+        };
+    }
+
+    private static int Run(string file, string? output, LocalMachine machine, Terminal terminal)
+    {
+        var source = MosquittoFiles.Read(file, machine.Paths);
         var imported = ConfigurationMapping.Map(source, machine);
         var text = ImportWriter.Write(imported);
         if (output is not null)
@@ -75,9 +98,7 @@ internal static class MqttImportCommand
 
     private static void Report(ImportedConfiguration imported, string? output, Terminal terminal)
     {
-        // The most important notes come last, where a terminal leaves them visible.
-        foreach (var notes in imported.Notes.GroupBy(note => note.Kind)
-            .OrderBy(notes => notes.Key is ImportNoteKind.LeftOut or ImportNoteKind.UnusableFile))
+        foreach (var notes in imported.Notes.GroupBy(note => note.Kind))
         {
             terminal.Note($"{ImportWriter.HeadingOf(notes.Key)}:"
                 + string.Concat(notes.Select(note => $"\n  {ImportWriter.Describe(note)}")));
@@ -92,7 +113,14 @@ internal static class MqttImportCommand
 
         if (imported.Has(ImportNoteKind.UnusableFile))
         {
-            terminal.Note("The node does not start until it can use these files.");
+            terminal.Note("The node does not start until it can use the files listed above.");
+        }
+
+        if (imported.Has(ImportNoteKind.StopsWorking))
+        {
+            terminal.Note(
+                "Before you switch over, replace what is listed under 'What stops working', or "
+                + "make sure that nobody needs it.");
         }
 
         if (imported.NeedsToken)

@@ -24,15 +24,19 @@ internal static class RetainedCopyCommand
         var replace = Flag("--replace",
             "Also replace the node's own values and deletions. Otherwise they are kept, because "
             + "they may come from clients that have already moved.");
+        var prune = Flag("--prune",
+            "Delete the values of earlier copies that this broker does not have, including those "
+            + "from other brokers. It needs the right to read $SYS/#, and no --filter.");
         var topic = RetainedCommand.Topic();
         var acks = new AcksOptions();
         var command = new Command("copy", CommandHelp.Of(
             "Copies the retained messages of a running broker.",
             "The messages keep their QoS, expiry and properties. It is safe to run again, and "
-            + "deletes nothing. It exits with 1 if a message is known to be missing.",
+            + "deletes nothing without --prune. It exits with 1 if a message is known to be "
+            + "missing.",
             "gossip mqtt retained copy mqtt://old-broker:1883 --user admin --password-file secret"))
         {
-            filters, replace, topic,
+            filters, replace, prune, topic,
         };
         broker.AddTo(command);
         acks.AddWaitingTo(command);
@@ -41,15 +45,22 @@ internal static class RetainedCopyCommand
             var result = call.Result;
             var chosen = result.GetValue(filters) ?? [];
             using var reader = new BrokerReader(broker.Of(result), time);
-            await reader.ReadAsync(chosen is [] ? ["#"] : chosen, call.Stop);
+            var wanted = chosen is [] ? ["#"] : chosen;
+            await reader.ReadAsync(wanted, call.Stop);
             var messages = reader.Messages;
             var target = new RetainedMessages(call.Node, result.GetValue(topic)!);
             var copy =
-                new RetainedCopy(call.Node, target, acks.Of(result), result.GetValue(replace));
+                new RetainedCopy(call.Node, target, acks.Of(result), result.GetValue(replace))
+                {
+                    Filters = wanted,
+                    Prunes = result.GetValue(prune) && chosen is [] && reader.HasAll,
+                };
             var outcome = await copy.RunAsync(messages, call.Stop);
             outcome = outcome with { Missing = chosen is [] ? reader.Missing : null };
             Print(outcome, messages.Length, call.Terminal);
-            return outcome is { Refused: [], Missing: null or 0 } ? ExitCode.Done : ExitCode.Failed;
+            var isComplete = outcome is { Refused: [], Missing: null or 0 }
+                && (outcome.Stale is [] || !result.GetValue(prune));
+            return isComplete ? ExitCode.Done : ExitCode.Failed;
         });
     }
 
@@ -58,7 +69,16 @@ internal static class RetainedCopyCommand
         terminal.Print(terminal.IsJson
             ? CommandJson.Text(outcome)
             : $"{outcome.Copied} copied, {outcome.Unchanged} unchanged, {outcome.Kept.Length} "
-                + $"kept, {outcome.Refused.Length} refused");
+                + $"kept, {outcome.Refused.Length} refused"
+                + (outcome.Deleted > 0 ? $", {outcome.Deleted} deleted" : ""));
+        if (outcome.Stale is [var stale, ..])
+        {
+            terminal.Warn(
+                $"The node keeps values of an earlier copy, such as '{stale}', that the broker has "
+                + "not sent. --prune deletes them if the broker is known to have sent all "
+                + "messages. If they were changing meanwhile, try again.");
+        }
+
         if (outcome.Kept is [var first, ..])
         {
             terminal.Warn(

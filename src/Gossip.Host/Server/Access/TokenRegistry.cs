@@ -1,5 +1,4 @@
 using Gossip.Actors.Packages;
-using Gossip.Actors.Storage;
 using Gossip.Host.Output;
 
 namespace Gossip.Host.Server;
@@ -35,7 +34,7 @@ internal sealed partial class TokenRegistry
         };
         try
         {
-            _watched = new(source, (files, _) => Parse(Decode(files[0])));
+            _watched = new(source, (files, _) => Parse(files[0].ReadText()));
         }
         catch (AccessFileException e)
         {
@@ -83,7 +82,7 @@ internal sealed partial class TokenRegistry
             _peekedAt = _time.GetTimestamp();
             if (_watched.PeekAtChange() is [var content])
             {
-                AddCompleteLines(Decode(content));
+                AddCompleteLines(content.ReadText());
             }
         }
     }
@@ -105,9 +104,6 @@ internal sealed partial class TokenRegistry
             Log.TokensUnusable(_logger, error);
         }
     }
-
-    private static string Decode(FileContent content) =>
-        SavedText.Decode(content.Bytes, isStrict: false);
 
     /// <summary>A line that is cut off could lack a restriction of its token.</summary>
     private void AddCompleteLines(string text)

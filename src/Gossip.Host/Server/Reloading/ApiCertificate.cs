@@ -4,9 +4,9 @@ using System.Security.Cryptography.X509Certificates;
 using Gossip.Actors.Diagnostics;
 using Gossip.Actors.Packages;
 using Gossip.Actors.Platform;
-using Gossip.Actors.Storage;
 using Gossip.Actors.Transport;
 using Gossip.Host.Output;
+using Gossip.Mqtt.Access;
 
 namespace Gossip.Host.Server;
 
@@ -17,16 +17,20 @@ namespace Gossip.Host.Server;
 internal sealed partial class ApiCertificate
 {
     private const string ServerAuthentication = "1.3.6.1.5.5.7.3.1";
+    private const string Ed25519 = "1.3.101.112";
+    private const string Ed448 = "1.3.101.113";
+    private const string RsaPss = "1.2.840.113549.1.1.10";
 
+    private readonly Lock _reloading = new();
     private readonly string _path;
     private readonly string _keyPath;
     private readonly ILogger _logger;
     private readonly WatchedFiles<Loaded> _watched;
 
-    private ApiCertificate(string path, string keyPath, ILogger logger)
+    private ApiCertificate(string path, string keyPath, string? issuers, ILogger logger)
     {
         (_path, _keyPath, _logger) = (path, keyPath, logger);
-        var source = new FileSet(path, () => [path, keyPath])
+        var source = new FileSet(path, () => [path, keyPath, .. ListIssuerFiles(issuers)])
         {
             PrivatePath = keyPath,
             DescribeUnreadable = reason => Unusable(reason).Message,
@@ -46,8 +50,29 @@ internal sealed partial class ApiCertificate
 
     /// <summary>Reads the configured PEM files. Returns null without TLS.</summary>
     /// <exception cref="CommandException">tls-unusable: with what to do.</exception>
-    public static ApiCertificate? Load(string? path, string? keyPath, ILogger logger) =>
-        path is null || keyPath is null ? null : new(path, keyPath, logger);
+    public static ApiCertificate? Load(
+        string? path, string? keyPath, ILogger logger, string? issuers = null) =>
+        path is null || keyPath is null ? null : new(path, keyPath, issuers, logger);
+
+    /// <summary>Returns the first certificate of a file, with its key if that is given.</summary>
+    /// <exception cref="CryptographicException">A server cannot use it.</exception>
+    public static X509Certificate2 ReadOwn(string text, string? key)
+    {
+        using var own = X509Certificate2.CreateFromPem(text);
+        if (own.GetKeyAlgorithm() is Ed25519 or Ed448 or RsaPss)
+        {
+            throw new CryptographicException(
+                "Ed25519, Ed448 and RSA-PSS keys are not supported. Use RSA or ECDSA.");
+        }
+
+        if (!IsForServers(own))
+        {
+            throw new CryptographicException(
+                "Its extended key usage does not include server authentication.");
+        }
+
+        return key is null ? new(own) : X509Certificate2.CreateFromPem(text, key);
+    }
 
     /// <summary>Returns a function that makes the TLS options for each new connection.</summary>
     /// <exception cref="CommandException">tls-unusable: the system lacks the version.</exception>
@@ -70,6 +95,7 @@ internal sealed partial class ApiCertificate
     /// </summary>
     public void Reload()
     {
+        using var scope = _reloading.EnterScope();
         var previousError = _watched.Error;
         if (_watched.Reload())
         {
@@ -88,14 +114,32 @@ internal sealed partial class ApiCertificate
             .Concat(names.EnumerateIPAddresses().Select(address => address.ToString())))
         .ToHashSet(StringComparer.OrdinalIgnoreCase);
 
-    public static bool IsForServers(X509Certificate2 certificate) => certificate.Extensions
+    private static IEnumerable<string> ListIssuerFiles(string? path) =>
+        path is null ? [] : ClientTrust.ListAuthorityFiles(path);
+
+    private static bool IsForServers(X509Certificate2 certificate) => certificate.Extensions
         .OfType<X509EnhancedKeyUsageExtension>()
         .All(usage => usage.EnhancedKeyUsages[ServerAuthentication] is not null);
+
+    /// <summary>
+    /// .NET ends a chain at the first root that this machine trusts. Devices that know only an
+    /// older root also need the certificate with which that one has signed the newer root.
+    /// </summary>
+    private static SslStreamCertificateContext BuildChain(
+        X509Certificate2 own, X509Certificate2Collection issuers)
+    {
+        var context = SslStreamCertificateContext.Create(own, issuers);
+        var root = context.IntermediateCertificates.LastOrDefault(own).Issuer;
+        return issuers.Any(issuer => issuer.Subject == root && issuer.Issuer != root)
+            ? SslStreamCertificateContext.Create(
+                own, issuers, offline: true, SslCertificateTrust.CreateForX509Collection(issuers))
+            : context;
+    }
 
     private Loaded Parse(IReadOnlyList<FileContent> files, Loaded? previous)
     {
         var text = files[0].ReadText();
-        var key = SavedText.Decode(files[1].Bytes, isStrict: false);
+        var key = files[1].ReadText();
 
         // .NET ignores an issuer's certificate that is cut off, and clients would then miss it.
         var isCutOff = text.AsSpan().Count("-----BEGIN") != text.AsSpan().Count("-----END");
@@ -108,10 +152,9 @@ internal sealed partial class ApiCertificate
         {
             var all = new X509Certificate2Collection();
             all.ImportFromPem(text);
-            var own = KeyStore.ForTls(X509Certificate2.CreateFromPem(text, key));
-            return IsForServers(own)
-                ? new(SslStreamCertificateContext.Create(own, [.. all.Skip(1)]), NamesOf(own))
-                : throw Unusable("Its extended key usage does not include server authentication.");
+            var own = KeyStore.ForTls(ReadOwn(text, key));
+            var more = AuthorityCertificate.ReadAll(files.Skip(2)).Select(one => one.Certificate);
+            return new(BuildChain(own, [.. all.Skip(1), .. more]), NamesOf(own));
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException
             or CryptographicException or ArgumentException or NotSupportedException)

@@ -6,17 +6,42 @@ namespace Gossip.Host.Server;
 /// <summary>Reloads one of the command's files in a job, until the node stops.</summary>
 internal static class ReloadJob
 {
+    /// <summary>A file counts once two looks agree, because it may be being rewritten.</summary>
+    private static readonly TimeSpan SecondLookDelay = TimeSpan.FromMilliseconds(100);
+
     public static void Start(GossipNode node, string name, Action reload, TimeProvider time)
     {
-        var jobs = new PackageJobs(node) { Time = time, DescribeFailure = Describe };
-        var job = new PackageJob(name, "reload a file", stop => Task.Run(reload, stop))
+        var job = Create(name, reload) with
         {
             FirstDelay = WatchedFiles.Interval,
             Interval = WatchedFiles.Interval,
+        };
+        JobsOf(node, time).Start(job, CancellationToken.None);
+    }
+
+    /// <summary>Returns a function that starts a single reload.</summary>
+    public static Action Prepare(GossipNode node, string name, Action reload, TimeProvider time)
+    {
+        var jobs = JobsOf(node, time);
+        var look = Create(name, reload);
+        return () => jobs.Start(look with { Run = LookTwiceAsync }, CancellationToken.None);
+
+        async Task LookTwiceAsync(CancellationToken stop)
+        {
+            await look.Run(stop);
+            await Task.Delay(SecondLookDelay, time, stop);
+            await look.Run(stop);
+        }
+    }
+
+    private static PackageJobs JobsOf(GossipNode node, TimeProvider time) =>
+        new(node) { Time = time, DescribeFailure = Describe };
+
+    private static PackageJob Create(string name, Action reload) =>
+        new(name, "reload a file", stop => Task.Run(reload, stop))
+        {
             RetryDelay = WatchedFiles.Interval,
         };
-        jobs.Start(job, CancellationToken.None);
-    }
 
     private static NodeProblem Describe(PackageJob job, Exception error) => new(
         NodeProblemCodes.JobFailed,

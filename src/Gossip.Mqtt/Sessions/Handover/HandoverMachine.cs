@@ -56,10 +56,9 @@ internal sealed class HandoverMachine(long self)
         }
 
         var own = FindNewest(request.Client);
-        var yields = own is not null
-            && (own.Rank, self).CompareTo((request.Rank, request.From)) < 0;
+        var yields = own is not null && IsOutranked(own, request);
         var answer = new HandoverAnswer(self, request.Id, request.From);
-        if ((yields ? own : own?.Earlier) is not { } ending)
+        if ((yields ? own : FindPredecessor(own?.Earlier, request)) is not { } ending)
         {
             return (false, answer);
         }
@@ -90,6 +89,23 @@ internal sealed class HandoverMachine(long self)
         }
 
         return attempt.Owed;
+    }
+
+    private bool IsOutranked(HandoverAttempt own, HandoverRequest request) =>
+        (own.Rank, self).CompareTo((request.Rank, request.From)) < 0;
+
+    /// <summary>
+    /// Skips the connections that wait for the requesting one to end. If it waited for them too,
+    /// only a timeout would let any of them begin.
+    /// </summary>
+    private HandoverAttempt? FindPredecessor(HandoverAttempt? own, HandoverRequest request)
+    {
+        while (own is not null && !IsOutranked(own, request) && own.Awaited.Contains(request.From))
+        {
+            own = own.Earlier;
+        }
+
+        return own;
     }
 
     private HandoverAttempt? FindNewest(ClientKey? client) =>

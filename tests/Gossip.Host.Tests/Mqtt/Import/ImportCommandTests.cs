@@ -174,6 +174,81 @@ public sealed class ImportCommandTests : IDisposable
         Assert.Contains("Create it with: gossip token", start.Error, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task The_paths_of_a_container_are_found_through_its_root_and_its_volumes()
+    {
+        var path = Write("mosquitto.conf", "include_dir /mosquitto/config/conf.d");
+        Write("config/conf.d/a.conf", """
+            password_file /mosquitto/config/users
+            acl_file mosquitto/config-2/acl
+            """);
+        var (users, acl) = (Write("config/users", ""), Write("root/mosquitto/config-2/acl", ""));
+
+        var outside = await ImportAsync(path);
+        var (code, text, _) = await ImportAsync(
+            path, "--root", $"{_folder}/root",
+            "--volume", $"{_folder}/config:/mosquitto/config/:ro");
+
+        Assert.Contains("--root or --volume", outside.Error, StringComparison.Ordinal);
+        var mqtt = ImportRun.Read(text).Mqtt;
+        Assert.Equal((0, users, acl), (code, mqtt.PasswordFile, mqtt.AclFile));
+        Assert.Equal(2, (await ImportAsync(path, "--volume", "config")).Code);
+        var partial = await ImportAsync(path, "--volume", $"{_folder}/config:/mosquitto/config");
+        Assert.Contains("acl_file is in no --volume", partial.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_bridge_is_reported_first_and_fails_the_command()
+    {
+        var path = Write("mosquitto.conf", "log_dest stdout\nconnection cloud\naddress cloud:1883");
+
+        var (code, _, notes) = await ImportAsync(path, "--output", $"{_folder}/node.conf");
+
+        Assert.Equal(1, code);
+        Assert.Matches("^.*What stops working:\n.*line 2: connection: ", notes);
+        Assert.DoesNotMatch("line 3|gossip seed", notes);
+    }
+
+    [Fact]
+    public async Task A_file_above_its_limit_is_refused()
+    {
+        var database = Write("mosquitto.db", "");
+        await using (var file = File.OpenWrite(database))
+        {
+            file.SetLength(400 << 20);
+        }
+
+        var main = await ImportAsync(database);
+        var named = await ImportAsync(Write("mosquitto.conf", $"acl_file {database}"));
+
+        Assert.Equal((2, 1), (main.Code, named.Code));
+        Assert.Contains("larger than 4 MiB", main.Error, StringComparison.Ordinal);
+        Assert.Contains("larger than 64 MiB", named.Error, StringComparison.Ordinal);
+    }
+
+    [ShellFact("command -v openssl")]
+    public async Task An_open_directory_and_unsupported_keys_are_named_as_the_causes()
+    {
+        using var shell = new Shell();
+        await shell.RunAsync("""
+            openssl req -x509 -nodes -subj /CN=server -newkey ed25519 -keyout key -out certificate
+            openssl req -x509 -nodes -subj /CN=old -newkey rsa:1024 -keyout old.key -out authority
+            chmod 770 .
+            """);
+        var path = Write("mosquitto.conf", """
+            certfile certificate
+            keyfile key
+            cafile authority
+            require_certificate true
+            """);
+
+        var (_, _, notes) = await ImportAsync(path, "--root", shell.Folder);
+
+        Assert.Matches("certfile: .*Ed25519", notes);
+        Assert.Matches("keyfile: .*chmod go-w", notes);
+        Assert.Matches("cafile: .*CN=old.*2,048", notes);
+    }
+
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     private static Task<(int Code, string Output, string Error)> ImportAsync(

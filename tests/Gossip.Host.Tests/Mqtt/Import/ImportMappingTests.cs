@@ -30,12 +30,12 @@ public sealed class ImportMappingTests
     [InlineData("max_qos 1;listener 1 ::1", "mqtt://[::]:1883 mqtt://[::1]:1")]
     [InlineData("max_qos 1;max_qos 2;listener 1 ::1", "mqtt://[::1]:1")]
     [InlineData("allow_zero_length_clientid false;listener 1 ::1", "mqtt://[::1]:1")]
-    [InlineData("listener 1883;listener 9883;protocol http_api;http_dir /d", "mqtt://[::]:1883")]
     public void The_node_listens_where_Mosquitto_does(string text, string addresses)
     {
         var imported = new ImportRun { HasIPv6 = true }.Import(Open + text);
 
-        Assert.Equal(addresses.Split(' '), ImportRun.AddressesOf(imported));
+        Assert.Equal(
+            addresses.Split(' '), ImportRun.AddressesOf(imported).Select(at => at.Split('?')[0]));
         Assert.True(imported.IsComplete);
     }
 
@@ -84,7 +84,7 @@ public sealed class ImportMappingTests
         var imported = run.Import(
             $"per_listener_settings true;listener 1 ::1;{Open}{Tls}listener 2;{Open}{text}");
 
-        Assert.Equal(["mqtts://[::1]:1"], ImportRun.AddressesOf(imported));
+        Assert.Equal(["mqtts://[::1]:1?extra-ciphers=legacy"], ImportRun.AddressesOf(imported));
         Assert.Equal(setting, imported.Notes.Single(n => n.Kind == ImportNoteKind.LeftOut).Setting);
         Assert.False(imported.IsComplete);
     }
@@ -129,8 +129,49 @@ public sealed class ImportMappingTests
             ],
             ImportRun.AddressesOf(imported));
         Assert.Equal("1.3", settings["mqtt.tls-version"]);
-        Assert.Contains(imported.Notes, note => note.Setting is "cafile"
-            && note.Reason.Contains("intermediate", StringComparison.Ordinal));
+        Assert.DoesNotContain(imported.Notes, note => note.Setting is "cafile");
+    }
+
+    [Theory]
+    [InlineData(Open + "protocol websockets", "check-origin=false")]
+    [InlineData("password_file /p;protocol websockets", null)]
+    [InlineData(Open + Tls, "extra-ciphers=legacy")]
+    [InlineData(Open + Tls + "tls_version tlsv1.3", null)]
+    [InlineData(Open + Tls + "ciphers TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256", null)]
+    [InlineData(Open + Tls + "ciphers TLS_RSA_WITH_NULL_SHA:TLS_RSA_WITH_AES_128_CCM_8",
+        "extra-ciphers=TLS_RSA_WITH_AES_128_CCM_8")]
+    public void An_address_is_weakened_only_as_far_as_needed_and_with_a_warning(
+        string text, string? query)
+    {
+        var imported = ImportRun.Of($"listener 1;{text}");
+
+        Assert.Equal(query, ImportRun.AddressesOf(imported)[0].Split('?').ElementAtOrDefault(1));
+        Assert.Equal(query is not null, imported.Has(ImportNoteKind.Warning));
+        Assert.True(imported.IsComplete);
+    }
+
+    [Theory]
+    [InlineData("connection cloud;address a:1;topic # both;bridge_cafile /ca", "connection")]
+    [InlineData("listener 9883;protocol http_api", "listener")]
+    [InlineData("protocol websockets;http_dir /www", "http_dir")]
+    [InlineData("queue_qos0_messages true", "queue_qos0_messages")]
+    [InlineData(Tls + "tls_version tlsv1.1", "tls_version")]
+    [InlineData(Tls + "listener 2;" + Tls + "tls_version tlsv1.3", "tls_version")]
+    [InlineData(Tls + "ciphers unreadable", "ciphers")]
+    [InlineData(Tls + "ciphers TLS_DHE_RSA_WITH_AES_128_CBC_SHA", "ciphers")]
+    [InlineData(Tls + "require_certificate true;cafile /ca;capath /more", "capath")]
+    [InlineData(Tls + "require_certificate true;cafile /ca;disable_client_cert_date_checks true",
+        "disable_client_cert_date_checks")]
+    public void What_stops_working_comes_first_and_fails_the_import(string text, string setting)
+    {
+        var run = new ImportRun { Files = { ["/more/0123abcd.0"] = "" } };
+
+        var imported = run.Import($"log_dest stdout;{Open}listener 1;{text}");
+
+        Assert.False(imported.IsComplete);
+        Assert.Equal(setting, imported.Notes[0].Setting);
+        Assert.Single(ImportRun.NotesOf(imported, ImportNoteKind.StopsWorking));
+        Assert.Equal(["1 log_dest"], ImportRun.NotesOf(imported, ImportNoteKind.Dropped));
     }
 
     [Theory]
@@ -181,6 +222,9 @@ public sealed class ImportMappingTests
     [Theory]
     [InlineData("", "20,000 connections", true)]
     [InlineData("max_connections 5", "20,000 connections", false)]
+    [InlineData("", "256 shared subscriptions", true)]
+    [InlineData("", "900 KiB", true)]
+    [InlineData("message_size_limit 8192", "900 KiB", false)]
     [InlineData("", "2,000 subscriptions", true)]
     public void Limits_that_Mosquitto_lacks_are_noted(string text, string limit, bool isNoted)
     {
@@ -221,13 +265,10 @@ public sealed class ImportMappingTests
             """);
 
         Assert.Equal(
-            [
-                "3 pid_file", "4 max_topic_alias", "6 crlfile", "8 connection",
-                "9 remote_password", "10 bridge_psk", "11 auth_opt_pass",
-            ],
+            ["3 pid_file", "4 max_topic_alias", "6 crlfile", "11 auth_opt_pass"],
             ImportRun.NotesOf(imported, ImportNoteKind.Dropped));
         Assert.DoesNotContain("hunter2", ImportWriter.Write(imported), StringComparison.Ordinal);
-        Assert.True(imported.IsComplete);
+        Assert.Equal(["8 connection"], ImportRun.NotesOf(imported, ImportNoteKind.StopsWorking));
     }
 
     [Theory]

@@ -8,7 +8,7 @@ namespace Gossip.Host.Tests.Mqtt.Import;
 /// <summary>Imports a text on an imaginary machine, and reads the result as a node does.</summary>
 internal sealed class ImportRun : IMachine
 {
-    public string WorkingDirectory => "/work dir";
+    public MosquittoPaths Paths { get; } = new("/work dir");
 
     public bool HasIPv6 { get; init; }
 
@@ -58,5 +58,11 @@ internal sealed class ImportRun : IMachine
     public IReadOnlyList<string>? ListFiles(string directory) =>
         [.. Files.Keys.Where(path => path.StartsWith($"{directory}/", StringComparison.Ordinal))];
 
-    public string? FindProblem(string setting, string path, string? partner) => null;
+    public IReadOnlyList<FileFinding> Inspect(string setting, string path, string? partner) => [];
+
+    public bool? CompletesChain(string authorities, string certificate) => false;
+
+    /// <summary>A list of IANA names stands for itself, and any other is invalid.</summary>
+    public IReadOnlyList<string>? ListCipherSuites(string list) =>
+        list.StartsWith("TLS_", StringComparison.Ordinal) ? list.Split(':') : null;
 }

@@ -18,6 +18,12 @@ internal sealed class DeviceMessage(Device author, Command step)
 
     public bool IsRetained => step.Has("retain");
 
+    /// <summary>Whether its device sends it without waiting for CONNACK.</summary>
+    public bool IsEarly => step.Has("early");
+
+    /// <summary>Whether each attempt follows a message that the listener must drop.</summary>
+    public bool FollowsOversized => step.Has("after-oversized");
+
     public MqttQualityOfServiceLevel Qos => step.Number("qos") == 2
         ? MqttQualityOfServiceLevel.ExactlyOnce
         : MqttQualityOfServiceLevel.AtLeastOnce;

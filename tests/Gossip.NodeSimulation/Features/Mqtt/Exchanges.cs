@@ -7,11 +7,14 @@ namespace Gossip.NodeSimulation.Mqtt;
 /// <summary>A device's half of its session: the unfinished exchanges of QoS 1 and 2.</summary>
 internal sealed class Exchanges(World world, Action<Visit, MqttPublishPacket> deliver)
 {
+    public const ushort OversizedId = ushort.MaxValue - 1;
+
     private static readonly Situation Repeated =
         new("mqtt: a device repeated a publish in its next connection");
 
     private readonly List<DeviceMessage> _outbound = [];
     private readonly HashSet<ushort> _unreleased = [];
+    private (Visit, DeviceMessage)? _sentEarly;
 
     /// <summary>Sends a message now if the device is connected, or else after its CONNACK.
     /// </summary>
@@ -20,6 +23,11 @@ internal sealed class Exchanges(World world, Action<Visit, MqttPublishPacket> de
         _outbound.Add(message);
         if (visit.WasAccepted)
         {
+            SendNextPacket(visit, message);
+        }
+        else if (message.IsEarly && _outbound.Count == 1)
+        {
+            _sentEarly = (visit, message);
             SendNextPacket(visit, message);
         }
     }
@@ -38,7 +46,7 @@ internal sealed class Exchanges(World world, Action<Visit, MqttPublishPacket> de
                 _unreleased.Remove(id);
                 visit.Send(new MqttPubCompPacket { PacketIdentifier = id });
                 break;
-            case MqttPubAckPacket { PacketIdentifier: var id }:
+            case MqttPubAckPacket { PacketIdentifier: not OversizedId and var id }:
                 _outbound.Remove(MarkStored(visit, id));
                 break;
             case MqttPubRecPacket { PacketIdentifier: var id }:
@@ -55,10 +63,12 @@ internal sealed class Exchanges(World world, Action<Visit, MqttPublishPacket> de
         if (!isSessionPresent)
         {
             _unreleased.Clear();
-            _outbound.RemoveAll(message => message.SentAt is not null);
+            _outbound.RemoveAll(message => IsDue(message) && message.SentAt is not null);
         }
 
-        _outbound.ForEach(message => SendNextPacket(visit, message));
+        _outbound.FindAll(IsDue).ForEach(message => SendNextPacket(visit, message));
+
+        bool IsDue(DeviceMessage message) => _sentEarly != (visit, message);
     }
 
     private DeviceMessage MarkStored(Visit visit, ushort id)
@@ -80,6 +90,17 @@ internal sealed class Exchanges(World world, Action<Visit, MqttPublishPacket> de
         var isRepeat = message.SentAt is not null;
         world.Ledger.Count(Repeated, isRepeat);
         message.SentAt ??= world.Now;
+        if (message.FollowsOversized)
+        {
+            visit.Send(new MqttPublishPacket
+            {
+                PacketIdentifier = OversizedId,
+                Topic = message.Name,
+                PayloadSegment = new byte[MqttFeature.PayloadBytesMax + 1],
+                QualityOfServiceLevel = MqttQualityOfServiceLevel.AtLeastOnce,
+            });
+        }
+
         visit.Send(new MqttPublishPacket
         {
             PacketIdentifier = message.PacketId,

@@ -11,6 +11,8 @@ namespace Gossip.NodeSimulation.Mqtt;
 /// <summary>A listener on each member, and devices that come, go and move between them.</summary>
 internal sealed class MqttFeature : Feature
 {
+    public const int PayloadBytesMax = 1024;
+
     private readonly SortedDictionary<int, Device> _devices = [];
     private readonly Dictionary<string, DeviceMessage> _messages = [];
     private readonly RetainedCheck _retained;
@@ -64,6 +66,7 @@ internal sealed class MqttFeature : Feature
         services.AddGossipMqtt(new MqttOptions
         {
             Acks = Acks,
+            MaxPayloadBytes = PayloadBytesMax,
             PasswordFile = HasPasswords ? PasswordFile : null,
             CreateEndpoints = serve => new SimulatedEndpoints(World.Network, instance, serve),
 
@@ -105,10 +108,10 @@ internal sealed class MqttFeature : Feature
     public override IEnumerable<Finding> FindUnmet() =>
         RecoveredAt is null ? [] : Devices.SelectMany(FindUnmet).Concat(_retained.FindUnmet());
 
-    /// <summary>Devices vanish, and give up a CONNECT for one at another node.</summary>
+    /// <summary>Devices vanish, send too much, and give up a CONNECT for another one.</summary>
     public override bool ExpectsWarning(string name, string text) => name == "Refused"
         && (text.Contains("(keep-alive-timeout)") || text.Contains("(session-taken-over)")
-            || text.Contains("the client has given up"));
+            || text.Contains("the client has given up") || text.Contains("(packet-too-large)"));
 
     public DeviceMessage AddMessage(Device author, Command step)
     {

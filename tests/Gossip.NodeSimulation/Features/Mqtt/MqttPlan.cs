@@ -21,9 +21,11 @@ internal sealed class MqttPlan(Planner plan)
             AddVisit(at, PickDevice());
         }
 
-        foreach (var at in plan.PickMoments(10, 20))
+        string[] habits = ["", "early", "", "after-oversized"];
+        foreach (var (index, at) in plan.PickMoments(10, 20).Index())
         {
-            plan.Add(at, $"publish device={PickDevice()} {PickNode()} {PickMessage("name")}");
+            var publish = $"publish device={PickDevice()} {PickNode()} {PickMessage("name")}";
+            plan.Add(at, $"{publish} {habits[index % habits.Length]}");
         }
 
         foreach (var (index, fault) in plan.Result.Steps.Where(s => s.Feature is null).Index())

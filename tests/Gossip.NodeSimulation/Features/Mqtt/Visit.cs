@@ -122,6 +122,7 @@ internal sealed class Visit(MqttFeature mqtt, string client, Machine machine, Co
     {
         MqttConnAckPacket { ReasonCode: not 0 } answer => answer.ReasonCode,
         MqttConnAckPacket { ReturnCode: not 0 } answer => answer.ReturnCode,
+        MqttPubAckPacket { PacketIdentifier: Exchanges.OversizedId } => null,
         MqttPubAckPacket { ReasonCode: >= MqttPubAckReasonCode.UnspecifiedError } answer =>
             answer.ReasonCode,
         MqttPubRecPacket { ReasonCode: >= MqttPubRecReasonCode.UnspecifiedError } answer =>

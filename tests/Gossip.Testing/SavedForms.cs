@@ -1,6 +1,6 @@
 using System.Text;
 
-namespace Gossip.Host.Tests;
+namespace Gossip.Tests;
 
 /// <summary>The bytes of a text as different editors and shells save it.</summary>
 internal static class SavedForms

@@ -1,0 +1,11 @@
+using System.Net.Security;
+using Gossip.Actors.Transport;
+
+namespace Gossip.Actors.Packages;
+
+/// <summary>What a node accepts in TLS.</summary>
+internal static class NodeTls
+{
+    /// <inheritdoc cref="TlsPolicy.Suites"/>
+    public static IReadOnlyList<TlsCipherSuite> Suites => TlsPolicy.Suites;
+}

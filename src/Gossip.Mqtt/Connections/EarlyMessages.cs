@@ -1,0 +1,148 @@
+using System.IO.Pipelines;
+using Gossip.Actors;
+using Gossip.Mqtt.Context;
+using Gossip.Mqtt.Delivery;
+using Gossip.Mqtt.Requests;
+using Gossip.Mqtt.Sessions;
+using Gossip.Mqtt.Storage;
+using Gossip.Mqtt.Wire;
+using MQTTnet.Packets;
+using MQTTnet.Protocol;
+
+namespace Gossip.Mqtt.Connections;
+
+/// <summary>
+/// Stores the messages of an authenticated client whose connection has ended before its session
+/// could read them. Many scripts connect, publish and disconnect without waiting for CONNACK.
+/// </summary>
+/// <remarks>With a time, its retained messages lose to those that were written since.</remarks>
+internal sealed class EarlyMessages(
+    ListenerContext context, PublishWriter writer, RequestsFromClients requests,
+    ConnectionControl control, ConnectionTerms terms, DateTimeOffset? sentAt)
+{
+    private readonly List<PendingWrite> _writes = [];
+
+    /// <summary>
+    /// A takeover is no refusal, and a client that has left cannot learn that it should try again.
+    /// After any other refusal, MQTT forbids handling the packets behind CONNECT.
+    /// </summary>
+    public static bool AreOwedTo(ConnectionControl connection) => connection
+        is { CloseReason: Reason.SessionTakenOver }
+        or { CloseReason: Reason.ServerBusy or Reason.ServerShuttingDown, HasClientLeft: true };
+
+    public async Task StoreAsync(PipeReader input, PacketReader reader, CancellationToken stop)
+    {
+        try
+        {
+            for (var hasMore = true; hasMore;)
+            {
+                stop.ThrowIfCancellationRequested();
+                var read = await ReadArrivedAsync(input, stop).ConfigureAwait(false);
+                hasMore = Collect(input, read, reader);
+                await WriteAsync(stop).ConfigureAwait(false);
+            }
+        }
+        catch (Exception e) when (e is GossipException || ConnectionControl.IsDisconnection(e))
+        {
+            context.Reports.ReportRefusal(
+                control.Client, Reason.ServerBusy,
+                $"Messages that it has sent before CONNACK may be lost. {e.Message}");
+        }
+    }
+
+    /// <summary>The result is canceled if nothing more has arrived.</summary>
+    private async Task<ReadResult> ReadArrivedAsync(PipeReader input, CancellationToken stop)
+    {
+        var reading = input.ReadAsync(stop).AsTask();
+        while (!reading.IsCompleted && control.HasArrivals)
+        {
+            Task poll = reading.WaitAsync(ConnectionControl.DrainPollInterval, context.Time, stop);
+            await poll.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        if (!reading.IsCompleted)
+        {
+            input.CancelPendingRead();
+        }
+
+        return await reading.ConfigureAwait(false);
+    }
+
+    /// <summary>Returns whether further packets can follow.</summary>
+    private bool Collect(PipeReader input, ReadResult read, PacketReader reader)
+    {
+        var buffer = read.Buffer;
+        try
+        {
+            while (reader.TryRead(ref buffer) is { } packet)
+            {
+                context.Reports.Input.Add(packets: 1, packet.Bytes);
+                if (packet.Content is MqttDisconnectPacket disconnect)
+                {
+                    control.NoteDisconnect(disconnect);
+                    return false;
+                }
+
+                if (packet.Content is MqttPublishPacket publish)
+                {
+                    Add(publish, packet);
+                }
+            }
+
+            return read is { IsCompleted: false, IsCanceled: false };
+        }
+        catch (MqttRefusalException e)
+        {
+            context.Reports.ReportRefusal(control.Client, e.Reason, e.Message);
+            return false;
+        }
+        finally
+        {
+            input.AdvanceTo(buffer.Start, buffer.End);
+        }
+    }
+
+    private void Add(MqttPublishPacket publish, ClientPacket packet)
+    {
+        var rules = terms.Publishing;
+        var message = rules.Read(publish, packet.Properties);
+        var refusal = message is null ? rules.ExplainRefusalOf(publish.Topic)
+            : rules.IsTooLarge(publish, packet.Bytes) ? (Reason.PacketTooLarge, rules.TooLarge)
+            : FindNeedForSession(publish);
+        if (refusal is var (reason, detail))
+        {
+            context.Reports.ReportDropped(control.Client, publish.Topic, reason, detail);
+            return;
+        }
+
+        var connection = LatestWrite.VersionAt(sentAt ?? context.Now);
+        var stored = message!.IsRetained ? message.From(connection) : message;
+        _writes.Add(new(message, stored.ToWrite(context.Options.PartitionBy), answer: null)
+        {
+            NeedsDisk = publish.QualityOfServiceLevel != MqttQualityOfServiceLevel.AtMostOnce,
+        });
+    }
+
+    /// <summary>Only a session can recognize a repeat with QoS 2, or receive a reply.</summary>
+    private (Reason, string)? FindNeedForSession(MqttPublishPacket publish) =>
+        publish.QualityOfServiceLevel == MqttQualityOfServiceLevel.ExactlyOnce
+        || requests.IsRequest(publish) || terms.IsBridge
+            ? (control.CloseReason!.Value,
+                "Its connection has ended before CONNACK, so it must send the message again.")
+            : null;
+
+    private async Task WriteAsync(CancellationToken stop)
+    {
+        if (sentAt is { } since)
+        {
+            _writes.ForEach(write => write.DateBack(since));
+        }
+
+        await writer.WriteAsync(_writes, stop).ConfigureAwait(false);
+        var refused = _writes.FindAll(write => write.Refusal is not null);
+        refused.ForEach(write => context.Reports.ReportDropped(
+            control.Client, write.Message.Name, Reason.QuotaExceeded, write.Refusal!));
+        context.Reports.Received.Add(_writes.Count - refused.Count);
+        _writes.Clear();
+    }
+}

@@ -1,0 +1,189 @@
+using System.Collections.Concurrent;
+using System.Globalization;
+using System.Text.Json;
+using Gossip.Actors;
+using Gossip.Mqtt.Context;
+using Gossip.Mqtt.Messages;
+
+namespace Gossip.Mqtt.Delivery;
+
+/// <summary>
+/// Passes a shared message that no member at this node may read to a member at another node. A
+/// consumer group knows nothing of rights, so a member with few would destroy its node's part.
+/// </summary>
+/// <param name="context">The listener.</param>
+/// <param name="topic">The topic of sessions, in which the listeners ask each other.</param>
+internal sealed class SharedRelay(ListenerContext context, string topic)
+{
+    public const string Work = "pass a shared message to another node";
+
+    private const string OfferHeader = "mqtt-shared-offer";
+    private const string WorkerSuffix = "+relay";
+    private const string Handled = "handled";
+    private const string Returned = "returned";
+    private const string Unreadable = "unreadable";
+
+    /// <summary>An offer only waits for a client, so as many run as a responder allows.</summary>
+    private const int OffersAtOnce = 4096;
+
+    /// <summary>The group hands a released message out again at once.</summary>
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
+
+    private readonly string _self = context.Node.Did.ToString();
+
+    /// <summary>An offer is repeated if it times out, but a slow member must get it only once.
+    /// </summary>
+    private readonly ConcurrentDictionary<(string Filter, string Id), Lazy<Task<string>>> _open =
+        new();
+
+    /// <summary>Whether this listener accepts offers.</summary>
+    public bool IsEnabled { get; init; }
+
+    /// <summary>Tells the other workers of a group that this one accepts offers.</summary>
+    public string? WorkerName => IsEnabled ? _self + WorkerSuffix : null;
+
+    /// <summary>Answers the offers of other nodes until it is stopped.</summary>
+    public async Task RunAsync(Func<string, SharedMembers?> findMembers, CancellationToken stop)
+    {
+        var options = new ResponderOptions
+        {
+            MaxConcurrency = OffersAtOnce,
+            AcceptsSubject = subject => subject == _self,
+            LeaveTimeout = TimeSpan.Zero,
+        };
+        var responder = await context.Node.StartResponderAsync<ReadOnlyMemory<byte>, string>(
+            topic, (request, deadline) => AnswerAsync(request, findMembers).WaitAsync(deadline),
+            options, stop).ConfigureAwait(false);
+        await using (responder.ConfigureAwait(false))
+        {
+            await Task.Delay(Timeout.InfiniteTimeSpan, context.Time, stop).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>
+    /// Returns true if a member has handled the message or none may read it, and false if it has to
+    /// be tried again.
+    /// </summary>
+    public async Task<bool> OfferAsync(
+        IEnumerable<GroupWorkerStatus> workers, string filter, string id, Publication message,
+        CancellationToken stop)
+    {
+        var others = workers.Where(
+            worker => worker.Node != _self && worker.Name == worker.Node + WorkerSuffix);
+        foreach (var worker in others)
+        {
+            var offer = Offer.Of(filter, id, message);
+            var answer =
+                await AskAsync(worker.Node, offer, message.Payload, stop).ConfigureAwait(false);
+            if (answer != Unreadable)
+            {
+                return answer == Handled;
+            }
+        }
+
+        return true;
+    }
+
+    /// <summary>It has no deadline, because a member that stalls is disconnected.</summary>
+    private static async Task<string> DeliverAsync(
+        SharedMembers? members, string filter, Publication message)
+    {
+        var settled = new TaskCompletionSource<(ActiveSession, bool)>(
+            TaskCreationOptions.RunContinuationsAsynchronously);
+        if (members?.TryDeliver(filter, message, Settle) != true)
+        {
+            return Unreadable;
+        }
+
+        var (member, isHandled) = await settled.Task.ConfigureAwait(false);
+        members.NoteSettled(member);
+        return isHandled ? Handled : Returned;
+
+        void Settle(ActiveSession session, bool result) => settled.TrySetResult((session, result));
+    }
+
+    private async Task<string> AnswerAsync(
+        Message<ReadOnlyMemory<byte>> request, Func<string, SharedMembers?> findMembers)
+    {
+        var offer = JsonSerializer.Deserialize<Offer>(request.Headers[OfferHeader])!;
+        var message = offer.ToPublication(request.Value);
+        var key = (offer.Filter, offer.Id);
+        var delivery = _open.GetOrAdd(
+            key, _ => new(() => DeliverAsync(findMembers(offer.Filter), offer.Filter, message)));
+        var answer = await delivery.Value.ConfigureAwait(false);
+        _open.TryRemove(new(key, delivery));
+        return answer;
+    }
+
+    private async Task<string> AskAsync(
+        string node, Offer offer, ReadOnlyMemory<byte> payload, CancellationToken stop)
+    {
+        var text = JsonSerializer.Serialize(offer);
+        var options = new GossipRequestOptions
+        {
+            Subject = node,
+            Headers = new Dictionary<string, string> { [OfferHeader] = text },
+            Timeout = context.Options.SharedAckTimeout,
+        };
+        try
+        {
+            return await context.Node
+                .RequestAsync<ReadOnlyMemory<byte>, string>(topic, payload, options, stop)
+                .ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is OperationCanceledException
+            or GossipException { Code: GossipErrorCodes.RequestTimeout })
+        {
+            return Returned;
+        }
+        catch (GossipException e)
+        {
+            return await HandleFailureAsync(e, node, stop).ConfigureAwait(false);
+        }
+    }
+
+    private async Task<string> HandleFailureAsync(
+        GossipException error, string node, CancellationToken stop)
+    {
+        if (error.Code is not (GossipErrorCodes.Stopped or GossipErrorCodes.ResponderStopped))
+        {
+            context.Reports.ReportFailure(Work, error);
+        }
+
+        if (!IsTransient(error.Code, node))
+        {
+            // Its members count as absent, because waiting would block the subscription forever.
+            return Unreadable;
+        }
+
+        await Task.Delay(RetryDelay, context.Time, stop)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return Returned;
+    }
+
+    private bool IsTransient(string code, string node) => code switch
+    {
+        // A peer either answers again or loses its worker. Any other node may never be reachable.
+        GossipErrorCodes.NoResponder => context.Node.Peers().Any(peer => peer.Did == node),
+        GossipErrorCodes.WriteRefused or GossipErrorCodes.PayloadTooLarge
+            or GossipErrorCodes.PayloadsTooMany => false,
+        _ => true,
+    };
+
+    private sealed record Offer(
+        string Filter, string Id, string Name, Dictionary<string, string> Headers, bool IsRetained,
+        DateTimeOffset? ExpiresAt)
+    {
+        public static Offer Of(string filter, string id, Publication message)
+        {
+            var headers = new Dictionary<string, string>(message.Headers)
+            {
+                [MqttHeaders.Qos] = message.Qos.ToString(CultureInfo.InvariantCulture),
+            };
+            return new(filter, id, message.Name, headers, message.IsRetained, message.ExpiresAt);
+        }
+
+        public Publication ToPublication(ReadOnlyMemory<byte> payload) =>
+            new(Name, payload, Headers) { IsRetained = IsRetained, ExpiresAt = ExpiresAt };
+    }
+}

@@ -1,0 +1,74 @@
+using Gossip.Tests;
+using MQTTnet.Packets;
+
+namespace Gossip.Mqtt.Tests;
+
+/// <summary>Clients that publish without waiting for CONNACK.</summary>
+[Row("G37")]
+[Slow]
+public sealed class EarlyMessageTests
+{
+    private static readonly MqttConnectPacket Connect =
+        new() { ClientId = "script", CleanSession = true };
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public async Task Every_message_of_overlapping_connections_arrives(int nodes)
+    {
+        await using var brokers = await Brokers.StartAsync(nodes);
+        var subscriber = await brokers.SubscriberAsync(0, "subscriber", "a");
+        var texts = Enumerable.Range(0, 40).Select(n => $"{n}").ToList();
+
+        foreach (var (index, text) in texts.Index())
+        {
+            using var script = await brokers.OpenAsync(index % nodes, isVersion5: false);
+            await script.SendAsync(
+                Connect, RawClient.Publish("a", text, qos: 0), new MqttDisconnectPacket());
+        }
+
+        while (texts.Count > 0)
+        {
+            Assert.True(texts.Remove(RawClient.TextOf(await subscriber.ReceiveAsync())));
+        }
+    }
+
+    [Fact]
+    public async Task A_connection_that_is_taken_over_while_it_waits_keeps_its_allowed_messages()
+    {
+        await using var brokers = await Brokers.StartAsync(2);
+        var subscriber = await brokers.SubscriberAsync(0, "subscriber", "a");
+        await brokers[1].DisposeAsync();
+        await brokers.AnnounceMuteListenerAsync(1);
+        await Brokers.UntilAsync(() => brokers[0].Parts.Roster.Serving is [0x2a]);
+        var large = new string('x', 100_000);
+        var first = await brokers.OpenAsync(0);
+        await first.SendAsync(
+            Connect, RawClient.Publish("a", "1", qos: 0), RawClient.Publish("a", "once", qos: 2),
+            RawClient.Publish("$SYS/a", "forbidden", qos: 0), RawClient.Publish("a", large, id: 2));
+        await Brokers.UntilAsync(() => brokers[0].Parts.Clients.Find(new("", "script")) != null);
+
+        await (await brokers.OpenAsync(0)).SendAsync(Connect, RawClient.Publish("a", "3"));
+
+        await subscriber.ExpectTextsAsync("1", large);
+        await brokers.AnnounceMuteListenerAsync(1, isServing: false);
+        await subscriber.ExpectTextsAsync("3");
+        Assert.Equal(
+            ["not-authorized", "session-taken-over"], brokers[0].Status().Refusals.Keys.Order());
+    }
+
+    [Fact]
+    public async Task The_messages_of_a_refused_client_are_not_stored()
+    {
+        await using var brokers =
+            await Brokers.StartAsync(1, Brokers.Defaults with { MaxConnections = 1 });
+        var subscriber = await brokers.SubscriberAsync(0, "subscriber", "a");
+        var script = await brokers.OpenAsync(0);
+
+        await script.SendAsync(Connect, RawClient.Publish("a", "refused"));
+
+        Assert.Equal(0x97, (int)(await script.ExpectAsync<MqttConnAckPacket>()).ReasonCode);
+        await subscriber.SendAsync(RawClient.Publish("a", "next", qos: 0));
+        await subscriber.ExpectTextsAsync("next");
+    }
+}

@@ -1,0 +1,129 @@
+using System.Text;
+using Gossip.Actors;
+using Gossip.Mqtt.Delivery;
+using Gossip.Mqtt.Messages;
+using Gossip.Tests;
+using MQTTnet.Packets;
+
+namespace Gossip.Mqtt.Tests;
+
+/// <summary>One user must not spoil the shared subscriptions of another.</summary>
+[Row("G37")]
+[Slow]
+public sealed class SharedUserTests : IAsyncLifetime
+{
+    private readonly AccessRig _files = new();
+    private Brokers _brokers = null!;
+
+    public async Task InitializeAsync() => _brokers = await Brokers.StartAsync(2, CreateOptions());
+
+    public async Task DisposeAsync()
+    {
+        await _brokers.DisposeAsync();
+        await _files.DisposeAsync();
+    }
+
+    [Fact]
+    public async Task A_user_at_its_limit_leaves_room_for_others_at_every_node()
+    {
+        var low = await ConnectAsync(0, "low");
+        Assert.Equal(1, await low.SubscribeAsync("$share/g0/orders/low"));
+        Assert.Equal(1, await low.SubscribeAsync("$share/g1/orders/low"));
+        Assert.Equal(0x97, await low.SubscribeAsync("$share/g2/orders/low"));
+        await low.DisconnectAsync();
+        var other = _brokers[1].Parts;
+        await Brokers.UntilAsync(() => other.Shared.ListGroups().Count == 2
+            && other.Directory.ListSharedFilters().Count() == 2);
+
+        var again = await ConnectAsync(1, "low", "another");
+        var admin = await ConnectAsync(1, "admin");
+
+        Assert.Equal(0x97, await again.SubscribeAsync("$share/g2/orders/low"));
+        Assert.Equal(1, await again.SubscribeAsync("$share/g0/orders/low"));
+        Assert.Equal(1, await admin.SubscribeAsync("$share/backend/orders/#"));
+        Assert.Equal(0x97, await admin.SubscribeAsync("$share/more/orders/#"));
+    }
+
+    [Fact]
+    public async Task A_member_with_few_rights_at_another_node_destroys_no_message()
+    {
+        var admin = await ConnectAsync(0, "admin");
+        var low = await ConnectAsync(1, "low");
+        var publisher = await ConnectAsync(0, "admin", "publisher");
+        await admin.SubscribeAsync("$share/backend/orders/#");
+        await low.SubscribeAsync("$share/backend/orders/#");
+        await Brokers.UntilAsync(() => _brokers.Cluster.Nodes.All(node =>
+            node.Node.Groups.List() is [{ Workers: [{ Buckets: > 0 }, { Buckets: > 0 }] }]));
+        var texts = Enumerable.Range(0, 100).Select(n => $"{n}").ToHashSet();
+
+        // A message that no member may read must not hold up those behind it.
+        await publisher.PublishAllAsync("orders/unread", texts);
+        await publisher.PublishAllAsync("orders/new", texts);
+
+        while (texts.Count > 0)
+        {
+            var message = await admin.ReceiveAsync();
+            Assert.Equal("orders/new", message.Topic);
+            texts.Remove(RawClient.TextOf(message));
+        }
+
+        await low.SendAsync(MqttPingReqPacket.Instance);
+        await low.ExpectAsync<MqttPingRespPacket>();
+    }
+
+    [Fact]
+    public async Task A_failed_offer_is_repeated_and_a_slow_member_gets_it_once()
+    {
+        const string Filter = "$share/backend/orders/#";
+        var admin = await ConnectAsync(0, "admin");
+        await admin.SubscribeAsync(Filter);
+        var workers = _brokers.Cluster[0].Node.Groups.List()[0].Workers;
+        var relay = new SharedRelay(_brokers[1].Parts.Context, "mqtt.clients");
+        using var impatient = new CancellationTokenSource();
+
+        var abandoned = OfferUntilHandledAsync("1", impatient.Token);
+        var first = await admin.ExpectAsync<MqttPublishPacket>();
+        await impatient.CancelAsync();
+        Assert.False(await abandoned);
+        var later = Task.WhenAll(OfferUntilHandledAsync("1"), OfferUntilHandledAsync("2"));
+
+        await admin.ExpectTextsAsync("2");
+        Assert.Equal("1", RawClient.TextOf(first));
+        admin.Dispose();
+        await later;
+        await _brokers[0].DisposeAsync();
+        Assert.False(await OfferAsync(workers[0], "3", default));
+
+        // A worker of release 0.4.0 has its node's name, and is not asked.
+        Assert.True(await OfferAsync(workers[0] with { Name = workers[0].Node }, "3", default));
+
+        async Task<bool> OfferUntilHandledAsync(string id, CancellationToken stop = default) =>
+            await OfferAsync(workers[0], id, stop)
+            || (!stop.IsCancellationRequested && await OfferUntilHandledAsync(id, stop));
+
+        Task<bool> OfferAsync(GroupWorkerStatus worker, string id, CancellationToken stop)
+        {
+            var headers = new Dictionary<string, string>();
+            var message = new Publication("orders/new", Encoding.UTF8.GetBytes(id), headers);
+            return relay.OfferAsync([worker], Filter, id, message, stop);
+        }
+    }
+
+    private MqttOptions CreateOptions() => Brokers.Defaults with
+    {
+        MaxSharedSubscriptions = 2,
+        SharedAckTimeout = TimeSpan.FromMinutes(5),
+        PasswordFile = _files.Write("users", AccessRig.LineOf("admin") + AccessRig.LineOf("low")),
+        AclFile = _files.Write("acl", """
+            user admin
+            topic write #
+            topic read orders/new
+            user low
+            topic orders/low
+            """),
+    };
+
+    private Task<RawClient> ConnectAsync(int node, string user, string id = "id") =>
+        _brokers.ConnectAsync(node, id, connect =>
+            (connect.Username, connect.Password) = (user, Encoding.UTF8.GetBytes(user)));
+}
