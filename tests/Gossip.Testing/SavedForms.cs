@@ -8,10 +8,13 @@ internal static class SavedForms
     private static readonly Encoding[] Encodings =
         [Encoding.UTF8, Encoding.Unicode, Encoding.BigEndianUnicode, Encoding.UTF32];
 
+    private static readonly string[] Marks = ["", "\uFEFF"];
+    private static readonly string[] Endings = ["\n", "\r\n", "\r"];
+
     /// <summary>Nothing saves UTF-32 without a byte order mark.</summary>
     public static IEnumerable<byte[]> Of(string text) =>
         from encoding in Encodings
-        from mark in encoding is UTF32Encoding ? ["\uFEFF"] : new[] { "", "\uFEFF" }
-        from ending in new[] { "\n", "\r\n", "\r" }
+        from mark in encoding is UTF32Encoding ? ["\uFEFF"] : Marks
+        from ending in Endings
         select encoding.GetBytes(mark + text.Replace("\n", ending, StringComparison.Ordinal));
 }

@@ -29,7 +29,7 @@ internal static class ExitCode
         "SIGTERM, SIGINT and SIGHUP shut the node down cleanly: it finishes its writes, tells its "
         + "peers and leaves the cluster. It exits with 0 after a clean shutdown, 1 if it cannot "
         + "start or its files were removed, 5 if times.stop-timeout passed first, and 130 after a "
-        + "second SIGINT or SIGTERM.";
+        + "second SIGINT or SIGTERM. With mqtt.reload-on-sighup, SIGHUP reloads files instead.";
 
     public const string Explanation =
         "Exit codes: 0 success, 1 the operation or check failed, 2 invalid usage or settings,\n"

@@ -14,7 +14,7 @@ internal sealed class LimitMapping(MosquittoSection broker, ImportNotes notes)
 
     /// <summary>Mosquitto has no limit, but each one slows the node, as it reads all messages.
     /// </summary>
-    public const int SharedSubscriptionsMax = 256;
+    public const int SharedSubscriptionsMax = 128;
 
     private static readonly MqttOptions Defaults = new();
 

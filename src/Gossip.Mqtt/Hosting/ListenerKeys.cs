@@ -24,7 +24,8 @@ internal static class ListenerKeys
         List(
             "listen",
             "an address of this machine \"127.0.0.1:PORT\", alone or after mqtts://, ws:// or "
-            + "wss://, and optionally before a query such as ?allow-anonymous=false",
+            + "wss://, and optionally before a query such as ?allow-anonymous=false. "
+            + AddressQuery.Help,
             ListenAddress.TryParse),
         PackageSetting.File("certificate").OrNull(NoCertificate),
         PackageSetting.File("certificate-key").OrNull(NoCertificate),

@@ -61,9 +61,7 @@ internal static class OptionRules
             return
             [
                 $"The address '{text}' in Listen must be IP:PORT, optionally after mqtt://, "
-                + "mqtts://, ws:// or wss://. A query can set password-file, acl-file, "
-                + "client-certificate, client-authority, client-revocations, allow-anonymous, "
-                + "check-origin and extra-ciphers.",
+                + $"mqtts://, ws:// or wss://. {AddressQuery.Help}.",
             ];
         }
 

@@ -6,6 +6,11 @@ namespace Gossip.Mqtt.Transport;
 /// </summary>
 internal sealed record AddressQuery
 {
+    public const string Help =
+        "A query can set password-file, acl-file, client-certificate, client-authority, "
+        + "client-revocations, allow-anonymous, check-origin (true or false) and extra-ciphers "
+        + "(legacy, or IANA names such as TLS_RSA_WITH_AES_128_CBC_SHA)";
+
     public static readonly AddressQuery Empty = new();
 
     public string? PasswordFile { get; init; }

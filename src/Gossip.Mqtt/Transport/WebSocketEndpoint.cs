@@ -33,9 +33,10 @@ internal sealed class WebSocketEndpoint(Func<ClientLink, Task> serve, TimeProvid
         // Canceling a read would abort the WebSocket before DISCONNECT is sent, hence the pipe.
         var input = new Pipe(SocketConnection.Inline);
         var receiving = ReceiveAsync(socket, input.Writer, closing.Token);
-        var output = PipeWriter.Create(WebSocketStream.Create(socket, WebSocketMessageType.Binary));
+        var output = new Pipe(SocketConnection.Inline);
+        var sending = SendAsync(socket, output.Reader, closing.Token);
         var client = http.Connection;
-        await serve(new(input.Reader, output)
+        await serve(new(input.Reader, output.Writer)
         {
             RemoteEndPoint = new IPEndPoint(client.RemoteIpAddress!, client.RemotePort),
             Certificate = client.ClientCertificate,
@@ -50,7 +51,8 @@ internal sealed class WebSocketEndpoint(Func<ClientLink, Task> serve, TimeProvid
         closing.CancelAfter(CloseTimeout);
 #pragma warning restore RS0030
         await input.Reader.CompleteAsync().ConfigureAwait(false);
-        await Task.WhenAll(receiving, CloseAsync(socket, closing.Token))
+        await output.Writer.CompleteAsync().ConfigureAwait(false);
+        await Task.WhenAll(receiving, sending)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
@@ -64,8 +66,38 @@ internal sealed class WebSocketEndpoint(Func<ClientLink, Task> serve, TimeProvid
             http.Request.Headers.Origin, $"https://{http.Request.Headers.Host}",
             StringComparison.OrdinalIgnoreCase);
 
-    private static async Task CloseAsync(WebSocket socket, CancellationToken stop) => await socket
-        .CloseOutputAsync(WebSocketCloseStatus.NormalClosure, null, stop).ConfigureAwait(false);
+    /// <summary>
+    /// A failure ends only the output, because a client that has closed can have unread packets.
+    /// </summary>
+    private static async Task SendAsync(WebSocket socket, PipeReader output, CancellationToken stop)
+    {
+        try
+        {
+            for (var hasMore = true; hasMore;)
+            {
+                var read = await output.ReadAsync(stop).ConfigureAwait(false);
+                foreach (var bytes in read.Buffer)
+                {
+                    await SendIfAnyAsync(socket, bytes, stop).ConfigureAwait(false);
+                }
+
+                output.AdvanceTo(read.Buffer.End);
+                hasMore = !read.IsCompleted;
+            }
+
+            await socket.CloseOutputAsync(WebSocketCloseStatus.NormalClosure, null, stop)
+                .ConfigureAwait(false);
+        }
+        finally
+        {
+            await output.CompleteAsync().ConfigureAwait(false);
+        }
+    }
+
+    private static ValueTask SendIfAnyAsync(
+        WebSocket socket, ReadOnlyMemory<byte> bytes, CancellationToken stop) => bytes.IsEmpty
+        ? default
+        : socket.SendAsync(bytes, WebSocketMessageType.Binary, endOfMessage: true, stop);
 
     private static async Task ReceiveAsync(
         WebSocket socket, PipeWriter input, CancellationToken stop)

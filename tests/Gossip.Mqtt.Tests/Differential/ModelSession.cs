@@ -154,7 +154,7 @@ internal sealed class ModelSession(string client, bool getsCopyForEachSubscripti
     /// <summary>
     /// A value may follow an older one out of turn in two cases. Two nodes see the values of a race
     /// in different orders, so one must repeat a value, though not as a second QoS 2 delivery. And
-    /// a broker may keep a QoS 0 message for an absent client (4.1).
+    /// a broker may keep a message for an absent client that would get it with QoS 0 (4.1).
     /// </summary>
     private void ReceiveCorrection(Note note)
     {
@@ -164,7 +164,7 @@ internal sealed class ModelSession(string client, bool getsCopyForEachSubscripti
             && !value.IsOlderValueThan(last) && note.Qos <= Math.Max(level, LevelOf(value))
             && (_values.Contains(value)
                 ? value.Race is not null && value.Race == last.Race && (note.Qos < 2 || note.Retain)
-                : value.Note.Qos == 0);
+                : value.Note.Qos == 0 || level == 0);
         DisagreementException.ThrowUnless(
             isPermitted, $"A message is unexpected or repeated: {client} got {note}.");
         if (!_values.Contains(value!))

@@ -1,3 +1,4 @@
+using System.Net.WebSockets;
 using Gossip.Tests;
 using MQTTnet.Packets;
 
@@ -31,6 +32,34 @@ public sealed class EarlyMessageTests
         {
             Assert.True(texts.Remove(RawClient.TextOf(await subscriber.ReceiveAsync())));
         }
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_WebSocket_can_close_right_after_its_messages(bool sendsCloseFrame)
+    {
+        var options = Brokers.Defaults with { Listen = ["127.0.0.1:0", "ws://127.0.0.1:0"] };
+        await using var brokers = await Brokers.StartAsync(1, options);
+        var subscriber = await brokers.SubscriberAsync(0, "subscriber", "a");
+        byte[] packets =
+            [0x10, 12, 0, 4, .. "MQTT"u8, 4, 2, 0, 0, 0, 0, 0x30, 4, 0, 1, .. "a1"u8, 0xE0, 0];
+
+        for (var run = 0; run < 20; run++)
+        {
+            using var socket = new ClientWebSocket();
+            socket.Options.AddSubProtocol("mqtt");
+            await socket.ConnectAsync(brokers[0].Addresses[1], default);
+            await socket.SendAsync(packets, WebSocketMessageType.Binary, true, default);
+            if (sendsCloseFrame)
+            {
+                // After a stall, the listener may have closed first.
+                await socket.CloseOutputAsync(WebSocketCloseStatus.NormalClosure, null, default)
+                    .ContinueWith(closing => closing.Exception, TaskScheduler.Default);
+            }
+        }
+
+        await subscriber.ExpectTextsAsync(Enumerable.Repeat("1", 20));
     }
 
     [Fact]

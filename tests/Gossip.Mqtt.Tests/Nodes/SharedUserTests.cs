@@ -45,6 +45,25 @@ public sealed class SharedUserTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task The_groups_of_a_second_user_replicate_beyond_the_default_limit()
+    {
+        await _brokers[0].DisposeAsync();
+        await _brokers.StartListenerAsync(0, CreateOptions() with { MaxSharedSubscriptions = 64 });
+        var low = await ConnectAsync(0, "low");
+        var filters = Enumerable.Range(0, 70).Select(n => $"$share/g{n}/orders/low");
+        await low.SendAsync(new MqttSubscribePacket
+        {
+            PacketIdentifier = 1,
+            TopicFilters = [.. filters.Select(filter => new MqttTopicFilter { Topic = filter })],
+        });
+        await low.ExpectAsync<MqttSubAckPacket>();
+
+        Assert.Equal(1, await (await ConnectAsync(0, "admin")).SubscribeAsync("$share/b/orders/#"));
+
+        await Brokers.UntilAsync(() => _brokers[1].Parts.Shared.ListGroups().Count == 65);
+    }
+
+    [Fact]
     public async Task A_member_with_few_rights_at_another_node_destroys_no_message()
     {
         var admin = await ConnectAsync(0, "admin");

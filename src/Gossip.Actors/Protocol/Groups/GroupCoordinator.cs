@@ -14,8 +14,8 @@ internal sealed class GroupCoordinator(LocalNode self, ISigner signer, Func<ulon
     public const int GroupsMax = 1024;
 
     /// <summary>
-    /// In a topic with so many groups, peers can add no more. So the writers of one topic cannot
-    /// use up the groups of the whole node.
+    /// In a topic with so many groups, only cluster members can add more. So the writers of one
+    /// topic cannot use up the groups of the whole node.
     /// </summary>
     public const int GroupsOfPeersMax = 64;
 
@@ -33,6 +33,7 @@ internal sealed class GroupCoordinator(LocalNode self, ISigner signer, Func<ulon
     private readonly Dictionary<TopicId, SlotFrontier<IntervalSet>> _unreadable = [];
     private readonly Dictionary<TopicId, RememberedLogs.Sets> _remembered = [];
     private readonly HashSet<Link> _readPartial = [];
+    private readonly HashSet<Link> _members = [];
     private readonly Dictionary<TopicId, TopicCondition> _conditions = [];
 
     /// <summary>For each link, its topics, and whether the peer takes part in their groups.
@@ -71,6 +72,7 @@ internal sealed class GroupCoordinator(LocalNode self, ISigner signer, Func<ulon
                 break;
             case Signal.PeerDown(var link, _) when _links.Remove(link, out var gone):
                 _readPartial.Remove(link);
+                _members.Remove(link);
                 gone.Topics.Keys.Order().ToList().ForEach(topic => Reconnect(topic, now, outbox));
                 break;
             case Signal.Received(var link, var from, GossipMessage.GroupReport report, var bytes):
@@ -152,6 +154,11 @@ internal sealed class GroupCoordinator(LocalNode self, ISigner signer, Func<ulon
             {
                 _readPartial.Add(link);
             }
+
+            if (subscribed.IsMember)
+            {
+                _members.Add(link);
+            }
         }
         else
         {
@@ -203,7 +210,7 @@ internal sealed class GroupCoordinator(LocalNode self, ISigner signer, Func<ulon
         {
             outbox.Refuse(RefusalCode.SignatureWrong, $"{sender.Did.Tail}: a group's status");
         }
-        else if (LimitExceededBy(id, status, report.Status.Length, now) is { } limit)
+        else if (LimitExceededBy(id, status, report.Status.Length, sender.Link, now) is { } limit)
         {
             outbox.Refuse(RefusalCode.LimitReached, $"{sender.Did.Tail}: {limit}");
         }
@@ -226,10 +233,12 @@ internal sealed class GroupCoordinator(LocalNode self, ISigner signer, Func<ulon
     /// <summary>
     /// The limit of the epoch grows with the clock, so that a reset can always outbid a peer.
     /// </summary>
-    private string? LimitExceededBy(GroupId id, GroupStatus status, int bytes, ClockReading now) =>
+    private string? LimitExceededBy(
+        GroupId id, GroupStatus status, int bytes, Link sender, ClockReading now) =>
         status.State.Epoch.Number > int.MaxValue + now.UnixMilliseconds
             ? $"group '{id.Name}' claims more resets than are possible"
         : Find(id) is null or { IsDeleted: true } && !status.State.IsDeleted
+            && !_members.Contains(sender)
             && GroupsOf(id.Topic).Count(group => !group.IsDeleted) >= GroupsOfPeersMax
             ? $"more than {GroupsOfPeersMax} consumer groups in one topic"
         : GroupsOf(id.Topic).Sum(group => group.BytesHeld) + bytes > StatusBytesMax

@@ -81,7 +81,9 @@ internal static class ConfigCommand
 
         var settings = result.Checked().Settings;
         string[] lines = [.. Schema.Keys.Select(key => $"{key.Path} = {key.Show(settings)}")];
-        var width = lines.Max(line => line.Length);
+
+        // One long list must not push all comments out of the window.
+        var width = lines.Select(line => line.Length).Where(length => length <= 100).Max();
         foreach (var (key, line) in Schema.Keys.Zip(lines))
         {
             terminal.Print(hasOrigins

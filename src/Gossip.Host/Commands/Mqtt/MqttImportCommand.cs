@@ -129,6 +129,11 @@ internal static class MqttImportCommand
                 + "token create --name operator --scope read,publish,admin --out operator.token");
         }
 
+        if (!imported.IsComplete && output is not null)
+        {
+            terminal.Note($"'{output}' is written nevertheless. To import again, delete it.");
+        }
+
         if (imported.IsComplete && output is not null)
         {
             terminal.Note("The configuration is written. To start a node, run: gossip seed"

@@ -166,10 +166,14 @@ internal sealed partial class ApiCertificate
     private AccessFileException Unusable(string reason) => new(
         $"The node cannot use the certificate {_path} with the private key {_keyPath}: "
         + $"{reason} Both must be PEM files, and the private key must be unencrypted "
-        + "and readable only by you (0600). To create them, run: openssl req -x509 -newkey "
+        + "and readable only by you (0600)."
+        + (File.Exists(_keyPath) ? "" : ExplainCreation()));
+
+    /// <summary>The command would overwrite a key that exists.</summary>
+    private string ExplainCreation() => " To create them, run: openssl req -x509 -newkey "
         + "ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 825 -subj /CN=gossip -addext "
         + "subjectAltName=DNS:NAME,IP:ADDRESS"
-        + ShellCommand.Option("-keyout", _keyPath) + ShellCommand.Option("-out", _path));
+        + ShellCommand.Option("-keyout", _keyPath) + ShellCommand.Option("-out", _path);
 
     private sealed record Loaded(SslStreamCertificateContext Context, HashSet<string> Names);
 

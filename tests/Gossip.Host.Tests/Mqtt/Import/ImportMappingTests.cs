@@ -222,7 +222,7 @@ public sealed class ImportMappingTests
     [Theory]
     [InlineData("", "20,000 connections", true)]
     [InlineData("max_connections 5", "20,000 connections", false)]
-    [InlineData("", "256 shared subscriptions", true)]
+    [InlineData("", "128 shared subscriptions", true)]
     [InlineData("", "900 KiB", true)]
     [InlineData("message_size_limit 8192", "900 KiB", false)]
     [InlineData("", "2,000 subscriptions", true)]

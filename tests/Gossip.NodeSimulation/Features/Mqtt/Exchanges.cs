@@ -27,8 +27,11 @@ internal sealed class Exchanges(World world, Action<Visit, MqttPublishPacket> de
         }
         else if (message.IsEarly && _outbound.Count == 1)
         {
-            _sentEarly = (visit, message);
-            SendNextPacket(visit, message);
+            visit.AfterConnect = () =>
+            {
+                _sentEarly = (visit, message);
+                SendNextPacket(visit, message);
+            };
         }
     }
 

@@ -50,6 +50,9 @@ internal sealed class Visit(MqttFeature mqtt, string client, Machine machine, Co
 
     public bool IsOpen => EndedAt is null;
 
+    /// <summary>Runs right after the client has sent CONNECT.</summary>
+    public Action? AfterConnect { get; set; }
+
     public bool WasAccepted => AcceptedAt is not null;
 
     private World World => mqtt.World;
@@ -60,6 +63,7 @@ internal sealed class Visit(MqttFeature mqtt, string client, Machine machine, Co
     public async Task RunAsync(Action<MqttPacket> handle)
     {
         Send(CreateConnect());
+        AfterConnect?.Invoke();
         PingLater();
         while (await _socket.TryReceiveAsync() is { } packet && IsOpen)
         {
