@@ -192,8 +192,8 @@ internal static class BenchmarkCommand
 
     private static readonly Option<string?> Only = new("--only")
     {
-        Description = "growth, large-topic: the parts to run, separated by commas. compare: the "
-            + "numbers of callers. Default: all.",
+        Description = "growth, large-topic, mqtt: the parts to run, separated by commas. compare: "
+            + "the numbers of callers. Default: all.",
     };
 
     private static readonly Option<DirectoryInfo[]> Builds = new("--build")

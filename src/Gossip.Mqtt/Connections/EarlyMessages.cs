@@ -20,7 +20,12 @@ internal sealed class EarlyMessages(
     ListenerContext context, PublishWriter writer, RequestsFromClients requests,
     ConnectionControl control, ConnectionTerms terms, DateTimeOffset? sentAt)
 {
+    /// <summary>The rest of a packet can wait at its sender until the socket has room again.
+    /// </summary>
+    private static readonly TimeSpan RestTimeout = TimeSpan.FromSeconds(1);
+
     private readonly List<PendingWrite> _writes = [];
+    private bool _hasPartOfPacket;
 
     /// <summary>
     /// A takeover is no refusal, and a client that has left cannot learn that it should try again.
@@ -41,20 +46,30 @@ internal sealed class EarlyMessages(
                 hasMore = Collect(input, read, reader);
                 await WriteAsync(stop).ConfigureAwait(false);
             }
+
+            if (_hasPartOfPacket)
+            {
+                ReportLoss("Its last packet is incomplete.");
+            }
         }
         catch (Exception e) when (e is GossipException || ConnectionControl.IsDisconnection(e))
         {
-            context.Reports.ReportRefusal(
-                control.Client, Reason.ServerBusy,
-                $"Messages that it has sent before CONNACK may be lost. {e.Message}");
+            ReportLoss(e.Message);
         }
     }
+
+    private void ReportLoss(string cause) => context.Reports.ReportRefusal(
+        control.Client, Reason.ServerBusy,
+        $"Messages that it has sent before CONNACK may be lost. {cause}");
 
     /// <summary>The result is canceled if nothing more has arrived.</summary>
     private async Task<ReadResult> ReadArrivedAsync(PipeReader input, CancellationToken stop)
     {
         var reading = input.ReadAsync(stop).AsTask();
-        while (!reading.IsCompleted && control.HasArrivals)
+        var start = context.Time.GetTimestamp();
+        var patience = _hasPartOfPacket ? RestTimeout : TimeSpan.Zero;
+        while (!reading.IsCompleted
+            && (control.HasArrivals || context.Time.GetElapsedTime(start) < patience))
         {
             Task poll = reading.WaitAsync(ConnectionControl.DrainPollInterval, context.Time, stop);
             await poll.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -72,6 +87,7 @@ internal sealed class EarlyMessages(
     private bool Collect(PipeReader input, ReadResult read, PacketReader reader)
     {
         var buffer = read.Buffer;
+        _hasPartOfPacket = false;
         try
         {
             while (reader.TryRead(ref buffer) is { } packet)
@@ -89,6 +105,7 @@ internal sealed class EarlyMessages(
                 }
             }
 
+            _hasPartOfPacket = !buffer.IsEmpty || reader.IsSkipping;
             return read is { IsCompleted: false, IsCanceled: false };
         }
         catch (MqttRefusalException e)

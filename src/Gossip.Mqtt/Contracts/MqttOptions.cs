@@ -149,8 +149,8 @@ public sealed record MqttOptions
     public int MaxSubscriptions { get; init; } = 2000;
 
     /// <summary>
-    /// The most shared subscriptions of one user. All users of all nodes together can have twice as
-    /// many. Each of them reads the whole topic.
+    /// The most shared subscriptions of one user. When all nodes together have as many, other users
+    /// share a reserve of the same size, up to 128. Each of them reads the whole topic.
     /// </summary>
     public int MaxSharedSubscriptions { get; init; } = 64;
 

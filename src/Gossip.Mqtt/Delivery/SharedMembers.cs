@@ -49,6 +49,12 @@ internal sealed class SharedMembers(ListenerContext context)
         return true;
     }
 
+    public bool HasReaderOf(string name)
+    {
+        using var scope = _gate.EnterScope();
+        return FindReader(name) is not null;
+    }
+
     public void NoteSettled(ActiveSession session)
     {
         using var scope = _gate.EnterScope();

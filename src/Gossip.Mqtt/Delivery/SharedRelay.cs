@@ -61,10 +61,10 @@ internal sealed class SharedRelay(ListenerContext context, string topic)
     }
 
     /// <summary>
-    /// Returns true if a member has handled the message or none may read it, and false if it has to
-    /// be tried again.
+    /// Returns true if a member has handled the message, false if it has to be tried again, and
+    /// null if no member may read it.
     /// </summary>
-    public async Task<bool> OfferAsync(
+    public async Task<bool?> OfferAsync(
         IEnumerable<GroupWorkerStatus> workers, string filter, string id, Publication message,
         CancellationToken stop)
     {
@@ -81,7 +81,7 @@ internal sealed class SharedRelay(ListenerContext context, string topic)
             }
         }
 
-        return true;
+        return null;
     }
 
     /// <summary>It has no deadline, because a member that stalls is disconnected.</summary>

@@ -209,15 +209,15 @@ internal sealed class SharedWorker(
             _settlements.Writer.TryWrite(new(token, isHandled, member));
     }
 
-    /// <summary>A worker without members is leaving, so the group passes the message on.</summary>
     private async Task RelayAsync(string topic, long token, string id, Publication message)
     {
         var isHandled = false;
         try
         {
-            var workers = context.Node.Groups.Find(topic, _group.Name)?.Workers ?? [];
-            isHandled = Members.Count > 0 && await relay
-                .OfferAsync(workers, filter, id, message, _leaving.Token).ConfigureAwait(false);
+            var asked = ListWorkers();
+            var outcome = await relay.OfferAsync(asked, filter, id, message, _leaving.Token)
+                .ConfigureAwait(false);
+            isHandled = outcome ?? MayDrop(asked);
         }
         catch (Exception e)
         {
@@ -225,6 +225,14 @@ internal sealed class SharedWorker(
         }
 
         _settlements.Writer.TryWrite(new(token, isHandled, null));
+
+        IReadOnlyList<GroupWorkerStatus> ListWorkers() =>
+            context.Node.Groups.Find(topic, _group.Name)?.Workers ?? [];
+
+        // A worker without members is leaving, and a reader can have arrived during the offers.
+        bool MayDrop(IEnumerable<GroupWorkerStatus> asked) =>
+            Members.Count > 0 && !Members.HasReaderOf(message.Name)
+            && ListWorkers().All(worker => asked.Any(known => known.Node == worker.Node));
     }
 
     /// <summary>The lists outlast a failure, because a lost token would block its bucket.</summary>

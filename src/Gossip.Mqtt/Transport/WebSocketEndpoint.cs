@@ -43,7 +43,7 @@ internal sealed class WebSocketEndpoint(Func<ClientLink, Task> serve, TimeProvid
             Presented = http.Features.Get<PresentedCertificates>(),
             Address = http.Features.GetRequiredFeature<ListenAddress>(),
             Origin = IsFromDevice(http) ? null : (string?)http.Request.Headers.Origin,
-            Arrivals = http.Features.Get<IArrivals>(),
+            Arrivals = new Arrivals(http.Features.GetRequiredFeature<IArrivals>(), receiving),
             Ticket = http.Features.Get<PendingConnections.Ticket>(),
         }).ConfigureAwait(false);
 
@@ -118,5 +118,16 @@ internal sealed class WebSocketEndpoint(Func<ClientLink, Task> serve, TimeProvid
         {
             await input.CompleteAsync().ConfigureAwait(false);
         }
+    }
+
+    /// <summary>A browser that has closed its WebSocket keeps TCP open until it gets the reply.
+    /// </summary>
+    private sealed class Arrivals(IArrivals socket, Task receiving) : IArrivals
+    {
+        public bool HasEnded => socket.HasEnded || receiving.IsCompleted;
+
+        public bool HasBegun => socket.HasBegun;
+
+        public bool HasUnread => socket.HasUnread;
     }
 }

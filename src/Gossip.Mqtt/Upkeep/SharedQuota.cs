@@ -3,8 +3,8 @@ using Gossip.Mqtt.Delivery;
 namespace Gossip.Mqtt.Upkeep;
 
 /// <summary>
-/// Keeps one user from taking all shared subscriptions. A user may have as many as remain free, so
-/// the room for all users is twice the limit of one. Thread-safe.
+/// Keeps one user from taking all shared subscriptions. Beyond the limit there is a reserve, of
+/// which a user gets only as many as remain free. Thread-safe.
 /// </summary>
 internal sealed class SharedQuota(
     int perUserMax, SharedSubscriptions shared, SessionDirectory directory)
@@ -12,6 +12,10 @@ internal sealed class SharedQuota(
     public const string Refusal =
         "Its user has used up its share of the shared subscriptions. Raise "
         + "mqtt.shared-subscriptions-max on every node.";
+
+    /// <summary>A high limit must not be doubled, because the application needs groups too.
+    /// </summary>
+    private const int ReserveMax = 128;
 
     private readonly Lock _gate = new();
 
@@ -44,8 +48,9 @@ internal sealed class SharedQuota(
         }
 
         var created = from pair in _creators where pair.Value == user select pair.Key;
-        var free = (2 * perUserMax) - groups.Count;
-        if (groups.Count >= free && created.Union(stored.Value).Count(groups.Contains) >= free)
+        var free = perUserMax + Math.Min(perUserMax, ReserveMax) - groups.Count;
+        if (groups.Count >= perUserMax
+            && created.Union(stored.Value).Count(groups.Contains) >= free)
         {
             return false;
         }

@@ -32,6 +32,9 @@ internal sealed class PacketReader(int maxPacketBytes)
 
     public bool IsVersion5 { get; private set; }
 
+    /// <summary>Whether the rest of a PUBLISH above the limit is still to come.</summary>
+    public bool IsSkipping => _skipped is not null;
+
     /// <summary>The start of TLS, which would otherwise pass for a very short CONNECT.</summary>
     private static ReadOnlySpan<byte> TlsHandshake => [0x16, 0x03];
 

@@ -114,13 +114,13 @@ public sealed class SharedUserTests : IAsyncLifetime
         Assert.False(await OfferAsync(workers[0], "3", default));
 
         // A worker of release 0.4.0 has its node's name, and is not asked.
-        Assert.True(await OfferAsync(workers[0] with { Name = workers[0].Node }, "3", default));
+        Assert.Null(await OfferAsync(workers[0] with { Name = workers[0].Node }, "3", default));
 
         async Task<bool> OfferUntilHandledAsync(string id, CancellationToken stop = default) =>
-            await OfferAsync(workers[0], id, stop)
+            await OfferAsync(workers[0], id, stop) != false
             || (!stop.IsCancellationRequested && await OfferUntilHandledAsync(id, stop));
 
-        Task<bool> OfferAsync(GroupWorkerStatus worker, string id, CancellationToken stop)
+        Task<bool?> OfferAsync(GroupWorkerStatus worker, string id, CancellationToken stop)
         {
             var headers = new Dictionary<string, string>();
             var message = new Publication("orders/new", Encoding.UTF8.GetBytes(id), headers);

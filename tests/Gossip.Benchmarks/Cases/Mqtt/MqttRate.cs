@@ -40,6 +40,11 @@ internal sealed class MqttRate : ICase
     private static async Task CompareAsync(
         Work work, Server[] servers, Settings settings, Report report)
     {
+        if (settings.Only is not [] && !settings.Only.Contains(work.Name))
+        {
+            return;
+        }
+
         JsonObject? previous = null;
         foreach (var server in servers)
         {

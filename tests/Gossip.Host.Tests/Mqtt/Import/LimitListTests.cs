@@ -30,6 +30,7 @@ public sealed class LimitListTests
         ["MqttOptions.MaxPayloadBytes"] = "A payload",
         ["MqttOptions.MaxSubscriptions"] = "Subscriptions",
         ["MqttOptions.MaxSharedSubscriptions"] = "Shared subscriptions",
+        ["SharedQuota.ReserveMax"] = "Shared subscriptions",
         ["MqttOptions.MaxQueueBytes"] = "The queue of an absent",
         ["MqttOptions.MaxAllQueuesBytes"] = "The queue of an absent",
         ["MqttOptions.MaxRecordBytes"] = "All retained",
