@@ -64,9 +64,8 @@ internal sealed class PacketInput(
     {
         while (reader.TryRead(ref _buffer) is { } packet)
         {
-            _uncounted = (_uncounted.Packets + 1, _uncounted.Bytes + packet.Bytes);
             var wasSearched = _searched > 0;
-            _searched = Math.Max(0, _searched - packet.Bytes);
+            NoteRead(packets: 1, packet.Bytes);
             if (!wasSearched || packet.Content is not MqttPingReqPacket)
             {
                 return packet;
@@ -74,6 +73,14 @@ internal sealed class PacketInput(
         }
 
         return null;
+    }
+
+    /// <inheritdoc cref="PacketReader.ReadPubAcks"/>
+    public int ReadPubAcks(Span<ushort> ids)
+    {
+        var count = reader.ReadPubAcks(ref _buffer, ids);
+        NoteRead(count, count * PacketReader.PlainPubAckBytes);
+        return count;
     }
 
     /// <summary>Returns the next whole packet if it has a type, or else leaves it.</summary>
@@ -127,6 +134,12 @@ internal sealed class PacketInput(
             context.Reports.Input.Add(_uncounted.Packets, _uncounted.Bytes);
             _uncounted = default;
         }
+    }
+
+    private void NoteRead(int packets, int bytes)
+    {
+        _uncounted = (_uncounted.Packets + packets, _uncounted.Bytes + bytes);
+        _searched = Math.Max(0, _searched - bytes);
     }
 
     private async ValueTask ReadAsync()

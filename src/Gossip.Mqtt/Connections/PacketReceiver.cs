@@ -1,4 +1,5 @@
 using Gossip.Mqtt.Delivery;
+using Gossip.Mqtt.Sessions;
 using Gossip.Mqtt.Wire;
 using MQTTnet.Packets;
 
@@ -52,8 +53,8 @@ internal sealed class PacketReceiver(
     private MqttPacket? HandleReady()
     {
         MqttPacket? waiting = null;
-        var hasPackets = false;
-        var hasOnlyPublishes = true;
+        var hasPackets = IsOpen && TryHandlePubAcks();
+        var hasOnlyPublishes = !hasPackets;
         while (waiting is null && IsOpen && input.TryRead() is { } packet)
         {
             waiting = TryHandle(packet) ? null : packet.Content;
@@ -76,6 +77,24 @@ internal sealed class PacketReceiver(
         }
 
         return waiting;
+    }
+
+    private bool TryHandlePubAcks()
+    {
+        Span<ushort> ids = stackalloc ushort[OutboundWindow.CountMax];
+        var count = input.ReadPubAcks(ids);
+        if (count == 0)
+        {
+            return false;
+        }
+
+        using var scope = session.Gate.EnterScope();
+        foreach (var id in ids[..count])
+        {
+            session.State.HandlePubAck(id);
+        }
+
+        return true;
     }
 
     private async Task HandleAfterPublishesAsync(MqttPacket packet)

@@ -269,9 +269,11 @@ internal sealed class Session(SubscriptionList subscriptions, ClientRights right
         {
             // A PUBCOMP before PUBREC answers a PUBREL from Open, and does not count.
             case (MqttPubCompPacket, { IsReceived: true }):
-            case (MqttPubAckPacket, { Fields.Qos: 1 }):
             case (MqttPubRecPacket { ReasonCode: >= MqttPubRecReasonCode.UnspecifiedError }, _):
                 Finish(id);
+                return null;
+            case (MqttPubAckPacket, _):
+                HandlePubAck(id);
                 return null;
             case (MqttPubRecPacket, var message):
                 message?.IsReceived = message.Fields.Qos == 2;
@@ -285,19 +287,32 @@ internal sealed class Session(SubscriptionList subscriptions, ClientRights right
         }
     }
 
+    public void HandlePubAck(ushort id)
+    {
+        if (_window.Find(id) is { Fields.Qos: 1 } message)
+        {
+            Finish(message);
+        }
+    }
+
     /// <summary>Ends an exchange, also one whose message the client cannot accept.</summary>
     public void Finish(ushort id)
     {
         if (_window.Find(id) is { } message)
         {
-            _window.Remove(message);
-            message.Settle?.Invoke(true);
-            Acknowledged++;
+            Finish(message);
         }
     }
 
     private static TopicPlace EarliestOf(IEnumerable<Outbound> messages, TopicPlace otherwise) =>
         messages.Select(message => message.Source?.Before).Aggregate(otherwise, TopicPlace.Earlier);
+
+    private void Finish(Outbound message)
+    {
+        _window.Remove(message);
+        message.Settle?.Invoke(true);
+        Acknowledged++;
+    }
 
     private bool IsForbidden(Outbound message) => !rights.Allows(message.Message.Name);
 

@@ -46,12 +46,16 @@ internal static class TopicFilter
         other is ['$', ..] && filter is ['+' or '#', ..];
 
     /// <summary>Whether a filter includes a name, or all names of another filter.</summary>
-    public static bool Contains(string filter, string other) =>
-        filter == other || Compare(filter, other, isOverlapEnough: false);
+    public static bool Contains(string filter, string other) => filter == other
+        || IsBelowPrefix(filter, other) || Compare(filter, other, isOverlapEnough: false);
 
     /// <summary>Whether two filters have a name in common.</summary>
     public static bool Overlaps(string filter, string other) =>
         Compare(filter, other, isOverlapEnough: true);
+
+    /// <summary>Each delivery is matched, and this common case needs no splitting.</summary>
+    private static bool IsBelowPrefix(ReadOnlySpan<char> filter, ReadOnlySpan<char> other) =>
+        filter is [.., '/', '#'] && other.StartsWith(filter[..^1]);
 
     private static bool Compare(
         ReadOnlySpan<char> filter, ReadOnlySpan<char> other, bool isOverlapEnough)

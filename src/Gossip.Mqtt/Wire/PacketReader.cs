@@ -17,7 +17,11 @@ internal sealed class PacketReader(int maxPacketBytes)
     /// </summary>
     public const int ConnectBytesMax = 80 * 1024;
 
+    /// <summary>The size of a PUBACK without a reason code.</summary>
+    public const int PlainPubAckBytes = 4;
+
     private const byte ConnectHeader = 0x10;
+    private const byte PubAckHeader = 0x40;
     private const int FixedHeaderBytesMax = 5;
 
     /// <summary>Mosquitto's bridges set this bit in the protocol level of 3.1 and 3.1.1.</summary>
@@ -60,6 +64,25 @@ internal sealed class PacketReader(int maxPacketBytes)
         }
 
         return TryFinishSkipping(ref buffer);
+    }
+
+    /// <summary>
+    /// Removes the plain PUBACKs at the start of a buffer, and returns their number. A subscriber
+    /// sends little else, so they bypass the codec. <see cref="TryRead"/> reads any that it leaves.
+    /// </summary>
+    public int ReadPubAcks(ref ReadOnlySequence<byte> buffer, scoped Span<ushort> ids)
+    {
+        var bytes = _hasConnected && !IsSkipping ? buffer.FirstSpan : [];
+        var count = 0;
+        while (count < ids.Length && bytes is [PubAckHeader, 2, var high, var low, ..]
+            && (high | low) != 0)
+        {
+            ids[count++] = (ushort)((high << 8) | low);
+            bytes = bytes[PlainPubAckBytes..];
+        }
+
+        buffer = buffer.Slice(count * PlainPubAckBytes);
+        return count;
     }
 
     /// <summary>

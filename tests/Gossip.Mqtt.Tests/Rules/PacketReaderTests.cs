@@ -61,11 +61,11 @@ public sealed class PacketReaderTests
 
     [Theory]
     [InlineData(1)]
-    [InlineData(700)]
+    [InlineData(701)]
     [InlineData(10_000)]
     public void The_payload_of_a_large_message_is_skipped_as_it_arrives(int pieceBytes)
     {
-        var large = "32 8827 0001 61 0007 00" + new string('C', 2 * 4994);
+        var large = "32 8827 0001 61 0007 00" + string.Concat(Enumerable.Repeat("4002", 2497));
         var bytes = Convert.FromHexString(string.Concat($"{Connect} {large} C000".Split()));
         var reader = new PacketReader(1000);
         List<MqttPacket> packets = [];
@@ -74,6 +74,9 @@ public sealed class PacketReaderTests
         foreach (var piece in bytes.Chunk(pieceBytes))
         {
             buffer = new((byte[])[.. buffer.ToArray(), .. piece]);
+
+            // The payload looks like acknowledgements.
+            Assert.Equal(0, reader.ReadPubAcks(ref buffer, new ushort[8]));
             while (reader.TryRead(ref buffer) is { } packet)
             {
                 packets.Add(packet.Content);
