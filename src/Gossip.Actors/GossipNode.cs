@@ -45,7 +45,7 @@ public sealed partial class GossipNode : IAsyncDisposable
             node.MessageIds, node.Outgoing);
         node.Outgoing.Schedules = DelayedMessages;
         Requests = new(this, node.Context, node.Topics, facts, node.SiteRoster,
-            node.TopicAdministration, node.Publisher);
+            node.TopicAdministration, node.Publisher, node.DirectRoutes);
         Requests.Counters.AddTo(_meter.Meter);
         Problems.AddSource(Requests.FindProblems);
     }

@@ -23,6 +23,7 @@ internal static class BenchmarkCommand
         ["growth"] = () => new Growth(),
         ["large-topic"] = () => new LargeTopic(),
         ["memory"] = () => new MemoryTopic(),
+        ["first-minute"] = () => new FirstMinute(),
         ["request"] = () => new RequestReply(),
         ["idle"] = () => new Idle(),
         ["idle-topics"] = () => new IdleTopics(),
@@ -285,6 +286,7 @@ internal static class BenchmarkCommand
             "scale" => Scale.NodesUnlessSaid,
             "budgets" => Budgets.NodesUnlessSaid,
             "latest" or "latest-size" or "signalr" or "deployments" => 3,
+            "first-minute" => 1,
             _ => 5,
         },
         Seconds = result.GetValue(Seconds) ?? result.GetValue(Case) switch
@@ -292,6 +294,7 @@ internal static class BenchmarkCommand
             "slow-link" => SlowLink.DefaultSeconds,
             "fleet" => FleetCost.DefaultSeconds,
             "compare" => Compare.DefaultSeconds,
+            "first-minute" => FirstMinute.DefaultSeconds,
             "growth" => 2,
             _ => 10,
         },

@@ -15,6 +15,10 @@ return args switch
     [RequestWorker.NatsVerb] => await new RequestWorker.OfNats().RunAsync(Console.In, Console.Out),
     [ServiceWorker.Verb, .. var place] => await new ServiceWorker(place is [ServiceWorker.InSeat])
         .RunAsync(Console.In, Console.Out),
+    [ApplicationWorker.Verb, .. var parts] =>
+        await new ApplicationWorker(parts is [ApplicationWorker.WithTopicActor])
+            .RunAsync(Console.In, Console.Out),
+    [MqttnetWorker.Verb] => await new MqttnetWorker().RunAsync(Console.In, Console.Out),
     [GrowthWorker.Verb] => await new GrowthWorker().RunAsync(Console.In, Console.Out),
     [SitesWorker.Verb] => await new SitesWorker().RunAsync(Console.In, Console.Out),
     [SignalRWorker.Verb, var backplane] =>

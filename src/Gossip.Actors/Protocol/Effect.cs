@@ -17,6 +17,9 @@ public enum SendPriority
 
     /// <summary>Answers to pulls, and heads: dropped when full; peers ask again.</summary>
     Relayed,
+
+    /// <summary>Requests and replies. Only one frame waits at a time, so none is dropped.</summary>
+    Direct,
 }
 
 /// <summary>
@@ -218,6 +221,10 @@ public abstract record Effect
 
     /// <summary>Joins the topic of a <see cref="TopicOffer"/>.</summary>
     internal sealed record JoinMemberTopic(TopicRef Topic, Did Sender) : Effect;
+
+    /// <summary>Passes a peer's requests and replies to this node's responders and callers.
+    /// </summary>
+    internal sealed record DeliverDirect(Peer Sender, GossipMessage.DirectMessages Batch) : Effect;
 
     /// <summary>Returns receive credit to a link: a message is stored or refused.</summary>
     public sealed record Credit(Link Link, int Bytes) : Effect;

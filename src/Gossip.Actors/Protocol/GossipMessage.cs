@@ -154,6 +154,9 @@ public abstract record GossipMessage
         /// <summary>Whether it wants <see cref="Subscribe.Offer"/> from cluster members.</summary>
         internal bool JoinsMemberTopics { get; init; }
 
+        /// <summary>Whether the sender reads <see cref="DirectMessages"/>.</summary>
+        internal bool ReadsDirectMessages { get; init; }
+
         /// <summary>The sender's wall clock in Unix milliseconds; 0 if not given.</summary>
         internal long Time { get; init; }
     }
@@ -326,6 +329,16 @@ public abstract record GossipMessage
 
     /// <summary>Nodes that an operator has removed. Only cluster members exchange this.</summary>
     internal sealed record PeerRemovals(ImmutableArray<PeerRemoval> All) : GossipMessage;
+
+    /// <summary>Probes, requests and replies for the receiver alone.</summary>
+    /// <param name="Topic">The topic of requests whose access rules apply.</param>
+    /// <param name="First">The number of the first message, or of the next one.</param>
+    /// <param name="PayloadList">The messages; empty in a mere acknowledgement.</param>
+    /// <param name="Received">The number of the last message that the sender has received.</param>
+    /// <param name="WantsAck">Whether the receiver should acknowledge without delay.</param>
+    internal sealed record DirectMessages(
+        TopicId Topic, long First, ReadOnlyMemory<byte> PayloadList, long Received, bool WantsAck)
+        : GossipMessage;
 
     /// <summary>Keeps a node that was rolled back or copied from losing messages.</summary>
     internal abstract record LogGuard(TopicId Topic) : GossipMessage;

@@ -119,7 +119,7 @@ public static class Routing
         Signal.MemoryUsed => To(new MachineId.Retention()),
         Signal.MemoryReclaimed(var topic, _) => To(new MachineId.Topic(topic)),
         Signal.MemoryDue(var topic) => To(new MachineId.Topic(topic)),
-        Signal.LogsForgotten => To(new MachineId.VersionVectors()),
+        Signal.LogsForgotten or Signal.AllAdvanced => To(new MachineId.VersionVectors()),
         Signal.PushDue(var topic) => To(new MachineId.Topic(topic)),
         Signal.ClaimDue(var topic) => To(new MachineId.Topic(topic)),
         Signal.ReturnEntries(var topic, _) => To(new MachineId.Topic(topic)),

@@ -527,6 +527,10 @@ public abstract record Signal : Akka.Event.IDeadLetterSuppression
         /// </summary>
         internal ulong? GuardingInstance { get; init; }
 
+        /// <summary>The peer's instance if it reads direct messages in this topic, or null.
+        /// </summary>
+        internal ulong? DirectInstance { get; init; }
+
         /// <inheritdoc cref="SharedTopics.TakesPartInGroups"/>
         internal bool TakesPartInGroups { get; init; }
 
@@ -545,6 +549,10 @@ public abstract record Signal : Akka.Event.IDeadLetterSuppression
 
     /// <summary>Digest of a log as it is stored. Sent only after the commit.</summary>
     public sealed record Advanced(TopicId Topic, LogDigest Digest) : Signal;
+
+    /// <summary>Replaces an <see cref="Advanced"/> for each log of a topic with many.</summary>
+    internal sealed record AllAdvanced(
+        TopicId Topic, ImmutableSortedDictionary<LogId, LogDigest> Digests) : Signal;
 
     /// <summary>A publish waits until peers have stored its entry.</summary>
     internal sealed record AcksAwaited(TopicId Topic) : Signal;

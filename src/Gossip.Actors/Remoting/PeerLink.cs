@@ -69,6 +69,9 @@ internal sealed class PeerLink(
     /// <summary>Whether messages wait for the peer's window.</summary>
     public bool IsStalled => !_queue.IsEmpty;
 
+    /// <summary>Whether a frame of direct messages waits for the peer's window.</summary>
+    public bool HasQueuedDirect => _queue.HasDirect;
+
     /// <summary>Sets the session's actor. Called on its turn, like everything that sends.</summary>
     public void Open(IActorRef session) => _session = session;
 
@@ -118,7 +121,9 @@ internal sealed class PeerLink(
     /// <summary>
     /// Adds the bytes of a window update, and sends what waited for them; false if nothing did.
     /// </summary>
-    public bool Extend(ReadOnlyMemory<byte> windowUpdate)
+    /// <param name="windowUpdate">The body of the peer's message.</param>
+    /// <param name="refill">Is called after each message, and may queue the next.</param>
+    public bool Extend(ReadOnlyMemory<byte> windowUpdate, Action? refill = null)
     {
         var bytes = windowUpdate.Length == sizeof(long)
             ? BinaryPrimitives.ReadInt64LittleEndian(windowUpdate.Span)
@@ -128,6 +133,7 @@ internal sealed class PeerLink(
         while (_window > 0 && _queue.TryTake(onlyControl: false, out var next))
         {
             Tell(next);
+            refill?.Invoke();
         }
 
         return _window < before;

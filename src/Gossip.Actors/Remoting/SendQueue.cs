@@ -5,8 +5,9 @@ namespace Gossip.Actors.Remoting;
 
 /// <summary>
 /// Messages that wait for the peer's window: control first, then own and relayed ones in turn, as a
-/// busy publisher must still answer pulls. Each priority is bounded in bytes, so a slow peer costs
-/// only so much memory and delays no other. Not thread-safe, except <see cref="MostBytes"/>.
+/// busy publisher must still answer pulls. Direct messages get as many bytes as those two together.
+/// Each priority is bounded in bytes, so a slow peer costs only so much memory and delays no other.
+/// Not thread-safe, except <see cref="MostBytes"/>.
 /// </summary>
 /// <param name="bytesMax">Limit of each priority.</param>
 /// <param name="burstBytesMax">
@@ -22,17 +23,26 @@ internal sealed class SendQueue(int bytesMax, int burstBytesMax = 0)
     public static readonly TimeSpan BurstTime = TimeSpan.FromSeconds(1);
 
     private const int Own = (int)SendPriority.Own;
+    private const int Direct = (int)SendPriority.Direct;
 
     private readonly Queue<(SessionMessage Message, TimeSpan Added)>[] _messages =
-        [new(), new(), new()];
+        [new(), new(), new(), new()];
 
-    private readonly long[] _bytes = new long[3];
+    private readonly long[] _bytes = new long[4];
     private bool _isRelayedNext;
+
+    /// <summary>The bytes that replication may send before the next direct message.</summary>
+    private long _replicationCredit;
 
     /// <summary>Bytes in the fullest priority: each has its own limit.</summary>
     public long MostBytes => _bytes.Max();
 
-    public bool IsEmpty => _messages is [{ Count: 0 }, { Count: 0 }, { Count: 0 }];
+    public bool IsEmpty => _messages is [{ Count: 0 }, { Count: 0 }, { Count: 0 }, { Count: 0 }];
+
+    public bool HasDirect => _messages[Direct].Count > 0;
+
+    private bool IsDirectNext => _messages is [{ Count: 0 }, var own, var relayed, { Count: > 0 }]
+        && (_replicationCredit <= 0 || own.Count + relayed.Count == 0);
 
     /// <summary>Adds a message; false when its priority is full. One message always fits.</summary>
     public bool TryAdd(SessionMessage message, SendPriority priority, TimeSpan now = default)
@@ -68,6 +78,13 @@ internal sealed class SendQueue(int bytesMax, int burstBytesMax = 0)
     /// <summary>Takes the next message, or only a control message, by priority.</summary>
     public bool TryTake(bool onlyControl, [NotNullWhen(true)] out SessionMessage? message)
     {
+        if (!onlyControl && IsDirectNext)
+        {
+            message = Dequeue(Direct);
+            _replicationCredit = Math.Min(_replicationCredit, 0) + CostOf(message);
+            return true;
+        }
+
         ReadOnlySpan<SendPriority> order = onlyControl ? [SendPriority.Control]
             : _isRelayedNext ? [SendPriority.Control, SendPriority.Relayed, SendPriority.Own]
             : [SendPriority.Control, SendPriority.Own, SendPriority.Relayed];
@@ -79,6 +96,7 @@ internal sealed class SendQueue(int bytesMax, int burstBytesMax = 0)
                 _isRelayedNext = priority == SendPriority.Control
                     ? _isRelayedNext
                     : priority == SendPriority.Own;
+                _replicationCredit = Math.Max(_replicationCredit, 0) - CostOf(message);
                 return true;
             }
         }

@@ -77,14 +77,14 @@ internal sealed class Caller(RequestParts parts, RequestChannel channel)
         {
             case EnvelopeKind.Gone:
                 _responders.Remove(sender);
-                DeclineCallsTo(sender);
+                DeclineCallsTo(sender, message.Route);
                 break;
             case EnvelopeKind.Offer when envelope.To == _number:
                 var now = Now;
                 var probedAt = new TimeSpan(Math.Min(envelope.Call, now.Ticks));
                 _responders.AddOffer(
                     RequestKind.OfProbe(message.Content), sender, probedAt,
-                    new(envelope.Clocks, now));
+                    new(envelope.Clocks, now), message.Route);
                 _changes.Beat();
                 break;
             case EnvelopeKind.Pass when envelope.To == _number:
@@ -139,12 +139,14 @@ internal sealed class Caller(RequestParts parts, RequestChannel channel)
         }
     }
 
-    private void DeclineCallsTo(ResponderId responder)
+    /// <summary>A reply may still be on its way on another route, so those calls wait.</summary>
+    private void DeclineCallsTo(ResponderId responder, IDirectRoute? route)
     {
         foreach (var (_, call) in _calls)
         {
             // After a loss, the lack of a reply does not prove that the request was not started.
-            if (call.Responder == responder && call.LossesBefore == Volatile.Read(ref _losses))
+            if (call.Responder == responder && call.Route == route
+                && call.LossesBefore == Volatile.Read(ref _losses))
             {
                 call.Answer.TrySetResult(null);
             }
@@ -234,7 +236,7 @@ internal sealed class Caller(RequestParts parts, RequestChannel channel)
     private Task ProbeIfNeededAsync(
         RequestKind kind, ResponderDirectory.Choice choice, CancellationToken stop) =>
         choice.NeedsProbe
-            ? channel.SendAsync(
+            ? channel.SendProbeAsync(
                 new(EnvelopeKind.Probe, _number, 0, Now.Ticks), kind.ToProbe(), stop)
             : Task.CompletedTask;
 
@@ -246,7 +248,7 @@ internal sealed class Caller(RequestParts parts, RequestChannel channel)
         var responder = choice.Responder!.Id;
         var number = Interlocked.Increment(ref _lastCall);
         var call = _calls[number] =
-            new(responder, Volatile.Read(ref _losses), choice.IsLastResort);
+            new(responder, choice.Via, Volatile.Read(ref _losses), choice.IsLastResort);
         try
         {
             // Either event may have come too early to find this call.
@@ -259,7 +261,8 @@ internal sealed class Caller(RequestParts parts, RequestChannel channel)
             var envelope = new Envelope(
                 EnvelopeKind.Request, _number, responder.Number, number,
                 choice.Offer.ToResponderTime(deadline));
-            await channel.SendAsync(envelope, request, stop).ConfigureAwait(false);
+            stop.ThrowIfCancellationRequested();
+            await channel.SendAsync(call.Route, envelope, request, stop).ConfigureAwait(false);
             var answer = await WaitAsync(call, deadline, stop).ConfigureAwait(false);
             return answer is null or { Envelope.Kind: EnvelopeKind.Reply }
                 ? answer
@@ -313,7 +316,8 @@ internal sealed class Caller(RequestParts parts, RequestChannel channel)
                 + "not replied in time. It may have started the request, but will not do so now.");
     }
 
-    private sealed record Call(ResponderId Responder, long LossesBefore, bool IsLastResort)
+    private sealed record Call(
+        ResponderId Responder, IDirectRoute? Route, long LossesBefore, bool IsLastResort)
     {
         /// <summary>What the responder has named in its last notice during the call.</summary>
         public string? Obstacle { get; set; }

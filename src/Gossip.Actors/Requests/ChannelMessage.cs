@@ -1,12 +1,12 @@
+using System.Runtime.InteropServices;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Runtime;
-using Gossip.Actors.Storage;
 
 namespace Gossip.Actors.Requests;
 
-/// <summary>A message that a <see cref="RequestChannel"/> has read.</summary>
+/// <summary>A message that a <see cref="RequestChannel"/> has received.</summary>
 internal sealed class ChannelMessage(
-    RequestChannel channel, Envelope envelope, Payload wrapped, DeliveredEntry entry, int index)
+    RequestChannel channel, Envelope envelope, Payload wrapped, Did author, long time)
 {
     public RequestChannel Channel => channel;
 
@@ -14,9 +14,17 @@ internal sealed class ChannelMessage(
 
     public Payload Content => field ??= Envelope.ContentOf(wrapped);
 
-    public Did Author => entry.Entry.Header.Log.Author;
+    public Did Author => author;
 
-    public string Id => MessageOrigin.IdOf(entry.Entry.Id, index);
+    /// <summary>The route on which it came and is answered; null for the memory topic.</summary>
+    public IDirectRoute? Route { get; init; }
+
+    /// <summary>Its entry in the memory topic; null for a direct message.</summary>
+    public EntryId? Entry { get; init; }
+
+    public int Index { get; init; }
+
+    public string Id => MessageOrigin.IdOf(Entry ?? DeriveId(), Index);
 
     /// <summary>The approximate bytes of its content and its headers.</summary>
     public int Size =>
@@ -42,10 +50,18 @@ internal sealed class ChannelMessage(
         var origin = new MessageOrigin
         {
             Topic = channel.Topic.Name.Value,
-            Entry = entry.Entry.Id,
+            Entry = Entry ?? DeriveId(),
             Author = Author,
-            Time = MessageOrigin.TimeOf(entry.Entry.Header.Time),
+            Time = MessageOrigin.TimeOf(time),
         };
-        return new(value, origin, index, Content.Headers) { ExpiresAt = deadline };
+        return new(value, origin, Index, Content.Headers) { ExpiresAt = deadline };
+    }
+
+    /// <summary>It covers the author, so that no node can produce the id of another's message.
+    /// </summary>
+    private EntryId DeriveId()
+    {
+        ReadOnlySpan<ulong> numbers = [envelope.From, envelope.To, unchecked((ulong)envelope.Call)];
+        return new(Hash.Of("gossip/request/1", [.. author.Key, .. MemoryMarshal.AsBytes(numbers)]));
     }
 }

@@ -58,6 +58,8 @@ internal readonly record struct Envelope(
     /// <summary>Far from an overflow when two numbers are added or subtracted.</summary>
     private const long NumberMax = long.MaxValue / 4;
 
+    public bool IsFromCaller => Kind is EnvelopeKind.Probe or EnvelopeKind.Request;
+
     /// <summary>Returns null for a message that is not valid. Later fields may be added.</summary>
     public static Envelope? Of(Payload message) =>
         message.Headers is [(Header, var text), ..]

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Globalization;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Runtime;
 using Gossip.Actors.Storage;
@@ -6,11 +7,16 @@ using Gossip.Actors.Storage;
 namespace Gossip.Actors.Requests;
 
 /// <summary>
-/// The memory topic that holds the requests and replies of another topic. One job reads it, and
-/// passes each message to this node's caller or to one of its responders. Thread-safe.
+/// Transfers the requests and replies of a topic: directly where possible, and otherwise through a
+/// memory topic. It passes each message to this node's caller or to its responders. Thread-safe.
 /// </summary>
-internal sealed class RequestChannel
+internal sealed class RequestChannel : IDirectRecipient
 {
+    /// <summary>Names the caller's process in the copy of a probe in the memory topic.</summary>
+    private const string InstanceHeader = "instance";
+
+    private readonly RequestQueue _probes = new();
+    private readonly LocalRoute _local;
     private readonly RequestParts _parts;
     private readonly JoinedTopic _messages;
     private readonly TopicReader _reader;
@@ -29,7 +35,9 @@ internal sealed class RequestChannel
         (_parts, Topic, _messages) = (parts, topic, messages);
         _reader = parts.Incoming.ReaderOf(messages.Name);
         _position = _reader.Newest;
+        _local = new(parts.Context.Self.Did, this);
         Caller = new(parts, this);
+        parts.Routes.SetRecipient(messages.Id, this);
         var reading = new Job(
             "requests", $"The node cannot read the requests of topic '{topic.Name}'", ReadAsync)
         {
@@ -39,11 +47,15 @@ internal sealed class RequestChannel
             IsExpected = _ => parts.Topics.IsStopped(messages.Id),
             Finish = Job.Step(() =>
             {
+                parts.Routes.RemoveRecipient(messages.Id, this);
                 Caller.FailAll();
                 forget(this);
             }),
         };
         Ended = parts.Jobs.Start(reading, topic.Left, messages.Left).Ended;
+        parts.Jobs.Start(
+            reading with { Owner = "probes", Run = AnswerDirectProbesAsync, Finish = null },
+            topic.Left, messages.Left);
     }
 
     public JoinedTopic Topic { get; }
@@ -69,15 +81,89 @@ internal sealed class RequestChannel
     public bool IsOnStandby(ResponderId id) => id.Node == _parts.Context.Self.Did
         && _responders.Exists(own => own.IsOnStandby && own.NumberIn(this) == id.Number);
 
+    /// <summary>Sends a message on a route or, if that is null, through the memory topic.</summary>
+    /// <exception cref="GossipException">topic-…, stopped.</exception>
+    public Task SendAsync(
+        IDirectRoute? route, Envelope envelope, Payload? content, CancellationToken stop)
+    {
+        if (route is null)
+        {
+            return PublishAsync(envelope.Wrap(content), stop);
+        }
+
+        route.Send(envelope.Wrap(content));
+        return Task.CompletedTask;
+    }
+
+    /// <summary>Sends a message to all callers, including those that may reconnect.</summary>
+    /// <exception cref="GossipException">topic-…, stopped.</exception>
+    public Task BroadcastAsync(Envelope envelope, Payload? content)
+    {
+        var message = envelope.Wrap(content);
+        SendDirectly(message, _parts.Routes.In(_messages.Id));
+        return PublishAsync(message, default);
+    }
+
+    /// <summary>A probe uses both ways, because a relay may lead to further responders.</summary>
+    /// <exception cref="GossipException">topic-…, stopped.</exception>
+    public Task SendProbeAsync(Envelope envelope, Payload content, CancellationToken stop)
+    {
+        var probe = envelope.Wrap(content);
+        SendDirectly(probe, _parts.Routes.In(_messages.Id).Where(route => route.IsConnected));
+        var headers = probe.Headers.Add(new(InstanceHeader, $"{_parts.Context.Self.Instance:x}"));
+        return PublishAsync(probe with { Headers = headers }, stop);
+    }
+
+    public void NoteLoss() => Caller.NoteLoss();
+
+    public void Receive(Payload message, IDirectRoute sender)
+    {
+        if (!_parts.Access.MayTakePart(Topic, sender.Node)
+            || Envelope.Of(message) is not { } envelope)
+        {
+            return;
+        }
+
+        var now = _parts.Context.Now.UnixMilliseconds;
+        ChannelMessage received = new(this, envelope, message, sender.Node, now) { Route = sender };
+        if (envelope.Kind != EnvelopeKind.Probe)
+        {
+            // Only a notice can be left unfinished, and nothing depends on it.
+            _ = DispatchAsync(received);
+        }
+        else if (!_responders.IsEmpty && !_probes.TryAdd(received))
+        {
+            _parts.Warnings.WarnOfDroppedProbes(Topic.Name);
+        }
+    }
+
+    private void SendDirectly(Payload message, IEnumerable<DirectRoute> routes)
+    {
+        _local.Send(message);
+        foreach (var route in routes)
+        {
+            route.Send(message);
+        }
+    }
+
     /// <summary>
     /// Publishes a message as it is. The outgoing pipeline would give it a span of its own, and
     /// inside a group's handler an id that makes a second run look like a repetition.
     /// </summary>
-    /// <exception cref="GossipException">topic-…, stopped.</exception>
-    public async Task SendAsync(Envelope envelope, Payload? content, CancellationToken stop) =>
-        await _parts.Publisher
-            .PublishAsync(_messages.Id, [envelope.Wrap(content)], PublishOptions.Default, stop)
+    private async Task PublishAsync(Payload message, CancellationToken stop) =>
+        await _parts.Publisher.PublishAsync(_messages.Id, [message], PublishOptions.Default, stop)
             .ConfigureAwait(false);
+
+    /// <summary>Probes call the application's code, which must not delay a session.</summary>
+    private async Task AnswerDirectProbesAsync(CancellationToken stop)
+    {
+        using var closing = stop.Register(_probes.Close);
+        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        while (await _probes.NextAsync().ConfigureAwait(false) is { } probe)
+        {
+            await DispatchAsync(probe).ConfigureAwait(false);
+        }
+    }
 
     private async Task ReadAsync(CancellationToken stop)
     {
@@ -138,18 +224,42 @@ internal sealed class RequestChannel
                 continue;
             }
 
-            var message = new ChannelMessage(this, envelope, messages[index], entry, index);
-            if (envelope.Kind is not (EnvelopeKind.Probe or EnvelopeKind.Request))
+            var header = entry.Entry.Header;
+            var message =
+                new ChannelMessage(this, envelope, messages[index], header.Log.Author, header.Time)
+                {
+                    Entry = entry.Entry.Id,
+                    Index = index,
+                };
+            if (!IsCopyOfDirectProbe(message))
             {
-                Caller.Receive(message);
-                continue;
-            }
-
-            _hasCallSinceReport = true;
-            foreach (var responder in _responders)
-            {
-                await responder.ReceiveAsync(message).ConfigureAwait(false);
+                _hasCallSinceReport |= envelope.IsFromCaller;
+                await DispatchAsync(message).ConfigureAwait(false);
             }
         }
+    }
+
+    private async Task DispatchAsync(ChannelMessage message)
+    {
+        if (!message.Envelope.IsFromCaller)
+        {
+            Caller.Receive(message);
+            return;
+        }
+
+        foreach (var responder in _responders)
+        {
+            await responder.ReceiveAsync(message).ConfigureAwait(false);
+        }
+    }
+
+    private bool IsCopyOfDirectProbe(ChannelMessage message)
+    {
+        var self = _parts.Context.Self;
+        var isProbe = message.Envelope.Kind == EnvelopeKind.Probe;
+        var header = isProbe ? message.Content.HeaderOf(InstanceHeader) : null;
+        return ulong.TryParse(header, NumberStyles.AllowHexSpecifier, null, out var instance)
+            && ((message.Author, instance) == (self.Did, self.Instance)
+                || _parts.Routes.Find(_messages.Id, message.Author, instance)?.IsConnected == true);
     }
 }

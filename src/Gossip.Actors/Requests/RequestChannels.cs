@@ -8,8 +8,12 @@ namespace Gossip.Actors.Requests;
 /// </summary>
 internal sealed class RequestChannels(RequestParts parts)
 {
+    /// <summary>Short compared with the minute for which messages are kept by default.</summary>
+    private static readonly TimeSpan ExpiryInterval = TimeSpan.FromSeconds(10);
+
     private readonly Lock _gate = new();
     private readonly ConcurrentDictionary<TopicId, RequestChannel> _open = new();
+    private RunningJob? _expiry;
 
     /// <exception cref="GossipException">topic-reserved.</exception>
     public static void ThrowIfReserved(TopicName topic)
@@ -52,6 +56,9 @@ internal sealed class RequestChannels(RequestParts parts)
             {
                 open = new(parts, GetJoined(source), GetJoined(companion.Id), Forget);
                 _open[source] = open;
+                _expiry ??= parts.Jobs.Start(Job.Every(
+                    ExpiryInterval, "request-expiry", "The node cannot delete expired requests",
+                    parts.Routes.RemoveExpired));
             }
 
             return open;

@@ -7,8 +7,14 @@ namespace Gossip.Actors.Requests;
 /// <summary>The parts of the node that callers and responders use.</summary>
 internal sealed record RequestParts(
     NodeContext Context, NodeJobs Jobs, CarriedTopics Topics, TopicAdministration Administration,
-    Publisher Publisher, IncomingPipeline Incoming, MessageTypes Types, RequestAccess Access)
+    Publisher Publisher, IncomingPipeline Incoming, MessageTypes Types, RequestAccess Access,
+    DirectRoutes Routes)
 {
+    /// <summary>The envelope must fit too, and its numbers are not known yet.</summary>
+    private static readonly KeyValuePair<string, string> LongestEnvelope = new Envelope(
+        EnvelopeKind.Request, ulong.MaxValue, ulong.MaxValue, long.MinValue,
+        new(TimeSpan.MinValue, long.MinValue)).Wrap().Headers[0];
+
     public RequestCounters Counters { get; } = new();
 
     public RequestWarnings Warnings { get; } = new(Context);
@@ -22,12 +28,8 @@ internal sealed record RequestParts(
         var written = BatchWriter.Serialize(message, typeof(T), options, Types, default);
         var payload = ContentTypeCorrection.Apply(message, written, options, Types);
         payload = MessageTracing.Stamp([payload])[0];
-
-        // The envelope must fit too. Its numbers are not known yet, so the longest stand in.
-        var longest = new Envelope(
-            EnvelopeKind.Request, ulong.MaxValue, ulong.MaxValue, long.MinValue,
-            new(TimeSpan.MinValue, long.MinValue));
-        PublishValidator.Check([longest.Wrap(payload)], Context.Options.Sizes);
+        var wrapped = payload with { Headers = [LongestEnvelope, .. payload.Headers] };
+        PublishValidator.Check([wrapped], Context.Options.Sizes);
         return payload;
     }
 }

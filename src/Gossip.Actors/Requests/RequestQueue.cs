@@ -3,7 +3,7 @@ using System.Threading.Channels;
 namespace Gossip.Actors.Requests;
 
 /// <summary>
-/// The requests that wait for a responder's handlers. Each topic has a share, so that one site
+/// The requests or probes that wait for a responder. Each topic has a share, so that one site
 /// cannot cause the requests of the others to be refused. Thread-safe.
 /// </summary>
 internal sealed class RequestQueue
@@ -12,7 +12,7 @@ internal sealed class RequestQueue
     /// </summary>
     public const int RequestsPerTopicMax = 1024;
 
-    /// <summary>The default quota of the memory topic from which they were read.</summary>
+    /// <summary>The default quota for messages in transit.</summary>
     public const int BytesPerTopicMax = 16 * 1024 * 1024;
 
     /// <summary>All topics of a pattern together get this many shares.</summary>

@@ -15,10 +15,12 @@ internal sealed class RequestService
     private readonly RequestParts _parts;
     private readonly RequestChannels _channels;
     private readonly ConcurrentDictionary<RunningResponder, bool> _responders = new();
+    private volatile bool _hasHadResponder;
 
     public RequestService(
         GossipNode node, NodeContext context, CarriedTopics topics, NodeFacts facts,
-        SiteRoster sites, TopicAdministration administration, Publisher publisher)
+        SiteRoster sites, TopicAdministration administration, Publisher publisher,
+        DirectRoutes routes)
     {
         var access = new RequestAccess(
             context, topics, facts, node.HubTopics, sites,
@@ -26,7 +28,7 @@ internal sealed class RequestService
         _node = node;
         _parts = new(
             context, node.Jobs, topics, administration, publisher, node.Incoming, node.Messages,
-            access);
+            access, routes);
         _channels = new(_parts);
     }
 
@@ -78,6 +80,7 @@ internal sealed class RequestService
 
         var running = new RunningResponder(new(_parts, topic, handler, options), this);
         _responders[running] = true;
+        _hasHadResponder = true;
         running.Responder.Start();
 
         // The jobs of the topics attach it too, but only after this call has returned.
@@ -91,7 +94,7 @@ internal sealed class RequestService
     /// <returns>The time that this has taken.</returns>
     public async Task<TimeSpan> StopAsync(TimeSpan limit)
     {
-        if (_responders.IsEmpty)
+        if (!_hasHadResponder)
         {
             return TimeSpan.Zero;
         }
@@ -100,6 +103,7 @@ internal sealed class RequestService
         await Task.WhenAll(_responders.Keys.Select(running => running.StopAsync(limit)))
             .WaitAsync(limit * 1.2, _parts.Context.Time)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await _parts.Routes.FlushAsync(limit / 5).ConfigureAwait(false);
         return _parts.Context.Now.Elapsed - began;
     }
 

@@ -38,6 +38,14 @@ internal sealed partial class RequestWarnings(NodeContext node)
         }
     }
 
+    public void WarnOfDroppedProbes(TopicName topic)
+    {
+        if (TryTakeTurn((EnvelopeKind.Probe, topic), OverloadInterval))
+        {
+            LogDroppedProbes(node.Logger, topic);
+        }
+    }
+
     public void WarnOfReservedCode(TopicName topic, Type request, string code)
     {
         if (TryTakeTurn((request, code), TimeSpan.MaxValue))
@@ -84,4 +92,9 @@ internal sealed partial class RequestWarnings(NodeContext node)
         + "list it in [JsonDerivedType] on the base type.")]
     private static partial void LogSubstitute(
         ILogger logger, TopicName topic, string type, string baseType);
+
+    [LoggerMessage(1207, LogLevel.Warning,
+        "Too many searches wait for the responders of topic '{topic}', so callers must repeat "
+        + "some. Keep ids out of the subjects of requests, and do not block in AcceptsSubject.")]
+    private static partial void LogDroppedProbes(ILogger logger, TopicName topic);
 }

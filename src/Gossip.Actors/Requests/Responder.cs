@@ -86,7 +86,7 @@ internal sealed partial class Responder(
     public bool TakesOwn(RequestChannel channel, RequestKind kind) => _channels.ContainsKey(channel)
         && parts.Access.MayAnswer(channel.Topic, parts.Context.Self.Did) && Takes(kind);
 
-    /// <summary>Takes a probe or a request. It does not wait for a handler.</summary>
+    /// <summary>Answers a probe, or queues a request without running application code.</summary>
     public Task ReceiveAsync(ChannelMessage message)
     {
         var isProbe = message.Envelope.Kind == EnvelopeKind.Probe;
@@ -98,8 +98,7 @@ internal sealed partial class Responder(
         }
 
         return isProbe ? AnswerProbeAsync(message, presence)
-            : !MayStart(message) || !Takes(RequestKind.OfRequest(message.Content))
-                ? SendAsync(message, RequestAnswer.Decline)
+            : !MayStart(message) ? SendAsync(message, RequestAnswer.Decline)
             : _queue.TryAdd(message) ? ReportIfFullOfNestedCallsAsync(message.Channel)
             : SendAsync(message, _isStopping ? RequestAnswer.Decline : Busy);
     }
@@ -120,7 +119,7 @@ internal sealed partial class Responder(
         if (NumberIn(channel) is { } number)
         {
             var envelope = new Envelope(EnvelopeKind.Notice, number, 0, 0);
-            await channel.SendAsync(envelope, Obstacle.Write(obstacle), default)
+            await channel.BroadcastAsync(envelope, Obstacle.Write(obstacle))
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
@@ -201,7 +200,7 @@ internal sealed partial class Responder(
         }
 
         await lastOffer.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await channel.SendAsync(new(EnvelopeKind.Gone, presence.Number, 0, 0), null, default)
+        await channel.BroadcastAsync(new(EnvelopeKind.Gone, presence.Number, 0, 0), null)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
@@ -254,8 +253,14 @@ internal sealed partial class Responder(
                 envelope = envelope with { Kind = EnvelopeKind.Offer, Clocks = parts.Context.Now };
             }
 
-            sending = probe.Channel.SendAsync(envelope, content, default);
-            presence.LastOffer = envelope.Kind == EnvelopeKind.Offer ? sending : presence.LastOffer;
+            sending = probe.Channel.SendAsync(probe.Route, envelope, content, default);
+
+            // Nothing can overtake a direct offer, but one in the topic may still be unfinished.
+            if (envelope.Kind == EnvelopeKind.Offer
+                && (probe.Route is null || presence.LastOffer is null))
+            {
+                presence.LastOffer = sending;
+            }
         }
 
         // If this fails, the caller sends another probe.
@@ -278,13 +283,14 @@ internal sealed partial class Responder(
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         while (await _queue.NextAsync().ConfigureAwait(false) is { } request)
         {
+            var isSuitable = Takes(RequestKind.OfRequest(request.Content));
             var now = parts.Context.Now;
             var left = ClockOffer.TimeUntil(request.Envelope.Clocks, now);
 
             // Listed before the check, so that a stop sees every request that will be started.
             var running = _running[request] = new(this, request, now.Elapsed + left);
             Interlocked.MemoryBarrier();
-            var answer = !MayStart(request) ? RequestAnswer.Decline
+            var answer = !isSuitable || !MayStart(request) ? RequestAnswer.Decline
                 : left == TimeSpan.Zero ? Expired
                 : await HandleAsync(running, left).ConfigureAwait(false);
             await SendAsync(request, answer).ConfigureAwait(false);
@@ -311,7 +317,7 @@ internal sealed partial class Responder(
     {
         parts.Counters.CountAnswer(answer.Outcome);
         var envelope = request.Envelope.Answer(answer.Kind, request.Envelope.To);
-        var sending = request.Channel.SendAsync(envelope, answer.Content, default);
+        var sending = request.Channel.SendAsync(request.Route, envelope, answer.Content, default);
         await sending.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (!sending.IsCompletedSuccessfully && !request.Channel.IsClosed)
         {

@@ -1,4 +1,5 @@
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Runtime;
 
 namespace Gossip.Actors.Requests;
 
@@ -42,7 +43,7 @@ internal sealed class ResponderDirectory(
         lock (_gate)
         {
             var route = FindOrAdd(kind, now);
-            route.Responders.RemoveAll(known => known.IsNeighbor && !isConnected(known.Node));
+            route.Responders.RemoveAll(HasDisconnected);
             var chosen = Reserve(route.Responders.Where(k => !isOnStandby(k.Id)), began, now);
             route.InUseSince = now - route.UsedAt < OfferLifetime ? route.InUseSince : began;
             route.UsedAt = now;
@@ -85,7 +86,9 @@ internal sealed class ResponderDirectory(
         }
     }
 
-    public void AddOffer(RequestKind kind, ResponderId id, TimeSpan probedAt, ClockOffer offer)
+    public void AddOffer(
+        RequestKind kind, ResponderId id, TimeSpan probedAt, ClockOffer offer,
+        IDirectRoute? via = null)
     {
         lock (_gate)
         {
@@ -105,11 +108,15 @@ internal sealed class ResponderDirectory(
                     return;
                 }
 
-                responder = new(id) { IsNeighbor = isConnected(id.Node) };
+                responder = new(id) { IsNeighbor = via is not null || isConnected(id.Node) };
                 route.Responders.Add(responder);
             }
+            else if (via is null && responder.Via is not null && probedAt <= responder.ProbedAt)
+            {
+                return;
+            }
 
-            (responder.ProbedAt, responder.Offer) = (probedAt, offer);
+            (responder.ProbedAt, responder.Offer, responder.Via) = (probedAt, offer, via);
             responder.SilentSince = null;
         }
     }
@@ -198,6 +205,9 @@ internal sealed class ResponderDirectory(
         return chosen;
     }
 
+    private bool HasDisconnected(Responder known) =>
+        known.Via is { } via ? !via.IsConnected : known.IsNeighbor && !isConnected(known.Node);
+
     private Route FindOrAdd(RequestKind kind, TimeSpan now)
     {
         if (_routes.TryGetValue(kind, out var route))
@@ -225,6 +235,9 @@ internal sealed class ResponderDirectory(
     public readonly record struct Choice(
         Responder? Responder, ClockOffer Offer, bool NeedsProbe, bool ExpectsOffer)
     {
+        /// <inheritdoc cref="Responder.Via"/>
+        public IDirectRoute? Via { get; } = Responder?.Via;
+
         /// <summary>Whether the responder may start the request even on standby.</summary>
         public bool IsLastResort { get; init; }
     }
@@ -243,6 +256,9 @@ internal sealed class ResponderDirectory(
         public TimeSpan ProbedAt { get; set; }
 
         public ClockOffer Offer { get; set; }
+
+        /// <summary>The route on which its offer came; null for the memory topic.</summary>
+        public IDirectRoute? Via { get; set; }
 
         /// <summary>When the first search began that it has ignored since its offer.</summary>
         public TimeSpan? SilentSince { get; set; }

@@ -150,6 +150,7 @@ internal static class LinkMessageDecoder
             ReadsKeyUse = NumberIn(body, Proto.Hello.ReadsKeyUseFieldNumber) != 0,
             HasNoDisk = NumberIn(body, Proto.Hello.HasNoDiskFieldNumber) != 0,
             JoinsMemberTopics = NumberIn(body, Proto.Hello.JoinsMemberTopicsFieldNumber) != 0,
+            ReadsDirectMessages = NumberIn(body, Proto.Hello.ReadsDirectMessagesFieldNumber) != 0,
             ReadsAnchoredCursors =
                 NumberIn(body, Proto.Hello.ReadsAnchoredCursorsFieldNumber) != 0,
             AsksForHeads = asksForHeads,

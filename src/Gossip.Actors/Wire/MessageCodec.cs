@@ -90,6 +90,7 @@ public static class MessageCodec
         GossipMessage.LogClaim => "LogClaim",
         GossipMessage.LogVerdict => "LogVerdict",
         GossipMessage.ReturnedEntries => "ReturnedEntries",
+        GossipMessage.DirectMessages => "DirectMessages",
         _ => throw new System.Diagnostics.UnreachableException(
             $"BUG! {message.GetType().Name} has no name on the wire."),
     };
@@ -102,6 +103,7 @@ public static class MessageCodec
         GossipMessage.PullResponse or GossipMessage.Heads or GossipMessage.PeersResponse
             or GossipMessage.EntryQuery or GossipMessage.EntryReport => SendPriority.Relayed,
         GossipMessage.ErasureResponse or GossipMessage.LogGuard => SendPriority.Relayed,
+        GossipMessage.DirectMessages => SendPriority.Direct,
         _ => SendPriority.Control,
     };
 }

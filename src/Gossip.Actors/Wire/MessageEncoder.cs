@@ -142,6 +142,10 @@ internal static class MessageEncoder
             ReturnedEntries =
                 new() { Topic = Token(topic, names), Entries = { entries.Select(Of) } },
         },
+        GossipMessage.DirectMessages batch => new Proto.Frame
+        {
+            DirectMessages = DirectMessagesFormat.Encode(batch, Token(batch.Topic, names)),
+        },
         GossipMessage.GroupReport report => new Proto.Frame
         {
             GroupReport = GroupStatusFormat.Encode(report, Token(report.Topic, names)),
@@ -182,6 +186,7 @@ internal static class MessageEncoder
         ReadsKeyUse = hello.ReadsKeyUse,
         HasNoDisk = hello.HasNoDisk,
         JoinsMemberTopics = hello.JoinsMemberTopics,
+        ReadsDirectMessages = hello.ReadsDirectMessages,
         ReadsAnchoredCursors = hello.ReadsAnchoredCursors,
         AsksForHeads = hello.AsksForHeads,
         ReportsDelivery = hello.ReportsDelivery,

@@ -71,11 +71,6 @@ public static class PolicyFormat
         change = null;
         try
         {
-            if (!ProtobufFieldBudget.Fits(bytes.Span, Proto.PolicyChange.Descriptor, FieldsMax))
-            {
-                return false;
-            }
-
             // One change an entry.
             var reader = new ProtobufReader(bytes);
             if (!reader.Next() || !reader.IsAtEnd)
@@ -85,6 +80,12 @@ public static class PolicyFormat
 
             if (reader.Field == Proto.PolicyChange.RevocationFieldNumber)
             {
+                // Other changes are too short to need this, and its descriptors delay a start.
+                if (!ProtobufFieldBudget.Fits(bytes.Span, Proto.PolicyChange.Descriptor, FieldsMax))
+                {
+                    return false;
+                }
+
                 change = RevocationDecoder.Read(reader.Bytes);
                 return true;
             }

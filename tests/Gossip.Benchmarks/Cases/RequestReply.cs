@@ -51,9 +51,8 @@ internal sealed class RequestReply : ICase
         NodeCluster cluster, Settings settings, double seconds, int callers)
     {
         var before = cluster.Processes.Sum(Machine.CpuSeconds);
-        var result = await cluster.Nodes[^1].AskAsync(
-            "measure",
-            new() { ["seconds"] = seconds, ["callers"] = callers, ["size"] = settings.Size });
+        var result =
+            await CallingWorker.MeasureAsync(cluster.Nodes[^1], seconds, callers, settings.Size);
         result["cpu_seconds"] = cluster.Processes.Sum(Machine.CpuSeconds) - before;
         return result;
     }

@@ -83,6 +83,13 @@ internal static class Brokers
         return [new($"mqtt://127.0.0.1:{port}")];
     }
 
+    public static async Task<Uri[]> MqttnetAsync(NodeCluster cluster)
+    {
+        var server = cluster.Launch([.. Self.Command, MqttnetWorker.Verb]);
+        await cluster.OpenAsync(server, $"127.0.0.1:{FreePorts(1)[0]}");
+        return [new(server.Address)];
+    }
+
     /// <summary>A primary and a replica, whose files are flushed each second.</summary>
     public static async Task<string[]> RedisAsync(NodeCluster cluster)
     {

@@ -208,6 +208,13 @@ internal sealed class Permissions
         ? []
         : [.. KeySuccession.Follow(who, _keySuccession.PredecessorsOf).Skip(1)];
 
+    /// <summary>Call it after a pass over all logs, most of which are never used again.</summary>
+    public void ClearCache()
+    {
+        _rulings.Clear();
+        _rulings.TrimExcess();
+    }
+
     /// <summary>The permission of a log, computed once and then cached.</summary>
     public LogPermission RulingOn(LogId log)
     {

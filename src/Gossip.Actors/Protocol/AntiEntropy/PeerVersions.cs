@@ -277,6 +277,7 @@ internal sealed class PeerVersions(Did did, TopicVersions topic, OwnHeadHistory 
                 showsFloors: false);
             _changed.RemoveWhere(log => !topic.Rows.TryGetValue(log, out var mine)
                 || ReferenceEquals(equal.Of(log), mine));
+            _changed.TrimExcess(_changed.Count + ActiveLogs.CountMax);
         }
         else
         {

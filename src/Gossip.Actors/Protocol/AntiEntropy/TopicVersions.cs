@@ -95,6 +95,26 @@ internal sealed class TopicVersions(TopicId id, TopicName name, Did self)
         }
     }
 
+    /// <summary>Adopts the stored digests. Returns false if the topic is already in use.</summary>
+    public bool TryLoad(ImmutableSortedDictionary<LogId, LogDigest> digests)
+    {
+        if (!Rows.IsEmpty || Peers.Count > 0)
+        {
+            return false;
+        }
+
+        (Rows, _root, _listRoot) = (digests, null, null);
+        _changed.EnsureCapacity(digests.Count);
+        foreach (var (log, digest) in digests)
+        {
+            _changed.TryAdd(log, null);
+            _deleted += digest.IsDeleted ? 1 : 0;
+            _own.Advance(digest);
+        }
+
+        return true;
+    }
+
     public void Advance(LogDigest digest, TimeSpan now = default)
     {
         if (Rows.TryGetValue(digest.Log, out var old))
@@ -346,6 +366,7 @@ internal sealed class TopicVersions(TopicId id, TopicName name, Did self)
         }
 
         _changed.Clear();
+        _changed.TrimExcess(ActiveLogs.CountMax);
     }
 
     private Hash ComputeRoot()

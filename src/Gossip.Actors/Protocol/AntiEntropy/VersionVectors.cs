@@ -45,6 +45,14 @@ public sealed class VersionVectors(LocalNode self, GossipOptions options) : ISta
             case Signal.Advanced(var topic, var digest):
                 Advance(topic, digest, now, outbox);
                 break;
+            case Signal.AllAdvanced(var topic, var digests):
+                if (Change(topic)?.TryLoad(digests) == false)
+                {
+                    digests.Values.ToList().ForEach(digest => Advance(topic, digest, now, outbox));
+                }
+
+                ScheduleHeads(outbox);
+                break;
             case Signal.AcksAwaited(var topic):
                 AskForHeads(topic, outbox);
                 _topics.GetValueOrDefault(topic)?.Queries.BeginAsking(outbox);

@@ -39,7 +39,7 @@ public sealed record LogId(
             return other is null ? 1 : 0;
         }
 
-        var order = Author.CompareTo(other.Author);
+        var order = ReferenceEquals(Author, other.Author) ? 0 : Author.CompareTo(other.Author);
         order = order != 0 ? order : Incarnation.CompareTo(other.Incarnation);
         return order != 0 ? order : Invitation.CompareTo(other.Invitation);
     }

@@ -32,6 +32,18 @@ public sealed class VectorClock : IEquatable<VectorClock>
     public static VectorClock Of(IEnumerable<KeyValuePair<LogId, long>> components) =>
         components.Aggregate(Zero, (clock, c) => clock.With(c.Key, c.Value));
 
+    /// <summary>Builds a clock in one pass from distinct logs with valid slots.</summary>
+    internal static VectorClock OfDelivered(IEnumerable<(LogId Log, long Seq)> slots)
+    {
+        var components = Zero._components.ToBuilder();
+        foreach (var (log, seq) in slots)
+        {
+            components.Add(log, seq);
+        }
+
+        return components.Count == 0 ? Zero : new(components.ToImmutable());
+    }
+
     public long Get(LogId log) => _components.GetValueOrDefault(log);
 
     /// <summary>The same clock with one component set; 0 removes it.</summary>

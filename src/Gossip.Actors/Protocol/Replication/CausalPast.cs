@@ -7,6 +7,10 @@ namespace Gossip.Actors.Protocol;
 /// </summary>
 internal sealed class CausalPast
 {
+    private const long StoredVersion = 1;
+
+    /// <summary>The logs at the start, the newest first. Most of them never advance.</summary>
+    private readonly LogId[] _stored;
     private readonly LinkedList<(LogId Log, long Version)> _newestFirst = [];
     private readonly Dictionary<LogId, LinkedListNode<(LogId Log, long Version)>> _places = [];
 
@@ -15,19 +19,19 @@ internal sealed class CausalPast
         Implied = new(topic);
 
         // The order of the last deliveries is not stored, but implied logs are the older ones.
-        foreach (var log in topic.Logs.Values.OrderBy(log => log.ImpliedAt != log.Delivered))
-        {
-            Update(log);
-        }
+        var delivered = topic.Logs.Values.Where(log => log.Delivered > 0).ToList();
+        var byAge = delivered.OrderBy(log => log.ImpliedAt != log.Delivered);
+        _stored = [.. byAge.Select(log => log.Log).Reverse()];
+        Clock = VectorClock.OfDelivered(delivered.Select(log => (log.Log, log.Delivered)));
     }
 
     public ImpliedLogs Implied { get; }
 
     /// <summary>The last delivered slot of each log.</summary>
-    public VectorClock Clock { get; private set; } = VectorClock.Zero;
+    public VectorClock Clock { get; private set; }
 
-    /// <summary>A number that starts at 0 and grows whenever a log advances.</summary>
-    public long Version { get; private set; }
+    /// <summary>A positive number that grows whenever a log advances.</summary>
+    public long Version { get; private set; } = StoredVersion;
 
     /// <summary>Records the last delivered slot of a log, which a closure can lower.</summary>
     public void Update(LogState state)
@@ -75,9 +79,16 @@ internal sealed class CausalPast
     }
 
     /// <summary>Returns the version at which a log last advanced.</summary>
-    public long VersionOf(LogId log) => _places[log].Value.Version;
+    public long VersionOf(LogId log) =>
+        _places.GetValueOrDefault(log)?.Value.Version ?? StoredVersion;
 
     /// <summary>Returns the logs that advanced after a version, the most recent first.</summary>
-    public IEnumerable<LogId> AdvancedSince(long version) =>
-        _newestFirst.TakeWhile(place => place.Version > version).Select(place => place.Log);
+    public IEnumerable<LogId> AdvancedSince(long version)
+    {
+        var recent =
+            _newestFirst.TakeWhile(place => place.Version > version).Select(place => place.Log);
+        return version < StoredVersion
+            ? recent.Concat(_stored.Where(log => !_places.ContainsKey(log) && Clock.Get(log) > 0))
+            : recent;
+    }
 }

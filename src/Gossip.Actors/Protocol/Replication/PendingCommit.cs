@@ -56,6 +56,9 @@ internal sealed class PendingCommit
     /// <summary>The call that waits for the removal of the <see cref="EarlyPushMark"/>.</summary>
     public CallId? Shutdown { get; set; }
 
+    /// <summary>Whether it must look for work that the previous run has left.</summary>
+    public bool FollowsStart { get; set; }
+
     /// <summary>Whether the own entry was pushed when this commit began.</summary>
     public bool IsPushed { get; set; }
 

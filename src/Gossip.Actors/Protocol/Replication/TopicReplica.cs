@@ -179,7 +179,7 @@ public sealed class TopicReplica : IStateMachine
     private void Commit(ClockReading now, Outbox outbox)
     {
         if (_topic.Next is { Touched.Count: 0, ChangesRights: false, ErasureSlots.Count: 0 }
-            and { PositionGap: null, Shutdown: null, Forgotten.Count: 0 }
+            and { PositionGap: null, Shutdown: null, Forgotten.Count: 0, FollowsStart: false }
             && !_own.HasWork && !_rotation.IsDue)
         {
             return;
@@ -464,7 +464,10 @@ public sealed class TopicReplica : IStateMachine
         _guard.Start(outbox);
         _policy.Revoke(outbox);
         _topic.TellDurable(outbox);
-        _topic.Next.Touched.UnionWith(_topic.Logs.Keys);
+        var pending = _topic.Logs.Values.Where(log => !log.IsAllDelivered || _memory is not null);
+        _topic.Next.Touched.UnionWith(pending.Select(log => log.Log));
+        _topic.Next.FollowsStart = _topic.Logs.Count > 0;
+        _topic.Permissions.ClearCache();
         _status.Show(outbox);
     }
 

@@ -1,3 +1,5 @@
+using System.Collections.Immutable;
+
 namespace Gossip.Actors.Protocol;
 
 /// <summary>
@@ -7,7 +9,11 @@ namespace Gossip.Actors.Protocol;
 internal sealed class TopicState
 {
     private readonly SortedDictionary<LogId, LogState> _logs = [];
-    private readonly SortedDictionary<LogId, LogDigest> _durable = [];
+
+    /// <summary><see cref="VersionVectors"/> shares the nodes of the logs that do not change.
+    /// </summary>
+    private readonly ImmutableSortedDictionary<LogId, LogDigest>.Builder _durable =
+        ImmutableSortedDictionary.CreateBuilder<LogId, LogDigest>();
 
     public TopicState(TopicRecord record)
     {
@@ -198,6 +204,12 @@ internal sealed class TopicState
     public void TellDurable(Outbox outbox)
     {
         Erasures.TellDurable(outbox);
+        if (_durable.Count > ActiveLogs.CountMax)
+        {
+            outbox.Tell(new Signal.AllAdvanced(Id, _durable.ToImmutable()));
+            return;
+        }
+
         _durable.Values.ToList().ForEach(digest => outbox.Tell(new Signal.Advanced(Id, digest)));
     }
 

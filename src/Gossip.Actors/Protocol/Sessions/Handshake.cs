@@ -34,6 +34,7 @@ internal static class Handshake
             GuardsLogs = true,
             HasMemoryTopics = true,
             ReadsAnchoredCursors = true,
+            ReadsDirectMessages = true,
             HasNoDisk = self.HasNoDisk,
             JoinsMemberTopics = options.JoinsMemberTopics,
         };

@@ -199,6 +199,10 @@ public sealed class PeerSession(
                     PageBytes = message is GossipMessage.PullResponse ? Monitor.PageBytes : 0,
                 });
                 return;
+            case (State.Established(var sender, _), GossipMessage.DirectMessages batch)
+                when _topics.AllowsDirectMessages(batch.Topic):
+                outbox.Add(new Effect.DeliverDirect(sender, batch));
+                break;
             case (State.Established, GossipMessage.PolicyOffer offer) when _topics.Takes(offer):
                 outbox.Tell(new Signal.Received(link, proven, offer, bytes));
                 return;
@@ -346,6 +350,7 @@ public sealed class PeerSession(
         _topics.HasNoDisk = hello.HasNoDisk;
         _topics.JoinsMemberTopics = peer.JoinsMemberTopics;
         _topics.GuardingInstance = hello.GuardsLogs ? hello.Instance : null;
+        _topics.DirectInstance = hello.ReadsDirectMessages ? hello.Instance : null;
         outbox.Tell(new Signal.PeerUp(link, peer));
         _topics.Open(peer.Did, established.Names, outbox);
         PingBeforeOffers(established.Names, outbox);

@@ -34,6 +34,8 @@ internal sealed class SharedTopics(Link link, bool isOutbound, int topicsMax)
     /// </summary>
     private readonly Dictionary<Hash, TopicId> _scheduleTokens = [];
 
+    private readonly HashSet<TopicId> _requestTopics = [];
+
     /// <summary>The names of topics on this link; null before the hellos.</summary>
     private TopicTokens? _names;
 
@@ -65,6 +67,9 @@ internal sealed class SharedTopics(Link link, bool isOutbound, int topicsMax)
 
     /// <inheritdoc cref="Signal.Subscribed.GuardingInstance"/>
     public ulong? GuardingInstance { get; set; }
+
+    /// <summary>The peer's instance if it reads direct messages, or null.</summary>
+    public ulong? DirectInstance { get; set; }
 
     /// <summary>Whether the peer reads rounds with a key.</summary>
     public bool TakesKeyedRounds { get; set; }
@@ -121,6 +126,11 @@ internal sealed class SharedTopics(Link link, bool isOutbound, int topicsMax)
             _companions[source].Add(carried.Topic);
         }
 
+        if (CompanionTopics.SourceOfRequests(carried.Name) is not null)
+        {
+            _requestTopics.Add(carried.Topic);
+        }
+
         if (!carried.Policy.IsEmpty || carried.Notices is { IsEmpty: false })
         {
             _unoffered.Add(carried.Topic);
@@ -132,6 +142,7 @@ internal sealed class SharedTopics(Link link, bool isOutbound, int topicsMax)
     {
         _unoffered.Remove(topic);
         _offered.Remove(topic);
+        _requestTopics.Remove(topic);
         if (!_carried.Remove(topic, out var removed))
         {
             return;
@@ -176,6 +187,10 @@ internal sealed class SharedTopics(Link link, bool isOutbound, int topicsMax)
             OfferPolicies(peer, names, outbox, count: 1);
         }
     }
+
+    /// <summary>A topic has a name on this link only while the peer has access to it.</summary>
+    public bool AllowsDirectMessages(TopicId topic) =>
+        DirectInstance is not null && _requestTopics.Contains(topic) && _names!.Knows(topic);
 
     public bool IsWriter(TopicId topic, Did key) => _carried[topic].Writers.Allow(key);
 
@@ -333,6 +348,7 @@ internal sealed class SharedTopics(Link link, bool isOutbound, int topicsMax)
         GossipMessage.EntryReport(var topic, _, _) when !names.Knows(topic) => null,
         GossipMessage.GroupReport report when !names.Knows(report.Topic) => null,
         GossipMessage.LogGuard guard when !names.Knows(guard.Topic) => null,
+        GossipMessage.DirectMessages batch when !names.Knows(batch.Topic) => null,
         GossipMessage.AntiEntropy step when !step.Topics.All(t => names.Knows(t.Topic)) =>
             step with { Topics = [.. step.Topics.Where(t => names.Knows(t.Topic))] },
         _ => message,
@@ -461,6 +477,7 @@ internal sealed class SharedTopics(Link link, bool isOutbound, int topicsMax)
             AsksForHeads = AsksForHeads,
             ReportsDelivery = ReportsDelivery,
             GuardingInstance = GuardingInstance,
+            DirectInstance = AllowsDirectMessages(topic) ? DirectInstance : null,
             TakesPartInGroups = TakesPartInGroups(topic, peer),
             ReadsPartialStatuses = ReadsPartialStatuses,
             IsOutbound = isOutbound,

@@ -1,3 +1,5 @@
+using System.Collections.Immutable;
+
 namespace Gossip.Actors.Protocol;
 
 /// <summary>State of one log: what is held, what is delivered, where it is closed.</summary>
@@ -6,10 +8,13 @@ internal sealed class LogState
     /// <summary>One entry of each of many authors can wait for a slot of the same log.</summary>
     private const int SkippedRangesMax = 64;
 
-    private readonly SortedDictionary<long, OutOfOrderEntry> _islands = [];
-    private readonly UnrecoverableSlots _lost;
+    // Most logs have no gaps, and are kept for ever, so neither of these takes memory until then.
+    private ImmutableSortedDictionary<long, OutOfOrderEntry> _islands =
+        ImmutableSortedDictionary<long, OutOfOrderEntry>.Empty;
 
-    public LogState(LogId log) => (Log, Holdings, _lost) = (log, Holdings.None, new(log));
+    private UnrecoverableSlots? _lost;
+
+    public LogState(LogId log) => (Log, Holdings) = (log, Holdings.None);
 
     public LogState(LogRecord record, IEnumerable<OutOfOrderEntry> islands)
     {
@@ -17,18 +22,19 @@ internal sealed class LogState
         (Delivered, DeliveredId) = (record.Delivered, record.DeliveredId);
         (PolicyEnd, Skipped) = (record.PolicyEnd, record.Skipped);
         ImpliedAt = record.ImpliedAt;
-        var edges = islands.ToLookup(i => i.Dot.Seq <= record.Head);
-        foreach (var entry in edges[false])
+        (Floor, FloorMax) = (record.Floor, record.FloorMax);
+        _lost = record.Lost.IsEmpty
+            ? null
+            : new(Log, record.Lost, islands.Where(edge => edge.Dot.Seq <= record.Head));
+        foreach (var entry in islands.Where(island => island.Dot.Seq > record.Head))
         {
-            _islands.Add(entry.Dot.Seq, entry);
+            _islands = _islands.Add(entry.Dot.Seq, entry);
         }
 
-        (Floor, FloorMax) = (record.Floor, record.FloorMax);
-        _lost = new(Log, record.Lost, edges[true]);
-        Holdings = new(
-            ServedFrom,
-            record.Head,
-            IntervalSet.Of(_islands.Keys.Select(seq => new SeqRange(seq, seq))));
+        var aboveGaps = _islands.IsEmpty
+            ? IntervalSet.Empty
+            : IntervalSet.Of(_islands.Keys.Select(seq => new SeqRange(seq, seq)));
+        Holdings = new(ServedFrom, record.Head, aboveGaps);
         Absorb();
     }
 
@@ -52,7 +58,7 @@ internal sealed class LogState
     /// Unrecoverable slots above the floor: no connected peer could serve them. New peers are still
     /// asked for them, and late entries are accepted.
     /// </summary>
-    public IntervalSet Lost => _lost.Slots;
+    public IntervalSet Lost => _lost?.Slots ?? IntervalSet.Empty;
 
     /// <inheritdoc cref="LogRecord.Skipped"/>
     public IntervalSet Skipped { get; private set; } = IntervalSet.Empty;
@@ -94,7 +100,10 @@ internal sealed class LogState
     }
 
     /// <summary>The next slot to deliver; unrecoverable slots are skipped.</summary>
-    public long NextToDeliver => _lost.After(Math.Max(Delivered, Floor - 1));
+    public long NextToDeliver => Lost.NextOutside(Math.Max(Delivered + 1, Floor));
+
+    /// <summary>Whether the log has had entries, and none of them waits for delivery.</summary>
+    public bool IsAllDelivered => Delivered > 0 && Delivered == Holdings.Last;
 
     public EntryId HeadId { get; private set; }
 
@@ -173,7 +182,7 @@ internal sealed class LogState
         seq == Holdings.Head && HeadId != EntryId.None ? HeadId
         : seq == Delivered && DeliveredId != EntryId.None ? DeliveredId
         : _islands.TryGetValue(seq, out var entry) ? entry.Id
-        : _lost.IdAt(seq);
+        : _lost?.IdAt(seq);
 
     /// <summary>Whether delivery skipped this slot, because no peer could serve it.</summary>
     public bool IsMissed(long seq) => Lost.Contains(seq) && seq <= Delivered && seq >= FloorMax;
@@ -185,7 +194,7 @@ internal sealed class LogState
     public bool Contradicts(Header header, EntryId id) =>
         (IdAt(header.Seq - 1) is { } before && before != header.Prev)
         || (_islands.TryGetValue(header.Seq + 1, out var after) && after.Prev != id)
-        || _lost.Denies(header.Seq, id)
+        || _lost?.Denies(header.Seq, id) == true
         || (Closure is { Proof: var (first, second) }
             && (Denies(first, header.Seq, id) || Denies(second, header.Seq, id)));
 
@@ -195,7 +204,7 @@ internal sealed class LogState
         Invariant.Holds(!Holds(seq), $"{header.Dot} was added twice");
         Invariant.Holds(seq >= Floor, $"{header.Dot} was added below the floor");
         Invariant.Holds(seq < End, $"{header.Dot} was added past its closure");
-        if (_lost.Find(header, id))
+        if (_lost?.Find(header, id) == true)
         {
             // Where a closure lies in unrecoverable slots, the head may be one of them.
             HeadId = seq == Holdings.Head ? id : HeadId;
@@ -207,7 +216,7 @@ internal sealed class LogState
         Holdings = Holdings.Add(seq);
         if (Holdings.Head == head)
         {
-            _islands.Add(seq, new(header.Dot, id, header.Prev));
+            _islands = _islands.Add(seq, new(header.Dot, id, header.Prev));
             return;
         }
 
@@ -230,6 +239,7 @@ internal sealed class LogState
     public void LoseGap()
     {
         var gap = FirstGap ?? throw new InvariantException($"{Log} has no gap to lose");
+        _lost ??= new(Log);
         _lost.Add(
             gap,
             HeadId == EntryId.None ? null : new(new(Log, Holdings.Head), HeadId, EntryId.None),
@@ -269,7 +279,7 @@ internal sealed class LogState
             $"{Log} cannot be trimmed to {floor}: {Holdings}");
         var before = Held.Within(1, floor - 1).Slots;
         (Floor, FloorMax) = (floor, Math.Max(floor, FloorMax));
-        _lost.Keep(floor, Dot.SeqMax);
+        _lost?.Keep(floor, Dot.SeqMax);
         Holdings = new(ServedFrom, Holdings.Head, Holdings.Islands);
         return before;
     }
@@ -292,7 +302,7 @@ internal sealed class LogState
         var headId = IdAt(head) ?? EntryId.None;
         Floor = first;
         Skipped = Skipped.Within(first, Dot.SeqMax);
-        _lost.Keep(first, Dot.SeqMax);
+        _lost?.Keep(first, Dot.SeqMax);
         Holdings = new(ServedFrom, head, Holdings.Islands);
         Absorb();
         HeadId = Holdings.Head == head ? headId : HeadId;
@@ -339,7 +349,7 @@ internal sealed class LogState
         foreach (var entry in stored.Where(e => e.Dot.Seq < End))
         {
             Holdings = Holdings.Add(entry.Dot.Seq);
-            _islands.Add(entry.Dot.Seq, entry);
+            _islands = _islands.Add(entry.Dot.Seq, entry);
             Absorb();
         }
 
@@ -355,7 +365,7 @@ internal sealed class LogState
         var delivered = Delivered;
         foreach (var seq in _islands.Keys.Where(s => s >= End).ToArray())
         {
-            _islands.Remove(seq);
+            _islands = _islands.Remove(seq);
         }
 
         var head = Math.Min(Holdings.Head, End - 1);
@@ -368,7 +378,7 @@ internal sealed class LogState
             head = Floor - 1;
         }
 
-        _lost.Keep(Floor, End - 1);
+        _lost?.Keep(Floor, End - 1);
         var isLower = head < Holdings.Head;
         Holdings = new(
             ServedFrom, Math.Max(head, ServedFrom - 1), Holdings.Islands.Within(1, End - 1));
@@ -394,7 +404,7 @@ internal sealed class LogState
             && next <= Holdings.Head)
         {
             HeadId = entry.Id;
-            _islands.Remove(next);
+            _islands = _islands.Remove(next);
         }
     }
 

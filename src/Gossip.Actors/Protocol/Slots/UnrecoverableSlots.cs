@@ -29,9 +29,6 @@ internal sealed class UnrecoverableSlots
     public bool Denies(long seq, EntryId id) =>
         Slots.Contains(seq) && _edges.TryGetValue(seq + 1, out var after) && after.Prev != id;
 
-    /// <summary>The first slot after this one that is not unrecoverable.</summary>
-    public long After(long seq) => Slots.NextOutside(seq + 1);
-
     public void Add(SeqRange slots, OutOfOrderEntry? below, OutOfOrderEntry? above)
     {
         Slots = Slots.Add(slots);

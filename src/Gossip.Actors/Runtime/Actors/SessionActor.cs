@@ -14,6 +14,7 @@ namespace Gossip.Actors.Runtime;
 internal sealed class SessionActor : MachineActor
 {
     private readonly PeerLink _link;
+    private readonly DirectSession _direct;
     private readonly CarriedTopics _topics;
     private readonly ConnectionTable _connections;
     private readonly IEntryQueries _queries;
@@ -33,6 +34,7 @@ internal sealed class SessionActor : MachineActor
         (_link, StateMachine, _first) = (session.Link, session.StateMachine, first);
         (_topics, _connections, _queries) = (topics, connections, queries);
         _joinOffered = joinOffered;
+        _direct = new(effects.Direct, Ref);
         _writeTimeout = node.Options.Times.WriteTimeout;
     }
 
@@ -61,6 +63,9 @@ internal sealed class SessionActor : MachineActor
         {
             case SessionMessage told:
                 Hear(told, Sender);
+                break;
+            case DirectSession.BatchReady:
+                SendDirectMessages();
                 break;
             case Stalled(var due) when _link.IsStalled
                 && !LocalHealth.WasHeldUp(due, Node.Now.Elapsed):
@@ -106,6 +111,7 @@ internal sealed class SessionActor : MachineActor
     {
         base.PostStop();
         Effects.Router.Remove(Id);
+        _direct.DetachAll();
         if (!_isOver)
         {
             // The session failed, or the node stops without closing it.
@@ -126,6 +132,13 @@ internal sealed class SessionActor : MachineActor
         {
             case Effect.Transmit transmit:
                 Transmit(transmit);
+                break;
+            case Effect.DeliverDirect(var sender, var batch):
+                _direct.Receive(sender, batch);
+                break;
+            case Effect.Tell(Signal.Subscribed subscribed):
+                _direct.Update(subscribed);
+                base.Perform(effect);
                 break;
             case Effect.ExtendSendDeadlines:
                 if (_link.ExtendWriteDeadline())
@@ -188,6 +201,14 @@ internal sealed class SessionActor : MachineActor
         }
     }
 
+    private void SendDirectMessages()
+    {
+        while (!_link.HasQueuedDirect && _direct.NextBatch() is { } batch)
+        {
+            Take(new Signal.Send(_link.Id, batch));
+        }
+    }
+
     private void Transmit(Effect.Transmit transmit)
     {
         var (_, frame, priority, name) = transmit;
@@ -224,7 +245,7 @@ internal sealed class SessionActor : MachineActor
         {
             case SessionMessage.WindowUpdate:
                 message.Discard();
-                if (_link.Extend(message.Body.Join()))
+                if (_link.Extend(message.Body.Join(), SendDirectMessages))
                 {
                     Timers.Cancel(nameof(Stalled)); // The peer is slow, and not gone.
                 }

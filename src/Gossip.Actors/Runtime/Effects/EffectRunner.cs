@@ -28,7 +28,10 @@ internal sealed class EffectRunner
         Reports = new(node, outputs, topics);
         Undeliverable = new(connections, Reports, Calls, topics);
         Router = new(Undeliverable.Handle);
+        Direct = new(node, topics, Reports.Exceed);
     }
+
+    public DirectRoutes Direct { get; }
 
     public SignalRouter Router { get; }
 

@@ -83,6 +83,7 @@ internal sealed class NodeCore : IVacantSeatNode
         };
         var effects = new EffectRunner(node, Store, Outputs, Topics, _connectionTable);
         _router = effects.Router;
+        DirectRoutes = effects.Direct;
         _connections.Exceeded = (limit, detail) => effects.Reports.Exceed(limit, 1, detail);
         _connections.RefusedFirstRelease = effects.Reports.RefuseFirstRelease;
         _connections.RefusedStranger = effects.Reports.RefuseStranger;
@@ -365,6 +366,8 @@ internal sealed class NodeCore : IVacantSeatNode
     public LimitReport Limits { get; }
 
     public LaneReports Lanes { get; }
+
+    public DirectRoutes DirectRoutes { get; }
 
     public NodeReadiness Readiness { get; }
 

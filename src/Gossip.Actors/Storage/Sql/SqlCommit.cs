@@ -155,7 +155,7 @@ internal sealed class SqlCommit(SqlSession session, SqlTopicCache topics)
 
         foreach (var erasure in commit.Erased)
         {
-            if (topic.Logs.TryGetValue(erasure.Dot.Log, out var log)
+            if (topic.Logs.Find(erasure.Dot.Log) is { } log
                 && SqlErasures.Apply(session, log, erasure))
             {
                 WriteTally(log);
@@ -165,7 +165,7 @@ internal sealed class SqlCommit(SqlSession session, SqlTopicCache topics)
 
     private void Place(SqlTopic topic, Dot dot, long position)
     {
-        var log = topic.Logs.GetValueOrDefault(dot.Log);
+        var log = topic.Logs.Find(dot.Log);
         if (!Update("position IS NULL"))
         {
             // The entry was withdrawn, and its log has been reopened.
@@ -185,7 +185,7 @@ internal sealed class SqlCommit(SqlSession session, SqlTopicCache topics)
 
     private SqlLog LogOf(SqlTopic topic, LogId id)
     {
-        if (!topic.Logs.TryGetValue(id, out var log))
+        if (topic.Logs.Find(id) is not { } log)
         {
             var number = session.RowId(
                 $"INSERT INTO logs(topic, {SqlRowMapper.LogColumns}) VALUES(?1, ?2, ?3, ?4, ?5)",

@@ -31,7 +31,7 @@ internal static class SqlDamage
     public static void Restore(SqlSession session, SqlTopicCache topics, Entry entry)
     {
         var signed = entry.SignedHeader;
-        if (topics.Get(signed.Topic, signed.Topic).Logs.TryGetValue(entry.Header.Log, out var log))
+        if (topics.Get(signed.Topic, signed.Topic).Logs.Find(entry.Header.Log) is { } log)
         {
             session.Run(
                 "UPDATE entries SET id = ?3, header = ?4, signature = ?5, payloads = ?6, "

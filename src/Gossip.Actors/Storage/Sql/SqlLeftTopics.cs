@@ -126,8 +126,8 @@ internal static class SqlLeftTopics
             .Select(row => SqlRowMapper.IntactHeader(row)?.Header)
             .Where(header => header is { IsPolicy: true }).Select(header => header!.Log)
             .ToHashSet();
-        SqlLog[] logs =
-            [.. topic.Logs.Where(log => !policyLogs.Contains(log.Key)).Select(log => log.Value)];
+        var logs = topic.Logs.ReadAll().Where(log => !policyLogs.Contains(log.Key))
+            .Select(log => log.Value).ToArray();
         try
         {
             if (DeleteEntries(session, topic, logs) || DeleteKeys(session, topic)

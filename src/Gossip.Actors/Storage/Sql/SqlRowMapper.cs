@@ -51,9 +51,9 @@ internal static class SqlRowMapper
         log.Invitation.Id.Hash.ToArray(),
     ];
 
-    public static LogRecord Record(DbDataReader row, int column) => new()
+    public static LogRecord Record(DbDataReader row, int column, LogId? log = null) => new()
     {
-        Log = Log(row, column),
+        Log = log ?? Log(row, column),
         Floor = row.GetInt64(column + 4),
         Head = row.GetInt64(column + 5),
         HeadId = Id(row, column + 6),
@@ -73,7 +73,7 @@ internal static class SqlRowMapper
 
     private static IntervalSet Slots(string text)
     {
-        return IntervalSet.Of(
+        return text.Length == 0 ? IntervalSet.Empty : IntervalSet.Of(
             from range in text.Split(' ', StringSplitOptions.RemoveEmptyEntries)
             select range.Split('-') is [var first, var last]
                 ? new SeqRange(Number(first), Number(last))

@@ -20,7 +20,12 @@ internal static class SqlTombstones
     /// <summary>Reads the erasures of all logs of a topic, one by one.</summary>
     public static IEnumerable<Erasure> ReadAll(SqlSession session, SqlTopic topic)
     {
-        var logs = topic.Logs.ToDictionary(log => log.Value.Number, log => log.Key);
+        var logs = session
+            .Rows(
+                $"SELECT number, {SqlRowMapper.LogColumns} FROM logs WHERE topic = ?1 "
+                + "AND EXISTS(SELECT 1 FROM tombstones WHERE log = logs.number)",
+                topic.Number)
+            .ToDictionary(row => row.GetInt64(0), row => SqlRowMapper.Log(row, 1));
         return session
             .Rows(
                 "SELECT seq, id, form, log FROM tombstones "

@@ -14,6 +14,10 @@ internal sealed class SqlTopicCache(SqlSession session)
     public const string IslandsQuery =
         "SELECT seq, id, prev FROM entries WHERE log = ?1 AND seq > ?2 AND seq < ?3 ORDER BY seq";
 
+    private const string LogsWithIslandsQuery =
+        $"SELECT {SqlRowMapper.LogColumns} FROM logs WHERE topic = ?1 "
+        + "AND head < (SELECT max(seq) FROM entries WHERE log = logs.number)";
+
     private const string EdgeQuery =
         "SELECT seq, id, prev FROM entries WHERE log = ?1 AND seq = ?2";
 
@@ -76,26 +80,11 @@ internal sealed class SqlTopicCache(SqlSession session)
 
         known = session
             .Rows("SELECT number, position FROM topics WHERE id = ?1", topic.Hash.ToArray())
-            .Select(row => new SqlTopic(row.GetInt64(0)) { Position = row.GetInt64(1) })
+            .Select(row => new SqlTopic(session, row.GetInt64(0)) { Position = row.GetInt64(1) })
             .SingleOrDefault();
         if (known is null)
         {
             return null;
-        }
-
-        var logs = session.Rows(
-            $"SELECT {SqlRowMapper.LogColumns}, number, closed_at, entries, payloads, bytes, "
-            + "oldest, newest, floor_max, policy_end FROM logs WHERE topic = ?1",
-            known.Number);
-        foreach (var row in logs)
-        {
-            known.Logs.Add(SqlRowMapper.Log(row, 0), new(row.GetInt64(4))
-            {
-                ClosedAt = row.IsDBNull(5) ? null : row.GetInt64(5),
-                Tally = SqlRowMapper.Tally(row, 6),
-                FloorMax = row.GetInt64(11),
-                PolicyEnd = row.IsDBNull(12) ? null : row.GetInt64(12),
-            });
         }
 
         return _known[topic] = known;
@@ -108,12 +97,10 @@ internal sealed class SqlTopicCache(SqlSession session)
         Advance(id, name, generation);
         var own = session.Scalar(
             "SELECT own_incarnation FROM topics WHERE number = ?1", topic.Number);
-        var records = session
-            .Rows(
-                $"SELECT {SqlRowMapper.RecordColumns} FROM logs WHERE topic = ?1", topic.Number)
-            .Select(row => SqlRowMapper.Record(row, 0))
-            .OrderBy(record => record.Log)
-            .ToImmutableArray();
+        var records = ReadRecords(topic);
+        var withIslands = session.Rows(LogsWithIslandsQuery, topic.Number)
+            .Select(row => SqlRowMapper.Log(row, 0)).ToHashSet();
+        var withGaps = records.Where(log => !log.Lost.IsEmpty || withIslands.Contains(log.Log));
         return new()
         {
             Topic = id,
@@ -123,7 +110,7 @@ internal sealed class SqlTopicCache(SqlSession session)
             PositionGaps = SqlPositionGaps.Read(session, topic.Number),
             Unconfirmed = SqlUnconfirmedKeys.Read(session, topic.Number),
             Logs = records,
-            Islands = [.. records.SelectMany(r => Islands(topic.Logs[r.Log].Number, r))],
+            Islands = [.. withGaps.SelectMany(r => Islands(topic.Logs[r.Log].Number, r))],
             Policies =
             [
                 .. session
@@ -136,6 +123,20 @@ internal sealed class SqlTopicCache(SqlSession session)
             Erasures = [.. SqlErasures.Read(session, topic.Number)],
             ErasureTallies = ErasureTally.Of(SqlTombstones.ReadAll(session, topic), records),
         };
+    }
+
+    /// <summary>The logs of one author share its key and its invitation in memory.</summary>
+    private ImmutableArray<LogRecord> ReadRecords(SqlTopic topic)
+    {
+        const string Query = $"SELECT {SqlRowMapper.RecordColumns} FROM logs WHERE topic = ?1";
+        var firstLogs = new Dictionary<(Did, InvitationId), LogId>();
+        var records = session.Rows(Query, topic.Number)
+            .Select(row => SqlRowMapper.Record(row, 0, Share(SqlRowMapper.Log(row, 0))));
+        return [.. records.OrderBy(record => record.Log)];
+
+        LogId Share(LogId log) => firstLogs.TryAdd((log.Author, log.Invitation), log)
+            ? log
+            : firstLogs[(log.Author, log.Invitation)] with { Incarnation = log.Incarnation };
     }
 
     /// <summary>Reads out-of-order entries: those above the head, and the edges.</summary>
@@ -151,14 +152,14 @@ internal sealed class SqlTopicCache(SqlSession session)
 }
 
 /// <summary>One topic as the writer knows it.</summary>
-internal sealed class SqlTopic(long number)
+internal sealed class SqlTopic(SqlSession session, long number)
 {
-    public long Number => number;
+    public long Number { get; } = number;
 
     /// <summary>The last position that was assigned.</summary>
     public long Position { get; set; }
 
-    public Dictionary<LogId, SqlLog> Logs { get; } = [];
+    public SqlLogs Logs { get; } = new(session, number);
 }
 
 /// <summary>One log as the writer knows it.</summary>

@@ -128,7 +128,7 @@ internal sealed class TailAdmission(SqlSession session, SqlTopicCache topics, Ta
     /// <summary>Returns null for a log that is new, is closed, or has entries above its head.
     /// </summary>
     private LogRecord? ReadOpenLog(SqlTopic topic, LogId id) =>
-        topic.Logs.GetValueOrDefault(id) is { ClosedAt: null } log
+        topic.Logs.Find(id) is { ClosedAt: null } log
             ? session
                 .Rows(
                     $"SELECT {SqlRowMapper.RecordColumns} FROM logs WHERE number = ?1 "

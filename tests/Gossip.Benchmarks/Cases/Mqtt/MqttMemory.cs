@@ -10,8 +10,8 @@ using Gossip.Tests;
 namespace Gossip.Benchmarks.Cases;
 
 /// <summary>
-/// Measures the cost of a slow flow of MQTT messages with QoS 0: for Mosquitto, for the durable
-/// topic and for the memory topic.
+/// Measures the cost of a slow flow of MQTT messages with QoS 0: for Mosquitto, for MQTTnet, for
+/// the durable topic and for the memory topic.
 /// </summary>
 internal sealed class MqttMemory : ICase
 {
@@ -26,13 +26,15 @@ internal sealed class MqttMemory : ICase
     public async Task RunAsync(Settings settings, Report report)
     {
         using var mosquitto = new Flow("mosquitto", settings);
+        using var mqttnet = new Flow("mqttnet", settings);
         using var durable = new Flow("gossip", settings);
         using var memory = new Flow("gossip-memory", settings);
         await Task.WhenAll(
             mosquitto.StartAsync(Brokers.MosquittoAsync),
+            mqttnet.StartAsync(Brokers.MqttnetAsync),
             durable.StartAsync(cluster => Brokers.GossipMqttAsync(cluster, 1)),
             memory.StartAsync(cluster => Brokers.GossipMqttAsync(cluster, 1, InMemory)));
-        Flow[] flows = [mosquitto, durable, memory];
+        Flow[] flows = [mosquitto, mqttnet, durable, memory];
         var warmUp = settings.WarmUp ?? WarmUpUnlessSaid;
         await Task.WhenAll(flows.Select(flow => flow.RunAsync(warmUp)));
         for (var i = 0; i < settings.Repetitions; i++)

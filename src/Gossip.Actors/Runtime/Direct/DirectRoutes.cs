@@ -1,0 +1,139 @@
+using System.Collections.Concurrent;
+using System.Collections.Immutable;
+using Gossip.Actors.Protocol;
+using Gossip.Actors.Threading;
+
+namespace Gossip.Actors.Runtime;
+
+/// <summary>
+/// All routes of a node's direct messages. A route belongs to a memory topic, whose access rules
+/// and limits apply, although its messages are not written there. Thread-safe.
+/// </summary>
+internal sealed class DirectRoutes(
+    NodeContext node, CarriedTopics topics, Action<LimitKind, long, string> reportLimit)
+{
+    /// <summary>After this time, a request that is sent again is too old to be started.</summary>
+    private static readonly TimeSpan RouteLifetime = GossipRequestOptions.TimeoutMax;
+
+    private readonly Lock _gate = new();
+    private readonly ConcurrentDictionary<TopicId, ImmutableArray<DirectRoute>> _routes = new();
+    private readonly ConcurrentDictionary<TopicId, IDirectRecipient> _recipients = new();
+    private volatile Pulse? _progress;
+    private long _messages;
+
+    public TimeSpan Now => node.Now.Elapsed;
+
+    /// <summary>
+    /// Returns a number above those of all messages so far, and leaves a gap before it. A new route
+    /// begins there, because its peer may still remember the numbers of an earlier one.
+    /// </summary>
+    public long ReserveFirstNumber() => Interlocked.Increment(ref _messages) + 1;
+
+    public void CountMessage() => Interlocked.Increment(ref _messages);
+
+    public ImmutableArray<DirectRoute> In(TopicId topic) => _routes.GetValueOrDefault(topic, []);
+
+    public DirectRoute? Find(TopicId topic, Did peer, ulong instance) =>
+        In(topic).FirstOrDefault(route => route.Instance == instance && route.Node == peer);
+
+    public IDirectRecipient? FindRecipient(TopicId topic) => _recipients.GetValueOrDefault(topic);
+
+    public void SetRecipient(TopicId topic, IDirectRecipient recipient) =>
+        _recipients[topic] = recipient;
+
+    public void RemoveRecipient(TopicId topic, IDirectRecipient recipient) =>
+        _recipients.TryRemove(KeyValuePair.Create(topic, recipient));
+
+    public MemoryLimits LimitsOf(TopicId topic) => topics.LimitsOf(topic)?.InMemory
+        ?? MemoryLimits.Of(ChosenLimits.None, null, node.Options.Retention);
+
+    public DirectRoute Attach(TopicId topic, Did peer, ulong instance, DirectSession session)
+    {
+        lock (_gate)
+        {
+            var route = FindOrAdd(topic, peer, instance);
+            route.Attach(session);
+            return route;
+        }
+    }
+
+    public DirectRoute FindOrAdd(TopicId topic, Did peer, ulong instance)
+    {
+        lock (_gate)
+        {
+            RemoveExpired(topic);
+            if (Find(topic, peer, instance) is { } known)
+            {
+                return known;
+            }
+
+            // Otherwise, a peer would get another quota with each restart.
+            foreach (var former in In(topic).Where(old => old.Node == peer && !old.IsConnected))
+            {
+                former.RemoveMessagesOlderThan(TimeSpan.MaxValue);
+            }
+
+            var route = new DirectRoute(this, topic, peer, instance);
+            _routes[topic] = In(topic).Add(route);
+            return route;
+        }
+    }
+
+    public void RemoveExpired()
+    {
+        foreach (var (topic, _) in _routes)
+        {
+            RemoveExpired(topic);
+        }
+    }
+
+    public void ReportDeleted(DirectRoute route, int messages)
+    {
+        FindRecipient(route.Topic)?.NoteLoss();
+        reportLimit(
+            LimitKind.MemoryBytesPerTopic, messages,
+            $"requests or replies for {route.Node.Tail} were deleted before they could be sent");
+    }
+
+    public void NoteProgress() => _progress?.Beat();
+
+    /// <summary>Waits until the connected peers have all messages, or the time is over.</summary>
+    public async Task FlushAsync(TimeSpan limit)
+    {
+        var progress = _progress ??= new();
+        using var deadline = new CancellationTokenSource(limit, node.Time);
+        var waiting = _routes.Values.SelectMany(all => all).ToList();
+        while (!deadline.IsCancellationRequested)
+        {
+            var changed = progress.Next;
+            waiting.RemoveAll(route => !route.IsDelivering);
+            if (waiting.Count == 0)
+            {
+                return;
+            }
+
+            waiting.ForEach(route => route.RequestAcknowledgement());
+            await changed.WaitAsync(deadline.Token)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    private void RemoveExpired(TopicId topic)
+    {
+        var (now, keep) = (Now, LimitsOf(topic).Keep);
+        lock (_gate)
+        {
+            var kept = In(topic).RemoveAll(route => route.IsUnusedSince(now - RouteLifetime));
+            foreach (var route in kept)
+            {
+                route.RemoveMessagesOlderThan(now - keep);
+            }
+
+            _routes[topic] = kept;
+            if (kept.IsEmpty)
+            {
+                _routes.TryRemove(topic, out _);
+            }
+        }
+    }
+}

@@ -1,0 +1,14 @@
+using Gossip.Actors.Protocol;
+
+namespace Gossip.Actors.Runtime;
+
+/// <summary>Delivers messages to one process in order and at most once, without a log.</summary>
+internal interface IDirectRoute
+{
+    Did Node { get; }
+
+    bool IsConnected { get; }
+
+    /// <summary>Copies the message, and does not wait for its delivery.</summary>
+    void Send(Payload message);
+}

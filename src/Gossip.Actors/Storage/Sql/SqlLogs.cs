@@ -1,0 +1,55 @@
+using System.Data.Common;
+using Gossip.Actors.Protocol;
+
+namespace Gossip.Actors.Storage;
+
+/// <summary>
+/// The logs of one topic as the writer knows them. A log is read when it is first needed, so
+/// finished logs stay in the database.
+/// </summary>
+internal sealed class SqlLogs(SqlSession session, long topic)
+{
+    private const string Query =
+        $"SELECT {SqlRowMapper.LogColumns}, number, closed_at, entries, payloads, bytes, "
+        + "oldest, newest, floor_max, policy_end FROM logs WHERE topic = ?1";
+
+    private const string QueryForOne = Query
+        + " AND author = ?2 AND incarnation = ?3 AND admission_seq = ?4 AND admission_id = ?5";
+
+    private readonly Dictionary<LogId, SqlLog> _known = [];
+
+    public SqlLog this[LogId id] =>
+        Find(id) ?? throw new KeyNotFoundException($"The log {id} is not stored.");
+
+    public void Add(LogId id, SqlLog log) => _known.Add(id, log);
+
+    public SqlLog? Find(LogId id)
+    {
+        if (!_known.ContainsKey(id))
+        {
+            AddRows(session.Rows(QueryForOne, [topic, .. SqlRowMapper.Key(id)]));
+        }
+
+        return _known.GetValueOrDefault(id);
+    }
+
+    public IReadOnlyDictionary<LogId, SqlLog> ReadAll()
+    {
+        AddRows(session.Rows(Query, topic));
+        return _known;
+    }
+
+    private void AddRows(IEnumerable<DbDataReader> rows)
+    {
+        foreach (var row in rows)
+        {
+            _known.TryAdd(SqlRowMapper.Log(row, 0), new(row.GetInt64(4))
+            {
+                ClosedAt = row.IsDBNull(5) ? null : row.GetInt64(5),
+                Tally = SqlRowMapper.Tally(row, 6),
+                FloorMax = row.GetInt64(11),
+                PolicyEnd = row.IsDBNull(12) ? null : row.GetInt64(12),
+            });
+        }
+    }
+}
