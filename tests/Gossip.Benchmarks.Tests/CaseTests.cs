@@ -149,6 +149,10 @@ public sealed class CaseTests
     public Task The_memory_topic_of_MQTT_is_compared_with_Mosquitto() => A_case_prints_its_figures(
         "mqtt-memory", "system disk_bytes_per_message cpu_ms_per_message p50_ms p50_ratio");
 
+    [Fact]
+    public Task The_first_minute_of_an_application_is_measured() => A_case_prints_its_figures(
+        "first-minute --only topic-actor", "ready_seconds ratio per_second p50_ms p99_ms");
+
     [ShellFact("command -v nats-server")]
     public Task Requests_are_compared_with_NATS() => A_case_prints_its_figures(
         "request --concurrency 1", "system requests_per_second p50_ms p50_ratio");

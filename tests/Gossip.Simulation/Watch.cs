@@ -42,6 +42,9 @@ public sealed partial class Watch(Cluster cluster)
             case Signal.Advanced(var topic, var digest):
                 IsHeld(node, topic, digest, "the ledger was told");
                 break;
+            case Signal.AllAdvanced(var topic, var digests):
+                digests.Values.ToList().ForEach(row => IsHeld(node, topic, row, "it has loaded"));
+                break;
             case Signal.Received(var link, var from, var message, _):
                 var sender = node.EndOf(link)?.Other.Node;
                 Broken.Unless(

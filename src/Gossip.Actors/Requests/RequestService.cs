@@ -34,8 +34,12 @@ internal sealed class RequestService
 
     public RequestCounters Counters => _parts.Counters;
 
+    public DirectRoutes Routes => _parts.Routes;
+
+    public IEnumerable<Responder> Responders => _responders.Select(each => each.Key.Responder);
+
     public IEnumerable<NodeProblem> FindProblems() =>
-        _responders.Select(running => running.Key.Responder.Problem).OfType<NodeProblem>();
+        Responders.Select(responder => responder.Problem).OfType<NodeProblem>();
 
     public async Task<Message<TReply>> RequestAsync<TRequest, TReply>(
         string topic, TRequest request, GossipRequestOptions options, CancellationToken stop)
@@ -103,7 +107,7 @@ internal sealed class RequestService
         await Task.WhenAll(_responders.Keys.Select(running => running.StopAsync(limit)))
             .WaitAsync(limit * 1.2, _parts.Context.Time)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await _parts.Routes.FlushAsync(limit / 5).ConfigureAwait(false);
+        await Routes.FlushAsync(limit / 5).ConfigureAwait(false);
         return _parts.Context.Now.Elapsed - began;
     }
 

@@ -40,6 +40,8 @@ internal sealed partial class Responder(
     /// <inheritdoc cref="ResponderOptions.FindDrainTime"/>
     public TimeSpan? DrainTime => options.FindDrainTime?.Invoke();
 
+    public bool HasWaitingRequests => !_queue.IsEmpty;
+
     /// <summary>Handlers that ignore their token take a place until they return.</summary>
     public NodeProblem? Problem
     {
@@ -172,7 +174,7 @@ internal sealed partial class Responder(
     /// </summary>
     private Task ReportIfFullOfNestedCallsAsync(RequestChannel channel)
     {
-        if (!_makesNestedCalls || _queue.IsEmpty
+        if (!_makesNestedCalls || !HasWaitingRequests
             || _running.Count(request => request.Value.HasNestedCall) < options.MaxConcurrency)
         {
             return Task.CompletedTask;

@@ -58,11 +58,14 @@ internal static class HandOff
 
     /// <summary>
     /// Runs an action, and then the items that follow from it. A thread that does not belong to the
-    /// pool has another job, and runs only the action.
+    /// pool has another job, and runs only the action. So does one with an application's scheduler
+    /// or context, which the items must not inherit.
     /// </summary>
     public static void Run<T>(Action<T> action, T state)
     {
-        if (_isInTurn || !Thread.CurrentThread.IsThreadPoolThread)
+        if (_isInTurn || !Thread.CurrentThread.IsThreadPoolThread
+            || SynchronizationContext.Current is not null
+            || TaskScheduler.Current != TaskScheduler.Default)
         {
             action(state);
         }

@@ -51,6 +51,9 @@ internal sealed class ClientConnection(
     /// <summary>Whether the last packet may be the answer to an invalid message.</summary>
     private bool _hasAnsweredInvalid;
 
+    /// <summary>Whether a takeover has ended the reading before the client's last packet.</summary>
+    private bool _wasCutOff;
+
     public async Task RunAsync(CancellationToken listenerStopped)
     {
         try
@@ -133,7 +136,8 @@ internal sealed class ClientConnection(
     private async Task StoreEarlyMessagesAsync(
         ConnectionTerms terms, ConnectScreen screen, CancellationToken revoked)
     {
-        if (_input is { HasBegun: true } || !EarlyMessages.AreOwedTo(_control))
+        var hasReadEnough = _input is { HasBegun: true } && !(_wasCutOff && _control.HasClientLeft);
+        if (hasReadEnough || !EarlyMessages.AreOwedTo(_control))
         {
             return;
         }
@@ -162,7 +166,15 @@ internal sealed class ClientConnection(
     {
         using var stop =
             CancellationTokenSource.CreateLinkedTokenSource(link.Dismissed, listenerStopped);
-        return await screen.AdmitAsync(terms, stop.Token).ConfigureAwait(false);
+        try
+        {
+            return await screen.AdmitAsync(terms, stop.Token).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (listenerStopped.IsCancellationRequested)
+        {
+            _control.Close(Reason.ServerShuttingDown);
+            throw;
+        }
     }
 
     /// <summary>
@@ -214,6 +226,10 @@ internal sealed class ClientConnection(
         {
             publishes.RefuseInvalid(invalid, e);
             _hasAnsweredInvalid = true;
+        }
+        catch (OperationCanceledException) when (_control.CloseReason == Reason.SessionTakenOver)
+        {
+            _wasCutOff = true;
         }
         catch (Exception e)
         {

@@ -60,7 +60,7 @@ internal sealed class EarlyMessages(
 
     private void ReportLoss(string cause) => context.Reports.ReportRefusal(
         control.Client, Reason.ServerBusy,
-        $"Messages that it has sent before CONNACK may be lost. {cause}");
+        $"Its last unacknowledged messages may be lost. {cause}");
 
     /// <summary>The result is canceled if nothing more has arrived.</summary>
     private async Task<ReadResult> ReadArrivedAsync(PipeReader input, CancellationToken stop)
@@ -145,7 +145,7 @@ internal sealed class EarlyMessages(
         publish.QualityOfServiceLevel == MqttQualityOfServiceLevel.ExactlyOnce
         || requests.IsRequest(publish) || terms.IsBridge
             ? (control.CloseReason!.Value,
-                "Its connection has ended before CONNACK, so it must send the message again.")
+                "Its connection has ended before the message was read, so it must send it again.")
             : null;
 
     private async Task WriteAsync(CancellationToken stop)

@@ -24,6 +24,8 @@ internal sealed class PublishBatcher(
     /// <summary>About what fits into one entry. Beyond it, the socket is not read.</summary>
     private const int BatchBytesMax = 512 * 1024;
 
+    /// <summary>The writes that a 3.1.1 client will repeat on its next connection.</summary>
+    private readonly List<PendingWrite> _repeated = [];
     private Batch? _waiting;
     private Batch? _inFlight;
 
@@ -189,6 +191,7 @@ internal sealed class PublishBatcher(
         else
         {
             // The client repeats the message, which may fit then. The other answers are still sent.
+            _repeated.Add(write);
             session.Control.Refuse(Reason.QuotaExceeded, detail);
         }
     }
@@ -221,6 +224,25 @@ internal sealed class PublishBatcher(
             || (other is MqttPubRecPacket repeat && repeat.PacketIdentifier == exchange);
     }
 
+    /// <summary>See <see cref="PendingWrite.FollowEarlierRefusal"/>.</summary>
+    private void LinkRetainedWrites(Batch batch)
+    {
+        if (session.Terms.Format.IsVersion5 || !batch.Writes.Exists(IsRepeatable))
+        {
+            return;
+        }
+
+        Dictionary<string, PendingWrite> latest = [];
+        foreach (var write in _repeated.Concat(batch.Writes).Where(IsRepeatable))
+        {
+            write.Earlier = latest.GetValueOrDefault(write.Message.Name);
+            latest[write.Message.Name] = write;
+        }
+
+        static bool IsRepeatable(PendingWrite write) =>
+            write is { Message.IsRetained: true, Answer: not null };
+    }
+
     private Batch? BeginNext()
     {
         using var scope = session.Gate.EnterScope();
@@ -248,6 +270,7 @@ internal sealed class PublishBatcher(
                     await bridge.ProtectValuesAsync(batch.Writes, abort).ConfigureAwait(false);
                 }
 
+                LinkRetainedWrites(batch);
                 await writer.WriteAsync(batch.Writes, abort).ConfigureAwait(false);
                 sender.Bridge?.NoteStored();
                 var refused = batch.Writes.FindAll(write => write.Refusal is not null);

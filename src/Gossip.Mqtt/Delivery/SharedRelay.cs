@@ -138,21 +138,20 @@ internal sealed class SharedRelay(ListenerContext context, string topic)
         }
         catch (GossipException e)
         {
-            return await HandleFailureAsync(e, node, stop).ConfigureAwait(false);
+            return await HandleFailureAsync(e, stop).ConfigureAwait(false);
         }
     }
 
-    private async Task<string> HandleFailureAsync(
-        GossipException error, string node, CancellationToken stop)
+    private async Task<string> HandleFailureAsync(GossipException error, CancellationToken stop)
     {
         if (error.Code is not (GossipErrorCodes.Stopped or GossipErrorCodes.ResponderStopped))
         {
             context.Reports.ReportFailure(Work, error);
         }
 
-        if (!IsTransient(error.Code, node))
+        if (error.Code is GossipErrorCodes.PayloadTooLarge or GossipErrorCodes.PayloadsTooMany)
         {
-            // Its members count as absent, because waiting would block the subscription forever.
+            // No attempt can succeed, and one such message must not block the subscription forever.
             return Unreadable;
         }
 
@@ -160,15 +159,6 @@ internal sealed class SharedRelay(ListenerContext context, string topic)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return Returned;
     }
-
-    private bool IsTransient(string code, string node) => code switch
-    {
-        // A peer either answers again or loses its worker. Any other node may never be reachable.
-        GossipErrorCodes.NoResponder => context.Node.Peers().Any(peer => peer.Did == node),
-        GossipErrorCodes.WriteRefused or GossipErrorCodes.PayloadTooLarge
-            or GossipErrorCodes.PayloadsTooMany => false,
-        _ => true,
-    };
 
     private sealed record Offer(
         string Filter, string Id, string Name, Dictionary<string, string> Headers, bool IsRetained,

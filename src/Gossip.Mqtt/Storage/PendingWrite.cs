@@ -21,11 +21,26 @@ internal sealed class PendingWrite(ClientMessage message, LatestWrite write, Mqt
     /// <summary>Says why the message is not stored. It is null unless there is no room.</summary>
     public string? Refusal { get; set; }
 
+    /// <summary>
+    /// The previous retained message with its name, if that is unanswered and its client would
+    /// repeat it after a refusal.
+    /// </summary>
+    public PendingWrite? Earlier { get; set; }
+
     /// <summary>Whether it was refused for its own size, so that repeating it is useless.</summary>
     public bool CanNeverFit => Refusal == PublishWriter.TooLarge;
 
+    /// <summary>The refusal of this message or an earlier one, unless it is final.</summary>
+    public string? TemporaryRefusal => CanNeverFit ? Earlier?.TemporaryRefusal : Refusal;
+
     /// <summary>Whether <see cref="LoseTo"/> was called.</summary>
     public bool HasLost { get; private set; }
+
+    /// <summary>
+    /// Refuses it together with <see cref="Earlier"/>, whose repeat would otherwise replace this
+    /// newer value after it was acknowledged.
+    /// </summary>
+    public void FollowEarlierRefusal() => Refusal ??= Earlier?.TemporaryRefusal;
 
     /// <summary>Lets a retained message lose to what was written after a time.</summary>
     public void DateBack(DateTimeOffset time) =>

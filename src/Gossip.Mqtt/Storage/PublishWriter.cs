@@ -28,9 +28,8 @@ internal sealed class PublishWriter(ListenerTopic topic, RetainedQuota quota, Me
         }
 
         using var reservation = await quota.AdmitAsync(writes, stop).ConfigureAwait(false);
-        PendingWrite[] admitted = [.. writes.Where(write => write.Refusal is null)];
-        await WriteFittingAsync(admitted, TryWriteAsync, stop).ConfigureAwait(false);
-        quota.ChargeDeletions(writes);
+        await WriteFittingAsync([.. writes], TryWriteAsync, stop).ConfigureAwait(false);
+        quota.ChargeDeletions(writes.Where(write => write.Refusal is null));
     }
 
     /// <summary>
@@ -40,6 +39,8 @@ internal sealed class PublishWriter(ListenerTopic topic, RetainedQuota quota, Me
     private static async Task WriteFittingAsync(
         PendingWrite[] writes, Attempt attempt, CancellationToken stop)
     {
+        Array.ForEach(writes, write => write.FollowEarlierRefusal());
+        writes = Array.FindAll(writes, write => write.Refusal is null);
         if (writes.Length == 0 || await attempt(writes, stop).ConfigureAwait(false)
             is not { } refusal)
         {

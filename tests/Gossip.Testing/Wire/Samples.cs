@@ -58,6 +58,8 @@ internal sealed class Samples(int seed)
         new GossipMessage.LogClaim(Topic, [new(Log(), 7), new(Log(), Dot.SeqMax - 1)]),
         new GossipMessage.LogVerdict(Topic, ClaimAnswer.Outdated),
         new GossipMessage.ReturnedEntries(Topic, [Entry(), Entry()]),
+        new GossipMessage.DirectMessages(
+            Topic, First: 7, PayloadCodec.Encode([new("hi"u8.ToArray(), [])]), Received: 5, true),
     ];
 
     public Entry Entry() => Entry(_random.Next(1, 50), _random.Next(0, 200));

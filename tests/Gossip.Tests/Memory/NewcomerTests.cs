@@ -55,14 +55,16 @@ public sealed class NewcomerTests : IAsyncLifetime
     [Fact]
     public async Task A_new_responder_does_not_fetch_finished_requests()
     {
-        var caller = await _cluster.StartAsync("caller", null);
-        await using (await caller.EchoAsync(Stock, "first"))
+        var relay = await _cluster.StartRelayAsync(Stock);
+        var caller = await _cluster.StartAsync("caller", null, relay);
+        var first = await _cluster.StartAsync("first", null, relay);
+        await using (await first.EchoAsync(Stock, "first"))
         {
             await caller.AskAsync(Stock, "old");
         }
 
         _clock.Skip(LongAgo);
-        var newcomer = await _cluster.StartAsync("newcomer", null, caller);
+        var newcomer = await _cluster.StartAsync("newcomer", null, relay);
         await newcomer.EchoAsync(Stock, "second");
 
         Assert.Equal("second:new", await caller.AskAsync(Stock, "new"));

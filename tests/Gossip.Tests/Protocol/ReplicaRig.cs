@@ -311,6 +311,9 @@ internal sealed class ReplicaRig
             case Effect.Tell(Signal.Advanced(_, var digest)):
                 _rows[digest.Log] = digest;
                 break;
+            case Effect.Tell(Signal.AllAdvanced(_, var digests)):
+                digests.Values.ToList().ForEach(row => _rows[row.Log] = row);
+                break;
             case Effect.Tell(Signal.Withdrawn(_, var log)):
                 _rows.Remove(log);
                 break;

@@ -52,6 +52,31 @@ internal static class Asking
         return bodies;
     }
 
+    public static async Task JoinRequestsAsync(this GossipNode node, string topic)
+    {
+        await node.JoinAsync(new TopicName(topic));
+        await node.JoinAsync(node.RequestTopicOf(topic));
+    }
+
+    /// <summary>Starts a node through which its peers can send each other requests.</summary>
+    public static async Task<GossipNode> StartRelayAsync(this Cluster cluster, string topic)
+    {
+        var relay = await cluster.StartAsync("relay", null);
+        await relay.JoinRequestsAsync(topic);
+        return relay;
+    }
+
+    public static Task WaitForRoutesAsync(this GossipNode node, string topic, int connected) =>
+        Cluster.UntilAsync(
+            () => Task.FromResult(connected == node.Requests.Routes
+                .In(node.RequestTopicOf(topic).Id).Count(route => route.IsConnected)),
+            () => $"The node does not have {connected} direct routes.");
+
+    public static Task WaitForQueuedRequestAsync(this GossipNode node) => Cluster.UntilAsync(
+        () => Task.FromResult(node.Requests.Responders.Any(own => own.HasWaitingRequests)),
+        () => "No request waits for a handler.");
+
+    /// <summary>Waits for a relayed request in the memory topic.</summary>
     public static Task WaitForRequestAsync(this GossipNode node, string topic, string text) =>
         Cluster.UntilAsync(
             async () => (await node.ReadBodiesAsync(node.RequestTopicOf(topic).Name))

@@ -87,7 +87,7 @@ public sealed class HostLifecycleTests : IAsyncLifetime
         var held = peer.AskAsync(Topic, Slow);
         await _service.Handler.WaitUntilHeldAsync();
         var waiting = RequesterOf(host).AskAsync(Topic, "waiting");
-        await peer.WaitForRequestAsync(Topic, "waiting");
+        await host.Services.GetRequiredService<GossipNode>().WaitForQueuedRequestAsync();
         await peer.EchoAsync(Topic, "peer");
 
         var stopping = host.StopAsync();

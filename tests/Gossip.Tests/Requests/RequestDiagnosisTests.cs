@@ -60,8 +60,9 @@ public sealed class RequestDiagnosisTests : IAsyncLifetime
     public async Task Messages_that_a_quota_has_deleted_are_named(string limited)
     {
         const int Quota = 32 * 1024;
-        var node = await StartAsync("responder");
-        var caller = await StartAsync("caller", node);
+        var relay = await _cluster.StartRelayAsync(Topic);
+        var node = await StartAsync("responder", relay);
+        var caller = await StartAsync("caller", relay);
         var reply = new string('x', limited == "caller" ? Quota : 1);
         await node.StartResponderAsync<string, string>(
             Topic, (asked, _) => Task.FromResult(asked.Value == "first" ? "small" : reply));

@@ -67,7 +67,7 @@ public sealed class RequestFailureTests : IAsyncLifetime
         var held = caller.AskAsync(Topic, Slow);
         await _handler.WaitUntilHeldAsync();
         var waiting = caller.AskAsync(Topic, "waiting");
-        await node.WaitForRequestAsync(Topic, "waiting");
+        await node.WaitForQueuedRequestAsync();
 
         // Only the wall clock shows a suspend.
         _clock.Shift = 2 * Asking.Long;
@@ -78,14 +78,17 @@ public sealed class RequestFailureTests : IAsyncLifetime
         Assert.Equal([Slow], _handler.Started);
     }
 
-    [Fact]
-    public async Task A_node_that_shuts_down_finishes_one_request_and_passes_on_the_others()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_node_that_shuts_down_finishes_one_request_and_passes_on_the_others(
+        bool isRelayed)
     {
-        var (caller, node, _) = await StartPairAsync();
+        var (caller, node, _) = await StartPairAsync(isRelayed: isRelayed);
         var held = caller.AskAsync(Topic, Slow);
         await _handler.WaitUntilHeldAsync();
         var waiting = caller.AskAsync(Topic, "waiting");
-        await node.WaitForRequestAsync(Topic, "waiting");
+        await node.WaitForQueuedRequestAsync();
         await caller.EchoAsync(Topic, "other");
 
         var stopping = _cluster.StopAsync(node);
@@ -112,10 +115,13 @@ public sealed class RequestFailureTests : IAsyncLifetime
             () => Task.FromResult(_handler.Token.IsCancellationRequested), () => "not canceled");
     }
 
-    [Fact]
-    public async Task No_request_fails_or_repeats_while_responders_replace_each_other()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task No_request_fails_or_repeats_while_responders_replace_each_other(
+        bool isRelayed)
     {
-        var (caller, node, responder) = await StartPairAsync();
+        var (caller, node, responder) = await StartPairAsync(isRelayed: isRelayed);
         using var done = new CancellationTokenSource();
         var callers = Enumerable.Range(0, 8).Select(AskUntilDoneAsync).ToList();
 
@@ -151,7 +157,8 @@ public sealed class RequestFailureTests : IAsyncLifetime
         var (caller, node, _) = await StartPairAsync();
 
         // The request stays the last entry of this node's log, which a newcomer does not skip.
-        var earlier = await _cluster.StartAsync("earlier", null, caller, node);
+        var earlier = await _cluster.StartAsync("earlier", null, caller);
+        await caller.JoinRequestsAsync(Topic);
         await earlier.AskAsync(Topic, "before");
         await _cluster.StopAsync(node);
         var missing = await caller.AskAsync(Topic, "between", Asking.Brief).FailureAsync();
@@ -168,7 +175,7 @@ public sealed class RequestFailureTests : IAsyncLifetime
     [Fact]
     public async Task Old_requests_do_not_keep_a_restarted_node_from_being_ready()
     {
-        var (caller, node, _) = await StartPairAsync();
+        var (caller, node, _) = await StartPairAsync(isRelayed: true);
         var requests = node.RequestTopicOf(Topic).Name;
         for (var i = 0; i < 40; i++)
         {
@@ -190,7 +197,7 @@ public sealed class RequestFailureTests : IAsyncLifetime
     [Fact]
     public async Task A_responder_that_joins_its_topic_again_does_not_repeat_a_request()
     {
-        var (caller, node, _) = await StartPairAsync();
+        var (caller, node, _) = await StartPairAsync(isRelayed: true);
         await caller.AskAsync(Topic, "before");
 
         await node.LeaveTopicAsync(new(Topic));
@@ -254,10 +261,11 @@ public sealed class RequestFailureTests : IAsyncLifetime
     }
 
     private async Task<(GossipNode Caller, GossipNode Node, IAsyncDisposable Responder)>
-        StartPairAsync(ResponderOptions? options = null)
+        StartPairAsync(ResponderOptions? options = null, bool isRelayed = false)
     {
-        var caller = await _cluster.StartAsync("caller", null);
-        var node = await _cluster.StartAsync("responder", null, caller);
+        var relay = isRelayed ? await _cluster.StartRelayAsync(Topic) : null;
+        var caller = await _cluster.StartAsync("caller", null, relay is null ? [] : [relay]);
+        var node = await _cluster.StartAsync("responder", null, relay ?? caller);
         var responder = await node.StartResponderAsync<string, string>(
             Topic, _handler.RespondAsync, options ?? OneAtATime);
         return (caller, node, responder);

@@ -94,6 +94,23 @@ public sealed class SendQueueTests
         Assert.Equal(9, credit.Left);
     }
 
+    [Theory]
+    [InlineData(SendPriority.Direct, SendPriority.Own)]
+    [InlineData(SendPriority.Relayed, SendPriority.Direct)]
+    public void Requests_and_replication_get_equal_bytes(SendPriority large, SendPriority small)
+    {
+        var queue = new SendQueue(1_000_000);
+        for (var i = 0; i < 100; i++)
+        {
+            queue.TryAdd(Message(10_000), large);
+            queue.TryAdd(Message(1000), small);
+        }
+
+        var sizes = Take(queue, onlyControl: false)[..55];
+
+        Assert.Equal(5, sizes.Count(size => size == 10_000));
+    }
+
     private static SessionMessage Message(int bytes) => new("Heads", new byte[bytes]);
 
     private static List<int> Take(SendQueue queue, bool onlyControl)

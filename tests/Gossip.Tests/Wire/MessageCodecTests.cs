@@ -181,6 +181,7 @@ public sealed class MessageCodecTests
                 "PolicyOffer", "ErasureResponse", "LogClaim", "LogVerdict", "ReturnedEntries",
             ],
             classes[SendPriority.Relayed]);
+        Assert.Equal(["DirectMessages"], classes[SendPriority.Direct]);
         Assert.Equal(16, classes[SendPriority.Control].Count());
     }
 
