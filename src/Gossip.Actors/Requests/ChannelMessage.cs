@@ -30,6 +30,9 @@ internal sealed class ChannelMessage(
     public int Size =>
         wrapped.Data.Length + wrapped.Headers.Sum(h => h.Key.Length + h.Value.Length);
 
+    public ChannelMessage CopyFor(IDirectRoute route) =>
+        new(channel, envelope, wrapped, author, time) { Route = route };
+
     /// <summary>Deserializes the content, as a message of the topic that the application named.
     /// </summary>
     /// <param name="types">The registered types.</param>

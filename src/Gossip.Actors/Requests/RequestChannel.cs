@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Globalization;
+using System.Runtime.CompilerServices;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Runtime;
 using Gossip.Actors.Storage;
@@ -15,7 +16,11 @@ internal sealed class RequestChannel : IDirectRecipient
     /// <summary>Names the caller's process in the copy of a probe in the memory topic.</summary>
     private const string InstanceHeader = "instance";
 
-    private readonly RequestQueue _probes = new();
+    /// <summary>Direct probes and requests that wait for the responders' selection.</summary>
+    private readonly RequestQueue _unselected = new();
+
+    /// <summary>The time of the last probe on each route, by which its copy is known.</summary>
+    private readonly ConditionalWeakTable<IDirectRoute, StrongBox<long>> _lastProbes = [];
     private readonly LocalRoute _local;
     private readonly RequestParts _parts;
     private readonly JoinedTopic _messages;
@@ -54,7 +59,7 @@ internal sealed class RequestChannel : IDirectRecipient
         };
         Ended = parts.Jobs.Start(reading, topic.Left, messages.Left).Ended;
         parts.Jobs.Start(
-            reading with { Owner = "probes", Run = AnswerDirectProbesAsync, Finish = null },
+            reading with { Owner = "selection", Run = SelectAsync, Finish = null },
             topic.Left, messages.Left);
     }
 
@@ -126,14 +131,39 @@ internal sealed class RequestChannel : IDirectRecipient
 
         var now = _parts.Context.Now.UnixMilliseconds;
         ChannelMessage received = new(this, envelope, message, sender.Node, now) { Route = sender };
-        if (envelope.Kind != EnvelopeKind.Probe)
+        if (!envelope.IsFromCaller)
         {
-            // Only a notice can be left unfinished, and nothing depends on it.
-            _ = DispatchAsync(received);
+            Caller.Receive(received);
         }
-        else if (!_responders.IsEmpty && !_probes.TryAdd(received))
+        else if (envelope.Kind == EnvelopeKind.Probe)
+        {
+            ReceiveProbe(received, sender);
+        }
+        else if (_responders.Find(own => own.NumberIn(this) == envelope.To) is { } responder)
+        {
+            ReceiveRequest(received, responder);
+        }
+    }
+
+    private void ReceiveProbe(ChannelMessage probe, IDirectRoute sender)
+    {
+        _lastProbes.AddOrUpdate(sender, new(probe.Envelope.Call));
+        if (!_responders.IsEmpty && !_unselected.TryAdd(probe))
         {
             _parts.Warnings.WarnOfDroppedProbes(Topic.Name);
+        }
+    }
+
+    /// <summary>Neither call throws, and only a notice can remain unfinished.</summary>
+    private void ReceiveRequest(ChannelMessage request, Responder responder)
+    {
+        if (!responder.SelectsBySubject)
+        {
+            _ = responder.ReceiveAsync(request);
+        }
+        else if (!_unselected.TryAdd(request))
+        {
+            _ = responder.RefuseAsync(request);
         }
     }
 
@@ -154,14 +184,14 @@ internal sealed class RequestChannel : IDirectRecipient
         await _parts.Publisher.PublishAsync(_messages.Id, [message], PublishOptions.Default, stop)
             .ConfigureAwait(false);
 
-    /// <summary>Probes call the application's code, which must not delay a session.</summary>
-    private async Task AnswerDirectProbesAsync(CancellationToken stop)
+    /// <summary>AcceptsSubject is the application's code, and must not delay a session.</summary>
+    private async Task SelectAsync(CancellationToken stop)
     {
-        using var closing = stop.Register(_probes.Close);
+        using var closing = stop.Register(_unselected.Close);
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-        while (await _probes.NextAsync().ConfigureAwait(false) is { } probe)
+        while (await _unselected.NextAsync().ConfigureAwait(false) is { } message)
         {
-            await DispatchAsync(probe).ConfigureAwait(false);
+            await DispatchAsync(message).ConfigureAwait(false);
         }
     }
 
@@ -231,11 +261,20 @@ internal sealed class RequestChannel : IDirectRecipient
                     Entry = entry.Entry.Id,
                     Index = index,
                 };
-            if (!IsCopyOfDirectProbe(message))
+            var route = envelope.Kind == EnvelopeKind.Probe ? FindRouteToCaller(message) : null;
+            if (route is not null)
             {
-                _hasCallSinceReport |= envelope.IsFromCaller;
-                await DispatchAsync(message).ConfigureAwait(false);
+                if (_lastProbes.TryGetValue(route, out var last) && envelope.Call <= last.Value)
+                {
+                    continue;
+                }
+
+                // The route is either new or has failed silently, so the answer takes both ways.
+                await DispatchAsync(message.CopyFor(route)).ConfigureAwait(false);
             }
+
+            _hasCallSinceReport |= envelope.IsFromCaller;
+            await DispatchAsync(message).ConfigureAwait(false);
         }
     }
 
@@ -253,13 +292,18 @@ internal sealed class RequestChannel : IDirectRecipient
         }
     }
 
-    private bool IsCopyOfDirectProbe(ChannelMessage message)
+    private IDirectRoute? FindRouteToCaller(ChannelMessage probe)
     {
+        var header = probe.Content.HeaderOf(InstanceHeader);
+        if (!ulong.TryParse(header, NumberStyles.AllowHexSpecifier, null, out var instance))
+        {
+            return null;
+        }
+
         var self = _parts.Context.Self;
-        var isProbe = message.Envelope.Kind == EnvelopeKind.Probe;
-        var header = isProbe ? message.Content.HeaderOf(InstanceHeader) : null;
-        return ulong.TryParse(header, NumberStyles.AllowHexSpecifier, null, out var instance)
-            && ((message.Author, instance) == (self.Did, self.Instance)
-                || _parts.Routes.Find(_messages.Id, message.Author, instance)?.IsConnected == true);
+        IDirectRoute? route = (probe.Author, instance) == (self.Did, self.Instance)
+            ? _local
+            : _parts.Routes.Find(_messages.Id, probe.Author, instance);
+        return route is { IsConnected: true } ? route : null;
     }
 }

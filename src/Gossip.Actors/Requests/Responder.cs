@@ -40,6 +40,8 @@ internal sealed partial class Responder(
     /// <inheritdoc cref="ResponderOptions.FindDrainTime"/>
     public TimeSpan? DrainTime => options.FindDrainTime?.Invoke();
 
+    public bool SelectsBySubject => options.AcceptsSubject is not null;
+
     public bool HasWaitingRequests => !_queue.IsEmpty;
 
     /// <summary>Handlers that ignore their token take a place until they return.</summary>
@@ -88,7 +90,7 @@ internal sealed partial class Responder(
     public bool TakesOwn(RequestChannel channel, RequestKind kind) => _channels.ContainsKey(channel)
         && parts.Access.MayAnswer(channel.Topic, parts.Context.Self.Did) && Takes(kind);
 
-    /// <summary>Answers a probe, or queues a request without running application code.</summary>
+    /// <summary>Takes a probe or a request. It does not wait for a handler.</summary>
     public Task ReceiveAsync(ChannelMessage message)
     {
         var isProbe = message.Envelope.Kind == EnvelopeKind.Probe;
@@ -100,10 +102,15 @@ internal sealed partial class Responder(
         }
 
         return isProbe ? AnswerProbeAsync(message, presence)
-            : !MayStart(message) ? SendAsync(message, RequestAnswer.Decline)
+            : !MayStart(message) || !Takes(RequestKind.OfRequest(message.Content))
+                ? SendAsync(message, RequestAnswer.Decline)
             : _queue.TryAdd(message) ? ReportIfFullOfNestedCallsAsync(message.Channel)
-            : SendAsync(message, _isStopping ? RequestAnswer.Decline : Busy);
+            : RefuseAsync(message);
     }
+
+    /// <summary>Answers a request for which a queue has no room.</summary>
+    public Task RefuseAsync(ChannelMessage request) =>
+        SendAsync(request, _isStopping ? RequestAnswer.Decline : Busy);
 
     /// <summary>Counts a handler as waiting for this responder, until its call has ended.</summary>
     public async Task WatchNestedCallAsync(RunningRequest outer, Task call)
@@ -285,14 +292,13 @@ internal sealed partial class Responder(
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         while (await _queue.NextAsync().ConfigureAwait(false) is { } request)
         {
-            var isSuitable = Takes(RequestKind.OfRequest(request.Content));
             var now = parts.Context.Now;
             var left = ClockOffer.TimeUntil(request.Envelope.Clocks, now);
 
             // Listed before the check, so that a stop sees every request that will be started.
             var running = _running[request] = new(this, request, now.Elapsed + left);
             Interlocked.MemoryBarrier();
-            var answer = !isSuitable || !MayStart(request) ? RequestAnswer.Decline
+            var answer = !MayStart(request) ? RequestAnswer.Decline
                 : left == TimeSpan.Zero ? Expired
                 : await HandleAsync(running, left).ConfigureAwait(false);
             await SendAsync(request, answer).ConfigureAwait(false);

@@ -111,8 +111,10 @@ internal sealed class ResponderDirectory(
                 responder = new(id) { IsNeighbor = via is not null || isConnected(id.Node) };
                 route.Responders.Add(responder);
             }
-            else if (via is null && responder.Via is not null && probedAt <= responder.ProbedAt)
+            else if (via != responder.Via && probedAt <= responder.ProbedAt
+                && (probedAt < responder.ProbedAt || responder.Via is { IsConnected: true }))
             {
+                // Of the offers on two ways, the newer one counts, and otherwise the direct one.
                 return;
             }
 

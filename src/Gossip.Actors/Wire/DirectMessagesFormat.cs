@@ -46,6 +46,13 @@ internal static class DirectMessagesFormat
             throw new FormatException("The number of a direct message must be at most 2^53.");
         }
 
+        if (list.Length > ProtocolLimits.PayloadListBytesMax)
+        {
+            throw new FormatException(
+                $"Direct messages have {list.Length} bytes, but the limit is "
+                + $"{ProtocolLimits.PayloadListBytesMax}.");
+        }
+
         // This validates the list, so that the recipient can decode it without an error.
         PayloadCodec.Count(list);
         return new(topic, (long)first, list, (long)received, wantsAck);

@@ -153,11 +153,14 @@ internal sealed class ClientConnection(
         // Unless a later connection waits for this one, it may already have written newer values.
         var isOvertaken = _claim is null
             || _control is { CloseReason: Reason.SessionTakenOver, IsTakenOver: false };
-        var sentAt = screen.PausedSince ?? (isOvertaken ? screen.ArrivedAt : null);
+        var sentAt = _input is { HasBegun: true }
+            ? _control.WaitingSince ?? _control.TakenOverAt
+            : screen.PausedSince ?? (isOvertaken ? screen.ArrivedAt : null);
         using var late = new CancellationTokenSource(context.Options.ConnectTimeout, context.Time);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(late.Token, revoked);
-        await factory.CreateEarlyMessages(_control, terms, sentAt)
-            .StoreAsync(link.Input, _reader, stop.Token).ConfigureAwait(false);
+        var messages = factory.CreateEarlyMessages(_control, terms, sentAt);
+        messages.Connection = _claim?.Session?.Record.Connection;
+        await messages.StoreAsync(link.Input, _reader, stop.Token).ConfigureAwait(false);
     }
 
     /// <summary>A client that waits here is not in the registry, which closes all others.</summary>
@@ -227,7 +230,8 @@ internal sealed class ClientConnection(
             publishes.RefuseInvalid(invalid, e);
             _hasAnsweredInvalid = true;
         }
-        catch (OperationCanceledException) when (_control.CloseReason == Reason.SessionTakenOver)
+        catch (OperationCanceledException)
+            when (_control is { CloseReason: Reason.SessionTakenOver, IsTakenOver: true })
         {
             _wasCutOff = true;
         }

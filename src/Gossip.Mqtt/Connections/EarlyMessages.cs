@@ -27,6 +27,9 @@ internal sealed class EarlyMessages(
     private readonly List<PendingWrite> _writes = [];
     private bool _hasPartOfPacket;
 
+    /// <summary>The connection of its session, whose will must replace these messages.</summary>
+    public long? Connection { get; set; }
+
     /// <summary>
     /// A takeover is no refusal, and a client that has left cannot learn that it should try again.
     /// After any other refusal, MQTT forbids handling the packets behind CONNECT.
@@ -132,7 +135,7 @@ internal sealed class EarlyMessages(
             return;
         }
 
-        var connection = LatestWrite.VersionAt(sentAt ?? context.Now);
+        var connection = Connection ?? LatestWrite.VersionAt(sentAt ?? context.Now);
         var stored = message!.IsRetained ? message.From(connection) : message;
         _writes.Add(new(message, stored.ToWrite(context.Options.PartitionBy), answer: null)
         {

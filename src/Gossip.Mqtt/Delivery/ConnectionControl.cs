@@ -83,6 +83,8 @@ internal sealed class ConnectionControl(
     /// </summary>
     public bool HasArrivals => arrivals is { HasUnread: true } or { HasEnded: true };
 
+    public DateTimeOffset? TakenOverAt { get; private set; }
+
     /// <summary>The time since the client's last packet.</summary>
     public TimeSpan Silence => context.Time.GetElapsedTime(Volatile.Read(ref _seenAt));
 
@@ -118,6 +120,7 @@ internal sealed class ConnectionControl(
     {
         if (!Interlocked.Exchange(ref _isTakenOver, true))
         {
+            TakenOverAt = context.Now;
             _ = CloseWhenDrainedAsync(
                 isByOperator ? Reason.AdministrativeAction : Reason.SessionTakenOver);
         }

@@ -22,6 +22,7 @@ internal sealed class SharedRelay(ListenerContext context, string topic)
     private const string Handled = "handled";
     private const string Returned = "returned";
     private const string Unreadable = "unreadable";
+    private const string Unreachable = "unreachable";
 
     /// <summary>An offer only waits for a client, so as many run as a responder allows.</summary>
     private const int OffersAtOnce = 4096;
@@ -70,18 +71,21 @@ internal sealed class SharedRelay(ListenerContext context, string topic)
     {
         var others = workers.Where(
             worker => worker.Node != _self && worker.Name == worker.Node + WorkerSuffix);
+        var hasAskedAll = true;
         foreach (var worker in others)
         {
             var offer = Offer.Of(filter, id, message);
             var answer =
                 await AskAsync(worker.Node, offer, message.Payload, stop).ConfigureAwait(false);
-            if (answer != Unreadable)
+            if (answer is not (Unreadable or Unreachable))
             {
                 return answer == Handled;
             }
+
+            hasAskedAll &= answer == Unreadable;
         }
 
-        return null;
+        return hasAskedAll ? null : false;
     }
 
     /// <summary>It has no deadline, because a member that stalls is disconnected.</summary>
@@ -157,7 +161,7 @@ internal sealed class SharedRelay(ListenerContext context, string topic)
 
         await Task.Delay(RetryDelay, context.Time, stop)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        return Returned;
+        return error.Code == GossipErrorCodes.NoResponder ? Unreachable : Returned;
     }
 
     private sealed record Offer(

@@ -3,7 +3,10 @@ using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
+using Gossip.Actors;
 using Gossip.Mqtt.Access;
+using Gossip.Mqtt.Delivery;
+using Gossip.Mqtt.Messages;
 using Gossip.Tests;
 using static Gossip.Mqtt.Tests.AccessRig;
 
@@ -69,6 +72,19 @@ public sealed class AccessEdgeTests
             await publisher.PublishAsync("jobs/b", text);
             await reader.ExpectTextsAsync(text);
         }
+    }
+
+    [Fact]
+    public async Task A_shared_message_is_kept_while_another_node_with_members_does_not_answer()
+    {
+        await using var brokers = await Brokers.StartAsync(1);
+        var relay = new SharedRelay(brokers[0].Parts.Context, "mqtt.clients");
+        var message = new Publication("jobs/b", default, new Dictionary<string, string>());
+        var silent = new GroupWorkerStatus("other+relay", "other", "active", 1);
+
+        var isHandled = await relay.OfferAsync([silent], "$share/team/#", "id", message, default);
+
+        Assert.False(isHandled);
     }
 
     [Fact]

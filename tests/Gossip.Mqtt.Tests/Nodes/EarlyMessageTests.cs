@@ -87,6 +87,29 @@ public sealed class EarlyMessageTests
     }
 
     [Fact]
+    public async Task A_takeover_keeps_the_messages_that_wait_behind_a_stalled_write()
+    {
+        await using var brokers =
+            await Brokers.StartAsync(2, Brokers.Defaults with { Acks = MqttAcks.Always });
+        var subscriber = await brokers.SubscriberAsync(0, "subscriber", "a");
+        var script = await brokers.ConnectAsync(0, "script");
+        var control = brokers[0].Parts.Clients.Find(new("", "script"))!.Control;
+        brokers.Cluster.Partition(0);
+        await script.SendAsync(
+            RawClient.Publish("a", "waits for a peer"),
+            new MqttUnsubscribePacket { PacketIdentifier = 9, TopicFilters = ["b"] },
+            RawClient.Publish("a", "last", qos: 0));
+        await subscriber.ExpectTextsAsync("waits for a peer");
+        script.Dispose();
+        await Brokers.UntilAsync(() => control.HasClientLeft);
+
+        await (await brokers.OpenAsync(0)).SendAsync(Connect);
+
+        await subscriber.ExpectTextsAsync("last");
+        brokers.Cluster.Heal();
+    }
+
+    [Fact]
     public async Task The_messages_of_a_refused_client_are_not_stored()
     {
         await using var brokers =

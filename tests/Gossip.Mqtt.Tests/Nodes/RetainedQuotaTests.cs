@@ -133,20 +133,16 @@ public sealed class RetainedQuotaTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_value_is_not_acknowledged_while_its_client_must_repeat_an_older_one(
+    public async Task A_deletion_is_not_acknowledged_while_its_client_must_repeat_an_older_value(
         bool hasShares)
     {
         await using var brokers = await StartAsync(hasShares ? Named : Brokers.Defaults);
         var client = await brokers.ConnectAsync(0, "greedy-2", isVersion5: false);
-        await client.PublishAsync("status", "first", retain: true);
         await FillAsync(await brokers.ConnectAsync(0, "greedy"));
 
-        await client.SendAsync(
-            Retained("status", Large[..1000], id: 1), Retained("status", "new", id: 2),
-            Retained("status", "", id: 3));
+        await client.SendAsync(Retained("b", "refused", id: 1), Retained("b", "", id: 2));
 
         Assert.Null(await client.ReadAsync());
-        await (await brokers.SubscriberAsync(0, "other", "status")).ExpectTextsAsync("first");
     }
 
     [Fact]

@@ -55,21 +55,20 @@ public sealed class NewcomerTests : IAsyncLifetime
     [Fact]
     public async Task A_new_responder_does_not_fetch_finished_requests()
     {
-        var relay = await _cluster.StartRelayAsync(Stock);
-        var caller = await _cluster.StartAsync("caller", null, relay);
-        var first = await _cluster.StartAsync("first", null, relay);
-        await using (await first.EchoAsync(Stock, "first"))
+        var caller = await _cluster.StartAsync("caller", null);
+        await using (await caller.EchoAsync(Stock, "first"))
         {
-            await caller.AskAsync(Stock, "old");
+            await SearchAsync(caller, "old");
         }
 
         _clock.Skip(LongAgo);
-        var newcomer = await _cluster.StartAsync("newcomer", null, relay);
+        var newcomer = await _cluster.StartAsync("newcomer", null, caller);
         await newcomer.EchoAsync(Stock, "second");
 
-        Assert.Equal("second:new", await caller.AskAsync(Stock, "new"));
-        var held = await newcomer.ReadBodiesAsync(newcomer.RequestTopicOf(Stock).Name);
-        Assert.DoesNotContain("old", held);
+        Assert.Equal("second:new", await SearchAsync(caller, "new"));
+        await Cluster.UntilAsync(
+            async () => (await ReadSearchesAsync(newcomer)).Contains("new"), () => "no search");
+        Assert.DoesNotContain("old", await ReadSearchesAsync(newcomer));
     }
 
     [Fact]
@@ -79,7 +78,7 @@ public sealed class NewcomerTests : IAsyncLifetime
         using var first = await StartUntilReadyAsync("a", caller);
         for (var i = 0; i < 40; i++)
         {
-            await caller.AskAsync(Stock, new string('x', 100_000));
+            await SearchAsync(caller, $"old-{i}");
         }
 
         using var second = await ReplaceAsync(first, "b", caller);
@@ -137,14 +136,23 @@ public sealed class NewcomerTests : IAsyncLifetime
 
     private static GossipNode NodeOf(IHost host) => host.Services.GetRequiredService<GossipNode>();
 
+    /// <summary>A new subject causes a probe, which is in the topic even for a direct request.
+    /// </summary>
+    private static Task<string> SearchAsync(GossipNode caller, string subject) =>
+        caller.AskAsync(Stock, subject, Asking.Patient with { Subject = subject });
+
+    private static async Task<IEnumerable<string?>> ReadSearchesAsync(GossipNode node) =>
+        from entry in await node.ReadAsync(node.RequestTopicOf(Stock).Name, 0, 1000)
+        from message in entry.Payloads
+        select message.HeaderOf(Payload.SubjectHeader);
+
     private async Task<IHost> ReplaceAsync(IHost old, string name, GossipNode caller)
     {
-        await caller.AskAsync(Stock, $"before {name}");
+        await SearchAsync(caller, $"before-{name}");
         var next = await StartUntilReadyAsync(name, caller);
 
         // Having the caller's last entry, the host has nothing to fetch before the next one.
-        var held = await NodeOf(next).ReadBodiesAsync(caller.RequestTopicOf(Stock).Name);
-        Assert.Contains($"before {name}", held);
+        Assert.Contains($"before-{name}", await ReadSearchesAsync(NodeOf(next)));
         await old.StopAsync();
         Assert.Equal("after", await caller.AskAsync(Stock, "after"));
         return next;

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Akka.Actor;
 using Gossip.Actors;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Requests;
@@ -6,6 +7,7 @@ using Gossip.Actors.Wire;
 using Gossip.TestKit;
 using Gossip.Tests.Hostile;
 using Gossip.Tests.Nodes;
+using Envelope = Gossip.Actors.Requests.Envelope;
 
 namespace Gossip.Tests.Requests;
 
@@ -43,6 +45,7 @@ public sealed class DirectRequestTests : IAsyncLifetime
         });
         await caller.JoinRequestsAsync(Topic);
         await node.WaitForRoutesAsync(Topic, isDirect ? 2 : 1);
+        await caller.WaitForRoutesAsync(Topic, isDirect ? 2 : 1);
 
         seen.Enqueue(await caller.RequestMessageAsync<string, string>(Topic, "1", Asking.Patient));
         seen.Enqueue(await caller.RequestMessageAsync<string, string>(Topic, "2", Asking.Patient));
@@ -110,6 +113,42 @@ public sealed class DirectRequestTests : IAsyncLifetime
 
         await held;
         Assert.Equal([GatedHandler.Slow], _handler.Started);
+    }
+
+    [Fact]
+    public async Task A_relay_is_used_while_the_direct_route_delivers_nothing()
+    {
+        var relay = await _cluster.StartRelayAsync(Topic);
+        var node = await _cluster.StartAsync("responder", null, relay);
+        var caller = await _cluster.StartAsync("caller", null, relay);
+        await node.EchoAsync(Topic, "echo");
+        await caller.JoinRequestsAsync(Topic);
+        await relay.WaitForRoutesAsync(Topic, 2);
+        var (routes, requests) = (node.Requests.Routes, node.RequestTopicOf(Topic).Id);
+        var known = relay.Requests.Routes.In(requests).Single(route => route.Node == caller.Did);
+
+        routes.Attach(requests, caller.Did, known.Instance, new(routes, ActorRefs.Nobody));
+
+        Assert.Equal("echo:x", await caller.AskAsync(Topic, "x"));
+    }
+
+    [Fact]
+    public async Task A_request_whose_subject_has_moved_does_not_wait_for_a_busy_handler()
+    {
+        var node = await _cluster.StartAsync("node", null);
+        var accepts = true;
+        var options = new ResponderOptions { MaxConcurrency = 1, AcceptsSubject = _ => accepts };
+        await node.StartResponderAsync<string, string>(Topic, _handler.RespondAsync, options);
+        var held = node.AskAsync(Topic, GatedHandler.Slow);
+        await _handler.WaitUntilHeldAsync();
+
+        accepts = false;
+        await node.EchoAsync(Topic, "other");
+
+        Assert.Equal("other:x", await node.AskAsync(Topic, "x"));
+        Assert.False(held.IsCompleted);
+        _handler.Open();
+        await held;
     }
 
     [Fact]

@@ -12,7 +12,7 @@ namespace Gossip.Tests.Requests;
 public sealed class DirectRouteTests
 {
     private const int Loss = -1;
-    private const int Quota = 100_000;
+    private const int Quota = 1_000_000;
 
     private static readonly TopicId Topic = TopicId.OfPublic(new("requests"));
 
@@ -73,6 +73,19 @@ public sealed class DirectRouteTests
         Assert.Equal([LimitKind.MemoryBytesPerTopic], _sender.Limits);
     }
 
+    [Fact]
+    public void Peers_that_do_not_read_share_the_limit_of_the_node()
+    {
+        for (var message = 0; message < 50; message++)
+        {
+            var route = _sender.Routes.FindOrAdd(Topic, Some.Author(10 + (message % 5)), 1);
+            route.Send(new(new byte[Quota / 11], []));
+        }
+
+        Assert.InRange(_sender.Routes.In(Topic).Sum(route => route.Bytes), Quota, 2 * Quota);
+        Assert.Equal([LimitKind.MemoryBytes], _sender.Limits.Distinct());
+    }
+
     [Theory]
     [InlineData(2, 1)]
     [InlineData(61, 0)]
@@ -118,7 +131,10 @@ public sealed class DirectRouteTests
 
         public End()
         {
-            var options = new GossipOptions { Retention = new() { MemoryTopicBytesMax = Quota } };
+            var options = new GossipOptions
+            {
+                Retention = new() { MemoryTopicBytesMax = Quota, MemoryBytesMax = 2 * Quota },
+            };
             var self = new LocalNode(Some.Author(1), 1, "test", "");
             var node = new NodeContext(self, options, new(Time), NullLogger.Instance, default);
             Routes = new(node, new(), (limit, _, _) => Limits.Add(limit));

@@ -56,7 +56,7 @@ internal sealed class DependencyChooser(TopicState topic, LogId own)
     /// </summary>
     private IEnumerable<LogId> ByPriority(LogId[] logs, CausalPast past)
     {
-        var newestFirst = logs.OrderByDescending(past.VersionOf).ToArray();
+        var newestFirst = logs.OrderByDescending(log => (past.VersionOf(log), log)).ToArray();
         return OwnAuthors(newestFirst).Union(newestFirst);
     }
 

@@ -12,7 +12,7 @@ internal sealed class DirectRoute(DirectRoutes routes, TopicId topic, Did node, 
 {
     /// <summary>Below this size, an acknowledgement waits for a message in the other direction.
     /// </summary>
-    private const int UnacknowledgedBytesMax = 256 * 1024;
+    public const int UnacknowledgedBytesMax = 256 * 1024;
 
     private readonly Lock _gate = new();
 
@@ -36,6 +36,9 @@ internal sealed class DirectRoute(DirectRoutes routes, TopicId topic, Did node, 
 
     public ulong Instance => instance;
 
+    /// <summary>The size of the messages that the peer has not acknowledged.</summary>
+    public long Bytes => _buffer.Bytes;
+
     public bool IsConnected => _session is not null;
 
     /// <summary>Whether the peer is connected, and has not acknowledged all messages.</summary>
@@ -55,23 +58,26 @@ internal sealed class DirectRoute(DirectRoutes routes, TopicId topic, Did node, 
     public void Send(Payload message)
     {
         var encoded = PayloadCodec.Encode([message]);
-        var (now, limits) = (routes.Now, routes.LimitsOf(topic));
         routes.CountMessage();
-        int deleted;
         bool isAlone;
         lock (_gate)
         {
-            _buffer.Add(encoded, now);
-            deleted = _buffer.ShrinkTo(limits.BytesMax);
+            _buffer.Add(encoded, routes.Now);
+            _wantsAck |= routes.IsFlushing || _buffer.Bytes > UnacknowledgedBytesMax;
             isAlone = _buffer.Count == 1 && _lastBatchCount <= 1;
         }
 
-        if (deleted > 0)
-        {
-            routes.ReportDeleted(this, deleted);
-        }
-
+        routes.ApplyQuotas(this);
         Schedule()?.Wake(expectsMore: !isAlone);
+    }
+
+    /// <inheritdoc cref="ResendBuffer.ShrinkTo"/>
+    public int ShrinkTo(long bytesMax)
+    {
+        lock (_gate)
+        {
+            return _buffer.ShrinkTo(bytesMax);
+        }
     }
 
     public void RequestAcknowledgement()
@@ -101,7 +107,7 @@ internal sealed class DirectRoute(DirectRoutes routes, TopicId topic, Did node, 
             }
 
             var (first, list) = _buffer.NextBatch();
-            var wantsAck = _wantsAck || (!list.IsEmpty && _buffer.Bytes > UnacknowledgedBytesMax);
+            var wantsAck = _wantsAck;
             _wantsAck &= _buffer.HasUnsent;
             _owesAck = false;
             Schedule();

@@ -23,6 +23,10 @@ internal sealed class DirectRoutes(
 
     public TimeSpan Now => node.Now.Elapsed;
 
+    public bool IsFlushing => _progress is not null;
+
+    private IEnumerable<DirectRoute> All => _routes.SelectMany(topic => topic.Value);
+
     /// <summary>
     /// Returns a number above those of all messages so far, and leaves a gap before it. A new route
     /// begins there, because its peer may still remember the numbers of an earlier one.
@@ -43,9 +47,6 @@ internal sealed class DirectRoutes(
 
     public void RemoveRecipient(TopicId topic, IDirectRecipient recipient) =>
         _recipients.TryRemove(KeyValuePair.Create(topic, recipient));
-
-    public MemoryLimits LimitsOf(TopicId topic) => topics.LimitsOf(topic)?.InMemory
-        ?? MemoryLimits.Of(ChosenLimits.None, null, node.Options.Retention);
 
     public DirectRoute Attach(TopicId topic, Did peer, ulong instance, DirectSession session)
     {
@@ -87,12 +88,18 @@ internal sealed class DirectRoutes(
         }
     }
 
-    public void ReportDeleted(DirectRoute route, int messages)
+    public void ApplyQuotas(DirectRoute grown)
     {
-        FindRecipient(route.Topic)?.NoteLoss();
-        reportLimit(
-            LimitKind.MemoryBytesPerTopic, messages,
-            $"requests or replies for {route.Node.Tail} were deleted before they could be sent");
+        Shrink(grown, LimitsOf(grown.Topic).BytesMax, LimitKind.MemoryBytesPerTopic);
+
+        // The sum visits all routes, so only a route with a backlog pays for it.
+        if (grown.Bytes > DirectRoute.UnacknowledgedBytesMax
+            && All.Sum(route => route.Bytes) - node.Options.Retention.MemoryBytesMax
+                is > 0 and var excess
+            && All.MaxBy(route => route.Bytes) is { } largest)
+        {
+            Shrink(largest, largest.Bytes - excess, LimitKind.MemoryBytes);
+        }
     }
 
     public void NoteProgress() => _progress?.Beat();
@@ -102,7 +109,8 @@ internal sealed class DirectRoutes(
     {
         var progress = _progress ??= new();
         using var deadline = new CancellationTokenSource(limit, node.Time);
-        var waiting = _routes.Values.SelectMany(all => all).ToList();
+        var waiting = All.ToList();
+        waiting.ForEach(route => route.RequestAcknowledgement());
         while (!deadline.IsCancellationRequested)
         {
             var changed = progress.Next;
@@ -112,9 +120,22 @@ internal sealed class DirectRoutes(
                 return;
             }
 
-            waiting.ForEach(route => route.RequestAcknowledgement());
             await changed.WaitAsync(deadline.Token)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    private MemoryLimits LimitsOf(TopicId topic) => topics.LimitsOf(topic)?.InMemory
+        ?? MemoryLimits.Of(ChosenLimits.None, null, node.Options.Retention);
+
+    private void Shrink(DirectRoute route, long bytesMax, LimitKind limit)
+    {
+        if (route.ShrinkTo(bytesMax) is > 0 and var unsent)
+        {
+            FindRecipient(route.Topic)?.NoteLoss();
+            reportLimit(
+                limit, unsent,
+                $"requests or replies for {route.Node.Tail} were deleted before they were sent");
         }
     }
 

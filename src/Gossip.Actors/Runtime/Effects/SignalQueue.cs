@@ -131,6 +131,7 @@ internal sealed class SignalQueue(int max, EventStream events) : IMessageQueue
         Signal.FastestPeersChanged(var topic, _) => (nameof(Signal.FastestPeersChanged), topic),
         Signal.MemoryUsed(var topic, _) => (nameof(Signal.MemoryUsed), topic.Id),
         Signal.MemoryReclaimed(var topic, _) => (nameof(Signal.MemoryReclaimed), topic),
+        Signal.AllAdvanced(var topic, _) => (nameof(Signal.AllAdvanced), topic),
         Signal.MeshChanged(var topic, _) => (nameof(Signal.MeshChanged), topic),
         Signal.Advanced(var topic, var digest) => (nameof(Signal.Advanced), topic, digest.Log),
         // A peer decides how many it sends: on overflow its newest is kept, and a round brings the

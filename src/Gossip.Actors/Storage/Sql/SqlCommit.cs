@@ -9,6 +9,11 @@ internal sealed class SqlCommit(SqlSession session, SqlTopicCache topics)
     {
         var topic = topics.Get(commit.Topic, commit.Topic);
         CommitValidator.Check(commit, topic.Position);
+        if (commit.Logs.Length > SqlLogs.SingleReadsMax)
+        {
+            topic.Logs.ReadAll();
+        }
+
         foreach (var record in commit.Logs)
         {
             var log = LogOf(topic, record.Log);

@@ -9,6 +9,10 @@ namespace Gossip.Actors.Storage;
 /// </summary>
 internal sealed class SqlLogs(SqlSession session, long topic)
 {
+    /// <summary>Beyond this, one query for all logs is cheaper than a round trip for each.
+    /// </summary>
+    public const int SingleReadsMax = 64;
+
     private const string Query =
         $"SELECT {SqlRowMapper.LogColumns}, number, closed_at, entries, payloads, bytes, "
         + "oldest, newest, floor_max, policy_end FROM logs WHERE topic = ?1";
@@ -17,6 +21,7 @@ internal sealed class SqlLogs(SqlSession session, long topic)
         + " AND author = ?2 AND incarnation = ?3 AND admission_seq = ?4 AND admission_id = ?5";
 
     private readonly Dictionary<LogId, SqlLog> _known = [];
+    private bool _knowsAll;
 
     public SqlLog this[LogId id] =>
         Find(id) ?? throw new KeyNotFoundException($"The log {id} is not stored.");
@@ -25,7 +30,7 @@ internal sealed class SqlLogs(SqlSession session, long topic)
 
     public SqlLog? Find(LogId id)
     {
-        if (!_known.ContainsKey(id))
+        if (!_knowsAll && !_known.ContainsKey(id))
         {
             AddRows(session.Rows(QueryForOne, [topic, .. SqlRowMapper.Key(id)]));
         }
@@ -35,7 +40,8 @@ internal sealed class SqlLogs(SqlSession session, long topic)
 
     public IReadOnlyDictionary<LogId, SqlLog> ReadAll()
     {
-        AddRows(session.Rows(Query, topic));
+        AddRows(_knowsAll ? [] : session.Rows(Query, topic));
+        _knowsAll = true;
         return _known;
     }
 
