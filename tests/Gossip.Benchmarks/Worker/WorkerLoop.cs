@@ -50,7 +50,6 @@ internal abstract class WorkerLoop
             },
             "arm" => Do(() => Receiver.Arm(question["phase"]!.GetValue<int>())),
             "publish" => await new Publisher(PublishAsync, question).RunAsync(),
-            "allocated" => new() { ["bytes"] = GC.GetTotalAllocatedBytes(precise: true) },
             "poll" => Receiver.Report(),
             "latencies" => Receiver.Latencies(),
             _ => throw new BenchmarkException($"unknown: {what}"),

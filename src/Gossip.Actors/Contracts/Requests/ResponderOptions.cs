@@ -18,8 +18,8 @@ public sealed record ResponderOptions
 
     /// <summary>
     /// Selects requests by their subject, which is null if they have none. Callers send the others
-    /// to another responder, or fail with no-responder. It must answer at once from memory, and its
-    /// answer may change. If it is null, all subjects are selected.
+    /// to another responder, or fail with no-responder. It must answer at once from memory, on any
+    /// thread, and its answer may change. If it is null, all subjects are selected.
     /// </summary>
     public Func<string?, bool>? AcceptsSubject { get; init; }
 
