@@ -40,6 +40,8 @@ public sealed partial class GossipNode
 
     internal Transport.ITransport PeerTransport => _node.PeerTransport;
 
+    internal SeatView? SeatView => _node.Outputs.Facts.Seats;
+
     internal MemberContact Contact => _node.Outputs.Facts.Contact.Read(NodeClock.Pauses);
 
     /// <summary>All peers that this node knows, connected or not, with their reputation.</summary>

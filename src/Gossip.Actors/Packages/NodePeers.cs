@@ -43,6 +43,10 @@ internal static class NodePeers
     public static IEnumerable<PeerView> ListBootstrap(GossipNode node) =>
         node.Peers().Where(peer => node.Options.Bootstrap.Contains(peer.Address));
 
+    /// <summary>Whether the shared database lists an instance that has not connected yet.</summary>
+    public static bool IncludeUnmetSeat(GossipNode node) =>
+        node.SeatView?.Unreached.Values.Any(occupant => !occupant.WasMet) == true;
+
     /// <summary>
     /// Lists the peers of this run that have been neither removed nor replaced, and so may return.
     /// <see cref="GossipNode.Peers"/> omits some of them.

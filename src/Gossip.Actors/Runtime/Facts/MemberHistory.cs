@@ -27,6 +27,9 @@ internal sealed class MemberHistory
 
     /// <summary>In Unix milliseconds; 0 for a node that came back as a stranger.</summary>
     private readonly ConcurrentDictionary<Did, long> _seen = new();
+
+    /// <summary>What members have said, but is in the future by this node's clock.</summary>
+    private readonly ConcurrentDictionary<Did, long> _ahead = new();
     private readonly Pulse _changes = new();
     private volatile HashSet<(Did Member, long Seen)> _expired = [];
 
@@ -50,6 +53,11 @@ internal sealed class MemberHistory
     /// <summary>Records what a new connection has proven.</summary>
     public void Note(Did peer, bool isMember, long now)
     {
+        if (!isMember)
+        {
+            _ahead.TryRemove(peer, out _);
+        }
+
         var seen = _seen.GetValueOrDefault(peer);
         if (isMember ? Math.Abs(now - seen) >= RenewalInterval.TotalMilliseconds : seen > 0)
         {
@@ -65,6 +73,7 @@ internal sealed class MemberHistory
         // A time in the future would renew a departed node's grace with every connection.
         if (seen > now + RenewalInterval.TotalMilliseconds)
         {
+            _ahead[peer] = seen;
             return;
         }
 
@@ -73,6 +82,15 @@ internal sealed class MemberHistory
             && _seen.TryUpdate(peer, seen, known)))
         {
             _changes.Beat();
+        }
+    }
+
+    /// <summary>A new node hears of its members before they can correct its clock.</summary>
+    public void ReviewTimesAhead(long now)
+    {
+        foreach (var row in _ahead.ToArray().Where(_ahead.TryRemove))
+        {
+            Learn(row.Key, row.Value, now);
         }
     }
 

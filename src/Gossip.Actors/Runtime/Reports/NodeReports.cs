@@ -201,6 +201,7 @@ internal sealed class NodeReports(NodeContext node, NodeOutputs outputs, Carried
 
         // The members were recorded when they connected, by a time that may now prove wrong.
         var now = node.Now.UnixMilliseconds;
+        outputs.Facts.Members.ReviewTimesAhead(now);
         foreach (var witness in witnesses)
         {
             outputs.Facts.Members.Renew(witness.Did, now);

@@ -102,7 +102,7 @@ internal sealed class ActorPersistence(GossipOptions options, ActorSystem system
         return settings.ConnectionString;
     }
 
-    /// <summary>Closes the pooled connections to the file.</summary>
+    /// <summary>Closes the connection that keeps the write-ahead log in place.</summary>
     public void Dispose()
     {
         if (_sqlite is not null)
@@ -110,7 +110,6 @@ internal sealed class ActorPersistence(GossipOptions options, ActorSystem system
             // A fault stays, so that it can be reported after the node has stopped.
             Array.ForEach(files.Fault is null ? _watched : [], files.Remove);
             _sqlite.Dispose();
-            SqliteConnection.ClearPool(_sqlite);
         }
     }
 
@@ -155,7 +154,11 @@ internal sealed class ActorPersistence(GossipOptions options, ActorSystem system
         }
 
         var file = Path.Combine(Path.GetFullPath(directory), FileName);
-        var settings = new SqliteConnectionStringBuilder { DataSource = file }.ToString();
+
+        // The driver's pool can give one connection to two threads (dotnet/efcore#39008), and ends
+        // the process if it closes one during a transaction (dotnet/efcore#38854).
+        var settings =
+            new SqliteConnectionStringBuilder { DataSource = file, Pooling = false }.ToString();
         _sqlite ??= new(settings);
         _sqlite.Open();
 

@@ -60,7 +60,8 @@ internal sealed class Roster(InstanceContext context)
     /// <summary>Whether an instance may have been out of reach ever since this one started.
     /// </summary>
     public bool MayLackInstances => context.Now < Memory
-        && (!HasCaughtUp || IsCutOffSinceStart || HasUnreachedAddress());
+        && (!HasCaughtUp || IsCutOffSinceStart || HasUnreachedAddress()
+            || NodePeers.IncludeUnmetSeat(context.Node));
 
     public void EndCatchUp(bool hasReachedMembers)
     {
