@@ -2,7 +2,7 @@
 # See docs/reference/installing.md.
 FROM debian:13-slim
 RUN apt-get update \
-    && apt-get install -y --no-install-recommends ca-certificates libssl3t64 libstdc++6 \
+    && apt-get install -y --no-install-recommends ca-certificates libssl3t64 libstdc++6 tzdata \
     && rm -rf /var/lib/apt/lists/* \
     && install -d -o 7700 -g 7700 -m 700 /var/lib/gossip
 COPY gossip /usr/local/bin/

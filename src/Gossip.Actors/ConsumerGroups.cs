@@ -152,7 +152,9 @@ public sealed class ConsumerGroups
 
     /// <summary>
     /// Waits until a group has finished all messages that this node holds, on any of its workers.
-    /// A message is finished when it was handled or has become a dead letter.
+    /// A message is finished when it was handled or has become a dead letter. It first waits for
+    /// the node to catch up, and for the topic's due messages in outboxes and schedules. To wait
+    /// for all groups, use <see cref="GossipNode.WaitUntilIdleAsync(CancellationToken)"/>.
     /// </summary>
     /// <param name="topic">The name of the topic, or a pattern.</param>
     /// <param name="group">The name of the group.</param>
@@ -165,6 +167,9 @@ public sealed class ConsumerGroups
             CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _context.Stopping);
         try
         {
+            await _node.Idle.WaitForMessagesAsync(
+                [.. IdsOf(topic, group).Select(id => id.Topic)], either.Token)
+                .ConfigureAwait(false);
             while (await FindWorkAsync(IdsOf(topic, group), either.Token).ConfigureAwait(false)
                 is { } changed)
             {
@@ -315,7 +320,32 @@ public sealed class ConsumerGroups
         }
     }
 
-    /// <summary>Whether <see cref="WaitUntilIdleAsync"/> would return now.</summary>
+    /// <summary>Lists the groups that have a worker on any node.</summary>
+    internal IEnumerable<GroupId> ListActive() => _groups.Directory.All
+        .Where(known => !known.View.Workers.IsEmpty).Select(known => known.View.Id)
+        .Union(_groups.Directory.Workers.Select(worker => worker.Id));
+
+    /// <summary>Returns a sentence for each of those groups that is not idle.</summary>
+    internal async Task<List<string>> DescribeUnfinishedAsync(CancellationToken stop)
+    {
+        using var look = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        List<string> unfinished = [];
+        foreach (var id in ListActive())
+        {
+            if (await FindWorkAsync(id, look.Token).ConfigureAwait(false) is not null)
+            {
+                var status = StatusOf(_groups.Directory[id].View);
+                unfinished.Add(
+                    $"The consumer group '{status.Name}' of topic '{status.Topic}' has a lag of "
+                    + $"{status.Lag}.{string.Concat(status.Problems.Select(text => $" {text}"))}");
+            }
+        }
+
+        await look.CancelAsync().ConfigureAwait(false);
+        return unfinished;
+    }
+
+    /// <summary>Whether a group has finished all messages that this node holds.</summary>
     internal async Task<bool> IsIdleAsync(string topic, string group, CancellationToken stop) =>
         await FindWorkAsync(IdOf(topic, group), stop).ConfigureAwait(false) is null;
 

@@ -44,6 +44,8 @@ public sealed partial class GossipNode : IAsyncDisposable
             this, node.Context, facts, node.Gates, node.Topics, node.TopicAdministration,
             node.MessageIds, node.Outgoing);
         node.Outgoing.Schedules = DelayedMessages;
+        Idle = new(this, node.Outputs.Watermarks);
+        Idle.AddSource(DelayedMessages.FindPendingWorkAsync);
         Requests = new(this, node.Context, node.Topics, facts, node.SiteRoster,
             node.TopicAdministration, node.Publisher, node.DirectRoutes);
         Requests.Counters.AddTo(_meter.Meter);
@@ -448,6 +450,9 @@ public sealed partial class GossipNode : IAsyncDisposable
     }
 
     internal TopicName NameOf(TopicId topic) => _node.Topics.NameOf(topic);
+
+    /// <inheritdoc cref="CarriedTopics.MakeReadable"/>
+    internal string MakeReadable(string text) => _node.Topics.MakeReadable(text);
 
     private TopicId IdOf(TopicName topic) => _node.Topics.IdOf(topic);
 }

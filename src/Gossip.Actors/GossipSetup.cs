@@ -131,6 +131,13 @@ public sealed class GossipSetup : Setup, IAsyncDisposable
             options = options with { SharedDatabase = source.ConnectionString };
         }
 
+        // Instances with identical settings cannot name themselves.
+        if (options is { HasSeat: true, NodeName: null }
+            && NodeName.IsValid(Environment.MachineName))
+        {
+            options = options with { NodeName = Environment.MachineName };
+        }
+
         var refusals = options.Refusals();
         if (refusals.Count > 0)
         {

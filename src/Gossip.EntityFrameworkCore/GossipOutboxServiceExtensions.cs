@@ -1,4 +1,5 @@
 using Gossip.Actors.Hosting;
+using Gossip.Actors.Packages;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Update;
 using Microsoft.Extensions.DependencyInjection;
@@ -35,6 +36,7 @@ public static class GossipOutboxServiceExtensions
         var name = others.Exists(other => other.Name == type.Name) ? type.ToString() : type.Name;
         services.AddKeyedSingleton(type, (all, _) => new DbOutbox(name, type, options, all));
         services.AddSingleton(all => CreateRelay(all, OutboxIn(all)));
+        services.AddSingleton<IOutboxBacklog>(all => new DueRows(OutboxIn(all)));
         services.ConfigureDbContext<TContext>((all, context) => context
             .AddInterceptors(OutboxIn(all).Commits)
             .ReplaceService<ICommandBatchPreparer, OutboxLastPreparer>());

@@ -18,7 +18,7 @@ public sealed class TestCluster : IAsyncDisposable
     {
         Network = network;
         var (types, chosen) = (messages ?? new(), options ?? new());
-        _deadline = new(chosen.Time);
+        _deadline = new(Clock);
         Nodes = [.. Enumerable.Range(0, network.NodeCount).Select(NodeAt)];
 
         TestNode NodeAt(int index) => new(index, this, network, _deadline, types, chosen);
@@ -36,6 +36,9 @@ public sealed class TestCluster : IAsyncDisposable
         get => _deadline.Timeout;
         set => _deadline.Timeout = value;
     }
+
+    /// <summary>The clock of all nodes, which a test can advance.</summary>
+    public TestClock Clock { get; } = new();
 
     internal TestNetwork Network { get; }
 
@@ -118,6 +121,18 @@ public sealed class TestCluster : IAsyncDisposable
         }
     }
 
+    /// <summary>Calls <see cref="TestNode.DeclareRecurringMessageAsync"/> on every node.</summary>
+    /// <inheritdoc cref="TestNode.DeclareRecurringMessageAsync"/>
+    public Task DeclareRecurringMessageAsync<T>(
+        string name,
+        string cron,
+        string topic,
+        Func<DateTimeOffset, T> create,
+        RecurringMessageOptions? options = null,
+        CancellationToken cancellationToken = default)
+        where T : notnull => Task.WhenAll(Nodes.Select(node =>
+        node.DeclareRecurringMessageAsync(name, cron, topic, create, options, cancellationToken)));
+
     /// <summary>
     /// Breaks the connections between these nodes and all others until <see cref="Heal"/> is
     /// called. Another call divides the cluster further.
@@ -159,6 +174,16 @@ public sealed class TestCluster : IAsyncDisposable
         _deadline.PollAsync(
             () => Convergence.FindUnfinishedAsync(Running, Network, topic, group),
             cancellationToken);
+
+    /// <summary>
+    /// Waits until the running nodes have the same messages, the delayed and recurring messages
+    /// that are due are published, and all consumer groups and topic actors have handled
+    /// everything, including what they published themselves.
+    /// </summary>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    /// <exception cref="TimeoutException">It names the work that is left.</exception>
+    public Task WaitUntilIdleAsync(CancellationToken cancellationToken = default) =>
+        _deadline.PollAsync(() => Convergence.FindWorkAsync(Running, Network), cancellationToken);
 
     /// <summary>Stops all nodes.</summary>
     public async ValueTask DisposeAsync() =>

@@ -1,5 +1,4 @@
 using Gossip.Actors;
-using Gossip.Actors.Packages;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -17,7 +16,4 @@ public sealed record TestClusterOptions
 
     /// <summary>Receives the logs of all nodes. By default they are discarded.</summary>
     public ILoggerFactory LoggerFactory { get; init; } = NullLoggerFactory.Instance;
-
-    /// <summary>The clock of the nodes, their network and the cluster's waits.</summary>
-    internal TimeProvider Time { get; init; } = Clocks.Default;
 }

@@ -29,6 +29,9 @@ public sealed class TestFleet : IAsyncDisposable
         set => _nodes.Timeout = value;
     }
 
+    /// <inheritdoc cref="TestCluster.Clock"/>
+    public TestClock Clock => _nodes.Clock;
+
     /// <summary>The node of a site.</summary>
     /// <exception cref="ArgumentException">The fleet has no such site.</exception>
     public TestNode this[string site] => Sites.GetValueOrDefault(site)
@@ -88,6 +91,10 @@ public sealed class TestFleet : IAsyncDisposable
     public Task WaitForGroupAsync(
         string topic, string group, CancellationToken cancellationToken = default) =>
         _nodes.WaitForGroupAsync(topic, group, cancellationToken);
+
+    /// <inheritdoc cref="TestCluster.WaitUntilIdleAsync"/>
+    public Task WaitUntilIdleAsync(CancellationToken cancellationToken = default) =>
+        _nodes.WaitUntilIdleAsync(cancellationToken);
 
     /// <summary>Stops all nodes.</summary>
     public ValueTask DisposeAsync() => _nodes.DisposeAsync();

@@ -1,5 +1,7 @@
 using Akka.Actor;
 using Gossip.Actors;
+using Gossip.Actors.Delayed;
+using Gossip.Actors.Hosting;
 using Gossip.Actors.Keys;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Storage;
@@ -22,6 +24,7 @@ public sealed class TestNode : IGossipPublisher, IGossipSubscriber, IGossipReque
     private readonly Dictionary<string, Attachment> _actors = [];
     private readonly Dictionary<(string Topic, string Group), Worker> _workers = [];
     private readonly List<Func<GossipNode, CancellationToken, Task>> _responders = [];
+    private readonly Dictionary<(string Topic, string Name), Recurrence> _recurrences = [];
     private MessageTypes _messages;
     private volatile GossipNode? _node;
 
@@ -202,6 +205,30 @@ public sealed class TestNode : IGossipPublisher, IGossipSubscriber, IGossipReque
     }
 
     /// <summary>
+    /// Declares a recurring message now and after every start. On a stopped node, it replaces the
+    /// one with the same name and topic.
+    /// </summary>
+    /// <inheritdoc cref="GossipNode.DeclareRecurringMessageAsync{T}"/>
+    public async Task DeclareRecurringMessageAsync<T>(
+        string name,
+        string cron,
+        string topic,
+        Func<DateTimeOffset, T> create,
+        RecurringMessageOptions? options = null,
+        CancellationToken cancellationToken = default)
+        where T : notnull
+    {
+        var declared = Recurrence.Create(name, cron, topic, create, options);
+        if (_node is { } running)
+        {
+            await RecurringMessageHosting.StartAsync(running, declared, cancellationToken)
+                .ConfigureAwait(false);
+        }
+
+        _recurrences[(topic, name)] = declared;
+    }
+
+    /// <summary>
     /// Waits until a consumer group has finished the messages that this node holds. Unlike
     /// <see cref="TestCluster.WaitForGroupAsync"/>, it also completes in a partition.
     /// </summary>
@@ -262,7 +289,7 @@ public sealed class TestNode : IGossipPublisher, IGossipSubscriber, IGossipReque
         }
     }
 
-    /// <summary>Starts a stopped node, its topic actors, its workers and its responders.</summary>
+    /// <summary>Starts a stopped node, and all that it ran before.</summary>
     /// <param name="messages">The message types of a new version; null keeps them.</param>
     /// <param name="cancellationToken">Cancels the start.</param>
     /// <exception cref="InvalidOperationException">The node is running.</exception>
@@ -279,12 +306,12 @@ public sealed class TestNode : IGossipPublisher, IGossipSubscriber, IGossipReque
         {
             Store = Store,
             Signer = _signer,
-            Transport = _network.TransportOf(Index, _signer.Self, options, _options.Time),
+            Transport = _network.TransportOf(Index, _signer.Self, options, _cluster.Clock),
             Messages = _messages = messages ?? _messages,
             Akka = RetainedPersistence.Config,
         };
         var node = _node = await GossipNode.StartAsync(
-            options, dependencies, _options.LoggerFactory, _options.Time, cancellationToken)
+            options, dependencies, _options.LoggerFactory, _cluster.Clock, cancellationToken)
             .ConfigureAwait(false);
         foreach (var actor in _actors.Values)
         {
@@ -294,6 +321,12 @@ public sealed class TestNode : IGossipPublisher, IGossipSubscriber, IGossipReque
         foreach (var ((topic, group), start) in _workers)
         {
             await start(node, IsAloneIn(topic, group), cancellationToken).ConfigureAwait(false);
+        }
+
+        foreach (var declared in _recurrences.Values)
+        {
+            await RecurringMessageHosting.StartAsync(node, declared, cancellationToken)
+                .ConfigureAwait(false);
         }
 
         foreach (var start in _responders)

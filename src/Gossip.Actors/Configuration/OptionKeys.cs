@@ -22,7 +22,7 @@ internal static class OptionKeys
 
     /// <summary>Top-level keys that only the gossip command has.</summary>
     public static readonly IReadOnlyList<string> OfCommandOnly =
-        ["api", "actors", "log-level", "collector", "http"];
+        ["api", "actors", "recurring-messages", "log-level", "collector", "http"];
 
     /// <summary>It sets other options, so it has to be applied before them.</summary>
     public static readonly OptionKey Preset = new("preset", OneOf(

@@ -143,7 +143,7 @@ internal sealed class OptionsBinder
         {
             var type = key.Type;
             var value = type.ToList is { } toList
-                ? toList(ElementsOf(node).Select(element => Read(type, element, node.Path)))
+                ? toList(ElementsOf(type, node).Select(element => Read(type, element, node.Path)))
                 : node.Children.Count > 0 ? throw new FormatException("found a list or a section")
                 : type.IsNullable && IsNull(node.Value) ? null
                 : Parse(type, node.Value, node.Path);
@@ -213,8 +213,20 @@ internal sealed class OptionsBinder
         return value;
     }
 
-    private IEnumerable<SettingNode> ElementsOf(SettingNode list)
+    private IEnumerable<SettingNode> ElementsOf(SettingType type, SettingNode list)
     {
+        // A topic can be called none.
+        if (list.Value is { } word && IsNull(word) && !type.Accepts(word))
+        {
+            return [];
+        }
+
+        if (list is { Value: "", Children.Count: > 0 })
+        {
+            _warnings.Add($"{list.Path} is both empty and a list with elements. The elements "
+                + $"apply. To remove them, set it to '{(type.Accepts("none") ? "," : "none")}'.");
+        }
+
         if (string.IsNullOrEmpty(list.Value))
         {
             return list.Children
@@ -224,7 +236,7 @@ internal sealed class OptionsBinder
                     : throw new FormatException($"found the key '{element.Key}'"));
         }
 
-        if (list.Children.Count > 0)
+        if (list.Children.Count > 0 && SettingType.Split(list.Value).Length > 0)
         {
             _warnings.Add($"{list.Path} is set both as a list and as a single text, for example by "
                 + "an environment variable. The text replaces the list.");

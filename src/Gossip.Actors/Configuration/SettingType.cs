@@ -41,6 +41,19 @@ internal sealed record SettingType(
     public static string[] Split(string list) => list.Split(
         ',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
 
+    public bool Accepts(string text)
+    {
+        try
+        {
+            Parse(text);
+            return true;
+        }
+        catch (FormatException)
+        {
+            return false;
+        }
+    }
+
     /// <summary>Allows null, too, which means what <paramref name="meaning"/> says.</summary>
     public SettingType OrNull(string meaning) => this with
     {

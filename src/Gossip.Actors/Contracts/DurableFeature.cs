@@ -28,6 +28,9 @@ internal sealed class DurableFeature(string purpose, string reason, string advic
         "delayed messages", "they are stored until they are due",
         $"{UseDurable}, or publish without a delay.");
 
+    public static DurableFeature Recurrences { get; } = new(
+        "recurring messages", "each must be handled once, also after a restart", $"{UseDurable}.");
+
     public static DurableFeature Outboxes { get; } = new(
         "an outbox", "an outbox promises that its messages are not lost",
         $"{UseDurable}, or publish to this one directly.");

@@ -111,6 +111,9 @@ public static class NodeProblemCodes
     /// <summary>A delayed message is due, but cannot be published.</summary>
     public const string DelayedMessageFailed = "delayed-message-failed";
 
+    /// <summary>A recurring message that this node declares is not being published.</summary>
+    public const string RecurringOverdue = "recurring-overdue";
+
     /// <summary>An outbox cannot read or publish its messages.</summary>
     public const string OutboxFailed = "outbox-failed";
 

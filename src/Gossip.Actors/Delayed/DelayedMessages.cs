@@ -29,10 +29,36 @@ internal sealed class DelayedMessages : IScheduleStore
         _published = published;
         _outgoing = outgoing;
         _topics = new(_node, topics, administration, _parts);
+        Recurring = new(_parts, _topics, topics);
     }
 
+    public RecurringMessages Recurring { get; }
+
     /// <inheritdoc cref="ScheduleTopics.StartAll"/>
-    public void Start(ChannelReader<TopicId> offered) => _topics.StartAll(offered);
+    public void Start(ChannelReader<TopicId> offered)
+    {
+        _topics.StartAll(offered);
+        Recurring.Start();
+    }
+
+    /// <summary>It reads the schedules themselves, because the queues follow them with a delay.
+    /// </summary>
+    public async Task<IEnumerable<PendingWork>> FindPendingWorkAsync(CancellationToken stop)
+    {
+        List<PendingWork> work = [.. Recurring.FindPendingWork()];
+        foreach (var topic in _topics.Sources)
+        {
+            var waiting = await ListAsync(topic, null, int.MaxValue, stop).ConfigureAwait(false);
+            var now = _node.Time.GetUtcNow();
+            if (waiting.Count(schedule => schedule.DueAt <= now) is > 0 and var due)
+            {
+                var text = $"Topic '{topic.Name}' has delayed messages that are due ({due}).";
+                work.Add(new(topic.Name, text));
+            }
+        }
+
+        return work;
+    }
 
     public async Task StoreAsync(TopicRef topic, OutgoingPayload[] messages)
     {

@@ -26,6 +26,8 @@ internal sealed class Schedule(LatestValue<ReadOnlyMemory<byte>> stored)
 
     public long Version => stored.Version;
 
+    public bool IsRecurring => RecurrenceRecord.Parse(stored) is not null;
+
     /// <summary>Null if the schedule is malformed.</summary>
     public DateTimeOffset? DueAt =>
         MessageExpiry.Parse(stored.Headers.GetValueOrDefault(Payload.DueHeader));

@@ -1,3 +1,4 @@
+using Gossip.Actors.Protocol;
 using Gossip.Actors.Runtime;
 
 namespace Gossip.Actors.Delayed;
@@ -12,6 +13,22 @@ internal sealed record ScheduleParts(
     GossipNode Node, NodeContext Context, NodeFacts Facts, ActionGates Gates,
     SchedulePermissions Permissions)
 {
+    /// <summary>The wait is short, because it delays the next messages.</summary>
+    private static readonly PublishOptions WithPeer =
+        new() { Acks = Acks.Peers(1), AcksTimeout = TimeSpan.FromSeconds(1) };
+
     /// <summary>Keeps this node from publishing a message while it is being canceled.</summary>
     public MessageIdLocks Locks { get; } = new();
+
+    /// <inheritdoc cref="ActionGates.Judge" path="/summary"/>
+    public ActionVerdict JudgeDueMessages(TopicRef topic) => Gates.Judge(
+        CompanionTopics.SchedulesOf(topic.Id).Id, $"the due messages of topic '{topic.Name}'");
+
+    /// <summary>
+    /// If a peer learned only that a message is published, it would be lost with this node's disk.
+    /// </summary>
+    public PublishOptions ChooseAcks(TopicId topic) =>
+        Facts.HasCountedPeer(CompanionTopics.SchedulesOf(topic).Id) && Facts.HasCountedPeer(topic)
+            ? WithPeer
+            : PublishOptions.Default;
 }

@@ -47,7 +47,8 @@ internal sealed class ScheduleQueue(Did self)
         lock (_gate)
         {
             _clock ??= clock;
-            var end = (long)(clock.Reading.Elapsed.TotalMilliseconds + delay.TotalMilliseconds);
+            var end = clock.Advance
+                + (long)(clock.Reading.Elapsed.TotalMilliseconds + delay.TotalMilliseconds);
             var basis = AreAlike(_clock.Value, clock) ? _clock.Value : clock;
             _times.Begin(id, dueAt, end, clock.Reading.Elapsed, basis);
         }

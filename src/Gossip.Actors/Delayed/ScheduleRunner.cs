@@ -18,19 +18,13 @@ internal sealed partial class ScheduleRunner(
 
     /// <summary>A timer does not notice that the clock was set, or that the machine slept.
     /// </summary>
-    private static readonly TimeSpan SleepMax = TimeSpan.FromSeconds(1);
+    public static readonly TimeSpan SleepMax = TimeSpan.FromSeconds(1);
 
     /// <summary>How often a due message that may not be published yet is checked again.</summary>
-    private static readonly TimeSpan HoldInterval = TimeSpan.FromMilliseconds(100);
+    public static readonly TimeSpan HoldInterval = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>The wait is short, because it delays the next messages.</summary>
-    private static readonly PublishOptions WithPeer =
-        new() { Acks = Acks.Peers(1), AcksTimeout = TimeSpan.FromSeconds(1) };
-
-    private readonly TopicId _schedules = CompanionTopics.SchedulesOf(topic.Id).Id;
     private readonly GossipNode _node = parts.Node;
     private readonly ScheduleGate _gate = new(parts.Node.Did);
-    private readonly string _steps = $"the due messages of topic '{topic.Name}'";
 
     /// <summary>
     /// Describes the schedules that cannot be published, each of which is logged; null if there are
@@ -115,7 +109,7 @@ internal sealed partial class ScheduleRunner(
                 : SleepMax;
         }
 
-        var verdict = parts.Gates.Judge(_schedules, _steps);
+        var verdict = parts.JudgeDueMessages(topic);
         var isAllowed = _gate.CreateFilter(verdict);
         var turns = verdict.Hold == ActionHold.None
             ? queue.FindDue(clock.Reading.Elapsed, isAllowed, BatchMax)
@@ -179,7 +173,7 @@ internal sealed partial class ScheduleRunner(
         }
 
         // The node may have been paused, or have found a fork, while it read the schedules.
-        var verdict = parts.Gates.Judge(_schedules, _steps);
+        var verdict = parts.JudgeDueMessages(topic);
         var isCurrent = verdict.Situation.Contact.ResumedAt == resumedAt
             && turns.All(_gate.CreateFilter(verdict));
         return !isCurrent || await TryPublishAndDeleteAsync(due, stop).ConfigureAwait(false);
@@ -207,10 +201,7 @@ internal sealed partial class ScheduleRunner(
     {
         try
         {
-            // If a peer got only the deletion, the message would be lost with this node's disk.
-            var canGetCopy = parts.Facts.HasCountedPeer(_schedules)
-                && parts.Facts.HasCountedPeer(topic.Id);
-            var options = canGetCopy ? WithPeer : null;
+            var options = parts.ChooseAcks(topic.Id);
             await _node.PublishBatchAsync(
                 topic.Name.Value, due.Select(schedule => schedule.ToOutgoing()), options, stop)
                 .ConfigureAwait(false);

@@ -22,6 +22,13 @@ internal sealed class ScheduleTopics(
     /// <summary>A queue outlives a runner that fails, because it measures the delays.</summary>
     private readonly ConcurrentDictionary<TopicId, ScheduleQueue> _queues = new();
 
+    /// <summary>The joined topics that have schedules.</summary>
+    public IEnumerable<TopicRef> Sources =>
+        from topic in topics.Joined
+        let source = CompanionTopics.SourceOfSchedules(topic.Name)
+        where source is { } id && topics.Has(id) && !topics.IsStopped(id)
+        select new TopicRef(source!.Value, topics.NameOf(source.Value));
+
     public ScheduleQueue QueueOf(TopicId topic) => _queues.GetOrAdd(topic, _ => new(node.Did));
 
     /// <summary>Starts to publish the schedules in the store, and those that members offer.

@@ -81,6 +81,7 @@ internal sealed class AkkaNode(OptionsSource source, bool expectsServices) : Set
             NodeStartup.AddRespondersToReadiness(node, services);
             HostShutdownTimeout.AddTo(node, services);
             SeatLossShutdown.AddTo(node, services);
+            HostedWork.AddOutboxesTo(node, services);
             return node;
         }
         catch (Exception e)

@@ -1,4 +1,5 @@
 using Akka.Hosting;
+using Gossip.Actors.Delayed;
 using Gossip.Actors.Entities;
 using Gossip.Actors.Entities.Runtime;
 using Microsoft.Extensions.DependencyInjection;
@@ -129,6 +130,35 @@ public sealed class GossipBuilder
     }
 
     /// <summary>
+    /// Publishes a message at each time that a cron expression names, by default in UTC. See
+    /// <see cref="GossipNode.DeclareRecurringMessageAsync{T}"/>.
+    /// </summary>
+    /// <exception cref="GossipException">options-invalid, topic-in-memory.</exception>
+    public GossipBuilder WithRecurringMessage<T>(
+        string name, string cron, string topic, Func<DateTimeOffset, T> create,
+        RecurringMessageOptions? options = null)
+        where T : notnull => Declare(Recurrence.Create(name, cron, topic, create, options));
+
+    /// <summary>Declares a recurring message in a zone such as <c>Europe/Oslo</c>.</summary>
+    /// <exception cref="GossipException">options-invalid, topic-in-memory.</exception>
+    public GossipBuilder WithRecurringMessage<T>(
+        string name, string cron, string timeZone, string topic, Func<DateTimeOffset, T> create,
+        RecurringMessageOptions? options = null)
+        where T : notnull
+    {
+        ArgumentNullException.ThrowIfNull(timeZone);
+        return Declare(Recurrence.Create(name, cron, topic, create, options, timeZone));
+    }
+
+    /// <summary>Declares a recurring message in a time zone.</summary>
+    /// <exception cref="GossipException">options-invalid, topic-in-memory.</exception>
+    public GossipBuilder WithRecurringMessage<T>(
+        string name, string cron, TimeZoneInfo timeZone, string topic,
+        Func<DateTimeOffset, T> create, RecurringMessageOptions? options = null)
+        where T : notnull => WithRecurringMessage(
+        name, cron, topic, create, (options ?? new()) with { TimeZone = timeZone });
+
+    /// <summary>
     /// Sets the options that apply where the configuration sets nothing, for example
     /// <see cref="GossipOptions.HighThroughput"/>. The configuration's section can then be absent.
     /// Not for a node that is given its <see cref="GossipOptions"/> directly.
@@ -233,5 +263,11 @@ public sealed class GossipBuilder
         _messages.ForEach(add => add(parts.Messages));
         _untyped.ForEach(accept => accept(parts.Messages));
         return parts with { ActorTopics = _actorTopics };
+    }
+
+    private GossipBuilder Declare(Recurrence recurrence)
+    {
+        _actors.Add((node, _, stop) => RecurringMessageHosting.StartAsync(node, recurrence, stop));
+        return this;
     }
 }

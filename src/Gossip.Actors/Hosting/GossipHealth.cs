@@ -88,7 +88,7 @@ internal static class GossipHealth
         }
 
         return string.Join(' ', ProblemText.Describe(problems)) is { Length: > 0 } text
-            ? HealthCheckResult.Degraded(text, data: lags)
+            ? HealthCheckResult.Degraded(node.MakeReadable(text), data: lags)
             : HealthCheckResult.Healthy(data: lags);
     }
 

@@ -106,7 +106,8 @@ public sealed record GossipOptions
 
     /// <summary>
     /// A name for people, which peers show beside the node's DID: up to 64 bytes without control
-    /// characters. It proves nothing, and need not be unique. Null: none.
+    /// characters. It proves nothing, and need not be unique. Null: none, or the machine's name
+    /// with a <see cref="SharedDatabase"/>.
     /// </summary>
     public string? NodeName { get; init; }
 
@@ -170,7 +171,9 @@ public sealed record GossipOptions
         {
             if (value?.Value is { Length: > 0 } text)
             {
-                Bootstrap = text.Split(',', StringSplitOptions.TrimEntries);
+                Bootstrap = text.Equals("none", StringComparison.OrdinalIgnoreCase)
+                    ? []
+                    : text.Split(',', StringSplitOptions.TrimEntries);
             }
             else if (value?.GetChildren().FirstOrDefault(e => e.GetChildren().Any()) is { } wrong)
             {

@@ -39,6 +39,9 @@ internal static class Clocks
     /// <summary>Whether the time may decide about a step that cannot be undone.</summary>
     public static bool IsReliable(GossipNode node) => node.NodeClock.Judge().IsReliable;
 
+    /// <summary>Returns the milliseconds by which a test has advanced the node's time.</summary>
+    public static long AdvanceOf(GossipNode node) => node.NodeClock.Advance;
+
     /// <summary>Returns the clock that <c>AddGossip</c> gives to its node.</summary>
     public static TimeProvider Of(IServiceProvider services) =>
         services.GetService<TimeProvider>() ?? Default;

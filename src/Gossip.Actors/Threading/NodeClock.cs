@@ -18,6 +18,7 @@ internal sealed class NodeClock
     private static readonly TimeSpan SuspendMin = TimeSpan.FromMilliseconds(VerdictMilliseconds);
 
     private readonly TimeProvider _source;
+    private readonly IAdvanceableClock? _ofTest;
     private readonly SystemServices _system = SystemServices.Current;
     private readonly long _start;
     private readonly TimeSpan _suspendedAtStart;
@@ -28,10 +29,12 @@ internal sealed class NodeClock
 
     public NodeClock(TimeProvider source)
     {
-        _source = source;
+        Source = source;
+        _ofTest = source as IAdvanceableClock;
+        _source = _ofTest?.Base ?? source;
         _start = source.GetTimestamp();
         _suspendedAtStart = _system.ReadSuspendedTime();
-        _state = new(_judge.Judge(ReadBothAtOnce(TimeSpan.Zero)), TimeSpan.Zero, new());
+        _state = new(JudgeSource(TimeSpan.Zero), TimeSpan.Zero, new());
         _recent.Note(_state.Verdict);
         Time = new TrustedTime(source, this);
     }
@@ -41,7 +44,10 @@ internal sealed class NodeClock
 
     /// <summary>The clock that the node was given. Use it only to compare it with another.
     /// </summary>
-    public TimeProvider Source => _source;
+    public TimeProvider Source { get; }
+
+    /// <inheritdoc cref="ClockVerdict.Advance"/>
+    public long Advance => _ofTest?.AdvanceMilliseconds ?? 0;
 
     /// <summary>How long the node took to open its store and port, before this clock began.
     /// </summary>
@@ -114,7 +120,7 @@ internal sealed class NodeClock
     {
         var state = _state;
         reading = ReadSource(state.Suspended);
-        if (IsValidAt(state.Verdict.Reading, reading))
+        if (IsValidAt(state.Verdict.Reading, reading) && state.Verdict.Advance == Advance)
         {
             return state;
         }
@@ -141,11 +147,14 @@ internal sealed class NodeClock
         var last = _state;
         var suspended = _system.ReadSuspendedTime() - _suspendedAtStart;
         suspended = suspended - last.Suspended < SuspendMin ? last.Suspended : suspended;
-        var verdict = _judge.Judge(ReadBothAtOnce(suspended));
+        var verdict = JudgeSource(suspended);
         _recent.Note(verdict);
         var before = Correct(last.Verdict.Correction, last.Verdict.Reading);
         return _state = new(verdict, suspended, last.Pauses.After(before, verdict.Reading));
     }
+
+    private ClockVerdict JudgeSource(TimeSpan suspended) =>
+        _judge.Judge(ReadBothAtOnce(suspended)).AdvancedBy(Advance);
 
     private ClockReading ReadSource(TimeSpan suspended) => new(
         _source.GetElapsedTime(_start) + suspended, _source.GetUtcNow().ToUnixTimeMilliseconds());

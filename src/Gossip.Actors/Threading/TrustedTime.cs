@@ -4,6 +4,8 @@ namespace Gossip.Actors.Threading;
 /// <remarks>Timers are those of the source, so they fire late after a suspend.</remarks>
 internal sealed class TrustedTime(TimeProvider source, NodeClock clock) : TimeProvider
 {
+    private readonly TimeProvider _uncorrected = (source as IAdvanceableClock)?.Base ?? source;
+
     public TimeProvider Source => source;
 
     public override TimeZoneInfo LocalTimeZone => source.LocalTimeZone;
@@ -13,7 +15,7 @@ internal sealed class TrustedTime(TimeProvider source, NodeClock clock) : TimePr
     public override DateTimeOffset GetUtcNow()
     {
         var correction = TimeSpan.FromMilliseconds(clock.Now.Correction);
-        return source.GetUtcNow() + correction;
+        return _uncorrected.GetUtcNow() + correction;
     }
 
     public override long GetTimestamp()

@@ -9,6 +9,8 @@ namespace Gossip.AspNetCore.Contracts;
 [JsonSerializable(typeof(AccessShape))]
 [JsonSerializable(typeof(MomentShape))]
 [JsonSerializable(typeof(MqttShape))]
+[JsonSerializable(typeof(OutboxShape))]
+[JsonSerializable(typeof(RecurringShape))]
 [JsonSerializable(typeof(SelfShape))]
 [JsonSerializable(typeof(CarriedTopicShape))]
 [JsonSerializable(typeof(RecentEntryShape))]

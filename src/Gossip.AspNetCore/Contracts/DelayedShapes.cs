@@ -1,3 +1,5 @@
+using Gossip.Actors.Delayed;
+
 namespace Gossip.AspNetCore.Contracts;
 
 /// <summary>
@@ -8,7 +10,27 @@ internal sealed record DelayedMessageShape(
     string MessageId, long DueAt, string Author, string? Subject, int Bytes);
 
 /// <summary>A page of delayed messages. Next is the id after which to continue, or null.</summary>
-internal sealed record DelayedPageShape(DelayedMessageShape[] Messages, string? Next);
+internal sealed record DelayedPageShape(DelayedMessageShape[] Messages, string? Next)
+{
+    /// <summary>All recurring messages of the topic. Only the first page has them.</summary>
+    public RecurringShape[]? Recurring { get; init; }
+}
+
+/// <summary>
+/// A recurring message. Id cancels its record. LastAt and NextAt are in Unix milliseconds.
+/// </summary>
+internal sealed record RecurringShape(
+    string Id, string Topic, string Name, string Cron, string TimeZone, long? LastAt, long NextAt,
+    bool Overdue, bool DeclaredHere)
+{
+    public static RecurringShape Of(RecurrenceStatus status)
+    {
+        var (topic, record, isDeclaredHere, isOverdue) = status;
+        return new(
+            record.Key, topic.Value, record.Name, record.Expression, record.Zone, record.Last,
+            record.Next, isOverdue, isDeclaredHere);
+    }
+}
 
 /// <summary>Canceled is false if no message with this id was waiting at this node.</summary>
 internal sealed record CancellationShape(string MessageId, bool Canceled);

@@ -32,8 +32,10 @@ internal sealed class OutboxMonitor(DbOutbox outbox) : IHealthCheck
 
     public void ReportBacklog(OutboxBacklog backlog)
     {
+        // No row has waited during the time that a test has skipped.
+        var now = outbox.Clock.Now - (outbox.IsNodeless ? 0 : Clocks.AdvanceOf(outbox.Node));
         var ageSeconds = backlog.Topics.Where(topic => topic.Waiting > 0)
-            .Select(topic => (outbox.Clock.Now - topic.FirstDueAt) / 1000).Append(0).Max();
+            .Select(topic => (now - topic.FirstDueAt) / 1000).Append(0).Max();
         Interlocked.Exchange(ref _ageSeconds, ageSeconds);
         _backlog = backlog;
     }

@@ -18,6 +18,7 @@ internal static class Schema
         .. OfOptions(isInSection: false),
         new("api", OwnAddress),
         new("actors", ListOf<TopicActorReference>(Actor)),
+        new("recurring-messages", ListOf<RecurringSetting>(RecurringSetting.Type)),
         new("log-level", Level),
         new("collector", Collector.OrNull("nothing is exported")),
         .. OfOptions(isInSection: true),

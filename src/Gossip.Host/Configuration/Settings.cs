@@ -12,6 +12,8 @@ internal sealed record Settings(GossipOptions Options, string Api)
 {
     public IReadOnlyList<TopicActorReference> Actors { get; init; } = [];
 
+    public IReadOnlyList<RecurringSetting> RecurringMessages { get; init; } = [];
+
     public ApiSettings Http { get; init; } = new();
 
     public MqttSettings Mqtt { get; init; } = new();
@@ -51,5 +53,9 @@ internal sealed record Settings(GossipOptions Options, string Api)
             .Select(same =>
                 $"actors: topic '{same.Key.Topic}' has two actors named '{same.Key.Name}'. Rename "
                 + "one of them with @NAME"),
+        .. RecurringMessages.CountBy(message => (message.Declared.Topic, message.Declared.Name))
+            .Where(same => same.Value > 1)
+            .Select(same =>
+                $"recurring-messages: topic '{same.Key.Topic}' has two named '{same.Key.Name}'"),
     ];
 }

@@ -1,6 +1,7 @@
 using System.Net;
 using Akka.Cluster;
 using Gossip.Actors;
+using Gossip.Actors.Hosting;
 using Gossip.AspNetCore.Api;
 using Gossip.Host.Configuration;
 using Gossip.Host.Contracts;
@@ -151,6 +152,11 @@ internal static class NodeProcess
             foreach (var (topic, name, create) in actors)
             {
                 await node.AttachAsync(topic, name, create, stop);
+            }
+
+            foreach (var message in settings.RecurringMessages)
+            {
+                await RecurringMessageHosting.StartAsync(node, message.Declared, stop);
             }
 
             node.ReportAbsentActors();

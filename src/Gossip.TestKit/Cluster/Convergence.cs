@@ -27,6 +27,20 @@ internal static class Convergence
         return await ConfirmAsync(missing, copies, nodes).ConfigureAwait(false);
     }
 
+    /// <summary>Returns a sentence for everything that keeps a node from being idle.</summary>
+    public static async Task<List<string>> FindWorkAsync(TestNode[] nodes, TestNetwork network)
+    {
+        var copies = await ReadAsync(nodes).ConfigureAwait(false);
+        var missing = await FindMissingAsync(nodes, network).ConfigureAwait(false);
+        foreach (var node in nodes)
+        {
+            var work = await node.Node.Idle.FindWorkAsync(default).ConfigureAwait(false);
+            missing.AddRange(work.Select(text => $"Node {node.Label}: {text}"));
+        }
+
+        return await ConfirmAsync(missing, copies, nodes).ConfigureAwait(false);
+    }
+
     /// <summary>Returns a sentence for each node on which a consumer group is not idle.</summary>
     public static async Task<List<string>> FindUnfinishedAsync(
         TestNode[] nodes, TestNetwork network, string topic, string group)
@@ -52,6 +66,15 @@ internal static class Convergence
         foreach (var node in consumers)
         {
             missing.AddRange(await FindUnfinishedAsync(node, topic, group).ConfigureAwait(false));
+        }
+
+        foreach (var node in nodes)
+        {
+            var due = await node.Node.Idle.FindUnpublishedAsync(default).ConfigureAwait(false);
+            missing.AddRange(
+                from work in due
+                where work.Topic is { } name && names.Contains(name)
+                select $"Node {node.Label}: {work.Description}");
         }
 
         return await ConfirmAsync(missing, copies, nodes).ConfigureAwait(false);

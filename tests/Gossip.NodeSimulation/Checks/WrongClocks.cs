@@ -30,6 +30,9 @@ internal sealed class WrongClocks(World world)
     public bool MayLookLikeFreeze => MayHaveAgreed
         || (HasCorrectedStart && (world.Story.Members.Count < 3 || FaultCount > 1));
 
+    /// <summary>Whether a node can have had a wrong time without a reason to doubt it.</summary>
+    public bool MayBeTrustedWrongly => MayHaveAgreed || _wrongStarts.Count > 0;
+
     private bool HasCorrectedStart => _wrongStarts.Exists(start =>
         start.Error < TimeSpan.Zero && start.Instance.Machine.Hardware.ClockError > start.Error);
 

@@ -82,6 +82,23 @@ public sealed class OutboxTests : IDisposable
     }
 
     [Fact]
+    [Row("G45")]
+    public async Task A_node_is_not_idle_while_its_outbox_has_an_event()
+    {
+        var mapped = new ConcurrentDictionary<object, object>();
+        using var host = await StartAsync(one => mapped[one.Event] = one.Event);
+        var node = await host.Services.GetRequiredService<HostedGossip>().NodeAsync(default);
+        foreach (var stored in new[] { "a1", "a2", "a3" })
+        {
+            await StoreAsync(host, stored, stored);
+            await node.WaitUntilIdleAsync(Deadline);
+            Assert.True(mapped.ContainsKey(stored));
+        }
+
+        await host.StopAsync();
+    }
+
+    [Fact]
     public async Task A_singleton_retries_and_continues_on_the_next_instance_when_its_own_leaves()
     {
         var attempts = 0;

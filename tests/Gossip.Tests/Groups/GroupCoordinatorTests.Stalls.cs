@@ -141,6 +141,14 @@ public sealed partial class GroupCoordinatorTests
     }
 
     [Fact]
+    public void An_idle_worker_on_a_node_that_has_met_no_member_is_not_stuck()
+    {
+        JoinAndHandle(1);
+        Tell(new GroupSignal.ConditionChanged(Group.Topic, TopicCondition.CatchingUp));
+        Assert.Empty(StallsDuring(100));
+    }
+
+    [Fact]
     public void The_buckets_of_an_absent_pinned_worker_are_reported()
     {
         var settings = Join().Settings with { Name = "a", Pinned = ["a", "b"] };

@@ -41,6 +41,19 @@ public sealed class FalseAlarmTests
     }
 
     [Fact]
+    public async Task The_log_names_a_dead_letter_topic_by_its_group_and_its_source()
+    {
+        using var log = new LoggedWarnings();
+        await using var cluster = new Cluster { Logs = log };
+        var node = await cluster.StartAsync("a", null);
+        var letters = $"dead-letters/closer/{node.GetTopic(Cluster.Topic).Id}";
+
+        node.AddProblemSource(() => [new("test", $"It's '{letters}'.", "")]).Refresh();
+
+        Assert.Single(log.With("It's 'closer: dead letters of news'."));
+    }
+
+    [Fact]
     public async Task Leaving_topics_and_stopping_end_their_jobs_without_a_report()
     {
         using var log = new LoggedWarnings();

@@ -20,6 +20,7 @@ public sealed class SharedDatabaseTests(PostgresServer server) : IClassFixture<P
         await nodes[0].PublishAsync(Topic, new Order(1));
 
         Assert.Equal(3, nodes.Select(SeatOf).Distinct().Count());
+        Assert.Equal(Environment.MachineName, nodes[0].Status().Name);
         foreach (var node in nodes)
         {
             await Cluster.UntilAsync(async () => await CountAsync(node) == 1, () => "no message");

@@ -33,13 +33,23 @@ internal sealed class JournalProbe(
         }
     }
 
+    /// <summary>It also returns true if the journal does not answer.</summary>
+    public async Task<bool> HasUnreadAsync()
+    {
+        var first = FindFirstAsync();
+        await ((Task)first).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return !first.IsCompletedSuccessfully || await first.ConfigureAwait(false) is not null;
+    }
+
+    /// <summary>It is asynchronous because a materializer that has stopped throws.</summary>
+    private async Task<EventEnvelope?> FindFirstAsync() => await unread()
+        .CompletionTimeout(Interval).RunWith(Sink.FirstOrDefault<EventEnvelope>(), streams)
+        .ConfigureAwait(false);
+
     private async Task QueryAsync()
     {
         watch.MayMissEvents = true;
-        var first = unread().CompletionTimeout(Interval)
-            .RunWith(Sink.FirstOrDefault<EventEnvelope>(), streams);
-        await ((Task)first).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (first.IsCompletedSuccessfully && await first.ConfigureAwait(false) is null)
+        if (!await HasUnreadAsync().ConfigureAwait(false))
         {
             watch.MayMissEvents = false;
         }

@@ -56,6 +56,7 @@ internal sealed class OutboxRelay(
             }
         }
 
+        watch.HasUnreadAsync = () => _probe?.HasUnreadAsync() ?? Task.FromResult(watch.HasWork);
         await Unread(journal.EventsByTag)
             .KeepAlive(TickInterval, () => Tick)
             .Via(BatchPublisher.Collect<EventEnvelope>())

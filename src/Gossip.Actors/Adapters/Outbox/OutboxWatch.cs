@@ -21,7 +21,7 @@ internal sealed class OutboxWatch
     private OutboxWatch(IActorRef supervisor, IGossipPublisher publisher, OutboxOptions options)
     {
         _progress = new(ReaderKind.Outbox, options.Name);
-        _ = WatchAsync(supervisor, publisher, options.Topic);
+        _ = WatchAsync(supervisor, publisher, options);
     }
 
     /// <summary>Whether a batch is unfinished, or the outbox has failed and cannot tell.</summary>
@@ -45,6 +45,10 @@ internal sealed class OutboxWatch
         set => _mayMissEvents = value;
     }
 
+    /// <summary>Asks the journal for an unpublished event; null until the outbox has started.
+    /// </summary>
+    public Func<Task<bool>>? HasUnreadAsync { get; set; }
+
     public static OutboxWatch Of(
         IActorRef supervisor, IGossipPublisher publisher, OutboxOptions options) =>
         BySupervisor.GetValue(supervisor, _ => new(supervisor, publisher, options));
@@ -61,7 +65,8 @@ internal sealed class OutboxWatch
     /// <summary>A retry of a batch makes progress only when it gets further than before.</summary>
     public void CountEvent() => _progress.AdvanceTo(_record, Interlocked.Increment(ref _events));
 
-    private async Task WatchAsync(IActorRef supervisor, IGossipPublisher publisher, string topic)
+    private async Task WatchAsync(
+        IActorRef supervisor, IGossipPublisher publisher, OutboxOptions options)
     {
         using var progress = _progress;
         var node = publisher is INodeSource source
@@ -69,10 +74,17 @@ internal sealed class OutboxWatch
             : publisher as GossipNode;
         if (node is not null)
         {
-            node.ReaderWatch.Add(
-                progress, TopicText.Validate(topic),
-                () => HasWork || IsQuerying || MayMissEvents);
+            var topic = TopicText.Validate(options.Topic);
+            node.ReaderWatch.Add(progress, topic, () => HasWork || IsQuerying || MayMissEvents);
+            PendingWork work = new(topic, $"The outbox '{options.Name}' has unpublished events.");
+            IdleWait.Source unpublished =
+                async stop => await IsIdleAsync(stop).ConfigureAwait(false) ? [] : [work];
+            node.Idle.AddSource(unpublished);
             await supervisor.WatchAsync(node.Stopping).ConfigureAwait(false);
+            node.Idle.RemoveSource(unpublished);
         }
     }
+
+    private async Task<bool> IsIdleAsync(CancellationToken stop) => HasUnreadAsync is { } ask
+        && !await ask().WaitAsync(stop).ConfigureAwait(false);
 }

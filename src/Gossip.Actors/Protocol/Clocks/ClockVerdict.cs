@@ -40,6 +40,9 @@ internal readonly record struct ClockVerdict(ClockReading Reading)
     /// </summary>
     public long OwnCorrection { get; init; }
 
+    /// <summary>The part of both corrections by which a test has advanced the time.</summary>
+    public long Advance { get; private init; }
+
     /// <summary>The jump that has caused the doubt; 0 if there was none.</summary>
     public long Jump { get; init; }
 
@@ -62,4 +65,17 @@ internal readonly record struct ClockVerdict(ClockReading Reading)
     public long Origin => ClockJudge.OriginOf(Reading) + Correction;
 
     public long OwnOrigin => ClockJudge.OriginOf(Reading) + OwnCorrection;
+
+    /// <summary>The milliseconds of the monotonic clock, including <see cref="Advance"/>.</summary>
+    public long Uptime => (long)Reading.Elapsed.TotalMilliseconds + Advance;
+
+    /// <summary>Returns the trusted time of an earlier or a later <see cref="Uptime"/>.</summary>
+    public long TimeAt(long uptime) => Now - Uptime + uptime;
+
+    public ClockVerdict AdvancedBy(long milliseconds) => this with
+    {
+        Advance = milliseconds,
+        Correction = Correction + milliseconds,
+        OwnCorrection = OwnCorrection + milliseconds,
+    };
 }

@@ -28,6 +28,12 @@ internal static class CompanionTopics
     /// <summary>Returns null for a topic that holds no requests.</summary>
     public static TopicId? SourceOfRequests(TopicName topic) => IdAfter(RequestPrefix, topic);
 
+    /// <summary>Returns what people call a companion, as in "requests of orders".</summary>
+    public static string Describe(TopicName companion, string source) =>
+        GroupId.OfDeadLetters(companion) is { } group ? $"{group.Name}: dead letters of {source}"
+        : SourceOfSchedules(companion) is not null ? $"delayed messages of {source}"
+        : $"requests of {source}";
+
     private static TopicId? IdAfter(string prefix, TopicName topic) =>
         topic.Value.AsSpan().StartsWith(prefix)
         && EntryId.TryParse(topic.Value[prefix.Length..], out var id)

@@ -110,7 +110,10 @@ internal sealed class StallDetector(WorkerSettings settings, WorkQueue queue)
             || queue.OpenBuckets.Any(bucket => bucket.Leases > 0 || bucket.First?.Wait is not null);
         _messagesFinished = queue.MessagesFinished;
         var queued = SetOf(queue.OpenBuckets.Where(bucket => bucket.First is not null));
-        var (cause, buckets) = queued == 0 && condition != TopicCondition.Current
+
+        // A node that has never met a member works normally, and a slow catch-up has its own alarm.
+        var isUnfit = condition is not (TopicCondition.Current or TopicCondition.CatchingUp);
+        var (cause, buckets) = queued == 0 && isUnfit
             ? (StallCause.NodeUnfit, granted)
             : (queue.IsPaused(now) ? StallCause.SuspectRunning : StallCause.NotFetched, queued);
         return new(cause, _idle.Update(isActive ? 0 : buckets, now));

@@ -15,13 +15,13 @@ internal sealed class ScheduleTimes(Did self)
     private readonly string _self = self.ToString();
     private readonly Dictionary<string, Anchor> _anchors = [];
 
-    /// <summary>Notes a due time, and the end of its delay by the monotonic clock.</summary>
+    /// <summary>Notes a due time, and the end of its delay as an uptime.</summary>
     /// <remarks>The node may have learned the time since it computed the due time.</remarks>
     public void Begin(string id, long dueAt, long end, TimeSpan madeAt, ClockVerdict clock)
     {
-        var isRight = ClockJudge.Agree(end + clock.Origin, dueAt);
+        var isRight = ClockJudge.Agree(clock.TimeAt(end), dueAt);
         _anchors[id] = isRight || dueAt >= ProtocolLimits.TimeMax
-            ? new(dueAt, dueAt - clock.Origin, clock.IsVouchedFor, madeAt)
+            ? new(dueAt, dueAt - clock.TimeAt(0), clock.IsVouchedFor, madeAt)
             : new(dueAt, end, IsVouchedFor: false, madeAt);
     }
 
@@ -39,7 +39,7 @@ internal sealed class ScheduleTimes(Did self)
         RestartIfClockWasNeverSet(terms, clock, knownSince);
         var (isOwn, anchor) = (terms.Author == _self, FindAnchor(terms));
         var at = anchor?.CountsBy(clock) == true
-            ? anchor.End
+            ? anchor.End - clock.Advance
             : (terms.DueAt ?? 0) - (isOwn ? clock.OwnOrigin : clock.Origin);
         var margin = TakeOverMilliseconds + (long)(Buckets.HashOf(_self) % SpreadMilliseconds);
         return new(isOwn ? at : at + margin, terms, knownSince) { MadeAt = anchor?.MadeAt };
@@ -51,8 +51,8 @@ internal sealed class ScheduleTimes(Did self)
     /// </summary>
     public long? FindCorrectedDue(ScheduleTerms terms, ClockVerdict clock) =>
         terms.Author == _self && !clock.IsTimeUnknown && FindAnchor(terms) is { } anchor
-        && anchor.CountsBy(clock) && !ClockJudge.Agree(anchor.End + clock.Origin, terms.DueAt)
-            ? anchor.End + clock.Origin
+        && anchor.CountsBy(clock) && !ClockJudge.Agree(clock.TimeAt(anchor.End), terms.DueAt)
+            ? clock.TimeAt(anchor.End)
             : null;
 
     /// <summary>Notes a corrected due time. Call it before that is stored.</summary>
@@ -83,12 +83,12 @@ internal sealed class ScheduleTimes(Did self)
         if (terms.DueAt is { } due && ClockJudge.WasNeverSet(due) && ClockJudge.WasNeverSet(madeAt)
             && !ClockJudge.WasNeverSet(clock.Now) && FindAnchor(terms) is null)
         {
-            var end = (long)knownSince.TotalMilliseconds + due - madeAt;
+            var end = (long)knownSince.TotalMilliseconds + clock.Advance + due - madeAt;
             _anchors[terms.Id] = new(due, end, IsVouchedFor: false, MadeAt: null);
         }
     }
 
-    /// <summary>A stored due time, and the same moment by the monotonic clock.</summary>
+    /// <summary>A stored due time, and the same moment as an uptime.</summary>
     private sealed record Anchor(long DueAt, long End, bool IsVouchedFor, TimeSpan? MadeAt)
     {
         /// <summary>The stored time until a correction has replaced it.</summary>

@@ -121,6 +121,13 @@ internal sealed class CarriedTopics
 
     public TopicName NameOf(TopicId id) => ReportOf(id).Name;
 
+    /// <summary>Replaces the quoted names of companions, whose ids tell people nothing.</summary>
+    public string MakeReadable(string text) => string.Join('\'', text.Split('\'').Select(part =>
+        TopicName.Refusal(part) is null && CompanionTopics.SourceOf(new(part)) is { } id
+        && FindReport(id) is { } source
+            ? CompanionTopics.Describe(new(part), source.Name.Value)
+            : part));
+
     public TopicScope ScopeOf(TopicId id) => ReportOf(id).Scope;
 
     /// <summary>Returns null if the topic is unknown.</summary>

@@ -33,6 +33,9 @@ internal sealed class MemberHistory
     private readonly Pulse _changes = new();
     private volatile HashSet<(Did Member, long Seen)> _expired = [];
 
+    /// <summary>The time that a test skips must not end the grace of a member.</summary>
+    public Func<long> ReadClockAdvance { get; set; } = () => 0;
+
     /// <summary>Completes at the next change.</summary>
     public Task NextChange => _changes.Next;
 
@@ -45,7 +48,7 @@ internal sealed class MemberHistory
 
     /// <summary>Whether a node was a member when it published something at a time.</summary>
     public bool Includes(Did author, long time) => _seen.GetValueOrDefault(author) is > 0 and var at
-        && time <= at + Grace.TotalMilliseconds;
+        && time <= at + Grace.TotalMilliseconds + ReadClockAdvance();
 
     /// <summary>Adds a stored time, unless a connection has told more.</summary>
     public void Restore(Did peer, long seen) => _seen.TryAdd(peer, seen);

@@ -275,7 +275,8 @@ internal sealed class TopicConditions(
             var reasons = Describe(tracked => tracked.HoldsReadiness);
             if (reasons.IsEmpty && !HasReportedReady && FindStarting() is { Count: > 0 } names)
             {
-                return [ConditionText.Describe(WhileJoining.Cause, names, node.Self.Did)];
+                var starting = ConditionText.Describe(WhileJoining.Cause, names, node.Self.Did);
+                return [topics.MakeReadable(starting)];
             }
 
             HasReportedReady |= reasons.IsEmpty && isHostReady;
@@ -310,7 +311,8 @@ internal sealed class TopicConditions(
     {
         lock (_gate)
         {
-            return [.. ConditionText.Describe(Select(selects), node.Self.Did)];
+            var lines = ConditionText.Describe(Select(selects), node.Self.Did);
+            return [.. lines.Select(topics.MakeReadable)];
         }
     }
 

@@ -8,10 +8,13 @@ internal sealed class SiteFigures(
     HubTopics hub, SiteRoster roster, CarriedTopics topics, NodeFacts facts, StoreAccess storage,
     SharedKeys sharedKeys)
 {
+    /// <summary>A site's last message is usually among so many of its topic's last entries.
+    /// </summary>
+    private const int RecentEntries = 16;
+
     /// <summary>The dashboard asks every second, so the store is read only after a change.
     /// </summary>
-    private readonly ConcurrentDictionary<TopicId, (long Position, DateTimeOffset? Time)>
-        _arrivals = new();
+    private readonly ConcurrentDictionary<TopicId, Arrival> _arrivals = new();
 
     public async Task<List<SiteStatus>> ListAsync(CancellationToken stop)
     {
@@ -51,12 +54,38 @@ internal sealed class SiteFigures(
         }
 
         var hubNodes = roster.HubNodesOf(topic);
-        var times = await Task.WhenAll(
+        var changed =
             from head in delivery.Clock.Components
-            where !hubNodes.Contains(head.Key.Author)
-            select ReadArrivalAsync(id, head.Key, head.Value, stop)).ConfigureAwait(false);
-        _arrivals[id] = (delivery.Position, times.Max());
-        return times.Max();
+            where !hubNodes.Contains(head.Key.Author) && head.Value != known?.Heads.Get(head.Key)
+            select new Dot(head.Key, head.Value);
+
+        // A site has a log for each offline start, and reading all their heads can take minutes.
+        var recent = known is null
+            ? await FindRecentAsync(id, delivery.Position, hubNodes, stop).ConfigureAwait(false)
+            : null;
+        var heads = recent is null ? changed : [recent.Dot];
+        var times = await Task.WhenAll(heads.Select(h => ReadArrivalAsync(id, h.Log, h.Seq, stop)))
+            .ConfigureAwait(false);
+        var last = times.Append(known?.Time).Max();
+        _arrivals[id] = new(delivery.Position, delivery.Clock, last);
+        return last;
+    }
+
+    private async Task<Entry?> FindRecentAsync(
+        TopicId topic, long end, Did[] hubNodes, CancellationToken stop)
+    {
+        for (var after = end - 1; after >= Math.Max(0, end - RecentEntries); after--)
+        {
+            var page = await storage
+                .AskAsync(store => store.ReadDeliveredAsync(topic, after, 1, int.MaxValue, stop))
+                .ConfigureAwait(false);
+            if (page is [{ Entry: var entry }] && !hubNodes.Contains(entry.Dot.Log.Author))
+            {
+                return entry;
+            }
+        }
+
+        return null;
     }
 
     private Task<DateTimeOffset?> ReadArrivalAsync(
@@ -67,4 +96,6 @@ internal sealed class SiteFigures(
             && await store.LocateAsync(entry, entry, 1, stop).ConfigureAwait(false) is [var stored]
                 ? DateTimeOffset.FromUnixTimeMilliseconds(stored.ArrivedAt)
                 : null);
+
+    private sealed record Arrival(long Position, VectorClock Heads, DateTimeOffset? Time);
 }

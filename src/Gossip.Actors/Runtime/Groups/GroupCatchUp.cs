@@ -24,8 +24,7 @@ internal sealed partial class GroupCatchUp(
     {
         var report = await conditions.WaitWhileReceivingAsync(group.Topic, stop)
             .ConfigureAwait(false);
-        if (report.IsReceiving || report.IsFirstWait
-            || (report.IsIncomplete && report.Cause != FitnessCause.NoAnswer))
+        if (report.MayLackMessages)
         {
             throw Refuse(group);
         }

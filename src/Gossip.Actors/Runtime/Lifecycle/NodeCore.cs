@@ -70,13 +70,14 @@ internal sealed class NodeCore : IVacantSeatNode
             _resources.Store, () => SqlPositionGaps.HighAfter(0, node.Time.GetUtcNow()),
             node.Clock.MeasureAge);
         StoreAccess = new StoreAccess(Store);
-        Problems = new NodeProblems(node, () => IsStopping);
+        Problems = new NodeProblems(node, () => IsStopping, Topics.MakeReadable);
         Jobs = new NodeJobs(node, Problems, () => IsStopping)
         {
             Decorate = setup.Parts.DecorateJob,
         };
         var foreign = new DuplicateIdentityWrites(node.Self.Did, node.Now.UnixMilliseconds);
         Outputs = new NodeOutputs(options, foreign, node.Time);
+        Outputs.Facts.Members.ReadClockAdvance = () => node.Clock.Advance;
         _connectionTable = new ConnectionTable(node, Outputs.Facts)
         {
             Ages = new AgeReports(node, StoreAccess.Features.EntryAges),

@@ -281,7 +281,10 @@ internal sealed class ShutdownHandover(
         }
 
         var text = Join(
-            [.. unconfirmed.Select(sole => $"{sole.Value.Entries} in '{topics.NameOf(sole.Key)}'")],
+            [
+                .. unconfirmed.Select(sole =>
+                    topics.MakeReadable($"{sole.Value.Entries} in '{topics.NameOf(sole.Key)}'")),
+            ],
             "topics");
         if (store == StoreLifetime.Process)
         {

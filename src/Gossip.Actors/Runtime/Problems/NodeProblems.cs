@@ -8,13 +8,15 @@ namespace Gossip.Actors.Runtime;
 /// </summary>
 /// <param name="node">The node.</param>
 /// <param name="isNodeStopping">Whether the node has begun to stop.</param>
-internal sealed class NodeProblems(NodeContext node, Func<bool> isNodeStopping)
+/// <param name="makeReadable">Rewrites a line for the log.</param>
+internal sealed class NodeProblems(
+    NodeContext node, Func<bool> isNodeStopping, Func<string, string> makeReadable)
 {
     /// <summary>How often the list is read for the log, if nobody else reads it.</summary>
     public static readonly TimeSpan ReadInterval = TimeSpan.FromSeconds(2);
 
     private readonly Lock _gate = new();
-    private readonly ProblemLog _log = new(node.Logger, isNodeStopping);
+    private readonly ProblemLog _log = new(node.Logger, isNodeStopping, makeReadable);
     private ImmutableArray<Source> _sources = [];
 
     /// <summary>Adds a function that returns its current problems quickly, from memory.</summary>

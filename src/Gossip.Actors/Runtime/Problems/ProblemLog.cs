@@ -3,14 +3,16 @@ using Microsoft.Extensions.Logging;
 namespace Gossip.Actors.Runtime;
 
 /// <summary>Logs the start and the end of problems.</summary>
-internal sealed partial class ProblemLog(ILogger logger, Func<bool> isNodeStopping)
+internal sealed partial class ProblemLog(
+    ILogger logger, Func<bool> isNodeStopping, Func<string, string> makeReadable)
 {
     public void ReportStarted(IEnumerable<NodeProblem> problems)
     {
         var logged = problems.Where(problem => problem.StartLevel != LogLevel.None);
         foreach (var (first, text) in ProblemText.Summarize(logged))
         {
-            ProblemStarted(logger, first.StartLevel, text, first.Code, first.Error);
+            var line = makeReadable(text);
+            ProblemStarted(logger, first.StartLevel, line, first.Code, first.Error);
         }
     }
 
@@ -41,7 +43,8 @@ internal sealed partial class ProblemLog(ILogger logger, Func<bool> isNodeStoppi
             ended.Select(problem => DescribeEnd(problem, outcome)), outcomeOfMany);
         foreach (var (first, text) in lines)
         {
-            ProblemEnded(logger, text, first.Code);
+            var line = makeReadable(text);
+            ProblemEnded(logger, line, first.Code);
         }
     }
 

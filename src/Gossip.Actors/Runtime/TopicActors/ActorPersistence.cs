@@ -157,9 +157,8 @@ internal sealed class ActorPersistence(GossipOptions options, ActorSystem system
 
         // The driver's pool can give one connection to two threads (dotnet/efcore#39008), and ends
         // the process if it closes one during a transaction (dotnet/efcore#38854).
-        var settings =
-            new SqliteConnectionStringBuilder { DataSource = file, Pooling = false }.ToString();
-        _sqlite ??= new(settings);
+        var settings = new SqliteConnectionStringBuilder { DataSource = file, Pooling = false };
+        _sqlite ??= new(settings.ToString());
         _sqlite.Open();
 
         // The read creates the write-ahead log.
@@ -168,7 +167,10 @@ internal sealed class ActorPersistence(GossipOptions options, ActorSystem system
         command.ExecuteNonQuery();
         _watched = [file, file + "-wal", file + "-shm"];
         Array.ForEach(_watched, path => files.Add(path));
-        return Sql("SQLite.MS", settings, schema: null, writers: 1);
+
+        // A plugin must not create an empty file in the place of one that was removed.
+        settings.Mode = SqliteOpenMode.ReadWrite;
+        return Sql("SQLite.MS", settings.ToString(), schema: null, writers: 1);
     }
 
     /// <summary>

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Gossip.Actors;
+using Gossip.Actors.Delayed;
 using Gossip.Actors.Entities.Runtime;
 using Gossip.AspNetCore.Contracts;
 
@@ -13,6 +14,7 @@ internal sealed class NodeLook(
     private ImmutableArray<TopicStatus> _topics = [];
     private ImmutableArray<SubscriptionStatus> _subscriptions = [];
     private IReadOnlyList<SiteStatus> _sites = [];
+    private List<RecurrenceStatus> _recurring = [];
 
     public async Task<DashboardView> TakeAsync(CancellationToken stop)
     {
@@ -78,9 +80,15 @@ internal sealed class NodeLook(
             view.Set($"limits/{limit.Limit}", LimitShape.Of(limit));
         }
 
+        foreach (var message in _recurring.Select(RecurringShape.Of))
+        {
+            view.Set($"recurring/{message.Topic} {message.Id}", message, message.Topic);
+        }
+
         AddNamesTo(view);
         AddFleetTo(view);
         MqttFigures.AddTo(view, node);
+        OutboxFigures.AddTo(view, node);
         events.AddTo(view);
         entries.AddTo(view);
         return view;
@@ -121,6 +129,7 @@ internal sealed class NodeLook(
             await entries.ReadAsync(_topics.RemoveAll(_names.IsHidden), stop);
             _subscriptions = await node.AllSubscriptionsAsync(stop);
             _sites = await node.Fleet.ListAsync(stop);
+            _recurring = await node.DelayedMessages.Recurring.ListAsync(only: null, stop);
         }
         catch (GossipException e) when (e.Code == GossipErrorCodes.TopicUnknown
             || e.Code.StartsWith("store-", StringComparison.Ordinal))

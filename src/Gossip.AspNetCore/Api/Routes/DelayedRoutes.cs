@@ -35,12 +35,18 @@ internal sealed class DelayedRoutes(GossipNode node)
     private async Task<DelayedPageShape> ListAsync(HttpContext context)
     {
         var limit = RequestParameters.Limit(context, PageDefault, PageMax);
-        var found = await node.DelayedMessages.ListAsync(
-            node.GetTopic(RequestParameters.Topic(context)), context.Request.Query["after-id"],
-            limit + 1, context.RequestAborted);
+        var topic = node.GetTopic(RequestParameters.Topic(context));
+        var (after, stop) = ((string?)context.Request.Query["after-id"], context.RequestAborted);
+        var recurring = await node.DelayedMessages.Recurring.ListAsync(topic.Id, stop);
+        var stored =
+            await node.DelayedMessages.ListAsync(topic, after, limit + 1 + recurring.Count, stop);
+        var found = Array.FindAll(stored, schedule => !schedule.IsRecurring);
         return new(
             [.. found.Take(limit).Select(Shape)],
-            found.Length > limit ? found[limit - 1].Name : null);
+            found.Length > limit ? found[limit - 1].Name : null)
+        {
+            Recurring = string.IsNullOrEmpty(after) ? [.. recurring.Select(RecurringShape.Of)] : [],
+        };
     }
 
     private Task<CancellationShape> CancelByPathAsync(HttpContext context) =>

@@ -31,7 +31,7 @@ internal sealed class DisplayNames(GossipNode node)
 
         TopicNameShape Describe(TopicName topic) =>
             CompanionTopics.SourceOf(topic) is { } id && all.TryGetValue(id, out var source)
-                ? new(topic.Value, $"{ContentOf(topic)} of {Shorten(source)}", source.Value)
+                ? new(topic.Value, CompanionTopics.Describe(topic, Shorten(source)), source.Value)
                 : new(topic.Value, Shorten(topic), topic.Value);
     }
 
@@ -51,11 +51,6 @@ internal sealed class DisplayNames(GossipNode node)
             select new NodeNameShape($"{did}", name ?? "hub", "hub");
         return sites.Concat(hubs).Concat(named).DistinctBy(peer => peer.Did);
     }
-
-    private static string ContentOf(TopicName companion) =>
-        GroupId.OfDeadLetters(companion) is { } group ? $"{group.Name}: dead letters"
-        : CompanionTopics.SourceOfSchedules(companion) is not null ? "delayed messages"
-        : "requests";
 
     private string? FindOwnRole() => node.Options.Preset switch
     {

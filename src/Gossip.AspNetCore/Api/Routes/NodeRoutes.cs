@@ -111,7 +111,8 @@ internal sealed class NodeRoutes(
         string[] reasons = isStopping()
             ? ["stopping"]
             : [.. await node.CheckAsync(context.RequestAborted), .. service];
-        string[] problems = [.. ProblemText.Describe(node.Problems.Read())];
+        string[] problems =
+            [.. ProblemText.Describe(node.Problems.Read()).Select(node.MakeReadable)];
         var (code, state, why) = reasons.Length > 0
                 ? (StatusCodes.Status503ServiceUnavailable, "not-ready", reasons)
             : problems.Length > 0 ? (StatusCodes.Status200OK, "degraded", problems)

@@ -27,7 +27,7 @@ internal static class DelayedCommand
     {
         var topic = Topic();
         return new Command("list", CommandHelp.Of(
-            "Prints the messages that wait, earliest first.",
+            "Prints the messages that wait, earliest first, and the recurring messages.",
             "With --json, it prints one object for each page, in the order of the ids.",
             "gossip delayed list reminders"))
         {
@@ -36,15 +36,17 @@ internal static class DelayedCommand
         {
             var path = NodeClient.Path(call.Result.GetValue(topic)!, "/delayed?limit=1000");
             var messages = new List<DelayedMessageShape>();
+            var recurring = new List<RecurringShape>();
             for (var after = ""; after is not null;)
             {
                 var shown = await call.ShowAsync<DelayedPageShape>(
                     new(HttpMethod.Get, $"{path}&after-id={Uri.EscapeDataString(after)}"),
                     page => messages.AddRange(page.Messages));
+                recurring.AddRange(shown.Recurring ?? []);
                 after = shown.Next;
             }
 
-            if (!call.Terminal.IsJson)
+            if (!call.Terminal.IsJson && (messages.Count > 0 || recurring.Count == 0))
             {
                 call.Terminal.Table(
                     messages.OrderBy(message => message.DueAt),
@@ -54,9 +56,25 @@ internal static class DelayedCommand
                     ("SUBJECT", m => m.Subject));
             }
 
+            if (!call.Terminal.IsJson && recurring.Count > 0)
+            {
+                PrintRecurring(call.Terminal, recurring);
+            }
+
             return ExitCode.Done;
         });
     }
+
+    private static void PrintRecurring(Terminal terminal, List<RecurringShape> recurring) =>
+        terminal.Table(
+            recurring.OrderBy(message => message.NextAt),
+            ("RECURRING", m => m.Name),
+            ("CRON", m => m.Cron),
+            ("ZONE", m => m.TimeZone),
+            ("LAST", m => m.LastAt is { } last ? Terminal.Time(last) : "never"),
+            ("NEXT", m => Terminal.Time(m.NextAt)),
+            ("STATE", m => (m.Overdue ? "overdue" : "waiting")
+                + (m.DeclaredHere ? "" : ", not declared here")));
 
     private static Command Cancel()
     {

@@ -63,12 +63,16 @@ internal sealed class RestartingFleet(RunningFleet fleet, Settings settings)
         const long Generation = 1;
         var position = (await store.LoadAsync(topic, Generation, default)).Position;
         var heads = entries.GroupBy(entry => entry.Dot.Log).Select(log => log.Last());
+
+        // A node records that the first entry of each log has named the log before it.
+        var earlier = heads.SkipLast(1)
+            .Select(head => StoreFiller.Whole(head) with { ImpliedAt = head.Dot.Seq });
         var commit = new TopicCommit
         {
             Topic = topic.Id,
             Number = 1,
             Entries = entries,
-            Logs = [.. heads.Select(StoreFiller.Whole)],
+            Logs = [.. earlier, StoreFiller.Whole(entries[^1])],
             Placements = [.. entries.Select(entry => new DeliveryPosition(entry.Dot, ++position))],
         };
         await store.CommitAsync(commit, Generation, default);

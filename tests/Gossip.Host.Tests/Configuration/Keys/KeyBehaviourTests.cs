@@ -77,7 +77,7 @@ public sealed class KeyBehaviourTests : IDisposable
         var missing = Schema.Keys.Select(key => key.Path)
             .Except(Rows.Concat(HttpRows.In(_folder)).Select(row => $"gossip.{row.Key}"))
             .Except(Mqtt.MqttKeyTests.Covered.Select(key => $"gossip.{key}"))
-            .Except([CollectorKeyTests.Key]).ToArray();
+            .Except([CollectorKeyTests.Key, Commands.RecurringCommandTests.Key]).ToArray();
         Assert.True(missing.Length == 0,
             $"No test that these do anything: {string.Join(", ", missing)}");
     }

@@ -43,7 +43,7 @@ public abstract class ActorTestKit : Akka.TestKit.Xunit2.TestKit
         Node = new(new(_signer.Self, 1, "test", ""), options, clock, Warnings, _stopping.Token);
         Outputs = new(options, new(_signer.Self, 0), _time);
         Storage = new(Store);
-        Problems = new(Node, () => Storage.IsStopping);
+        Problems = new(Node, () => Storage.IsStopping, text => text);
         var jobs = new NodeJobs(Node, Problems, () => Storage.IsStopping);
         var connections = new ConnectionTable(Node, Outputs.Facts);
         var effects = new EffectRunner(Node, Store, Outputs, Topics, connections);

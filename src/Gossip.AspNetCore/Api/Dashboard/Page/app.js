@@ -18,6 +18,7 @@ import { Nodes } from './nodes.js';
 import { Picture } from './picture.js';
 import { Sites } from './sites.js';
 import { Topics } from './topics.js';
+import { outboxes, recurring } from './upcoming.js';
 import { clock, compact, span } from './words.js';
 
 const model = new Model();
@@ -54,6 +55,8 @@ function draw() {
   say($('#network-title'), `Connections of this node${model.sites.length ? ', without sites' : ''}`);
   nodes.draw(model);
   consumers.draw(model);
+  recurring($('#recurring'), model);
+  outboxes($('#outboxes'), model);
   mqtt($('#mqtt'), model);
   clients.draw(model);
   deadLetters.draw(model);
