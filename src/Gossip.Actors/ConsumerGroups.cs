@@ -152,7 +152,7 @@ public sealed class ConsumerGroups
 
     /// <summary>
     /// Waits until a group has finished all messages that this node holds, on any of its workers.
-    /// A message is finished when it was handled or has become a dead letter. It first waits for
+    /// A message is finished when it was handled or has become a dead letter. It also waits for
     /// the node to catch up, and for the topic's due messages in outboxes and schedules. To wait
     /// for all groups, use <see cref="GossipNode.WaitUntilIdleAsync(CancellationToken)"/>.
     /// </summary>
@@ -167,10 +167,7 @@ public sealed class ConsumerGroups
             CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _context.Stopping);
         try
         {
-            await _node.Idle.WaitForMessagesAsync(
-                [.. IdsOf(topic, group).Select(id => id.Topic)], either.Token)
-                .ConfigureAwait(false);
-            while (await FindWorkAsync(IdsOf(topic, group), either.Token).ConfigureAwait(false)
+            while (await FindAnyWorkAsync(topic, group, either.Token).ConfigureAwait(false)
                 is { } changed)
             {
                 await changed.WaitAsync(either.Token).ConfigureAwait(false);
@@ -408,6 +405,23 @@ public sealed class ConsumerGroups
         options.JoinTimeout == Defaults.JoinTimeout && _node.PeerExpectations.IsStandalone
             ? options with { JoinTimeout = TimeSpan.Zero }
             : options;
+
+    /// <summary>The second look finds the messages that have arrived during the search for them.
+    /// </summary>
+    private async Task<Task?> FindAnyWorkAsync(string topic, string group, CancellationToken stop)
+    {
+        if (await FindWorkAsync(IdsOf(topic, group), stop).ConfigureAwait(false) is { } changed)
+        {
+            return changed;
+        }
+
+        Func<TopicName, bool> selects = _node.PatternOf(topic) is { } pattern
+            ? pattern.Matches
+            : _node.Resolve(topic).Name.Equals;
+        return await _node.Idle.ExpectsMessagesAsync(selects, stop).ConfigureAwait(false)
+            ? IdleWait.PauseAsync(stop)
+            : await FindWorkAsync(IdsOf(topic, group), stop).ConfigureAwait(false);
+    }
 
     private async Task<Task?> FindWorkAsync(IEnumerable<GroupId> ids, CancellationToken stop)
     {

@@ -25,7 +25,7 @@ public sealed partial class GossipNode
         {
             var verdict = _node.Context.Clock.Judge();
             return new(
-                verdict.IsInDoubt, TimeSpan.FromMilliseconds(verdict.Correction),
+                verdict.IsInDoubt, TimeSpan.FromMilliseconds(verdict.Error),
                 TimeSpan.FromMilliseconds(verdict.Uncertainty));
         }
     }

@@ -44,8 +44,7 @@ public sealed partial class GossipNode : IAsyncDisposable
             this, node.Context, facts, node.Gates, node.Topics, node.TopicAdministration,
             node.MessageIds, node.Outgoing);
         node.Outgoing.Schedules = DelayedMessages;
-        Idle = new(this, node.Outputs.Watermarks);
-        Idle.AddSource(DelayedMessages.FindPendingWorkAsync);
+        Idle = new(this, node.Outputs.Watermarks, node.Calls);
         Requests = new(this, node.Context, node.Topics, facts, node.SiteRoster,
             node.TopicAdministration, node.Publisher, node.DirectRoutes);
         Requests.Counters.AddTo(_meter.Meter);

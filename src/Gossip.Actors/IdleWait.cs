@@ -10,7 +10,7 @@ namespace Gossip.Actors;
 /// Finds out whether a node has work left. It waits in real time, because the clock of a test may
 /// stand still. Thread-safe.
 /// </summary>
-internal sealed class IdleWait(GossipNode node, DeliveryWatermarks watermarks)
+internal sealed class IdleWait(GossipNode node, DeliveryWatermarks watermarks, MachineCalls calls)
 {
     /// <summary>Allows for a busy build server, and for a node that waits for members in vain.
     /// </summary>
@@ -25,19 +25,22 @@ internal sealed class IdleWait(GossipNode node, DeliveryWatermarks watermarks)
     /// </summary>
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
 
-    private ImmutableList<Source> _sources = [];
+    private ImmutableList<Outbox> _outboxes = [];
 
     /// <summary>Finds messages that are due, but have not been published.</summary>
-    public delegate Task<IEnumerable<PendingWork>> Source(CancellationToken stop);
+    public delegate Task<IEnumerable<PendingWork>> Outbox(CancellationToken stop);
 
-    public void AddSource(Source source) =>
-        ImmutableInterlocked.Update(ref _sources, all => all.Add(source));
+    /// <summary>A service can get the node before its host has started the consumers.</summary>
+    public Task ConsumersStarted { get; set; } = Task.CompletedTask;
 
-    public void AddSource(Func<IEnumerable<PendingWork>> find) =>
-        AddSource(_ => Task.FromResult(find()));
+    public static Task PauseAsync(CancellationToken stop) =>
+        Task.Delay(PollInterval, RealTime.Clock, stop);
 
-    public void RemoveSource(Source source) =>
-        ImmutableInterlocked.Update(ref _sources, all => all.Remove(source));
+    public void AddOutbox(Outbox outbox) =>
+        ImmutableInterlocked.Update(ref _outboxes, all => all.Add(outbox));
+
+    public void RemoveOutbox(Outbox outbox) =>
+        ImmutableInterlocked.Update(ref _outboxes, all => all.Remove(outbox));
 
     public async Task WaitAsync(TimeSpan timeout, CancellationToken stop)
     {
@@ -71,60 +74,71 @@ internal sealed class IdleWait(GossipNode node, DeliveryWatermarks watermarks)
     /// </summary>
     public async Task<List<string>> FindWorkAsync(CancellationToken stop)
     {
-        var topics = node.JoinedTopics.Where(topic => !topic.Name.IsInternal);
-        List<string> work = [.. FindCatchUps(topics.Select(topic => topic.Id))];
+        if (!ConsumersStarted.IsCompleted)
+        {
+            return ["The host has not started its consumers."];
+        }
+
+        List<string> work = [.. FindCatchUps()];
         work.AddRange(await node.Groups.DescribeUnfinishedAsync(stop).ConfigureAwait(false));
         work.AddRange(
             from actor in node.Actors()
             where actor.Lag > 0 || actor.State != TopicActorState.Running
             select $"The actor '{actor.Name}' of topic '{actor.Topic}' is "
                 + $"{EnumText<TopicActorState>.Of(actor.State)}, and has a lag of {actor.Lag}.");
-        var unpublished = await FindUnpublishedAsync(stop).ConfigureAwait(false);
-        return [.. work, .. unpublished.Select(pending => pending.Description)];
+        work.AddRange(await FindUnpublishedAsync(_ => true, stop).ConfigureAwait(false));
+        return work;
     }
 
-    /// <summary>Waits for what members, outboxes and schedules have for some topics.</summary>
-    public async Task WaitForMessagesAsync(List<TopicId> topics, CancellationToken stop)
+    /// <summary>Whether members, outboxes or schedules are about to add to some topics.</summary>
+    public async Task<bool> ExpectsMessagesAsync(
+        Func<TopicName, bool> selects, CancellationToken stop)
     {
-        var names = topics.Select(topic => (TopicName?)node.NameOf(topic)).ToHashSet();
-        while (FindCatchUps(topics).Any() || await HasUnpublishedAsync().ConfigureAwait(false))
+        var topics = node.JoinedTopics.Where(topic => selects(topic.Name)).ToList();
+        if (topics.Exists(topic => node.Conditions.Check(topic.Id).IsAwaitingMessages)
+            || await FindUnpublishedAsync(selects, stop).ConfigureAwait(false) is [_, ..])
         {
-            await PauseAsync(stop).ConfigureAwait(false);
+            return true;
         }
 
-        await FetchFromMembersAsync(stop).ConfigureAwait(false);
-
-        async Task<bool> HasUnpublishedAsync() =>
-            (await FindUnpublishedAsync(stop).ConfigureAwait(false))
-            .Exists(pending => names.Contains(pending.Topic));
+        var membersCanPublish = !_outboxes.IsEmpty
+            || topics.Exists(t => node.Find(CompanionTopics.SchedulesOf(t.Id).Name) is not null);
+        return membersCanPublish
+            && await FetchFromMembersAsync(stop).ConfigureAwait(false) is [_, ..];
     }
 
-    public async Task<List<PendingWork>> FindUnpublishedAsync(CancellationToken stop)
+    /// <summary>Describes the due messages of some topics.</summary>
+    public async Task<List<string>> FindUnpublishedAsync(
+        Func<TopicName, bool> selects, CancellationToken stop)
     {
         List<PendingWork> found = [];
-        foreach (var source in _sources)
+        foreach (var outbox in _outboxes)
         {
-            found.AddRange(await source(stop).ConfigureAwait(false));
+            found.AddRange(await outbox(stop).ConfigureAwait(false));
         }
 
-        return found;
+        found.AddRange(
+            await node.DelayedMessages.FindPendingWorkAsync(selects, stop).ConfigureAwait(false));
+        return found.FindAll(work => work.Topic is not { } topic || selects(topic))
+            .ConvertAll(work => work.Description);
     }
 
-    private static Task PauseAsync(CancellationToken stop) =>
-        Task.Delay(PollInterval, RealTime.Clock, stop);
-
     /// <summary>
-    /// Fetches what the connected members have. One of them may have published a row of the outbox
-    /// or a handler's result, of which this node knows only that it is done.
+    /// Fetches what the connected members have, and describes the failures. A member may have
+    /// published a row or a handler's result, of which this node knows only that it is done.
     /// </summary>
-    private async Task FetchFromMembersAsync(CancellationToken stop)
+    private async Task<List<string>> FetchFromMembersAsync(CancellationToken stop)
     {
         var members = node.Contact.Links.Values.Select(link => link.Member).Distinct();
-        Task rounds = Task.WhenAll(members.Select(member => node.SyncAsync(member, stop)));
-
-        // A member that has just disconnected is not waited for, like any other absent one.
-        await rounds.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        stop.ThrowIfCancellationRequested();
+        var rounds = await Task
+            .WhenAll(members.Select(member => calls.SyncAsync(member, method: null, stop)))
+            .ConfigureAwait(false);
+        return
+        [
+            .. from round in rounds.SelectMany(results => results)
+               where !round.IsEqual
+               select $"The comparison with the member {round.Did} has failed: {round.Outcome}.",
+        ];
     }
 
     /// <summary>
@@ -139,8 +153,8 @@ internal sealed class IdleWait(GossipNode node, DeliveryWatermarks watermarks)
             return work;
         }
 
-        await FetchFromMembersAsync(stop).ConfigureAwait(false);
-        work = await FindWorkAsync(stop).ConfigureAwait(false);
+        work = await FetchFromMembersAsync(stop).ConfigureAwait(false);
+        work.AddRange(await FindWorkAsync(stop).ConfigureAwait(false));
         return work.Count == 0 && CountDelivered() != delivered ? [StillPublishing] : work;
     }
 
@@ -148,10 +162,11 @@ internal sealed class IdleWait(GossipNode node, DeliveryWatermarks watermarks)
         .Concat(node.Actors().Select(actor => node.Find(actor.Topic)?.Id).OfType<TopicId>())
         .Aggregate(0L, (sum, topic) => unchecked(sum + watermarks.Of(topic)));
 
-    private IEnumerable<string> FindCatchUps(IEnumerable<TopicId> topics) =>
-        from topic in topics
-        let report = node.Conditions.Check(topic)
-        where report.MayLackMessages
-        group node.NameOf(topic) by report.Cause into alike
+    private IEnumerable<string> FindCatchUps() =>
+        from topic in node.JoinedTopics
+        where !topic.Name.IsInternal
+        let report = node.Conditions.Check(topic.Id)
+        where report.IsAwaitingMessages || report.Cause == FitnessCause.Interrupted
+        group topic.Name by report.Cause into alike
         select ConditionText.Describe(alike.Key, alike, node.Did);
 }

@@ -29,7 +29,7 @@ internal sealed class DelayedMessages : IScheduleStore
         _published = published;
         _outgoing = outgoing;
         _topics = new(_node, topics, administration, _parts);
-        Recurring = new(_parts, _topics, topics);
+        Recurring = new(_parts, _topics);
     }
 
     public RecurringMessages Recurring { get; }
@@ -43,10 +43,11 @@ internal sealed class DelayedMessages : IScheduleStore
 
     /// <summary>It reads the schedules themselves, because the queues follow them with a delay.
     /// </summary>
-    public async Task<IEnumerable<PendingWork>> FindPendingWorkAsync(CancellationToken stop)
+    public async Task<IEnumerable<PendingWork>> FindPendingWorkAsync(
+        Func<TopicName, bool> selects, CancellationToken stop)
     {
-        List<PendingWork> work = [.. Recurring.FindPendingWork()];
-        foreach (var topic in _topics.Sources)
+        var work = await Recurring.FindPendingWorkAsync(stop).ConfigureAwait(false);
+        foreach (var topic in _topics.Sources.Where(source => selects(source.Name)))
         {
             var waiting = await ListAsync(topic, null, int.MaxValue, stop).ConfigureAwait(false);
             var now = _node.Time.GetUtcNow();

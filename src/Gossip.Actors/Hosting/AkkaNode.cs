@@ -76,12 +76,13 @@ internal sealed class AkkaNode(OptionsSource source, bool expectsServices) : Set
                 logger.ServicesMissing();
             }
 
+            GossipSetup.Get(system).Clock.FollowIfAdvanceable(Clocks.Of(services));
             var node = await GossipNode.StartAsync(system, logs, CancellationToken.None)
                 .ConfigureAwait(false);
             NodeStartup.AddRespondersToReadiness(node, services);
             HostShutdownTimeout.AddTo(node, services);
             SeatLossShutdown.AddTo(node, services);
-            HostedWork.AddOutboxesTo(node, services);
+            OutboxBacklogs.AddTo(node, services);
             return node;
         }
         catch (Exception e)

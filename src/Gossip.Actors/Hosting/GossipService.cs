@@ -148,8 +148,8 @@ internal sealed class GossipService : IHostedLifecycleService, IAsyncDisposable
             CancellationToken.None).ConfigureAwait(false);
         HostShutdownTimeout.AddTo(node, _services);
         SeatLossShutdown.AddTo(node, _services);
-        HostedWork.AddOutboxesTo(node, _services);
-        HostedWork.AddStartTo(node, Started);
+        OutboxBacklogs.AddTo(node, _services);
+        node.Idle.ConsumersStarted = Started;
         if (_builder.HasResponders)
         {
             HostLifecycle.Of(_services).AddToReadiness(node);

@@ -3,6 +3,8 @@ namespace Gossip.Actors.Packages;
 /// <summary>A service through which the node finds the unpublished messages of an outbox.</summary>
 internal interface IOutboxBacklog
 {
-    /// <summary>Returns a sentence for each topic, named as the application has named it.</summary>
+    /// <summary>
+    /// Describes the due messages of each topic. The topic is null if the outbox cannot be read.
+    /// </summary>
     Task<IEnumerable<(string? Topic, string Description)>> FindDueAsync(CancellationToken stop);
 }

@@ -259,7 +259,8 @@ internal sealed partial class Responder(
         {
             if (isSuitable && obstacle is null && !_isStopping)
             {
-                envelope = envelope with { Kind = EnvelopeKind.Offer, Clocks = parts.Context.Now };
+                var clocks = parts.Context.Clock.RealNow;
+                envelope = envelope with { Kind = EnvelopeKind.Offer, Clocks = clocks };
             }
 
             sending = probe.Channel.SendAsync(probe.Route, envelope, content, default);
@@ -292,7 +293,7 @@ internal sealed partial class Responder(
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         while (await _queue.NextAsync().ConfigureAwait(false) is { } request)
         {
-            var now = parts.Context.Now;
+            var now = parts.Context.Clock.RealNow;
             var left = ClockOffer.TimeUntil(request.Envelope.Clocks, now);
 
             // Listed before the check, so that a stop sees every request that will be started.

@@ -18,13 +18,13 @@ internal sealed class NodeClock
     private static readonly TimeSpan SuspendMin = TimeSpan.FromMilliseconds(VerdictMilliseconds);
 
     private readonly TimeProvider _source;
-    private readonly IAdvanceableClock? _ofTest;
     private readonly SystemServices _system = SystemServices.Current;
     private readonly long _start;
     private readonly TimeSpan _suspendedAtStart;
     private readonly Lock _gate = new();
     private readonly ClockJudge _judge = new();
     private readonly RecentClocks _recent = new();
+    private volatile IAdvanceableClock? _ofTest;
     private volatile State _state;
 
     public NodeClock(TimeProvider source)
@@ -35,7 +35,6 @@ internal sealed class NodeClock
         _start = source.GetTimestamp();
         _suspendedAtStart = _system.ReadSuspendedTime();
         _state = new(JudgeSource(TimeSpan.Zero), TimeSpan.Zero, new());
-        _recent.Note(_state.Verdict);
         Time = new TrustedTime(source, this);
     }
 
@@ -54,6 +53,9 @@ internal sealed class NodeClock
     public TimeSpan Preparation { get; init; }
 
     public ClockReading Now => Correct(Read(out var reading).Verdict.Correction, reading);
+
+    /// <summary>The same without <see cref="Advance"/>, for timeouts.</summary>
+    public ClockReading RealNow => Correct(Read(out var reading).Verdict.Error, reading);
 
     /// <summary>It reads no clock once the answer is no, so every message can ask.</summary>
     public bool AwaitsWitness => _state.Verdict.AwaitsWitness && Judge().AwaitsWitness;
@@ -78,9 +80,12 @@ internal sealed class NodeClock
         lock (_gate)
         {
             var now = Update().Verdict.Reading.Elapsed;
-            return _recent.ReadAll(now, since: now - period);
+            return _recent.ReadAll(now + TimeSpan.FromMilliseconds(Advance), since: now - period);
         }
     }
+
+    /// <summary>Adds a test's clock that was not known yet when this one was created.</summary>
+    public void FollowIfAdvanceable(TimeProvider time) => _ofTest ??= time as IAdvanceableClock;
 
     public void SetWitnesses(ImmutableArray<ClockWitness> connected) =>
         Change(now => _judge.SetWitnesses(connected, now));
@@ -148,13 +153,16 @@ internal sealed class NodeClock
         var suspended = _system.ReadSuspendedTime() - _suspendedAtStart;
         suspended = suspended - last.Suspended < SuspendMin ? last.Suspended : suspended;
         var verdict = JudgeSource(suspended);
-        _recent.Note(verdict);
         var before = Correct(last.Verdict.Correction, last.Verdict.Reading);
         return _state = new(verdict, suspended, last.Pauses.After(before, verdict.Reading));
     }
 
-    private ClockVerdict JudgeSource(TimeSpan suspended) =>
-        _judge.Judge(ReadBothAtOnce(suspended)).AdvancedBy(Advance);
+    private ClockVerdict JudgeSource(TimeSpan suspended)
+    {
+        var verdict = _judge.Judge(ReadBothAtOnce(suspended));
+        _recent.Note(verdict);
+        return verdict.AdvancedBy(Advance);
+    }
 
     private ClockReading ReadSource(TimeSpan suspended) => new(
         _source.GetElapsedTime(_start) + suspended, _source.GetUtcNow().ToUnixTimeMilliseconds());

@@ -10,9 +10,11 @@ internal sealed class DueRows(DbOutbox outbox) : IOutboxBacklog
         CancellationToken stop)
     {
         var subject = $"The outbox of {outbox.Name}";
-        if (outbox.Monitor.Refusal is { } refusal)
+
+        // Its relay never runs, as the node's problems say, and its database may be unsafe to read.
+        if (outbox.Monitor.Refusal is not null)
         {
-            return [(null, $"{subject} {refusal.Message}")];
+            return [];
         }
 
         OutboxBacklog backlog;
@@ -30,13 +32,10 @@ internal sealed class DueRows(DbOutbox outbox) : IOutboxBacklog
         // A row that waits only for peers has been published.
         var due = backlog.Topics.FindAll(topic => topic.Waiting > topic.Unacknowledged);
         outbox.Commits.Wake([.. due.Select(topic => topic.Name)]);
-        return
-        [
-            .. due.Select(topic => (
-                (string?)topic.Name,
-                $"{subject} has unpublished rows for topic '{topic.Name}' "
-                + $"({topic.Waiting - topic.Unacknowledged}).")),
-            .. backlog.Failures.Select(failure => ((string?)null, failure)),
-        ];
+        var failures = string.Concat(backlog.Failures.Select(failure => $" {failure}"));
+        return due.ConvertAll(topic => (
+            (string?)topic.Name,
+            $"{subject} has unpublished rows for topic '{topic.Name}' "
+            + $"({topic.Waiting - topic.Unacknowledged}).{(topic.Failing > 0 ? failures : "")}"));
     }
 }

@@ -70,11 +70,9 @@ internal static class Convergence
 
         foreach (var node in nodes)
         {
-            var due = await node.Node.Idle.FindUnpublishedAsync(default).ConfigureAwait(false);
-            missing.AddRange(
-                from work in due
-                where work.Topic is { } name && names.Contains(name)
-                select $"Node {node.Label}: {work.Description}");
+            var due = await node.Node.Idle.FindUnpublishedAsync(names.Contains, default)
+                .ConfigureAwait(false);
+            missing.AddRange(due.Select(text => $"Node {node.Label}: {text}"));
         }
 
         return await ConfirmAsync(missing, copies, nodes).ConfigureAwait(false);

@@ -1,6 +1,11 @@
+using Akka.Hosting;
 using Gossip.Actors;
+using Gossip.Actors.Hosting;
+using Gossip.Actors.Transport;
 using Gossip.TestKit;
 using Gossip.Tests.Nodes;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 
 namespace Gossip.Tests.Kit;
 
@@ -18,7 +23,7 @@ public sealed class IdleTests
     [InlineData(true)]
     public async Task A_new_node_is_not_idle_before_it_has_caught_up(bool namesGroup)
     {
-        var network = new Gossip.Actors.Transport.MemoryNetwork();
+        var network = new MemoryNetwork();
         await using var cluster = new Cluster(network, onDisk: false);
         var member = LeaveTopicInSqliteTests.Member(cluster);
         var service = await cluster.StartAsync("service", member);
@@ -109,6 +114,40 @@ public sealed class IdleTests
         Assert.Null(await offers.GetAsync("tea"));
         Assert.DoesNotContain(cluster.Nodes, node => node.Node.Clock.IsInDoubt);
         Assert.Empty(logs.With("clock"));
+    }
+
+    [Fact]
+    public async Task An_advance_ends_the_window_of_an_id_but_not_the_timeout_of_a_request()
+    {
+        await using var cluster = await TestCluster.StartAsync(1);
+        var (node, once) = (cluster[0], new PublishOptions { MessageId = "1" });
+        await node.StartResponderAsync<string, string>("echo", (m, _) => Task.FromResult(m.Value));
+        await node.RequestAsync<string, string>("echo", "before");
+        var first = await node.PublishAsync("orders", "tea", once);
+
+        cluster.Clock.Advance(TimeSpan.FromDays(2));
+
+        Assert.Equal("after", await node.RequestAsync<string, string>("echo", "after"));
+        Assert.NotEqual(first.Id, (await node.PublishAsync("orders", "tea", once)).Id);
+    }
+
+    [Fact]
+    public async Task A_node_under_Akka_Hosting_follows_the_clock()
+    {
+        var (clock, builder) = (new TestClock(), Host.CreateEmptyApplicationBuilder(new()));
+        builder.Services.AddSingleton<TimeProvider>(clock).AddGossipNode().AddAkka(
+            "shop",
+            akka => akka.WithGossip(new GossipOptions { Listen = null, Cluster = false })
+                .WithRecurringMessage("job", "@yearly", "news", at => $"{at.Day}"));
+        using var host = builder.Build();
+        await host.StartAsync();
+        var node = host.Services.GetRequiredService<GossipNode>();
+
+        clock.Advance(TimeSpan.FromDays(366));
+        await node.WaitUntilIdleAsync(Patience);
+
+        Assert.Contains("1", await Cluster.ReadAllAsync(node));
+        await host.StopAsync();
     }
 
     /// <summary>On a busy machine, the time can be over before the node has looked.</summary>

@@ -65,6 +65,43 @@ public sealed class RecurringMessageTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    public async Task A_rollback_to_an_old_disk_has_missed_nothing()
+    {
+        var old = await StartAsync("old", Nightly);
+        var next = await StartAsync("next", "0 3 * * *", peer: old);
+        await _cluster.StopAsync(old);
+        await AdvanceAsync(Day, next);
+
+        old = await StartAsync("old", Nightly, peer: next);
+
+        Assert.Equal("27", await AdvanceAsync(TimeSpan.Zero, old));
+    }
+
+    [Fact]
+    public async Task An_occurrence_that_cannot_be_created_does_not_block_later_ones()
+    {
+        var node = await _cluster.StartAsync("a", null);
+        await node.DeclareRecurringMessageAsync(
+            "job", Nightly, Topic,
+            at => Describe(at) == "50" ? throw new IOException() : Describe(at));
+
+        Assert.Equal("26 74", await AdvanceAsync(3 * Day, node));
+        Assert.Single(_logs.With("skips that occurrence"));
+    }
+
+    [Fact]
+    public async Task A_topic_cannot_be_left_while_the_node_declares_a_message_for_it()
+    {
+        var node = await _cluster.StartAsync("a", null);
+        await node.DeclareRecurringMessageAsync("job", Nightly, "jobs", Describe);
+
+        var error = await Assert.ThrowsAsync<GossipException>(
+            () => node.LeaveTopicAsync("jobs", force: true));
+
+        Assert.Contains("recurring message", error.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task An_instant_that_two_versions_name_is_published_once()
     {
         var old = await StartAsync("old", "0 2,4 * * *");

@@ -77,11 +77,11 @@ internal sealed class OutboxWatch
             var topic = TopicText.Validate(options.Topic);
             node.ReaderWatch.Add(progress, topic, () => HasWork || IsQuerying || MayMissEvents);
             PendingWork work = new(topic, $"The outbox '{options.Name}' has unpublished events.");
-            IdleWait.Source unpublished =
+            IdleWait.Outbox unpublished =
                 async stop => await IsIdleAsync(stop).ConfigureAwait(false) ? [] : [work];
-            node.Idle.AddSource(unpublished);
+            node.Idle.AddOutbox(unpublished);
             await supervisor.WatchAsync(node.Stopping).ConfigureAwait(false);
-            node.Idle.RemoveSource(unpublished);
+            node.Idle.RemoveOutbox(unpublished);
         }
     }
 

@@ -9,6 +9,10 @@ internal sealed partial class OccurrencePublisher(ScheduleParts parts, Recurrenc
     private string _comparedKey = "";
     private bool _hasWarned;
 
+    /// <summary>The last occurrence that is published, but waits for a peer; 0 if none does.
+    /// </summary>
+    public long UnconfirmedThrough { get; private set; }
+
     /// <summary>Returns the record that says what was published and skipped.</summary>
     /// <exception cref="AcknowledgementException">No peer has the messages yet.</exception>
     public async Task<RecurrenceRecord> PublishDueAsync(
@@ -17,12 +21,20 @@ internal sealed partial class OccurrencePublisher(ScheduleParts parts, Recurrenc
     {
         var (cron, through) = (declared.Cron, record.Through);
         var due = declared.SelectDue(through, runningSince, now);
-        foreach (var at in due)
+        if (due is [.. var earlier, var last])
         {
-            var message = Serialize(at);
-            var options = at == due[^1] ? parts.ChooseAcks(topic.Id) : PublishOptions.Default;
+            var message = Serialize(last);
+            var unpublished = earlier.Where(at => at > UnconfirmedThrough).Select(SerializeOrSkip);
+            foreach (var one in unpublished.OfType<SerializedMessage>())
+            {
+                await PublishAsync(one, PublishOptions.Default, stop).ConfigureAwait(false);
+            }
+
+            var options =
+                parts.ChooseAcks(topic.Id) with { OnStored = _ => UnconfirmedThrough = last };
             await PublishAsync(message, options, stop).ConfigureAwait(false);
-            record = record with { Last = at, LastKey = KeyOf(topic, message) };
+            UnconfirmedThrough = 0;
+            record = record with { Last = last, LastKey = KeyOf(topic, message) };
         }
 
         var first = cron.FindNext(through);
@@ -66,6 +78,20 @@ internal sealed partial class OccurrencePublisher(ScheduleParts parts, Recurrenc
     private static string KeyOf(TopicRef topic, SerializedMessage message) =>
         IdempotencyKeys.SharedBy(topic.Id, new(message.Data, [.. message.Headers]))!;
 
+    /// <summary>A factory that fails for one time must not hold back all later ones.</summary>
+    private SerializedMessage? SerializeOrSkip(long at)
+    {
+        try
+        {
+            return Serialize(at);
+        }
+        catch (Exception e) when (e is not GossipException { Code: GossipErrorCodes.Stopped })
+        {
+            LogFailure(parts.Node.Logger, declared.Name, CronSchedule.FormatUtc(at), e);
+            return null;
+        }
+    }
+
     private async Task PublishAsync(
         SerializedMessage message, PublishOptions options, CancellationToken stop)
     {
@@ -96,6 +122,11 @@ internal sealed partial class OccurrencePublisher(ScheduleParts parts, Recurrenc
         + "this instance creates for it. If two instances publish different copies, both are "
         + "handled. Create the message only from the time that the function is given.")]
     private static partial void LogDifference(ILogger logger, string id, string topic);
+
+    [LoggerMessage(954, LogLevel.Error,
+        "The recurring message '{name}' cannot be created for {at}. The node skips that "
+        + "occurrence, because a later one is due.")]
+    private static partial void LogFailure(ILogger logger, string name, string at, Exception error);
 
     [LoggerMessage(EventId = 952, Message =
         "The recurring message '{name}' of topic '{topic}' has missed its occurrences since "

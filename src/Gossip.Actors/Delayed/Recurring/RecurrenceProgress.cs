@@ -12,9 +12,14 @@ internal sealed class RecurrenceProgress(Recurrence declared, long declaredAtUpt
     /// <summary>So long after a deployment, the record of a former expression is gone.</summary>
     private const long CleanUpMilliseconds = TimeSpan.MillisecondsPerMinute;
 
-    private readonly string _key = RecurrenceRecord.Begin(declared, 0).Key;
     private volatile RecurrenceRecord? _current;
     private long _cleanUpAtUptime;
+    private long? _otherSeenAtUptime;
+
+    /// <summary>The start that this run has written, by the clock that it had then.</summary>
+    private long? _ownStart;
+
+    public string Key { get; } = RecurrenceRecord.Begin(declared, 0).Key;
 
     /// <summary>The record as it was last read; null until there is one. Thread-safe.</summary>
     public RecurrenceRecord? Current => _current;
@@ -27,6 +32,10 @@ internal sealed class RecurrenceProgress(Recurrence declared, long declaredAtUpt
     public static bool IsTimeKnown(ClockVerdict clock) =>
         clock.IsReliable && !ClockJudge.WasNeverSet(clock.Now);
 
+    /// <summary>Whether an instance seems to declare the message with another expression.</summary>
+    public bool HasOtherVersion(ClockVerdict clock) =>
+        clock.Uptime - _otherSeenAtUptime < CleanUpMilliseconds;
+
     /// <summary>Reads the record. Returns false if it had to be written, and must be read again.
     /// </summary>
     public async Task<bool> TryRefreshAsync(
@@ -34,13 +43,11 @@ internal sealed class RecurrenceProgress(Recurrence declared, long declaredAtUpt
     {
         var all =
             await RecurrenceRecord.ReadAsync(values, declared.Name, stop).ConfigureAwait(false);
-        var stored = all.Find(record => record.Key == _key);
-        if (clock.Uptime >= _cleanUpAtUptime && all.Exists(record => record != stored))
+        var stored = all.Find(record => record.Key == Key);
+        if (all.FindAll(record => record != stored) is [_, ..] others)
         {
-            var former = all.Where(record => record != stored);
-            await Task.WhenAll(former.Select(record => record.DeleteAsync(values, stop)))
-                .ConfigureAwait(false);
-            _cleanUpAtUptime = clock.Uptime + CleanUpMilliseconds;
+            _otherSeenAtUptime = clock.Uptime;
+            await DeleteIfDueAsync(others, values, clock, stop).ConfigureAwait(false);
         }
 
         if (!IsTimeKnown(clock) || FindRepair(stored, clock) is not { } repair)
@@ -56,26 +63,47 @@ internal sealed class RecurrenceProgress(Recurrence declared, long declaredAtUpt
         return false;
     }
 
+    private async Task DeleteIfDueAsync(
+        List<RecurrenceRecord> others, Values values, ClockVerdict clock, CancellationToken stop)
+    {
+        if (clock.Uptime >= _cleanUpAtUptime)
+        {
+            await Task.WhenAll(others.Select(record => record.DeleteAsync(values, stop)))
+                .ConfigureAwait(false);
+            _cleanUpAtUptime = clock.Uptime + CleanUpMilliseconds;
+        }
+    }
+
     /// <summary>A record that has arrived since the list was read must not be overwritten.
     /// </summary>
     private async Task<long?> FindDeletionAsync(Values values, CancellationToken stop)
     {
-        var version = await values.GetVersionAsync(_key, stop).ConfigureAwait(false);
-        var value = await values.GetAsync(_key, stop).ConfigureAwait(false);
+        var version = await values.GetVersionAsync(Key, stop).ConfigureAwait(false);
+        var value = await values.GetAsync(Key, stop).ConfigureAwait(false);
         return value is null || RecurrenceRecord.Parse(value) is null ? version : null;
     }
 
-    /// <summary>
-    /// A node alone does not reset a record from the future. If its own clock is the wrong one, it
-    /// would publish old occurrences again.
-    /// </summary>
-    private RecurrenceRecord? FindRepair(RecurrenceRecord? stored, ClockVerdict clock) =>
-        (stored ?? _current) switch
+    private RecurrenceRecord? FindRepair(RecurrenceRecord? stored, ClockVerdict clock)
+    {
+        var start = clock.TimeAt(declaredAtUptime);
+        var record = stored ?? _current;
+
+        // An old disk or seat can have had a record that the other nodes have deleted since.
+        var isObsolete = stored is null && record?.Through < start;
+        var isMisdated = record is { Last: null } && record.Through == _ownStart
+            && !ClockJudge.Agree(start, _ownStart);
+        if (record is null || isObsolete || isMisdated)
         {
-            null => RecurrenceRecord.Begin(declared, clock.TimeAt(declaredAtUptime)),
-            var record when IsAhead(record, clock) && (stored is null || clock.IsVouchedFor) =>
-                RecurrenceRecord.Begin(declared, clock.Now),
-            var record when stored is null || record.UndeclaredDays > 0 => record,
-            _ => null,
-        };
+            _ownStart = start;
+            return RecurrenceRecord.Begin(declared, start);
+        }
+
+        // If a node is alone, its own clock may be the wrong one, and it would repeat occurrences.
+        if (IsAhead(record, clock) && (stored is null || clock.IsVouchedFor))
+        {
+            return RecurrenceRecord.Begin(declared, clock.Now);
+        }
+
+        return stored is null || record.UndeclaredDays > 0 ? record : null;
+    }
 }

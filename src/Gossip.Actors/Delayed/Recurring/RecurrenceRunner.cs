@@ -61,10 +61,19 @@ internal sealed class RecurrenceRunner
         ActionTerms.Shared(options.Times.CatchUpTimeout).WaitAlone + OverdueMargin;
 
     /// <summary>Returns null unless the message waits to be recorded or published.</summary>
-    public PendingWork? FindPendingWork() =>
-        _through == 0 ? new(Topic, $"{Subject} has not been recorded yet.")
-        : FindDue(_parts.Context.Clock.Judge()) is { } due ? new(Topic, DescribeDue(due))
-        : null;
+    /// <param name="stored">The records, which can be newer than this runner's last look.</param>
+    public PendingWork? FindPendingWork(List<RecurrenceStatus> stored)
+    {
+        var own = stored.Find(one => one.Topic == Topic && one.Record.Key == _progress.Key)?.Record;
+        if (own is null || _through == 0)
+        {
+            return new(Topic, $"{Subject} has not been recorded yet.");
+        }
+
+        var clock = _parts.Context.Clock.Judge();
+        var due = own.Next <= clock.Now ? own.Next : FindDue(clock);
+        return due is null ? null : new(Topic, DescribeDue(due.Value));
+    }
 
     public NodeProblem? FindProblem()
     {
@@ -145,7 +154,7 @@ internal sealed class RecurrenceRunner
 
     /// <summary>
     /// The members take turns, so that usually only one copy is stored. The one that wrote the
-    /// record is first.
+    /// record is first, unless another version of the message has a record too.
     /// </summary>
     private bool HasTurn(TopicRef topic, RecurrenceRecord record)
     {
@@ -156,8 +165,9 @@ internal sealed class RecurrenceRunner
         }
 
         var self = _parts.Node.Did;
+        var first = _progress.HasOtherVersion(verdict.Situation.Clock) ? null : record.Author;
         var members = verdict.Situation.Copies.Select(copy => copy.Did).Append(self).Distinct()
-            .OrderBy(member => ($"{member}" != record.Author, member)).ToList();
+            .OrderBy(member => ($"{member}" != first, member)).ToList();
         var turn = Math.Min(members.IndexOf(self), TurnsMax);
         var now = verdict.Situation.Now;
 
@@ -182,7 +192,7 @@ internal sealed class RecurrenceRunner
     private long? FindDue(ClockVerdict clock)
     {
         var through = _through == 0 ? clock.TimeAt(_runningSinceUptime) : _through;
-        var next = _declared.Cron.FindNext(through);
+        var next = _declared.Cron.FindNext(Math.Max(through, _publisher.UnconfirmedThrough));
         return next <= clock.Now ? next : null;
     }
 

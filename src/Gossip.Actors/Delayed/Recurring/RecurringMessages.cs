@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using Gossip.Actors.Protocol;
-using Gossip.Actors.Runtime;
 using Microsoft.Extensions.Logging;
 
 namespace Gossip.Actors.Delayed;
@@ -9,8 +8,7 @@ namespace Gossip.Actors.Delayed;
 /// Runs the recurring messages that this node declares, and deletes the records of those that no
 /// node declares any more. Thread-safe.
 /// </summary>
-internal sealed partial class RecurringMessages(
-    ScheduleParts parts, ScheduleTopics schedules, CarriedTopics topics)
+internal sealed partial class RecurringMessages(ScheduleParts parts, ScheduleTopics schedules)
 {
     /// <summary>Long enough for a service that is switched off for some weeks.</summary>
     private const int UndeclaredDaysMax = 30;
@@ -20,12 +18,12 @@ internal sealed partial class RecurringMessages(
 
     private readonly GossipNode _node = parts.Node;
     private readonly long _startUptime = parts.Context.Clock.Judge().Uptime;
-    private readonly ConcurrentDictionary<(TopicName, string), RecurrenceRunner> _runners = new();
+    private readonly ConcurrentQueue<RecurrenceRunner> _runners = new();
 
     public void Start()
     {
         _node.AddProblemSource(
-            () => _runners.Select(runner => runner.Value.FindProblem()).OfType<NodeProblem>());
+            () => _runners.Select(runner => runner.FindProblem()).OfType<NodeProblem>());
         _node.Jobs.Start(new(
             "recurring-records", "The node cannot delete unused recurring messages", SweepAsync)
         {
@@ -42,12 +40,13 @@ internal sealed partial class RecurringMessages(
         var topic = await _node.UseAsync(declared.Topic, stop).ConfigureAwait(false);
         var runner = new RecurrenceRunner(parts, declared, topic);
         await schedules.OpenAsync(_node.GetTopic(topic)).ConfigureAwait(false);
-        if (!_runners.TryAdd((topic, declared.Name), runner))
+        if (!parts.Facts.DeclaredRecurrences.TryAdd((topic, declared.Name), true))
         {
             throw Recurrence.Refuse(
                 declared.Name, $"This node already has one with that name for topic '{topic}'.");
         }
 
+        _runners.Enqueue(runner);
         _node.Jobs.Start(new(
             "recurring-message",
             $"The node cannot publish the recurring message '{declared.Name}' of topic '{topic}'",
@@ -62,14 +61,16 @@ internal sealed partial class RecurringMessages(
             // If one of these lasts, the message becomes overdue.
             IsExpected = e => e is GossipException
             {
-                Code: GossipErrorCodes.AcksMissing or GossipErrorCodes.PolicyMissing
-                    or GossipErrorCodes.TopicUnknown,
+                Code: GossipErrorCodes.AcksMissing or GossipErrorCodes.PolicyMissing,
             },
         });
     }
 
-    public IEnumerable<PendingWork> FindPendingWork() =>
-        _runners.Select(runner => runner.Value.FindPendingWork()).OfType<PendingWork>();
+    public async Task<List<PendingWork>> FindPendingWorkAsync(CancellationToken stop)
+    {
+        var stored = _runners.IsEmpty ? [] : await ListAsync(null, stop).ConfigureAwait(false);
+        return [.. _runners.Select(one => one.FindPendingWork(stored)).OfType<PendingWork>()];
+    }
 
     /// <summary>Lists the records of a topic or, if that is null, of all topics.</summary>
     public async Task<List<RecurrenceStatus>> ListAsync(TopicId? only, CancellationToken stop)
@@ -83,7 +84,8 @@ internal sealed partial class RecurringMessages(
             var records =
                 await RecurrenceRecord.ReadAsync(values, null, stop).ConfigureAwait(false);
             found.AddRange(records.Select(record => new RecurrenceStatus(
-                topic.Name, record, _runners.ContainsKey((topic.Name, record.Name)),
+                topic.Name, record,
+                parts.Facts.DeclaredRecurrences.ContainsKey((topic.Name, record.Name)),
                 now - record.Next > overdueAfter)));
         }
 
@@ -129,13 +131,7 @@ internal sealed partial class RecurringMessages(
 
     private async Task RunOnceAsync(RecurrenceRunner runner, CancellationToken stop)
     {
-        // Opening the schedules of a topic that is being left would join them again.
         var topic = _node.GetTopic(runner.Topic);
-        if (topics.IsStopped(topic.Id))
-        {
-            throw CallErrors.TopicLeft;
-        }
-
         parts.Permissions.ThrowUnlessWriter(topic, _node.Did);
         var values = await schedules.OpenAsync(topic).ConfigureAwait(false);
         var sleep = await runner.TryPublishAsync(topic, values, stop).ConfigureAwait(false);

@@ -43,6 +43,9 @@ internal readonly record struct ClockVerdict(ClockReading Reading)
     /// <summary>The part of both corrections by which a test has advanced the time.</summary>
     public long Advance { get; private init; }
 
+    /// <summary>The part of <see cref="Correction"/> by which the clock is behind.</summary>
+    public long Error => Correction - Advance;
+
     /// <summary>The jump that has caused the doubt; 0 if there was none.</summary>
     public long Jump { get; init; }
 

@@ -43,7 +43,7 @@ internal sealed record ActionVerdict(
     private bool TrustsTime(ActionTerms terms)
     {
         var clock = Situation.Clock;
-        var awaitsVote = !clock.IsVouchedFor && clock.Uncertainty > clock.Correction
+        var awaitsVote = !clock.IsVouchedFor && clock.Uncertainty > clock.Error
             && Situation.Now - Situation.Contact.ResumedAt < Patience;
         return terms.Clock switch
         {

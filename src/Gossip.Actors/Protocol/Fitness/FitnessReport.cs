@@ -36,12 +36,8 @@ internal readonly record struct FitnessReport(FitnessCause Cause)
     /// <summary>Whether members have, or may have, messages that are still to arrive.</summary>
     public bool IsReceiving => IsSyncing || Cause == FitnessCause.Lagging;
 
-    /// <summary>
-    /// Whether the node lacks messages, or is still finding that out. A node that no member has
-    /// answered does not count, because it must also work alone.
-    /// </summary>
-    public bool MayLackMessages =>
-        IsReceiving || IsFirstWait || (IsIncomplete && Cause != FitnessCause.NoAnswer);
+    /// <summary>Whether the node is receiving, or has not finished its first wait.</summary>
+    public bool IsAwaitingMessages => IsReceiving || IsFirstWait;
 
     /// <summary>Whether a member is connected, and all that members had is held here.</summary>
     public bool IsConfirmed { get; init; }

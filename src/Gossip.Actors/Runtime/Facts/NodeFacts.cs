@@ -63,6 +63,10 @@ internal sealed class NodeFacts
     /// <summary>What libraries have declared, also for topics that are not joined.</summary>
     public ConcurrentDictionary<TopicName, TopicLimits> DeclaredLimits { get; } = new();
 
+    /// <summary>The recurring messages that this node publishes.</summary>
+    public ConcurrentDictionary<(TopicName Topic, string Name), bool> DeclaredRecurrences { get; } =
+        new();
+
     /// <summary>
     /// The topics for which a member has delayed messages. Its reader waits for nothing else, and
     /// it has room for all topics of a node.

@@ -24,7 +24,8 @@ internal sealed partial class GroupCatchUp(
     {
         var report = await conditions.WaitWhileReceivingAsync(group.Topic, stop)
             .ConfigureAwait(false);
-        if (report.MayLackMessages)
+        if (report.IsAwaitingMessages
+            || (report.IsIncomplete && report.Cause != FitnessCause.NoAnswer))
         {
             throw Refuse(group);
         }

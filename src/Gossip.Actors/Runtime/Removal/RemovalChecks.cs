@@ -107,6 +107,8 @@ internal sealed class RemovalChecks(
             .. groups.Directory.Workers
                 .Where(worker => worker.Id.Topic == topic.Id && !worker.BelongsToPattern)
                 .Select(worker => $"a worker of consumer group '{worker.Id.Name}'"),
+            .. facts.DeclaredRecurrences.Keys.Where(declared => declared.Topic == topic.Name)
+                .Select(declared => $"declaring the recurring message '{declared.Name}'"),
         ];
         if (users.Length > 0)
         {
