@@ -16,7 +16,8 @@ public sealed partial class ReferenceTests
     // What the host knows and the library does not.
     private static readonly string[] HostKeys =
     [
-        "gossip.api", "gossip.actors", "gossip.log-level", "gossip.collector",
+        "gossip.api", "gossip.actors", "gossip.recurring-messages", "gossip.log-level",
+        "gossip.collector",
         .. Knobs(typeof(ApiSettings), Http),
         .. Knobs(typeof(MqttSettings), "gossip.mqtt"),
     ];
