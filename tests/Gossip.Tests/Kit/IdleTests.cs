@@ -89,8 +89,12 @@ public sealed class IdleTests
     public async Task An_advance_ends_delays_and_lifetimes_without_a_doubt_about_the_clock()
     {
         using var logs = new LoggedWarnings();
-        await using var cluster =
-            await TestCluster.StartAsync(2, options: new() { LoggerFactory = logs });
+        var often = new GossipRetentionOptions { SweepInterval = TimeSpan.FromMilliseconds(100) };
+        await using var cluster = await TestCluster.StartAsync(2, options: new()
+        {
+            LoggerFactory = logs,
+            ConfigureNode = (_, node) => node with { Retention = often },
+        });
         var (month, hour) = (TimeSpan.FromDays(30), TimeSpan.FromHours(1));
         cluster.Timeout = Patience;
         await cluster.JoinGroupAsync<string>("reminders", "mail", CountAsync);

@@ -46,7 +46,7 @@ public sealed class RecurringMessageTests : IAsyncLifetime, IDisposable
         var node = await StartAsync("a", Nightly, limit);
 
         Assert.Equal(expected, await AdvanceAsync(Day, node));
-        Assert.Equal(limit == 2 ? 1 : 0, _logs.With("skips the others").Length);
+        Assert.Equal(limit == 2 ? 1 : 0, _logs.With("skips the earlier ones").Length);
     }
 
     [Fact]

@@ -44,7 +44,8 @@ internal sealed partial class OccurrencePublisher(ScheduleParts parts, Recurrenc
             var isIntended = declared.Options.MaxMissed <= 1 && due.Length < Recurrence.BacklogMax;
             var level = isIntended ? LogLevel.Information : LogLevel.Warning;
             var since = CronSchedule.FormatUtc(first);
-            LogSkipped(parts.Node.Logger, level, declared.Name, topic.Name, since, due.Length);
+            var resumed = CronSchedule.FormatUtc(due.FirstOrDefault(cron.FindNext(now)));
+            LogSkipped(parts.Node.Logger, level, declared.Name, topic.Name, since, resumed);
             record = record with { CompleteSince = runningSince };
         }
 
@@ -129,8 +130,8 @@ internal sealed partial class OccurrencePublisher(ScheduleParts parts, Recurrenc
     private static partial void LogFailure(ILogger logger, string name, string at, Exception error);
 
     [LoggerMessage(EventId = 952, Message =
-        "The recurring message '{name}' of topic '{topic}' has missed its occurrences since "
-        + "{since}. The node has published the latest {count}, and skips the others.")]
+        "The recurring message '{name}' of topic '{topic}' has missed occurrences since "
+        + "{since}. The node resumes with that of {resumed}, and skips the earlier ones.")]
     private static partial void LogSkipped(
-        ILogger logger, LogLevel level, string name, TopicName topic, string since, int count);
+        ILogger logger, LogLevel level, string name, TopicName topic, string since, string resumed);
 }

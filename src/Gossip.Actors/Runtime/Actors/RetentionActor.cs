@@ -96,7 +96,9 @@ internal sealed class RetentionActor(
                 Node.Logger.ClockIsBehindStore(ClockOffsets.Show(leap));
             }
 
-            Answer(followed);
+            // A test that advances its clock needs no warning about that.
+            var intended = TimeSpan.FromMilliseconds(Math.Clamp(leap, 0, Node.Clock.Advance));
+            Answer(followed with { Leap = followed.Leap - intended });
         }
     }
 

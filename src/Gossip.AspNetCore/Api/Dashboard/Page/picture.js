@@ -7,8 +7,10 @@ import { compact, dateTime, shorten, span } from './words.js';
 
 const still = matchMedia('(prefers-reduced-motion: reduce)');
 const CROWD = 14;
-/** In pixels: the space between a node and its name, and the usual width of a letter. */
-const [LABEL_GAP, LETTER] = [22, 9];
+/** In pixels: the space between a node and its name, and that between a name and the edge. */
+const [LABEL_GAP, EDGE_GAP] = [22, 4];
+const ruler = document.createElement('canvas').getContext('2d');
+const widthOf = (text) => Math.ceil(ruler.measureText(text).width);
 /** In pixels: room for the note "not connected" below a name. */
 const MARGIN_MIN = 112;
 const WAVE_PAUSE = 1200;
@@ -32,11 +34,13 @@ export class Picture {
     this.model = model;
     const nodes = [{ ...model.node, isMe: true }, ...model.peers];
     const { width, height } = this.stage.getBoundingClientRect();
-    const longest = Math.max(...nodes.map((node) => model.name(idOf(node)).length));
-    const margin = Math.max(MARGIN_MIN, Math.min(width * 0.3, LABEL_GAP + LETTER * longest));
-    this.letters = Math.floor((margin - LABEL_GAP) / LETTER);
-    this.at = layout(nodes, width, height, margin);
     const [links, , circles] = this.layers;
+    const { fontWeight, fontSize, fontFamily } = getComputedStyle(circles);
+    ruler.font = `${fontWeight} ${fontSize} ${fontFamily}`;
+    const widest = Math.max(...nodes.map((node) => widthOf(model.name(idOf(node)))));
+    const margin = Math.max(MARGIN_MIN, Math.min(width * 0.3, LABEL_GAP + widest + EDGE_GAP));
+    this.labelWidth = margin - LABEL_GAP - EDGE_GAP;
+    this.at = layout(nodes, width, height, margin);
     const peers = nodes.slice(1);
     keyed(links, peers, idOf, () => svg('path'), (path, peer) => set(path, {
       d: this.#line(peer),
@@ -88,7 +92,7 @@ export class Picture {
     const above = !side && y < this.at.middle;
     set(label, { ...anchor, y: side ? 5 : above ? -19 : 36 });
     set(note, { ...anchor, y: side ? 21 : above ? -34 : 51 });
-    say(label, shorten(name, this.letters));
+    say(label, shortenToWidth(name, this.labelWidth));
     say(note, late ? `−${compact(late)}` : absence);
   }
 
@@ -144,6 +148,12 @@ export const idOf = (node) => node.did ?? node.address;
 export function stateOf(peer, model) {
   if (!model.isConnected(peer)) return 'away';
   return model.found.find((finding) => finding.about?.includes(peer.did))?.level ?? 'well';
+}
+
+function shortenToWidth(name, width) {
+  let letters = name.length;
+  while (letters > 2 && widthOf(shorten(name, letters)) > width) letters -= 1;
+  return shorten(name, letters);
 }
 
 function sentences(peer, model) {
