@@ -332,9 +332,12 @@ public sealed class ConsumerGroups
             if (await FindWorkAsync(id, look.Token).ConfigureAwait(false) is not null)
             {
                 var status = StatusOf(_groups.Directory[id].View);
+                var causes = _groups.Directory.FindWorker(id)?.LastError is { } error
+                    ? status.Problems.Append($"The last error of its handler was '{error}'.")
+                    : status.Problems;
                 unfinished.Add(
                     $"The consumer group '{status.Name}' of topic '{status.Topic}' has a lag of "
-                    + $"{status.Lag}.{string.Concat(status.Problems.Select(text => $" {text}"))}");
+                    + $"{status.Lag}.{string.Concat(causes.Select(text => $" {text}"))}");
             }
         }
 

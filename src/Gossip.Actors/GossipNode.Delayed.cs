@@ -21,7 +21,7 @@ public sealed partial class GossipNode
     /// </param>
     /// <param name="topic">The topic that gets the messages. It is joined if necessary.</param>
     /// <param name="create">
-    /// Creates the message from the time of an occurrence in its zone, and from nothing else. It is
+    /// Creates the message from the time of an occurrence in UTC, and from nothing else. It is
     /// called several times for each occurrence, and on every instance.
     /// </param>
     /// <param name="options">The time zone, and what happens to missed occurrences.</param>

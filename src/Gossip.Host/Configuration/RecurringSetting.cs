@@ -72,6 +72,5 @@ internal sealed record RecurringSetting(Recurrence Declared, string Shown)
     }
 
     private static string Fill(string template, DateTimeOffset at) => template.Replace(
-        Placeholder, at.ToString("yyyy-MM-dd'T'HH:mm:sszzz", CultureInfo.InvariantCulture),
-        StringComparison.Ordinal);
+        Placeholder, CronSchedule.FormatUtc(at.ToUnixTimeMilliseconds()), StringComparison.Ordinal);
 }

@@ -38,7 +38,7 @@ public sealed class RecurringCommandTests(Browser browser) : IClassFixture<Brows
 
         var entries = (await old.GetAsync("/topics/news/entries"))["entries"]!.AsArray();
         var texts = entries.Select(entry => (string)entry!["payloads"]![0]!["data"]!).ToList();
-        Assert.All(texts, text => Assert.Matches(@"^tick [\d-]{10}T[\d:]{8}\+09:00$", text));
+        Assert.All(texts, text => Assert.Matches(@"^tick [\d-]{10}T[\d:]{8}Z$", text));
         Assert.Distinct(texts);
         await old.StopAsync();
         Assert.DoesNotContain("cannot be published", $"{old.Log}", StringComparison.Ordinal);

@@ -86,6 +86,17 @@ public sealed class IdleTests
     }
 
     [Fact]
+    public async Task A_timeout_names_the_error_of_a_handler()
+    {
+        await using var cluster = await TestCluster.StartAsync(1);
+        await cluster.JoinGroupAsync<string>(
+            "orders", "mail", (_, _) => throw new IOException("The mailbox is full."));
+        await cluster[0].PublishAsync("orders", "tea");
+
+        await AssertTimesOutAsync(cluster[0].Node, "The mailbox is full.");
+    }
+
+    [Fact]
     public async Task An_advance_ends_delays_and_lifetimes_without_a_doubt_about_the_clock()
     {
         using var logs = new LoggedWarnings();

@@ -240,6 +240,19 @@ public sealed class RecurringMessageTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    public async Task The_expression_is_read_in_its_zone_and_the_message_gets_the_time_in_UTC()
+    {
+        var node = await _cluster.StartAsync("a", null, []);
+        var tokyo = TimeZoneInfo.FindSystemTimeZoneById("Asia/Tokyo");
+
+        await node.DeclareRecurringMessageAsync(
+            "job", Nightly, Topic, at => $"{at.Hour}+{at.Offset.Hours}",
+            new() { TimeZone = tokyo });
+
+        Assert.Equal("17+0", await AdvanceAsync(Day, node));
+    }
+
+    [Fact]
     public async Task A_site_publishes_to_its_hub()
     {
         await using var fleet = await TestFleet.StartAsync(["oslo"]);

@@ -46,9 +46,6 @@ internal sealed class CronSchedule
     public static string FormatUtc(long instant) => DateTimeOffset.FromUnixTimeMilliseconds(instant)
         .ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture);
 
-    public DateTimeOffset ToZoneTime(long instant) =>
-        TimeZoneInfo.ConvertTime(DateTimeOffset.FromUnixTimeMilliseconds(instant), _zone);
-
     /// <summary>Returns <see cref="ProtocolLimits.TimeMax"/> if there is no later occurrence.
     /// </summary>
     public long FindNext(long after) => _cron

@@ -42,15 +42,18 @@ internal sealed record Recurrence(
         GossipErrorCodes.OptionsInvalid,
         $"The recurring message '{name}' cannot be declared. {reason}");
 
-    /// <summary>The id does not depend on the expression, so that two versions can share it.
+    /// <summary>
+    /// The message depends on neither the expression nor the zone, so that two versions can share
+    /// it. Also, Npgsql refuses a time that is not in UTC.
     /// </summary>
-    public OutgoingMessage CreateMessage(long at) => Factory(Cron.ToZoneTime(at)) with
-    {
-        MessageId = $"{Name}@{CronSchedule.FormatUtc(at)}",
-        PartitionKey = Name,
-        Subject = Options.Subject,
-        Headers = Options.Headers,
-    };
+    public OutgoingMessage CreateMessage(long at) =>
+        Factory(DateTimeOffset.FromUnixTimeMilliseconds(at)) with
+        {
+            MessageId = $"{Name}@{CronSchedule.FormatUtc(at)}",
+            PartitionKey = Name,
+            Subject = Options.Subject,
+            Headers = Options.Headers,
+        };
 
     /// <summary>Selects what to publish of the occurrences that nobody has dealt with.</summary>
     /// <param name="after">See <see cref="RecurrenceRecord.Through"/>.</param>

@@ -167,10 +167,9 @@ internal sealed class HandlerLoop<T>(
                 worker.Id.Name, worker.Topic,
                 MessageOrigin.IdOf(delivery.Entry.Entry.Id, delivery.Index), delivery.Attempt,
                 isFinal ? delivery.Attempt : worker.Settings.AttemptsMax, e);
-            return new(delivery.Token, DeliveryOutcome.Failed, MessageFailure.ErrorOf(e))
-            {
-                IsFinal = isFinal,
-            };
+            var error = MessageFailure.ErrorOf(e);
+            worker.LastError = error;
+            return new(delivery.Token, DeliveryOutcome.Failed, error) { IsFinal = isFinal };
         }
         finally
         {

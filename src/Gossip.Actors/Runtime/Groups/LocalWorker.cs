@@ -34,6 +34,9 @@ internal sealed class LocalWorker(
     /// <summary>Null if a new group begins with the oldest message.</summary>
     public GroupStartFinder? Start { get; init; }
 
+    /// <summary>What its handler has thrown last; null if it has never failed.</summary>
+    public string? LastError { get; set; }
+
     public bool BelongsToPattern => sharedPool is not null;
 
     public bool IsLeaving => Volatile.Read(ref _isLeaving) != 0;
