@@ -73,7 +73,9 @@ public sealed class CronScheduleTests
     private static List<string> ListInOslo(string cron, string after, string through)
     {
         var declared = Recurrence.Create(
-            "job", cron, "jobs", at => at.ToString("dd HH:mmzz", CultureInfo.InvariantCulture),
+            "job", cron, "jobs",
+            at => TimeZoneInfo.ConvertTimeBySystemTimeZoneId(at, "Europe/Oslo")
+                .ToString("dd HH:mmzz", CultureInfo.InvariantCulture),
             null, "Europe/Oslo");
         var due = declared.SelectDue(Parse(after), Parse(after), Parse(through));
         var messages = Array.ConvertAll(due, declared.CreateMessage);

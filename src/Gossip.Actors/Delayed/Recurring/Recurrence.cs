@@ -1,5 +1,4 @@
 using Gossip.Actors.Protocol;
-using Gossip.Actors.Runtime;
 
 namespace Gossip.Actors.Delayed;
 

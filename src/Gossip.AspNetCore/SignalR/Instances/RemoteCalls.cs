@@ -42,6 +42,10 @@ internal sealed class RemoteCalls(
         }
         finally
         {
+            // If the send has failed, nobody else observes a failure of the outcome.
+            call.Outcome.TrySetCanceled(CancellationToken.None);
+            _ = call.Outcome.Task.Exception;
+
             // The request may yet reach the client's instance, which would then wait for ever.
             if (request.Kind == CallKind.Invoke && reply is null or { Kind: ReplyKind.NotHere })
             {
