@@ -58,7 +58,8 @@ public class JobTests
         clock.Advance(TimeSpan.FromDays(1));
         await node.WaitUntilIdleAsync(TimeSpan.FromMinutes(2));
 
-        Assert.Equal(4, Assert.Single(closed).At.Hour);
+        var time = Assert.Single(closed).At;
+        Assert.Equal(4, TimeZoneInfo.ConvertTimeBySystemTimeZoneId(time, "Europe/Oslo").Hour);
         Assert.Empty(node.Peers());
         await host.StopAsync();
     }

@@ -69,6 +69,13 @@ internal sealed class ActorPersistence(GossipOptions options, ActorSystem system
         },
         stop);
 
+    /// <summary>
+    /// Call it before a write. That opens the files by name, and must not begin a second
+    /// write-ahead log in the place of one that was removed.
+    /// </summary>
+    public IOException? FindFileFault() =>
+        _sqlite is not null && files.CheckFolders() is { } fault ? new(fault) : null;
+
     /// <summary>Completes when an event that the journal has written is durable.</summary>
     public async Task ConfirmAsync(string persistenceId, long sequenceNr)
     {

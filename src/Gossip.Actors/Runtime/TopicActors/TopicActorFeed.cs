@@ -83,7 +83,7 @@ internal sealed class TopicActorFeed : ReceivePersistentActor
         Command<TopicActorMessage.Saved>(Keep);
         Command<TopicActorMessage.SaveNow>(Save);
         Command<SaveSnapshotSuccess>(EndSave);
-        Command<SaveSnapshotFailure>(EndSave);
+        Command<SaveSnapshotFailure>(failure => EndFailedSave(failure.Cause));
         Command<DeleteSnapshotsSuccess>(_ => EndDelete());
         Command<DeleteSnapshotsFailure>(_ => EndDelete());
         Command<TopicActorMessage.Stop>(_ =>
@@ -473,7 +473,11 @@ internal sealed class TopicActorFeed : ReceivePersistentActor
         }
 
         _savedEvents = LastSequenceNr;
-        if (checkpoint is not null)
+        if (_persistence.FindFileFault() is { } fault)
+        {
+            EndFailedSave(fault);
+        }
+        else if (checkpoint is not null)
         {
             SaveSnapshot(_progress.WithSkips(checkpoint.ToSnapshot()).ToByteArray());
         }
@@ -508,12 +512,12 @@ internal sealed class TopicActorFeed : ReceivePersistentActor
         Rest();
     }
 
-    private void EndSave(SaveSnapshotFailure failure)
+    private void EndFailedSave(Exception cause)
     {
-        _node.Logger.SnapshotFailed(_progress.Registration.Name, failure.Cause.Message);
+        _node.Logger.SnapshotFailed(_progress.Registration.Name, cause.Message);
         if (!_isRunning)
         {
-            throw failure.Cause;
+            throw cause;
         }
 
         EndSave();
@@ -548,6 +552,12 @@ internal sealed class TopicActorFeed : ReceivePersistentActor
         {
             persist.Done.SetException(EventRefused(new InvalidOperationException(
                 "The actor has not received all of its earlier events yet.")));
+            return;
+        }
+
+        if (_persistence.FindFileFault() is { } fault)
+        {
+            _ = AnswerAsync(Task.FromException(fault), persist.Done, Self);
             return;
         }
 
