@@ -221,12 +221,6 @@ internal sealed class OptionsBinder
             return [];
         }
 
-        if (list is { Value: "", Children.Count: > 0 })
-        {
-            _warnings.Add($"{list.Path} is both empty and a list with elements. The elements "
-                + $"apply. To remove them, set it to '{(type.Accepts("none") ? "," : "none")}'.");
-        }
-
         if (string.IsNullOrEmpty(list.Value))
         {
             return list.Children
