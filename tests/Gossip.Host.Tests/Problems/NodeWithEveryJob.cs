@@ -94,6 +94,7 @@ internal sealed partial class NodeWithEveryJob : IAsyncDisposable
         await GossipPubSub.Get(node.System).Mediator
             .Ask(new Subscribe("news", node.System.ActorOf(Props.Empty, "listener")));
         await node.PublishAsync("news", "later", new() { Delay = TimeSpan.FromMilliseconds(1) });
+        await node.DeclareRecurringMessageAsync("leap", "0 12 29 2 *", "news", _ => "leap day");
         var own = await node.Policies.CreateAsync("own/a", new());
         await node.PublishAsync(own.Name.Value, "now");
         Handled = Task.WhenAll(
