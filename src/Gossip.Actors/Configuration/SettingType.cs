@@ -41,6 +41,16 @@ internal sealed record SettingType(
     public static string[] Split(string list) => list.Split(
         ',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
 
+    /// <summary>Splits an object that is written as <c>VALUE;KEY=VALUE;…</c>.</summary>
+    public static (string Key, string? Value)[] SplitFields(string text, string firstKey)
+    {
+        var parts = text.Split(';', StringSplitOptions.TrimEntries);
+        var fields = parts.Skip(1)
+            .Select(part => part.Split('=', 2, StringSplitOptions.TrimEntries))
+            .Select(pair => (pair[0], pair.ElementAtOrDefault(1)));
+        return [(firstKey, parts[0]), .. fields];
+    }
+
     public bool Accepts(string text)
     {
         try

@@ -21,14 +21,8 @@ internal static class TopicLimitsSetting
 
     private static TopicLimits Parse(string text) => ReadElement($"'{text}'", FieldsIn(text));
 
-    private static (string Key, string? Value)[] FieldsIn(string text)
-    {
-        var parts = text.Split(';', StringSplitOptions.TrimEntries);
-        var fields = parts.Skip(1)
-            .Select(part => part.Split('=', 2, StringSplitOptions.TrimEntries))
-            .Select(pair => (pair[0], pair.ElementAtOrDefault(1)));
-        return [("topic", parts[0]), .. fields];
-    }
+    private static (string Key, string? Value)[] FieldsIn(string text) =>
+        SettingType.SplitFields(text, "topic");
 
     private static string? WarningAbout(IEnumerable<(string Key, string? Value)> fields) => fields
         .Where(field => OptionsBinder.Normalize(field.Key) == "bytesmax")

@@ -12,7 +12,7 @@ internal sealed record RecurringSetting(Recurrence Declared, string Shown)
 {
     public static readonly SettingType Type = SettingTypes.Of<RecurringSetting>(
         "{ name = NAME, cron = \"EXPRESSION\", topic = TOPIC, … }",
-        _ => null,
+        text => Read(SettingType.SplitFields(text, "name")),
         setting => setting.Shown) with
     {
         FromFields = Read,
@@ -25,7 +25,8 @@ internal sealed record RecurringSetting(Recurrence Declared, string Shown)
 
     private static RecurringSetting Read(IEnumerable<(string Key, string? Value)> fields)
     {
-        var values = fields.ToDictionary();
+        // As in a file, the last value of a repeated key applies.
+        var values = fields.GroupBy(f => f.Key).Select(same => same.Last()).ToDictionary();
         var pairs = values.Select(f => $"{f.Key} = {SettingTypes.Quote(f.Value ?? "…")}");
         var shown = $"{{ {string.Join(", ", pairs)} }}";
         try

@@ -273,6 +273,8 @@ public sealed class LayersTests : IDisposable
     /// <summary>A value that is not the default, and as it is shown.</summary>
     private static (string Value, string Shown) Other(SettingKey key) => key.Expected switch
     {
+        _ when key.Path == "gossip.recurring-messages" =>
+            ("x;cron=0 2 * * *;topic=y", """[{ name = "x", cron = "0 2 * * *", topic = "y" }]"""),
         _ when key.Path == "gossip.retention.topics" =>
             ("x/*;keep=1m,y;bytes-max=1MiB", "[\"x/*;keep=1 m\", \"y;bytes-max=1 MiB\"]"),
         _ when key.IsList
