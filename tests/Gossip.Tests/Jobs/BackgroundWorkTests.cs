@@ -18,7 +18,7 @@ public sealed partial class BackgroundWorkTests
         [
             ("Jobs/JobActor.cs", 1), ("Actors/MachineActor.cs", 2),
             ("Actors/PeerBookActor.cs", 1),
-            ("Groups/ConsumerGroupsActor.cs", 1), ("TopicActors/TopicActorFeed.cs", 1),
+            ("Groups/ConsumerGroupsActor.cs", 1), ("TopicActors/TopicActorFeed.cs", 2),
         ]),
         ("It is part of a call, whose caller gets its result or its exception.",
         [
