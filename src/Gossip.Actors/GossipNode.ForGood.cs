@@ -142,6 +142,7 @@ public sealed partial class GossipNode
     /// <exception cref="GossipException">
     /// entry-invalid, skip-refused, topic-unknown, store-…, stopped.
     /// </exception>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public async Task SkipEntriesAsync(
         TopicName topic, string slot, CancellationToken stop = default)
     {

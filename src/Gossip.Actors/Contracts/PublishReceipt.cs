@@ -3,7 +3,7 @@ using Gossip.Actors.Protocol;
 
 namespace Gossip.Actors;
 
-/// <summary>Confirms that a message is stored durably.</summary>
+/// <summary>Confirms that a message is stored, and durably unless in a memory topic.</summary>
 /// <param name="Topic">Name of the topic.</param>
 /// <param name="Id">Identifies the message on every node; see <see cref="Message{T}.Id"/>.</param>
 /// <param name="Position">Where the message is in this node's order of delivery.</param>

@@ -196,6 +196,7 @@ public static class GossipServiceCollectionExtensions
         services.TryAddSingleton<IGossipPublisher>(p => p.GetRequiredService<HostedMessaging>());
         services.TryAddSingleton<IGossipSubscriber>(p => p.GetRequiredService<HostedMessaging>());
         services.TryAddSingleton<IGossipRequester>(p => p.GetRequiredService<HostedMessaging>());
+        services.TryAddSingleton<ICausalityReader>(p => p.GetRequiredService<HostedMessaging>());
         return services;
     }
 }

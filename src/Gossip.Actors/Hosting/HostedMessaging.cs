@@ -10,7 +10,7 @@ namespace Gossip.Actors.Hosting;
 /// </summary>
 internal sealed class HostedMessaging(
     HostedGossip hosted, SubscriberDrain drain, IHostApplicationLifetime? host)
-    : IGossipPublisher, IGossipSubscriber, IGossipRequester, INodeSource
+    : IGossipPublisher, IGossipSubscriber, IGossipRequester, ICausalityReader, INodeSource
 {
     public bool IsShuttingDown => host is { ApplicationStopping.IsCancellationRequested: true };
 
@@ -55,6 +55,11 @@ internal sealed class HostedMessaging(
         where TReply : notnull => CallAsync(
         node => node.RequestAsync<TRequest, TReply>(topic, request, options, cancellationToken),
         cancellationToken);
+
+    public Task<CausalOrder> CompareAsync(
+        string topic, string firstId, string secondId,
+        CancellationToken cancellationToken = default) => CallAsync(
+        node => node.CompareAsync(topic, firstId, secondId, cancellationToken), cancellationToken);
 
     public IAsyncEnumerable<Message<T>> SubscribeAsync<T>(
         string topic, SubscribeOptions? options = null,

@@ -311,14 +311,12 @@ internal sealed partial class Responder(
     private async Task<RequestAnswer> HandleAsync(RunningRequest request, TimeSpan left)
     {
         RunningRequest.Current = request;
-        using var deadline = new CancellationTokenSource(left, parts.Context.Time);
-        using var either =
-            CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, request.Aborted);
-        var answer =
-            await handler.AnswerAsync(request.Message, left, either.Token).ConfigureAwait(false);
-        return answer.Kind == EnvelopeKind.Failure && request.Aborted.IsCancellationRequested
-            ? Abandoned
-            : answer;
+        using var deadline = parts.Context.Time.CreateTimer(
+            static running => ((RunningRequest)running!).Cancel(), request, left,
+            Timeout.InfiniteTimeSpan);
+        var answer = await handler.AnswerAsync(request.Message, left, request.Canceled)
+            .ConfigureAwait(false);
+        return answer.Kind == EnvelopeKind.Failure && request.IsAborted ? Abandoned : answer;
     }
 
     /// <summary>Does not throw. If an answer cannot be sent, its caller times out.</summary>

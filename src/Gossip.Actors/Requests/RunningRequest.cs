@@ -1,3 +1,5 @@
+using Gossip.Actors.Threading;
+
 namespace Gossip.Actors.Requests;
 
 /// <summary>A request that holds one of a responder's places. Thread-safe.</summary>
@@ -7,11 +9,12 @@ internal sealed class RunningRequest(Responder responder, ChannelMessage message
 {
     private static readonly AsyncLocal<RunningRequest?> Ambient = new();
 
-    private readonly CancellationTokenSource _aborted = new();
+    private readonly CancellationTokenSource _canceled = new();
     private readonly TaskCompletionSource _answered =
         new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     private int _nestedCalls;
+    private volatile bool _isAborted;
 
     /// <summary>The request whose handler runs the calling code, or null.</summary>
     public static RunningRequest? Current
@@ -27,8 +30,11 @@ internal sealed class RunningRequest(Responder responder, ChannelMessage message
     /// <summary>When it times out, in this node's elapsed time.</summary>
     public TimeSpan Deadline => deadline;
 
-    /// <summary>Is canceled when the responder no longer waits for the handler.</summary>
-    public CancellationToken Aborted => _aborted.Token;
+    /// <summary>The handler's token, which the deadline or an abort cancels.</summary>
+    public CancellationToken Canceled => _canceled.Token;
+
+    /// <summary>Whether the responder no longer waits for the handler.</summary>
+    public bool IsAborted => _isAborted;
 
     public Task Answered => _answered.Task;
 
@@ -39,7 +45,15 @@ internal sealed class RunningRequest(Responder responder, ChannelMessage message
 
     public void MarkAnswered() => _answered.TrySetResult();
 
-    /// <summary>Does not wait for the token's callbacks, which are the application's code.
+    public void Abort()
+    {
+        _isAborted = true;
+        Cancel();
+    }
+
+    /// <summary>
+    /// Does not wait for the token's callbacks, which are the application's code. On a timer's
+    /// thread, an exception of theirs would end the process.
     /// </summary>
-    public void Abort() => _ = _aborted.CancelAsync();
+    public void Cancel() => _ = _canceled.CancelAsync().ObserveFailure();
 }

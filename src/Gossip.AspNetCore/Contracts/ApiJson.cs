@@ -82,6 +82,7 @@ namespace Gossip.AspNetCore.Contracts;
 [JsonSerializable(typeof(VerifyRequestShape))]
 [JsonSerializable(typeof(VerificationShape))]
 [JsonSerializable(typeof(TraceShape))]
+[JsonSerializable(typeof(CausalityShape))]
 [JsonSerializable(typeof(DiagnosisShape))]
 [JsonSerializable(typeof(AllMissingShape))]
 [JsonSerializable(typeof(MendedShape))]

@@ -1,5 +1,6 @@
 using System.Text.Json.Serialization;
 using Gossip.Actors.Diagnosis;
+using Gossip.Actors.Protocol;
 using static System.Text.Json.Serialization.JsonIgnoreCondition;
 
 namespace Gossip.AspNetCore.Contracts;
@@ -37,8 +38,26 @@ internal sealed record NodeTraceShape(
     }
 }
 
+/// <summary>The last slot of one log that an entry follows or occupies.</summary>
+internal sealed record ClockComponentShape(string Author, string Log, long Seq);
+
+/// <summary>An entry's vector clock. Unless it is complete, it is only a lower bound.</summary>
+internal sealed record VectorClockShape(ClockComponentShape[] Components, bool Complete)
+{
+    public static VectorClockShape Of(CausalHistory history) => new(
+        [.. history.Clock.Components.Select(component => new ClockComponentShape(
+            $"{component.Key.Author}", component.Key.Name, component.Value))],
+        history.IsComplete);
+}
+
+/// <summary>The order is before, after, concurrent, same, or unknown with a reason.</summary>
+internal sealed record CausalityShape(
+    string Order, [property: JsonIgnore(Condition = WhenWritingNull)] string? Reason = null);
+
 /// <summary>An entry at this node, which is first, and at its peers. Slot: LOG#SEQ.</summary>
-internal sealed record TraceShape(string Topic, string? Id, string? Slot, NodeTraceShape[] Nodes)
+internal sealed record TraceShape(
+    string Topic, string? Id, string? Slot, NodeTraceShape[] Nodes,
+    [property: JsonIgnore(Condition = WhenWritingNull)] VectorClockShape? Clock = null)
 {
     public static TraceShape Of(EntryRoute route) => new(
         route.Topic.Value, route.Id?.ToString(), route.Dot?.Name,

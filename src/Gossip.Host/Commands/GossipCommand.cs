@@ -126,6 +126,7 @@ internal static class GossipCommand
                 DoctorCommand.Create(time),
                 DiagnoseCommand.Create(time),
                 TraceCommand.Create(),
+                CompareCommand.Create(),
                 SyncCommand.Create(),
                 VerifyCommand.Create(time),
                 WithdrawnCommand.Create(),

@@ -168,6 +168,10 @@ public sealed partial class LimitedTokenTests(LimitedTokenTests.Node node)
                 using var response = await client.GetAsync(path);
                 Assert.Equal((path, isOwn), (path, response.IsSuccessStatusCode));
             }
+
+            var order =
+                await client.GetStringAsync($"/topics/news/causality?first={entry}&second={entry}");
+            Assert.Contains(isOwn ? "\"same\"" : "\"unknown\"", order, StringComparison.Ordinal);
         }
 
         using var search = await client.GetAsync("/trace?topic=news&entry=a");

@@ -46,6 +46,7 @@ public sealed class ScopeTests
         "GET /status: Read",
         "GET /subscriptions: Read",
         "GET /topic-changes: Read",
+        "GET /topics/{name}/causality: Read",
         "GET /topics/{name}/counters/{key}: Read",
         "GET /topics/{name}/counters: Read",
         "GET /topics/{name}/delayed: Read",

@@ -286,6 +286,8 @@ internal static class Operations
                 [("progress", typeof(VerificationShape)), ("topic", typeof(VerificationShape))],
         },
         new("GET /trace", "traceEntry", "Shows how an entry has spread."),
+        new("GET /topics/{name}/causality", "compareMessages",
+            "Tells whether one message happened before another."),
         new("GET /diagnosis", "diagnoseEntry", "Explains why a node lacks an entry."),
         new("GET /missing", "diagnoseMissing", "Explains all entries that a node lacks."),
         new("POST /key/rotate", "rotateKey", "Replaces the node's key. Restart the node then."),

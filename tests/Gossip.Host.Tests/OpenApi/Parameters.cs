@@ -77,6 +77,8 @@ internal static class Parameters
         ["slot"] = "The last slot to skip: LOG#SEQ.",
         ["skip"] = "Skip the message at which the actor is parked.",
         ["entry"] = "An entry's id, the beginning of one, or a slot: LOG#SEQ.",
+        ["first"] = "A message: ENTRY or ENTRY:INDEX, with at least 8 digits of the entry's id.",
+        ["second"] = "The message with which to compare the first.",
         ["topic"] = "Look only in this topic.",
         ["to"] = "The DID of the node that lacks entries. Default: this node.",
         ["from"] = "The DID from whose viewpoint trust is computed. Default: this node.",
@@ -87,7 +89,7 @@ internal static class Parameters
         ["public", "skip", "follow", "force", "accept-gap", "wait", "ready"];
 
     private static readonly string[] Lists = ["header"];
-    private static readonly string[] Required = ["entry", "slot", "id"];
+    private static readonly string[] Required = ["entry", "slot", "id", "first", "second"];
 
     /// <summary>Returns a parameter without a description if it has no row.</summary>
     public static OpenApiParameter Of(Operation operation, string name, ParameterLocation place)

@@ -21,6 +21,7 @@ public sealed partial class SamplesTests
             2 tea
             1 milk, 2 tea
             """ },
+        { "causality", "Before" },
         { "distributed-pubsub", "Order { What = soup, Count = 1 }" },
         { "end-log", "closed at 3, by its author: True" },
         { "entity-auction", """

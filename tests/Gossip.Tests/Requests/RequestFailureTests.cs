@@ -38,6 +38,35 @@ public sealed class RequestFailureTests : IAsyncLifetime
         await _cluster.DisposeAsync();
     }
 
+    [Fact]
+    public async Task A_callback_that_throws_at_the_deadline_does_not_end_the_process()
+    {
+        var node = await _cluster.StartAsync("a", null);
+        var hasThrown = new TaskCompletionSource();
+        await node.StartResponderAsync<string, string>(Topic, async (_, deadline) =>
+        {
+            await using var callback = deadline.Register(() =>
+            {
+                hasThrown.TrySetResult();
+                throw new InvalidOperationException("The callback has a bug.");
+            });
+            await hasThrown.Task;
+            return "reply";
+        });
+
+        // On a busy machine, the time can end before the handler starts.
+        var brief = new GossipRequestOptions { Timeout = TimeSpan.FromMilliseconds(200) };
+        await Cluster.UntilAsync(
+            async () =>
+            {
+                await Record.ExceptionAsync(() => node.AskAsync(Topic, "first", brief));
+                return hasThrown.Task.IsCompleted;
+            },
+            () => "No handler has reached its deadline.");
+
+        Assert.Equal("reply", await node.AskAsync(Topic, "next"));
+    }
+
     [Theory]
     [InlineData(-48)]
     [InlineData(48)]

@@ -18,6 +18,7 @@ public static class Samples
         ["acknowledge"] = AcknowledgeSample.RunAsync,
         ["actor-system"] = ActorSystemSample.RunAsync,
         ["akka-hosting"] = AkkaHostingSample.RunAsync,
+        ["causality"] = CausalitySample.RunAsync,
         ["distributed-pubsub"] = DistributedPubSubSample.RunAsync,
         ["entity-auction"] = EntitySamples.AuctionAsync,
         ["entity-cart"] = EntitySamples.CartAsync,

@@ -222,6 +222,7 @@ internal sealed class NodeCore : IVacantSeatNode
         Inquiry = new EntryInquiry(
             node, new EntrySearch(StoreAccess, Topics, Outputs.Status), tracer, Topics,
             Outputs.Status, Calls, PeerAdministration, TopicActors, Outputs.PeerProblems);
+        Causality = new CausalityInquiry(StoreAccess, Outputs.Status);
         Limits = new LimitReport(
             options, Outputs.Events, Outputs.Status, _connectionTable, _connections, Publisher,
             _router, Topics, _resources.Listener);
@@ -361,6 +362,8 @@ internal sealed class NodeCore : IVacantSeatNode
     public RemovalParts Removal { get; }
 
     public EntryInquiry Inquiry { get; }
+
+    public CausalityInquiry Causality { get; }
 
     public BacklogCounter Backlogs { get; }
 

@@ -38,9 +38,7 @@ internal sealed class EntrySearch(StoreAccess storage, CarriedTopics topics, Nod
         }
 
         var digits = text.Split(':')[0];
-        if (digits.Length == 0
-            || !EntryId.TryParse(digits.PadRight(2 * Hash.Bytes, '0'), out var first)
-            || !EntryId.TryParse(digits.PadRight(2 * Hash.Bytes, 'f'), out var last))
+        if (ParsePrefix(digits) is not var (first, last))
         {
             throw new GossipException(
                 "entry-invalid",
@@ -64,6 +62,13 @@ internal sealed class EntrySearch(StoreAccess storage, CarriedTopics topics, Nod
         };
     }
 
+    /// <summary>Returns the lowest and highest id with a prefix, or null if it is none.</summary>
+    public static (EntryId First, EntryId Last)? ParsePrefix(string digits) => digits.Length > 0
+        && EntryId.TryParse(digits.PadRight(2 * Hash.Bytes, '0'), out var first)
+        && EntryId.TryParse(digits.PadRight(2 * Hash.Bytes, 'f'), out var last)
+            ? (first, last)
+            : null;
+
     private ImmutableArray<TopicRef> Where(TopicRef? given, ImmutableArray<TopicRef> known) =>
         known.Length > 0 ? known
         : given is { } topic ? [topic]
@@ -76,7 +81,7 @@ internal sealed class EntrySearch(StoreAccess storage, CarriedTopics topics, Nod
     private bool Knows(TopicId topic, LogId log) =>
         shown.Latest<StatusView.Topic>(topic)?.Rows.ContainsKey(log) == true;
 
-    private static GossipException Ambiguous(string digits, ImmutableArray<StoredEntry> found) =>
+    public static GossipException Ambiguous(string digits, ImmutableArray<StoredEntry> found) =>
         new(
             "entry-ambiguous",
             $"Several entries begin with '{digits}': "

@@ -45,7 +45,7 @@ internal static class TopicRouteRules
             $"{Topic}/keys/{{key}}", $"{Topic}/counters/{{key}}", $"{Topic}/sets/{{key}}",
             $"{Topic}/watch/{{key}}", $"{Topic}/entities/{{type}}/{{id}}",
             $"{Topic}/keys", $"{Topic}/counters", $"{Topic}/sets", $"{Topic}/delayed",
-            $"{Topic}/withdrawn",
+            $"{Topic}/withdrawn", $"{Topic}/causality",
         ]),
         (TopicRule.InPath, "POST",
         [

@@ -11,6 +11,9 @@ internal sealed class TraceRoutes(GossipNode node)
     public void Map(IEndpointRouteBuilder routes)
     {
         routes.MapGet("/trace", Json(TraceAsync)).ReadsQuery("entry", "topic").Needs(Scope.Read);
+        routes.MapGet("/topics/{name}/causality", Json(CompareAsync))
+            .ReadsQuery("first", "second")
+            .Needs(Scope.Read);
         routes.MapGet("/diagnosis", Json(DiagnoseAsync))
             .ReadsQuery("entry", "topic", "to")
             .Needs(Scope.Read);
@@ -20,8 +23,21 @@ internal sealed class TraceRoutes(GossipNode node)
         routes.MapPost("/peers/{did}/mend", Json(MendAsync)).Needs(Scope.Admin);
     }
 
-    private async Task<TraceShape> TraceAsync(HttpContext context) => TraceShape.Of(
-        await node.TraceAsync(Entry(context), Topic(context), context.RequestAborted));
+    private async Task<TraceShape> TraceAsync(HttpContext context)
+    {
+        var route = await node.TraceAsync(Entry(context), Topic(context), context.RequestAborted);
+        var history = await node.FindClockAsync(route, context.RequestAborted);
+        var clock = history is null ? null : VectorClockShape.Of(history);
+        return TraceShape.Of(route) with { Clock = clock };
+    }
+
+    private async Task<CausalityShape> CompareAsync(HttpContext context)
+    {
+        var (order, reason) = await node.ExplainOrderAsync(
+            RequestParameters.Topic(context), Message(context, "first"), Message(context, "second"),
+            context.RequestAborted);
+        return new(ApiJson.NameOf(order), reason);
+    }
 
     private async Task<DiagnosisShape> DiagnoseAsync(HttpContext context) => DiagnosisShape.Of(
         await node.DiagnoseAsync(
@@ -49,6 +65,10 @@ internal sealed class TraceRoutes(GossipNode node)
         (string?)context.Request.Query["entry"] ?? throw ApiException.Invalid(
             "entry-invalid",
             "The parameter entry must be an entry id, the beginning of one, or a slot (LOG#SEQ).");
+
+    private static string Message(HttpContext context, string parameter) =>
+        (string?)context.Request.Query[parameter] ?? throw ApiException.Invalid(
+            GossipErrorCodes.EntryInvalid, $"The parameter {parameter} must identify a message.");
 
     private static TopicName? Topic(HttpContext context)
     {

@@ -25,8 +25,8 @@ internal static class TraceCommand
         return new Command("trace",
             CommandHelp.Of(
                 "Shows how an entry reached each node.",
-                "Shows when the entry arrived, from which peer, and whether it was delivered. "
-                + "Exits with 1 if no node has it.",
+                "Shows the entry's vector clock, when it arrived, from which peer, and whether it "
+                + "was delivered. Exits with 1 if no node has it.",
                 "gossip trace 5f1c9a20"))
         {
             entry,
@@ -56,7 +56,8 @@ internal static class TraceCommand
     {
         terminal.Print($"entry {trace.Id ?? "unknown"}\n"
             + $"slot  {trace.Slot ?? "unknown"}\n"
-            + $"topic {(trace.Topic is { } topic ? names.Topic(topic) : "")}\n");
+            + $"topic {(trace.Topic is { } topic ? names.Topic(topic) : "")}\n"
+            + $"clock {(trace.Clock is { } clock ? FormatClock(clock, names) : "unknown")}\n");
         terminal.Table(trace.Nodes,
             ("STATE", n => n.State), ("POSITION", n => n.Position),
             ("ARRIVED", n => n.ArrivedAt == 0 ? "-" : Terminal.Time(n.ArrivedAt)),
@@ -64,6 +65,20 @@ internal static class TraceCommand
             ("FROM", n => n.From is { } from ? names.Node(from) : "-"),
             ("NODE", n => names.Node(n.Node) + (n == trace.Nodes[0] ? " (this node)" : "")),
             ("", n => Note(n, names)));
+    }
+
+    /// <summary>Adds the incarnation to the name of an author that has several logs.</summary>
+    private static string FormatClock(VectorClockShape clock, ShortNames names)
+    {
+        var components =
+            from logs in clock.Components.GroupBy(component => component.Author)
+            from component in logs
+            let incarnation = logs.Count() > 1 ? $"/{component.Log.Split('/')[1]}" : ""
+            select $"{names.Node(logs.Key)}{incarnation}: {component.Seq}";
+        var text = $"{{{string.Join(", ", components.Order(StringComparer.Ordinal))}}}";
+        return clock.Complete
+            ? text
+            : $"at least {text} (earlier entries are missing, or too many to read)";
     }
 
     private static string Note(NodeTraceShape node, ShortNames names) => string.Join("; ", new[]

@@ -78,7 +78,9 @@ internal abstract class TopicFeature : Feature
         if (!World.Health.FindUnmet().Any() && !HasProbe(instance.Machine))
         {
             var step = Command.Parse($"publish n={++_lastProbe}");
-            _probes[instance.Machine] = await Publisher.PublishAsync(instance, step);
+            var probe = await Publisher.PublishAsync(instance, step);
+            _probes[instance.Machine] = probe;
+            await CausalityCheck.RunAsync(this, instance, probe);
         }
     }
 
