@@ -5,7 +5,7 @@ public enum CausalOrder
 {
     /// <summary>
     /// The node lacks one of the messages, or an entry that could connect them. That entry has not
-    /// arrived yet, or it has been deleted or withdrawn.
+    /// arrived yet, or it has been deleted or withdrawn. A very long search also ends this way.
     /// </summary>
     Unknown,
 
@@ -15,7 +15,7 @@ public enum CausalOrder
     /// <summary>The first message happened after the second.</summary>
     After,
 
-    /// <summary>Each message was published by a node that had not received the other.</summary>
+    /// <summary>Each message was published by a node that had not delivered the other.</summary>
     Concurrent,
 
     /// <summary>Both ids identify the same message.</summary>

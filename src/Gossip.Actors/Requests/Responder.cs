@@ -311,9 +311,7 @@ internal sealed partial class Responder(
     private async Task<RequestAnswer> HandleAsync(RunningRequest request, TimeSpan left)
     {
         RunningRequest.Current = request;
-        using var deadline = parts.Context.Time.CreateTimer(
-            static running => ((RunningRequest)running!).Cancel(), request, left,
-            Timeout.InfiniteTimeSpan);
+        using var deadline = request.CancelAfter(left, parts.Context.Time);
         var answer = await handler.AnswerAsync(request.Message, left, request.Canceled)
             .ConfigureAwait(false);
         return answer.Kind == EnvelopeKind.Failure && request.IsAborted ? Abandoned : answer;

@@ -48,12 +48,10 @@ internal sealed class RunningRequest(Responder responder, ChannelMessage message
     public void Abort()
     {
         _isAborted = true;
-        Cancel();
+        _canceled.BeginCancel();
     }
 
-    /// <summary>
-    /// Does not wait for the token's callbacks, which are the application's code. On a timer's
-    /// thread, an exception of theirs would end the process.
-    /// </summary>
-    public void Cancel() => _ = _canceled.CancelAsync().ObserveFailure();
+    /// <inheritdoc cref="HandlerCancellation.BeginCancelAfter"/>
+    public IDisposable CancelAfter(TimeSpan delay, TimeProvider time) =>
+        _canceled.BeginCancelAfter(delay, time);
 }

@@ -10,7 +10,20 @@ namespace Gossip.Host.Tests.Node;
 public sealed partial class DesignPagesTests : IDisposable
 {
     private static readonly string[] DocumentedPorts =
-        ["7711", "7712", "7713", "7781", "7782", "7783"];
+        ["7711", "7712", "7713", "7714", "7781", "7782", "7783", "7784", "7785"];
+
+    /// <summary>A pattern for the output of the commands that begin with each text.</summary>
+    private static readonly (string Command, string Output)[] Evidence =
+    [
+        ("gossip trace", "clock {seed: 1}"), ("gossip compare", "^before$"),
+        ("repair bloom", "news +bloom"), ("repair merkle", "news +merkle"),
+        ("repair clock", "news +clock"), ("gossip topics create", "@did:key:"),
+        ("gossip topics show", "\"floor\""), ("gossip trust", "0.8"), ("gossip peers", "member-2"),
+        ("gossip verify", "news"), ("gossip limits", "connections"), ("gossip kv", "^1$"),
+        ("gossip config", "partners"), ("gossip diagnose", "delivered"), ("gossip tail", "hello"),
+        ("curl", "gossip_deltas_sent_total|isInMesh"), ("gossip store", "news"),
+        ("gossip check", "round-interval"), ("gossip events", "[0-9]"),
+    ];
 
     private readonly Shell _shell = new();
     private readonly int[] _ports = Ports.Find(DocumentedPorts.Length);
@@ -47,9 +60,20 @@ public sealed partial class DesignPagesTests : IDisposable
             """);
         foreach (var command in LinesOf(Read("README.md").Split("<!-- ci: nodes -->")[1]).Take(3))
         {
-            _shell.Enter(command);
-            await _shell.ReadUntilAsync("ready");
+            await EnterAsync(command);
         }
+    }
+
+    /// <summary>Waits until a command has ended, or the node that it starts is ready.</summary>
+    private Task<List<string>> EnterAsync(string command)
+    {
+        if (!command.EndsWith('&'))
+        {
+            return _shell.RunAsync(command);
+        }
+
+        _shell.Enter(command);
+        return _shell.ReadUntilAsync("ready");
     }
 
     private async Task FollowCausalityPageAsync()
@@ -74,15 +98,19 @@ public sealed partial class DesignPagesTests : IDisposable
         var page = Read("docs/design.md");
         foreach (var line in LinesOf(page))
         {
-            await _shell.RunAsync(line);
+            await EnterAsync(line);
         }
 
         var commands = CommandInTable().Matches(page).Select(match => match.Value).ToList();
         Assert.Equal(page.Split('\n').Count(IsIdea), commands.Count);
         foreach (var command in commands.Distinct())
         {
-            // On a busy machine, a round with a peer can time out.
-            Assert.NotEmpty(await _shell.RunAsync($"until {command}; do sleep 1; done"));
+            var expected = Evidence
+                .Single(row => command.StartsWith(row.Command, StringComparison.Ordinal)).Output;
+            var script = NeedsPeer().IsMatch(command)
+                ? $"until out=$({command}) && grep -E '{expected}' <<< \"$out\"; do sleep 1; done"
+                : $"out=$({command}); echo \"$out\"";
+            Assert.Matches(expected, string.Join('\n', await _shell.RunAsync(script)));
         }
 
         static bool IsIdea(string line) =>
@@ -97,9 +125,13 @@ public sealed partial class DesignPagesTests : IDisposable
         .Where((block, index) => index % 2 == 1 && block.StartsWith('\n'))
         .SelectMany(block => block.Split('\n', StringSplitOptions.RemoveEmptyEntries));
 
-    [GeneratedRegex(@"(?<=127\.0\.0\.1:)77[18][1-3]")]
+    /// <summary>These are repeated, because a peer may still be connecting or busy.</summary>
+    [GeneratedRegex("^(repair|gossip (verify|diagnose|peers))|lanes")]
+    private static partial Regex NeedsPeer();
+
+    [GeneratedRegex(@"(?<=127\.0\.0\.1:)77[18][1-5]")]
     private static partial Regex DocumentedPort();
 
-    [GeneratedRegex(@"(?<=\| `)(?:gossip|curl) [^`]+(?=` \|)")]
+    [GeneratedRegex(@"(?<=\| `)(?:gossip|curl|repair) [^`]+(?=` \|)")]
     private static partial Regex CommandInTable();
 }

@@ -1,6 +1,7 @@
 using Gossip.Actors;
 using Gossip.Actors.Hosting;
 using Gossip.TestKit;
+using Gossip.Tests.Nodes;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
@@ -50,7 +51,10 @@ public sealed class CausalityTests
         var left = await purged.PublishAsync(Topic, "left");
         var right = await cluster[1].PublishAsync(Topic, "right");
         cluster.Heal();
-        await cluster.WaitForConvergenceAsync();
+        await Cluster.UntilAsync(
+            async () => await CompareAsync(purged, right, right) == CausalOrder.Same
+                && await CompareAsync(cluster[1].Node, left, left) == CausalOrder.Same,
+            () => "The nodes have not exchanged their messages.");
         var last = await purged.PublishAsync(Topic, "last");
 
         Assert.Equal(CausalOrder.Unknown, await CompareAsync(purged, old, right));

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Threading;
 
 namespace Gossip.Actors.Runtime;
 
@@ -14,7 +15,7 @@ internal sealed class LocalWorker(
     TypeSelection types, HandlerPool? sharedPool) : IFetchingWorker
 #pragma warning restore CA1001
 {
-    private readonly CancellationTokenSource _abort = new(Timeout.InfiniteTimeSpan, node.Time);
+    private readonly CancellationTokenSource _abort = new();
     private readonly CancellationTokenSource _leaving = new();
     private readonly TaskCompletionSource _left =
         new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -156,7 +157,7 @@ internal sealed class LocalWorker(
         if (Interlocked.Exchange(ref _isLeaving, 1) == 0)
         {
             var grace = options.LeaveTimeout < graceMax ? options.LeaveTimeout : graceMax;
-            AbortAfter(grace);
+            var abortTimer = _abort.BeginCancelAfter(grace, node.Time);
             await _leaving.CancelAsync().ConfigureAwait(false);
 
             // A canceled handler gets a moment to return. If the call fails, the worker has ended
@@ -171,7 +172,7 @@ internal sealed class LocalWorker(
             if (!groups.Directory.Handlers.Of(this).Any())
             {
                 // The timer would otherwise outlive the node.
-                AbortAfter(Timeout.InfiniteTimeSpan);
+                abortTimer.Dispose();
             }
 
             await groups.Directory.FlushAsync().ConfigureAwait(false);
@@ -195,10 +196,6 @@ internal sealed class LocalWorker(
             node.Logger.GroupSkipsUnknownType(id.Name, topic, IdOf(delivery), reason.ReasonForLog);
         }
     }
-
-#pragma warning disable RS0030 // The source was created with the node's clock.
-    private void AbortAfter(TimeSpan delay) => _abort.CancelAfter(delay);
-#pragma warning restore RS0030
 
     /// <summary>Adds expired messages to the group's progress, and returns the others.</summary>
     private async ValueTask<ImmutableArray<GroupDelivery>> FinishExpiredAsync(

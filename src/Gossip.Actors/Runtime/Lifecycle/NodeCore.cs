@@ -222,7 +222,7 @@ internal sealed class NodeCore : IVacantSeatNode
         Inquiry = new EntryInquiry(
             node, new EntrySearch(StoreAccess, Topics, Outputs.Status), tracer, Topics,
             Outputs.Status, Calls, PeerAdministration, TopicActors, Outputs.PeerProblems);
-        Causality = new CausalityInquiry(StoreAccess, Outputs.Status);
+        Causality = new CausalityInquiry(StoreAccess, Outputs.Status, node.Logger);
         Limits = new LimitReport(
             options, Outputs.Events, Outputs.Status, _connectionTable, _connections, Publisher,
             _router, Topics, _resources.Listener);

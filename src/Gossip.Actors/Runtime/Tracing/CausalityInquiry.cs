@@ -1,16 +1,24 @@
 using System.Globalization;
 using Gossip.Actors.Protocol;
+using Microsoft.Extensions.Logging;
 
 namespace Gossip.Actors.Runtime;
 
 /// <summary>Reads vector clocks from this node's store, and compares messages by them.</summary>
-internal sealed class CausalityInquiry(StoreAccess storage, NodeReadModel status)
+internal sealed partial class CausalityInquiry(
+    StoreAccess storage, NodeReadModel status, ILogger logger)
 {
     /// <summary>
     /// The reads of the store for one clock, so that a trace stays quick in a large topic. That
     /// suffices to reach a full clock in each of 32 logs, or to pass a thousand short logs.
     /// </summary>
     private const int ClockPagesMax = 1024;
+
+    /// <summary>
+    /// The reads for each of two compared messages, which cover up to half a million entries. The
+    /// limit keeps a call within seconds, also if only the whole topic could give the answer.
+    /// </summary>
+    private const int ComparisonPagesMax = 4096;
 
     /// <summary>With this many digits, only a few entries of all topics share a prefix.</summary>
     private const int IdDigitsMin = 8;
@@ -30,18 +38,9 @@ internal sealed class CausalityInquiry(StoreAccess storage, NodeReadModel status
             return (CausalOrder.Unknown, reason);
         }
 
-        var order = first.Slot == second.Slot
-            ? CompareIndexes(first.Index, second.Index)
+        return first.Slot == second.Slot
+            ? (CompareIndexes(first.Index, second.Index), null)
             : await CompareEntriesAsync(topic, first.Slot, second.Slot, stop).ConfigureAwait(false);
-        return order switch
-        {
-            ClockOrder.Before => (CausalOrder.Before, null),
-            ClockOrder.After => (CausalOrder.After, null),
-            ClockOrder.Concurrent => (CausalOrder.Concurrent, null),
-            ClockOrder.Equal => (CausalOrder.Same, null),
-            _ => (CausalOrder.Unknown,
-                "Entries that could connect the two messages were deleted, lost or withdrawn."),
-        };
     }
 
     /// <summary>Finds the vector clock of a stored entry, as far as the store shows it.</summary>
@@ -62,27 +61,45 @@ internal sealed class CausalityInquiry(StoreAccess storage, NodeReadModel status
         return history;
     }
 
-    private static ClockOrder CompareIndexes(int first, int second) =>
-        first < second ? ClockOrder.Before
-        : first > second ? ClockOrder.After
-        : ClockOrder.Equal;
+    private static CausalOrder CompareIndexes(int first, int second) =>
+        first < second ? CausalOrder.Before
+        : first > second ? CausalOrder.After
+        : CausalOrder.Same;
 
-    private async Task<ClockOrder?> CompareEntriesAsync(
+    private async Task<(CausalOrder Order, string? Reason)> CompareEntriesAsync(
         TopicId topic, Dot firstSlot, Dot secondSlot, CancellationToken stop)
     {
         var endOf = EndsOf(topic);
         var first = new CausalHistory(firstSlot, endOf);
         var second = new CausalHistory(secondSlot, endOf);
-        var hasAdvanced = true;
-        while (hasAdvanced && first.CompareTo(second) is null)
+        for (var pages = 0; pages < ComparisonPagesMax; pages++)
         {
+            if (first.CompareTo(second) is { } order)
+            {
+                return (ToCausalOrder(order), null);
+            }
+
             var ofFirst = await ExtendAsync(topic, first, stop).ConfigureAwait(false);
             var ofSecond = await ExtendAsync(topic, second, stop).ConfigureAwait(false);
-            hasAdvanced = ofFirst is not null || ofSecond is not null;
+            if (ofFirst is null && ofSecond is null)
+            {
+                return (CausalOrder.Unknown,
+                    "Entries that could connect the two messages were deleted, lost or withdrawn.");
+            }
         }
 
-        return first.CompareTo(second);
+        var limit = $"The search reached its limit of {ComparisonPagesMax} reads for each message.";
+        LogLimitReached(logger, firstSlot, secondSlot, limit);
+        return (CausalOrder.Unknown, limit);
     }
+
+    private static CausalOrder ToCausalOrder(ClockOrder order) => order switch
+    {
+        ClockOrder.Before => CausalOrder.Before,
+        ClockOrder.After => CausalOrder.After,
+        ClockOrder.Equal => CausalOrder.Same,
+        _ => CausalOrder.Concurrent,
+    };
 
     /// <summary>Adds a page to a history, and returns it. Returns null if none was left.</summary>
     private async Task<Header[]?> ExtendAsync(
@@ -135,7 +152,8 @@ internal sealed class CausalityInquiry(StoreAccess storage, NodeReadModel status
                 GossipErrorCodes.EntryInvalid,
                 $"'{id}' does not identify a stored message. Specify ENTRY or ENTRY:INDEX, where "
                 + $"ENTRY has at least the first {IdDigitsMin} lower-case hexadecimal digits of an "
-                + "entry's id. In .NET, pass the message's Id, not its MessageId.");
+                + "entry's id. In .NET, pass the message's Id, not its MessageId. The receipt of a "
+                + "delayed message does not have that id.");
     }
 
     private async Task<Header[]> ReadHeadersAsync(
@@ -153,6 +171,11 @@ internal sealed class CausalityInquiry(StoreAccess storage, NodeReadModel status
         var delivery = status.Latest<StatusView.Delivery>(topic);
         return log => delivery?.EndOf(log) ?? long.MaxValue;
     }
+
+    [LoggerMessage(1900, LogLevel.Information,
+        "The order of the entries {first} and {second} is unknown. {reason}")]
+    private static partial void LogLimitReached(
+        ILogger logger, Dot first, Dot second, string reason);
 
     private sealed record MessagePlace(Dot Slot, int Index);
 }
