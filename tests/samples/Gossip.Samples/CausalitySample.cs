@@ -1,5 +1,3 @@
-using Gossip.Actors;
-
 namespace Gossip.Samples;
 
 /// <summary>Asks whether a question happened before its answer on another node.</summary>

@@ -34,7 +34,8 @@ internal sealed partial class CausalityInquiry(
         if (first is null || second is null)
         {
             var reason = $"This node has no message {(first is null ? firstId : secondId)} in the "
-                + "topic. It may not have arrived yet, or it was deleted or withdrawn.";
+                + "topic. Check the topic and the index. If they are right, the message has not "
+                + "arrived yet, or it was deleted or withdrawn.";
             return (CausalOrder.Unknown, reason);
         }
 

@@ -56,7 +56,7 @@ internal static class TraceCommand
     {
         terminal.Print($"entry {trace.Id ?? "unknown"}\n"
             + $"slot  {trace.Slot ?? "unknown"}\n"
-            + $"topic {(trace.Topic is { } topic ? names.Topic(topic) : "")}\n"
+            + $"topic {(trace.Slot is null ? "unknown" : names.Topic(trace.Topic))}\n"
             + $"clock {(trace.Clock is { } clock ? FormatClock(clock, names) : "unknown")}\n");
         terminal.Table(trace.Nodes,
             ("STATE", n => n.State), ("POSITION", n => n.Position),
