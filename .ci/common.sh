@@ -74,7 +74,7 @@ step() {
 
 # Prints the name and the error of each failed test in a log of `dotnet test`, and why a test host ended.
 list_failed_tests() {
-    awk '/^  Failed / { left = 4 } /running when the crash occurred/ { left = 5 }
+    awk '/^  Failed / { left = 8 } /running when the crash occurred/ { left = 5 }
         left-- > 0 { print substr($0, 1, 300) }' "$1"
     grep -E -m 1 -A 8 'test run was aborted|inactivity time' "$1" | cut -c 1-300 || true
 }

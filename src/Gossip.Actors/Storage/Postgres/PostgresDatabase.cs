@@ -57,7 +57,7 @@ internal class PostgresDatabase(string connectionString) : ISqlDatabase
         {
             using var standby =
                 new NpgsqlCommand($"{SessionSetup}; SELECT pg_is_in_recovery()", connection);
-            if (standby.ExecuteScalar() is true)
+            if (PostgresDisconnect.Detect(connection, standby.ExecuteScalar) is true)
             {
                 // It would grant the lock, and answer reads with the past.
                 throw new StoreException(

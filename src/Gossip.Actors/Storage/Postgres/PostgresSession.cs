@@ -33,7 +33,7 @@ internal class PostgresSession(PostgresDatabase database) : SqlSession
     {
         Flush();
         using var command = new NpgsqlCommand(database.Translate(sql), Connection);
-        command.ExecuteNonQuery();
+        PostgresDisconnect.Detect(command.Connection!, command.ExecuteNonQuery);
         OnExecuted();
     }
 
@@ -184,17 +184,23 @@ internal class PostgresSession(PostgresDatabase database) : SqlSession
         var mayRepeat = IsConnected && _transaction != Transaction.Open;
         try
         {
-            return execute(Batch());
+            return SendOnce(execute);
         }
         catch (NpgsqlException) when (mayRepeat && !IsConnected)
         {
-            return execute(Batch());
+            return SendOnce(execute);
         }
         finally
         {
             _waiting.Clear();
             _transaction = _transaction == Transaction.None ? Transaction.None : Transaction.Open;
         }
+    }
+
+    private T SendOnce<T>(Func<NpgsqlBatch, T> execute)
+    {
+        var batch = Batch();
+        return PostgresDisconnect.Detect(batch.Connection!, () => execute(batch));
     }
 
     private NpgsqlBatch Batch()

@@ -126,7 +126,7 @@ internal sealed class PostgresWriterSession(PostgresDatabase database) : Postgre
         _standbyWait = new();
         connection.Notice += _standbyWait.OnNotice;
         using var command = new NpgsqlCommand($"{Setup} {Database.WriterLock}", connection);
-        command.ExecuteNonQuery();
+        PostgresDisconnect.Detect(connection, command.ExecuteNonQuery);
         WriteCheck = Database.CreateWriteCheck(connection);
         if (_committed is null)
         {

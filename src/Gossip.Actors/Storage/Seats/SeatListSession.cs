@@ -24,7 +24,7 @@ internal sealed class SeatListSession(SharedDatabase database, long instance)
             $"{PostgresWriterSession.Setup} {Database.WriterLock} "
             + $"SELECT pg_advisory_lock_shared({instance})");
         using var command = new NpgsqlCommand(sql, connection);
-        command.ExecuteNonQuery();
+        PostgresDisconnect.Detect(connection, command.ExecuteNonQuery);
         Connections++;
     }
 }
