@@ -222,7 +222,7 @@ public sealed class MemoryTopicTests : IAsyncLifetime
 
         Assert.Equal(["back"], await ReadAllAsync(owner, topic: topic));
         Assert.Empty(await ReadAllAsync(revoked, topic: topic));
-        Assert.Equal([$"{member.Did}"], owner.ConnectedPeersOf(topic));
+        Assert.Equal([$"{member.Did}"], await owner.WaitForPeersOfAsync(topic));
     }
 
     [Fact]

@@ -35,7 +35,7 @@ public sealed class RequestAccessTests : IAsyncLifetime
         Assert.Equal("hub:own", await bergen.AskAsync(FleetTopics.OwnSite, "own"));
         await bergen.SyncAsync(null);
         Assert.Empty(await bergen.ReadBodiesAsync(requests.Name));
-        Assert.Equal([$"{oslo.Did}"], hub.ConnectedPeersOf(requests.Name.Value));
+        Assert.Equal([$"{oslo.Did}"], await hub.WaitForPeersOfAsync(requests.Name.Value));
     }
 
     [Fact]
@@ -101,7 +101,7 @@ public sealed class RequestAccessTests : IAsyncLifetime
         var requests = owner.RequestTopicOf(topic).Name;
         await reader.SyncAsync(null);
         Assert.DoesNotContain("owner:x", await reader.ReadBodiesAsync(requests));
-        Assert.Equal([$"{writer.Did}"], owner.ConnectedPeersOf(requests.Value));
+        Assert.Equal([$"{writer.Did}"], await owner.WaitForPeersOfAsync(requests.Value));
     }
 
     [Fact]
