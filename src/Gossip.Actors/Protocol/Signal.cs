@@ -551,8 +551,7 @@ public abstract record Signal : Akka.Event.IDeadLetterSuppression
     public sealed record Advanced(TopicId Topic, LogDigest Digest) : Signal;
 
     /// <summary>Replaces an <see cref="Advanced"/> for each log of a topic with many.</summary>
-    internal sealed record AllAdvanced(
-        TopicId Topic, ImmutableSortedDictionary<LogId, LogDigest> Digests) : Signal;
+    internal sealed record AllAdvanced(TopicId Topic, DigestTable Digests) : Signal;
 
     /// <summary>A publish waits until peers have stored its entry.</summary>
     internal sealed record AcksAwaited(TopicId Topic) : Signal;

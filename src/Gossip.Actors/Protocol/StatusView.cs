@@ -60,6 +60,18 @@ public abstract record StatusView
         ImmutableSortedDictionary<LogId, LogDigest> Rows,
         ImmutableArray<LagView> Lags) : StatusView
     {
+        internal Topic(TopicId id, TopicName name, DigestTable table, ImmutableArray<LagView> lags)
+            : this(id, name, DigestTable.Empty.Unpack(), lags) => Table = table;
+
+        /// <summary>The digest of each log. Reading it can take time for every log.</summary>
+        public ImmutableSortedDictionary<LogId, LogDigest> Rows
+        {
+            get => Table.Unpack();
+            init => Table = new(value);
+        }
+
+        internal DigestTable Table { get; private init; } = new(Rows);
+
         /// <summary>What this node lacks of each peer's copy.</summary>
         internal ImmutableArray<MemberCopy> Copies { get; init; } = [];
 

@@ -39,6 +39,19 @@ public sealed class FinishedLogsTests
     }
 
     [Fact]
+    public void A_fork_of_a_finished_log_closes_it_also_after_the_next_start()
+    {
+        var fork = ReplicaRig.Write(new SimulatedKeys(100), 1, null, "other");
+
+        _rig.Announce(fork);
+        var root = _rig.Root;
+        _rig.Restart();
+
+        Assert.Equal(1, _rig.ClosedAt(fork.Header.Log));
+        Assert.Equal(root, _rig.Root);
+    }
+
+    [Fact]
     public void A_finished_log_can_continue_and_the_next_entry_follows_all_logs()
     {
         var next = ReplicaRig.Write(new SimulatedKeys(100), 2, _entries[0], "new");

@@ -140,7 +140,7 @@ public sealed class KeyedRoundTests
             Say(RoundStep.Digests, new TopicDigest(
                 topic, default, true, i == messages - 1, [])
             {
-                KeyedRows = new KeyedRows(new(5), empty).Write(digests, isKnown: null),
+                KeyedRows = new KeyedRows(new(5), DigestTable.Empty).Write(digests, isKnown: null),
             });
         }
 

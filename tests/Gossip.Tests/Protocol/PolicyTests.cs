@@ -92,6 +92,24 @@ public sealed class PolicyTests
         SameInEveryOrder(all, rig, 400);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_revocation_ends_a_log_that_has_not_changed_since_the_start(bool keepsFirst)
+    {
+        var invite = Invite(_ann.Did, _founding);
+        var first = _ann.Publish("1", null, At(invite));
+        var second = _ann.Publish("2", first, At(invite));
+        var revoke = Revoke(_ann.Did, invite, invite, keepsFirst ? [new(first.Header.Log, 1)] : []);
+        var rig = Rig(_founding, invite, first, second);
+        rig.Restart();
+
+        rig.Announce(revoke);
+
+        Assert.Equal(keepsFirst ? [first.Dot] : [], rig.Delivered);
+        Assert.Equal(Rig(_founding, invite, revoke, first, second).Root, rig.Root);
+    }
+
     [Fact]
     public void A_log_that_a_revocation_does_not_name_is_as_if_it_had_never_been()
     {

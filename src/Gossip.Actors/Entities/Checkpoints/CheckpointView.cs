@@ -16,7 +16,7 @@ internal sealed class CheckpointView(
 
     /// <summary>The last slot that this node lacks at the beginning of each log.</summary>
     public IEnumerable<SeenLog> Removed =>
-        from row in held?.Rows.Values ?? []
+        from row in held?.Table.Values ?? []
         where row.Holdings.Floor > 1
         select new SeenLog(EventId.LogOf(row.Log), row.Holdings.Floor - 1);
 }

@@ -77,7 +77,7 @@ internal sealed class EntityTopic(
     /// </summary>
     public async Task<bool> HasForgottenAsync(CancellationToken stop) =>
         (await HistoryAsync(stop).ConfigureAwait(false)).Forgotten > 0
-        || outputs.Facts.HoldingsOf(_id)?.Rows.Values.Any(row => row.Holdings.Floor > 1) is true;
+        || outputs.Facts.HoldingsOf(_id)?.Table.Values.Any(row => row.Holdings.Floor > 1) is true;
 
     /// <inheritdoc cref="RemovalMarks.LacksNoEventsAsync"/>
     public Task<bool> LacksNoEventsAsync(string type, CancellationToken stop) =>

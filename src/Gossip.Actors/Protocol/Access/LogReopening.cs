@@ -24,7 +24,7 @@ internal sealed class LogReopening(TopicState topic, EntryIngest ingest, ForkDet
         }
 
         _isDue = false;
-        foreach (var state in topic.Logs.Values.Where(HasRisen))
+        foreach (var state in topic.Logs.NotPacked.Where(HasRisen))
         {
             if (_readings.TryAdd(state.Log, new(state.End)))
             {

@@ -179,7 +179,7 @@ internal static class PolicyCommands
         who,
         [.. admissions.Take(PolicyChange.Revocation.AdmissionsMax)],
         [
-            .. topic.Logs.Values
+            .. topic.Logs.ReadOnlyValues
                 .Where(s => admissions.Contains(s.Log.Invitation) && s.Holdings.Head > 0)
                 .OrderByDescending(s => s.Holdings.Head)
                 .Select(s => new LastSlot(s.Log, s.Holdings.Head)),

@@ -38,7 +38,7 @@ internal sealed class PolicyEnforcement(TopicState topic, LocalNode self)
     /// </summary>
     public void Revoke(Outbox outbox)
     {
-        foreach (var state in topic.Logs.Values)
+        foreach (var state in topic.Logs.ReadOnlyValues)
         {
             var end = topic.Permissions.RulingOn(state.Log).End;
             if (end >= state.PolicyEnd)
@@ -55,7 +55,7 @@ internal sealed class PolicyEnforcement(TopicState topic, LocalNode self)
             var idBefore = end > 1 ? state.IdAt(end - 1) : null;
             if (end <= 1 || end > state.Holdings.Head || idBefore is not null)
             {
-                topic.Revoke(state, end, idBefore);
+                topic.Revoke(topic.Logs[state.Log], end, idBefore);
             }
             else
             {
@@ -63,6 +63,8 @@ internal sealed class PolicyEnforcement(TopicState topic, LocalNode self)
                 topic.LookUp(state.Log, before, new LookupReason.OfRevocation(end), outbox);
             }
         }
+
+        topic.Permissions.ClearCache();
     }
 
     /// <summary>

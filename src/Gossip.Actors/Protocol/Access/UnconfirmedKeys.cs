@@ -24,7 +24,7 @@ internal sealed class UnconfirmedKeys(TopicState topic, IEnumerable<Did> stored)
         // A node that is joining takes its first policy from any peer. An unconfirmed key can make
         // a node look like that, by revoking it and all that it has delivered.
         if (Keys.IsEmpty && !before.Readers.Allow(self)
-            && topic.Logs.Values.All(log => log.Delivered == 0))
+            && topic.Logs.ReadOnlyValues.All(log => log.Delivered == 0))
         {
             return;
         }

@@ -296,7 +296,7 @@ internal sealed class AntiEntropyRound(
         id.IsOurs && !topic.HasShown && !topic.HasReconciled && !topic.HasFound
             && _room > 0 && !Resume.ContainsKey(topic.Held.Topic)
             ? methods.For(topic.Held, theirs.HasRows || topic.Held.Fits(InlineBytesMax)
-                || (topic.NumbersAll && topic.Held.Digests.Count <= NumberedLogsMax))
+                || (topic.NumbersAll && topic.Held.Table.Count <= NumberedLogsMax))
             : null;
 
     private UInt128 DrawKey() => new((ulong)random.NextInt64(), (ulong)random.NextInt64());

@@ -1,13 +1,11 @@
 using System.Collections;
-using System.Collections.Immutable;
 
 namespace Gossip.Actors.Protocol;
 
 /// <summary>
 /// This node's digests that a round has found equal to the peer's: those in a range of logs.
 /// </summary>
-internal sealed class EqualDigests(
-    ImmutableSortedDictionary<LogId, LogDigest> held, LogRange range) : IEnumerable<LogDigest>
+internal sealed class EqualDigests(DigestTable held, LogRange range) : IEnumerable<LogDigest>
 {
     /// <summary>Null if the log was not compared, or is not held.</summary>
     public LogDigest? Of(LogId log) => range.Contains(log) ? held.GetValueOrDefault(log) : null;

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Gossip.Actors.SetReconciliation;
 
 namespace Gossip.Actors.Protocol;
@@ -8,7 +7,7 @@ namespace Gossip.Actors.Protocol;
 /// number needs no name: if they hold the same logs, that is each; else those that a method has
 /// found to differ.
 /// </summary>
-internal sealed class KeyedRows(RoundKey key, ImmutableSortedDictionary<LogId, LogDigest> held)
+internal sealed class KeyedRows(RoundKey key, DigestTable held)
 {
     // The bits of the first byte.
     private const int OfAllLogs = 1;

@@ -12,18 +12,12 @@ internal sealed class PeerVersions(Did did, TopicVersions topic, OwnHeadHistory 
     /// </summary>
     private const int RangesMax = 1 << 20;
 
-    private readonly Dictionary<LogId, Holdings> _claims = [];
+    private readonly Dictionary<LogId, LogClaim> _claims = [];
 
     /// <summary>
     /// Logs that changed here, or that the peer claimed, since a round last found both equal.
     /// </summary>
     private readonly HashSet<LogId> _changed = [];
-
-    /// <summary>
-    /// The floor and the head that the peer has shown together, in the logs of other authors. An
-    /// equal round raises a claim, but does not show what the peer has skipped.
-    /// </summary>
-    private readonly Dictionary<LogId, (long Floor, long Head)> _shown = [];
 
     private readonly SortedDictionary<LogId, long> _heldOfOurs = [];
     private readonly SortedSet<LogId> _news = [];
@@ -98,6 +92,18 @@ internal sealed class PeerVersions(Did did, TopicVersions topic, OwnHeadHistory 
     /// <summary>How far the peer is behind this node.</summary>
     public LagView Lag => new(did.ToString(), _behind, _isEqual && _behind == 0, _comparedAt);
 
+    /// <summary>Counts the logs that this node holds when the peer connects.</summary>
+    public void CountAll()
+    {
+        // The first round claims them all, and growing step by step would leave unused capacity.
+        _claims.EnsureCapacity(Math.Min(topic.Rows.Count, ClaimsMax));
+        _changed.EnsureCapacity(topic.Rows.Count);
+        foreach (var digest in topic.Rows.Values)
+        {
+            Count(null, digest);
+        }
+    }
+
     /// <summary>
     /// Called when a log of this node changes, or is new: what is counted log by log costs nothing
     /// in a topic of many.
@@ -117,33 +123,37 @@ internal sealed class PeerVersions(Did did, TopicVersions topic, OwnHeadHistory 
         foreach (var digest in rows)
         {
             RecordDelivery(digest, showsDelivery);
+            var mine = topic.Rows.GetValueOrDefault(digest.Log);
+
+            // Most claims repeat what this node holds, and then share its objects.
+            var log = mine?.Log ?? digest.Log;
+            var holdings = mine?.Holdings == digest.Holdings ? mine.Holdings : digest.Holdings;
             if (showsFloors)
             {
-                RecordShown(digest);
+                RecordShown(log, holdings);
             }
 
             // A round shows what was held when it began: heads may have told more since.
-            if (digest.ClosedAt is null
-                && _claims.GetValueOrDefault(digest.Log)?.Head > digest.Holdings.Head)
+            if (digest.ClosedAt is null && ClaimOf(log).Head > holdings.Head)
             {
                 continue;
             }
 
             // A log may have been closed since: the peer refuses what it showed as equal before.
-            var mine = topic.Rows.GetValueOrDefault(digest.Log);
-            if (!own.IsOwn(did) && own.Confirms(digest) && mine?.End > digest.Holdings.Head)
+            if (!own.IsOwn(did) && own.Confirms(digest) && mine?.End > holdings.Head)
             {
                 RecordOwn(digest, showsFloors);
             }
 
-            if (HasRoomFor(digest.Log))
+            if (HasRoomFor(log))
             {
                 _behind -= Lacks(mine);
-                _ranges -= _claims.GetValueOrDefault(digest.Log)?.Islands.Count ?? 0;
-                _claims[digest.Log] = digest.Holdings.Lowest(RangesMax - _ranges);
-                _ranges += _claims[digest.Log].Islands.Count;
+                _ranges -= ClaimOf(log).Islands.Count;
+                var held = holdings.Lowest(RangesMax - _ranges);
+                _claims[log] = _claims.GetValueOrDefault(log) with { Held = held };
+                _ranges += held.Islands.Count;
                 _behind += Lacks(mine);
-                _changed.Add(digest.Log);
+                _changed.Add(log);
             }
         }
     }
@@ -181,7 +191,6 @@ internal sealed class PeerVersions(Did did, TopicVersions topic, OwnHeadHistory 
     public void ForgetAll()
     {
         _claims.Clear();
-        _shown.Clear();
         _ranges = 0;
         _news.UnionWith(_heldOfOurs.Keys);
         _heldOfOurs.Clear();
@@ -191,9 +200,9 @@ internal sealed class PeerVersions(Did did, TopicVersions topic, OwnHeadHistory 
     /// <summary>Forgets what the peer claimed of a log that has no digest here.</summary>
     public void Forget(LogId log)
     {
-        _ranges -= _claims.Remove(log, out var claim) ? claim.Islands.Count : 0;
+        _ranges -= ClaimOf(log).Islands.Count;
+        _claims.Remove(log);
         _changed.Remove(log);
-        _shown.Remove(log);
         _delivery.Forget(log);
         _proven.Forget(log);
         if (_heldOfOurs.Remove(log))
@@ -207,7 +216,7 @@ internal sealed class PeerVersions(Did did, TopicVersions topic, OwnHeadHistory 
     /// topic, a head also covers entries that had expired before the peer could fetch them.
     /// </summary>
     public long FirstCountedOf(LogId log) => !topic.Name.IsInMemory ? _proven.FirstHeldOf(log)
-        : Math.Max(_claims.GetValueOrDefault(log)?.Floor ?? Dot.SeqMax, topic.FloorOf(log));
+        : Math.Max(_claims.GetValueOrDefault(log).Held?.Floor ?? Dot.SeqMax, topic.FloorOf(log));
 
     /// <inheritdoc cref="ProvenSlots.FirstReleasedOf"/>
     public long FirstReleasedOf(LogId log) =>
@@ -248,7 +257,7 @@ internal sealed class PeerVersions(Did did, TopicVersions topic, OwnHeadHistory 
             && dot.Seq >= FirstCountedOf(dot.Log) && !MayHaveSkipped(dot))
         || (dot.Log.Author.Equals(did) && !(ReportsDelivery && HasRoomFor(dot.Log)));
 
-    public Holdings ClaimOf(LogId log) => _claims.GetValueOrDefault(log, Holdings.None);
+    public Holdings ClaimOf(LogId log) => _claims.GetValueOrDefault(log).Held ?? Holdings.None;
 
     public bool Wrote(LogDigest digest) => digest.Log.Author.Equals(did);
 
@@ -257,7 +266,7 @@ internal sealed class PeerVersions(Did did, TopicVersions topic, OwnHeadHistory 
 
     private bool HasClaimed(LogDigest digest) =>
         digest.ClosedAt is null
-        && _claims.TryGetValue(digest.Log, out var claim)
+        && _claims.GetValueOrDefault(digest.Log).Held is { } claim
         && digest.Holdings.SlotsBeyond(claim) == 0
         && digest.Holdings.Floor >= claim.Floor;
 
@@ -276,7 +285,7 @@ internal sealed class PeerVersions(Did did, TopicVersions topic, OwnHeadHistory 
                 [.. _changed.Select(equal.Of).OfType<LogDigest>().Select(AsProvenByRound)],
                 showsFloors: false);
             _changed.RemoveWhere(log => !topic.Rows.TryGetValue(log, out var mine)
-                || ReferenceEquals(equal.Of(log), mine));
+                || equal.Of(log) == mine);
             _changed.TrimExcess(_changed.Count + ActiveLogs.CountMax);
         }
         else
@@ -325,14 +334,15 @@ internal sealed class PeerVersions(Did did, TopicVersions topic, OwnHeadHistory 
         }
     }
 
-    private void RecordShown(LogDigest claim)
+    private void RecordShown(LogId log, Holdings shown)
     {
-        if (HasRoomFor(claim.Log) && !own.IsOwn(claim.Log.Author)
-            && claim.Holdings.Head >= _shown.GetValueOrDefault(claim.Log).Head)
+        if (HasRoomFor(log) && !own.IsOwn(log.Author) && shown.Head >= ShownOf(log).Head)
         {
-            _shown[claim.Log] = (claim.Holdings.Floor, claim.Holdings.Head);
+            _claims[log] = _claims.GetValueOrDefault(log) with { Shown = shown.Lowest(0) };
         }
     }
+
+    private Holdings ShownOf(LogId log) => _claims.GetValueOrDefault(log).Shown ?? Holdings.None;
 
     /// <summary>
     /// Applies the rule of <see cref="ProvenSlots"/> to the durable log of another author. A peer
@@ -340,10 +350,10 @@ internal sealed class PeerVersions(Did did, TopicVersions topic, OwnHeadHistory 
     /// </summary>
     private bool MayHaveSkipped(Dot dot)
     {
-        var (floor, head) = _shown.GetValueOrDefault(dot.Log);
+        var shown = ShownOf(dot.Log);
         return !topic.Name.IsInMemory && !own.IsOwn(dot.Log.Author)
             && dot.Seq >= topic.FloorOf(dot.Log)
-            && (dot.Seq < floor || (ReportsDelivery && dot.Seq > head));
+            && (dot.Seq < shown.Floor || (ReportsDelivery && dot.Seq > shown.Head));
     }
 
     private long LastCountedOf(LogId log) => _delivery.UpTo(
@@ -369,5 +379,12 @@ internal sealed class PeerVersions(Did did, TopicVersions topic, OwnHeadHistory 
 
     private long Lacks(LogDigest? digest) => digest is null || Wrote(digest)
         ? 0
-        : digest.Holdings.SlotsBeyond(_claims.GetValueOrDefault(digest.Log, Holdings.None));
+        : digest.Holdings.SlotsBeyond(ClaimOf(digest.Log));
+
+    /// <param name="Held">What the peer last claimed to hold.</param>
+    /// <param name="Shown">
+    /// The floor and the head that the peer has shown together, in a log of another author. An
+    /// equal round raises a claim, but does not show what the peer has skipped.
+    /// </param>
+    private readonly record struct LogClaim(Holdings? Held, Holdings? Shown);
 }

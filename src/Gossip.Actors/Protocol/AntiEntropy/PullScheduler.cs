@@ -64,7 +64,7 @@ internal sealed class PullScheduler(TopicState topic, GossipOptions options, Lan
         if (_sources.TryAdd(link, new() { Pipeline = pipeline, RoundTrip = peer.RoundTrip }))
         {
             _offers = [.. _sources.Values];
-            foreach (var state in topic.Logs.Values.Where(s => !s.Lost.IsEmpty))
+            foreach (var state in topic.Logs.NotPacked.Where(s => !s.Lost.IsEmpty))
             {
                 Hope(link, state.Log, state.Lost);
             }

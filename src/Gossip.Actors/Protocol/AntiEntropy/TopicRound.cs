@@ -16,7 +16,7 @@ internal sealed class TopicRound(
     private DigestReconciliation? _reconciliation;
 
     /// <summary>The digests that the peer lacks, once a method has found them.</summary>
-    private ImmutableSortedDictionary<LogId, LogDigest>? _differing;
+    private DigestTable? _differing;
 
     /// <summary>What this node has shown: its digests in the range, or those that differ.</summary>
     private ImmutableSortedDictionary<LogId, LogDigest>? _shown;
@@ -30,7 +30,7 @@ internal sealed class TopicRound(
     public TopicSnapshot Held => held;
 
     /// <summary>Null: the round has no key.</summary>
-    private KeyedRows? Rows => key is null ? null : _rows ??= new(key, held.Digests);
+    private KeyedRows? Rows => key is null ? null : _rows ??= new(key, held.Table);
 
     /// <summary>Whether the answering side counts the topic as shared.</summary>
     public bool IsNamed { get; set; }
@@ -87,7 +87,7 @@ internal sealed class TopicRound(
         Narrow(new(after, null));
         var last = default(LogId);
         var page = ImmutableSortedDictionary.CreateBuilder<LogId, LogDigest>();
-        foreach (var (log, digest) in (_differing ?? held.Digests)
+        foreach (var (log, digest) in (_differing ?? held.Table)
             .Where(digest => _range.Contains(digest.Key) && !IsKnownEqual(digest.Value)))
         {
             if (digest.SizeMax > room && last is not null)
@@ -143,7 +143,7 @@ internal sealed class TopicRound(
             && !HasFound && !HasShown && !HasTheirs && !HasReconciled)
         {
             _quietRoot = active.QuietRoot;
-            _differing = active.Digests;
+            _differing = new(active.Digests);
             Rows?.Number([.. active.Digests.Keys]);
         }
     }
@@ -151,7 +151,7 @@ internal sealed class TopicRound(
     /// <summary>Begins to find out which digests differ.</summary>
     public TopicDigest Reconcile(IReconciler method, UInt128 exchangeKey)
     {
-        _reconciliation = new(method, exchangeKey, held.Digests, key, fullThreshold);
+        _reconciliation = new(method, exchangeKey, held.Table, key, fullThreshold);
         return Say(_reconciliation.Begin());
     }
 
@@ -173,13 +173,13 @@ internal sealed class TopicRound(
 
             // What was sent along with the root is shown again, as far as it differs.
             _shown = null;
-            _reconciliation = new(method, part.Key, held.Digests, key, fullThreshold);
+            _reconciliation = new(method, part.Key, held.Table, key, fullThreshold);
         }
 
         var answer = _reconciliation.Answer(part, out var differing);
         if (differing is not null && _differing is null)
         {
-            _differing = differing.ToImmutableSortedDictionary(d => d.Log, d => d);
+            _differing = new(differing.ToImmutableSortedDictionary(d => d.Log, d => d));
             Rows?.Number(_reconciliation.Numbered);
         }
 
@@ -230,13 +230,13 @@ internal sealed class TopicRound(
 
     /// <summary>The digests that both hold if the round ends equal: no others were compared.
     /// </summary>
-    public IEnumerable<LogDigest> HeldByBoth => new EqualDigests(held.Digests, _range);
+    public IEnumerable<LogDigest> HeldByBoth => new EqualDigests(held.Table, _range);
 
     /// <summary>The peer's digests that differ from what is held here.</summary>
     public ImmutableArray<LogDigest> Differing() =>
     [
         .. _theirs.Values.Where(
-            theirs => !held.Digests.TryGetValue(theirs.Log, out var mine)
+            theirs => !held.Table.TryGetValue(theirs.Log, out var mine)
                 || !theirs.IsSameAs(mine)),
     ];
 
@@ -248,7 +248,7 @@ internal sealed class TopicRound(
         held.Name.ToString(),
         IsMethodUnknown ? ReconciliationMethods.Clock
             : _reconciliation?.Method ?? ReconciliationMethods.Clock,
-        held.Digests.Count,
+        held.Table.Count,
         _shown?.Count ?? 0,
         _theirs.Count,
         (_reconciliation?.Bytes ?? 0) + (Rows?.Bytes
@@ -267,9 +267,9 @@ internal sealed class TopicRound(
     public (long TheyLack, long WeLack) Difference()
     {
         // A peer with the same logs leaves out those that are equal.
-        var shown = (_shown ?? held.Digests).Values
+        var shown = (_shown?.Values ?? held.Table.Values)
             .Where(digest => Rows is not { HasSameLogs: true } || _theirs.ContainsKey(digest.Log));
-        return (Lacking(shown, _theirs), Lacking(_theirs.Values, held.Digests));
+        return (Lacking(shown, _theirs), Lacking(_theirs.Values, held.Table));
     }
 
     /// <summary>
@@ -292,7 +292,7 @@ internal sealed class TopicRound(
         sha.AppendData("gossip/frontier/2"u8);
         using var others = _theirs.Values.AsEnumerable().GetEnumerator();
         var isOther = others.MoveNext();
-        foreach (var (log, mine) in held.Digests.Where(digest => _range.Contains(digest.Key)))
+        foreach (var (log, mine) in held.Table.Where(digest => _range.Contains(digest.Key)))
         {
             for (; isOther && others.Current.Log.CompareTo(log) < 0; isOther = others.MoveNext())
             {
@@ -322,11 +322,11 @@ internal sealed class TopicRound(
         sha.AppendData("gossip/frontier/3"u8);
         var rest = _range == LogRange.All
             ? held.ElementSum
-            : held.Digests.Values.Where(digest => _range.Contains(digest.Log))
+            : held.Table.Values.Where(digest => _range.Contains(digest.Log))
                 .Aggregate(default(UInt128), (sum, digest) => sum + digest.Element);
         foreach (var log in _shown!.Keys.Union(_theirs.Keys).Order())
         {
-            var mine = held.Digests.GetValueOrDefault(log);
+            var mine = held.Table.GetValueOrDefault(log);
             var other = _theirs.GetValueOrDefault(log) ?? mine!;
             Append(mine ?? other, other, sha);
             rest -= mine?.Element ?? 0;

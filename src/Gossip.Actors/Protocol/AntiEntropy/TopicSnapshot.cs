@@ -18,6 +18,19 @@ public sealed record TopicSnapshot(
     ImmutableSortedDictionary<LogId, LogDigest> Digests,
     bool IsShared)
 {
+    internal TopicSnapshot(
+        TopicId topic, TopicName name, Hash root, DigestTable table, bool isShared)
+        : this(topic, name, root, DigestTable.Empty.Unpack(), isShared) => Table = table;
+
+    /// <summary>The digest of each log. Reading it can take time for every log.</summary>
+    public ImmutableSortedDictionary<LogId, LogDigest> Digests
+    {
+        get => Table.Unpack();
+        init => Table = new(value);
+    }
+
+    internal DigestTable Table { get; private init; } = new(Digests);
+
     /// <summary>The sum of the digests' elements, for a round with a key.</summary>
     public UInt128 ElementSum { get; init; }
 
@@ -43,8 +56,8 @@ public sealed record TopicSnapshot(
     }
 
     /// <summary>Whether all digests fit into so many bytes of messages.</summary>
-    public bool Fits(long bytes) => Digests.Count <= bytes / LogDigest.SizeMin
-        && Digests.Values.Sum(digest => (long)digest.SizeMax) <= bytes;
+    public bool Fits(long bytes) => Table.Count <= bytes / LogDigest.SizeMin
+        && Table.Values.Sum(digest => (long)digest.SizeMax) <= bytes;
 }
 
 /// <summary>Identifies a round with a peer: its number, and which side began it.</summary>

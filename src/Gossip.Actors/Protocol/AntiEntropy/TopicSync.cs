@@ -108,7 +108,7 @@ internal sealed class TopicSync(
             _unavailable.Meet(link, Pulls);
 
             // After a restart nothing else tells of the gaps that were there before.
-            Review(topic.Logs.Keys, now, outbox);
+            Review(topic.Logs.NotPacked.Select(state => state.Log), now, outbox);
         }
         else
         {

@@ -23,6 +23,9 @@ internal sealed class TopicVersions(TopicId id, TopicName name, Did self)
     /// <summary>Logs that changed since the root was computed, and what it has of them.</summary>
     private readonly Dictionary<LogId, LogDigest?> _changed = [];
 
+    /// <summary>The digests that were loaded at the start, until a root is first needed.</summary>
+    private IEnumerable<LogDigest> _unhashed = [];
+
     private UInt128 _elementSum;
     private int _deleted;
     private TopicVersions? _undeleted;
@@ -34,8 +37,7 @@ internal sealed class TopicVersions(TopicId id, TopicName name, Did self)
 
     public TopicName Name => name;
 
-    public ImmutableSortedDictionary<LogId, LogDigest> Rows { get; private set; } =
-        ImmutableSortedDictionary<LogId, LogDigest>.Empty;
+    public DigestTable Rows { get; private set; } = DigestTable.Empty;
 
     /// <inheritdoc cref="ErasureTallies.Root"/>
     public UInt128 Erasures { get; set; }
@@ -96,18 +98,18 @@ internal sealed class TopicVersions(TopicId id, TopicName name, Did self)
     }
 
     /// <summary>Adopts the stored digests. Returns false if the topic is already in use.</summary>
-    public bool TryLoad(ImmutableSortedDictionary<LogId, LogDigest> digests)
+    public bool TryLoad(DigestTable digests)
     {
         if (!Rows.IsEmpty || Peers.Count > 0)
         {
             return false;
         }
 
+        UpdateElements();
         (Rows, _root, _listRoot) = (digests, null, null);
-        _changed.EnsureCapacity(digests.Count);
-        foreach (var (log, digest) in digests)
+        _unhashed = digests.Values;
+        foreach (var digest in digests.Values)
         {
-            _changed.TryAdd(log, null);
             _deleted += digest.IsDeleted ? 1 : 0;
             _own.Advance(digest);
         }
@@ -124,7 +126,7 @@ internal sealed class TopicVersions(TopicId id, TopicName name, Did self)
                 $"the head of {digest.Log} moved back from {old.Holdings} to {digest.Holdings}");
         }
 
-        Rows = Rows.SetItem(digest.Log, digest);
+        Rows = Rows.With(digest);
         Outdate(digest.Log, old, now);
         Count(old, digest);
         _news.Add(digest.Log);
@@ -136,7 +138,7 @@ internal sealed class TopicVersions(TopicId id, TopicName name, Did self)
     {
         var old = Rows.GetValueOrDefault(log);
         Count(old, null);
-        Rows = Rows.Remove(log);
+        Rows = Rows.Without(log);
         Outdate(log, old, now);
     }
 
@@ -181,7 +183,7 @@ internal sealed class TopicVersions(TopicId id, TopicName name, Did self)
         };
         if (Peers.TryAdd(link, peer))
         {
-            Rows.Values.ToList().ForEach(digest => peer.Count(null, digest));
+            peer.CountAll();
         }
     }
 
@@ -272,7 +274,7 @@ internal sealed class TopicVersions(TopicId id, TopicName name, Did self)
             HasCountedPeer = Peers.Values.Any(peer => peer.CountsAsCopy),
         };
         var isNews = _shown is null
-            || _shown.Rows != view.Rows
+            || _shown.Table != view.Table
             || !_shown.Copies.SequenceEqual(view.Copies)
             || !_shown.Uncounted.HasSamePeers(view.Uncounted)
             || !_shown.Lags.SequenceEqual(view.Lags);
@@ -350,6 +352,12 @@ internal sealed class TopicVersions(TopicId id, TopicName name, Did self)
 
     private void UpdateElements()
     {
+        foreach (var digest in _unhashed)
+        {
+            AddElement(digest.Element);
+        }
+
+        _unhashed = [];
         foreach (var (log, old) in _changed)
         {
             if (old is not null)
@@ -360,13 +368,18 @@ internal sealed class TopicVersions(TopicId id, TopicName name, Did self)
 
             if (Rows.TryGetValue(log, out var now))
             {
-                _elements.Add(now.Element);
-                _elementSum += now.Element;
+                AddElement(now.Element);
             }
         }
 
         _changed.Clear();
         _changed.TrimExcess(ActiveLogs.CountMax);
+    }
+
+    private void AddElement(UInt128 element)
+    {
+        _elements.Add(element);
+        _elementSum += element;
     }
 
     private Hash ComputeRoot()

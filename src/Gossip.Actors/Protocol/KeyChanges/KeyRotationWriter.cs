@@ -55,7 +55,7 @@ internal sealed class KeyRotationWriter(TopicState topic, LocalAuthor author, Lo
     [
         .. topic.Permissions.RotatesUnder(author.Did).SelectMany(invitation =>
         {
-            LogId[] open = [.. topic.Logs.Values
+            LogId[] open = [.. topic.Logs.ReadOnlyValues
                 .Where(s => s.Log.Author.Equals(author.Did) && s.Log.Invitation == invitation
                     && s.Log.Incarnation == own.Incarnation && s.CanGoOn && s.Holdings.Last > 0)
                 .Select(s => s.Log)];

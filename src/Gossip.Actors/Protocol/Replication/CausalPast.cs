@@ -19,7 +19,8 @@ internal sealed class CausalPast
         Implied = new(topic);
 
         // The order of the last deliveries is not stored, but implied logs are the older ones.
-        var delivered = topic.Logs.Values.Where(log => log.Delivered > 0).ToList();
+        var delivered = topic.Logs.ReadOnlyValues.Where(log => log.Delivered > 0)
+            .Select(log => (log.Log, log.Delivered, log.ImpliedAt)).ToList();
         var byAge = delivered.OrderBy(log => log.ImpliedAt != log.Delivered);
         _stored = [.. byAge.Select(log => log.Log).Reverse()];
         Clock = VectorClock.OfDelivered(delivered.Select(log => (log.Log, log.Delivered)));

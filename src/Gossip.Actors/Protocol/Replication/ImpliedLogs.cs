@@ -15,7 +15,8 @@ internal sealed class ImpliedLogs(TopicState topic)
 
     private readonly SortedSet<LogId> _tips =
     [
-        .. topic.Logs.Values.Where(log => log.Delivered > 0 && log.ImpliedAt != log.Delivered)
+        .. topic.Logs.ReadOnlyValues
+            .Where(log => log.Delivered > 0 && log.ImpliedAt != log.Delivered)
             .Select(log => log.Log),
     ];
 

@@ -60,9 +60,9 @@ internal sealed class LocalLogs(
         (_incarnation, _stored) = (incarnation ?? fresh, incarnation);
         ImmutableArray<LastSlot> heads =
         [
-            .. from state in topic.Logs.Values
-               where state.Log.Author == author.Did
-               select new LastSlot(state.Log, state.Holdings.Last),
+            .. from log in topic.Logs.Keys
+               where log.Author == author.Did
+               select new LastSlot(log, topic.Logs[log].Holdings.Last),
         ];
         _interrupted = new(heads, incarnation);
         Marked = [.. heads.Where(head => EarlyPushMark.IsOf(head.Log, incarnation))];

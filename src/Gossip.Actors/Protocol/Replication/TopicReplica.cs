@@ -173,6 +173,7 @@ public sealed class TopicReplica : IStateMachine
         _erasures.Advance(now, outbox);
         _topic.Lookups.Release(_committing is null ? _commits : _commits - 1, outbox);
         _sync.Pulls.Ask(now, outbox);
+        _topic.Logs.ReleaseUnchanged();
     }
 
     /// <summary>Commits what has arrived, with the entries of our own that wait.</summary>
@@ -464,10 +465,10 @@ public sealed class TopicReplica : IStateMachine
         _guard.Start(outbox);
         _policy.Revoke(outbox);
         _topic.TellDurable(outbox);
-        var pending = _topic.Logs.Values.Where(log => !log.IsAllDelivered || _memory is not null);
+        var pending =
+            _topic.Logs.NotPacked.Where(log => !log.IsAllDelivered || _memory is not null);
         _topic.Next.Touched.UnionWith(pending.Select(log => log.Log));
         _topic.Next.FollowsStart = _topic.Logs.Count > 0;
-        _topic.Permissions.ClearCache();
         _status.Show(outbox);
     }
 

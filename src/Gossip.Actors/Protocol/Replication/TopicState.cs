@@ -1,5 +1,3 @@
-using System.Collections.Immutable;
-
 namespace Gossip.Actors.Protocol;
 
 /// <summary>
@@ -8,25 +6,13 @@ namespace Gossip.Actors.Protocol;
 /// </summary>
 internal sealed class TopicState
 {
-    private readonly SortedDictionary<LogId, LogState> _logs = [];
-
-    /// <summary><see cref="VersionVectors"/> shares the nodes of the logs that do not change.
-    /// </summary>
-    private readonly ImmutableSortedDictionary<LogId, LogDigest>.Builder _durable =
-        ImmutableSortedDictionary.CreateBuilder<LogId, LogDigest>();
-
     public TopicState(TopicRecord record)
     {
         (Id, Name) = (record.Topic, record.Name);
         SegmentLength = record.SegmentLength;
         Redundancy = record.Redundancy;
-        var islands = record.Islands.ToLookup(i => i.Dot.Log);
-        foreach (var log in record.Logs)
-        {
-            _logs.Add(log.Log, new(log, islands[log.Log]) { SegmentLength = SegmentLength });
-        }
-
-        Policy = new(new(Id, Name), record.Policies, _logs);
+        Logs = new(record);
+        Policy = new(new(Id, Name), record.Policies, Logs);
         foreach (var entry in record.Policies)
         {
             // An entry may have been kept without a slot, in a log of which nothing is stored.
@@ -35,9 +21,10 @@ internal sealed class TopicState
 
         Unconfirmed = new(this, record.Unconfirmed);
         Erasures = new(this, record);
-        foreach (var digest in _logs.Values.Select(Policy.DigestOf).OfType<LogDigest>())
+        Durable = new(Logs.Packed);
+        foreach (var digest in Logs.NotPacked.Select(Policy.DigestOf).OfType<LogDigest>())
         {
-            _durable.Add(digest.Log, digest);
+            Durable = Durable.With(digest);
         }
     }
 
@@ -49,7 +36,7 @@ internal sealed class TopicState
 
     public ClockRedundancy Redundancy { get; }
 
-    public IReadOnlyDictionary<LogId, LogState> Logs => _logs;
+    public LogTable Logs { get; }
 
     public TopicPolicyLog Policy { get; }
 
@@ -91,20 +78,20 @@ internal sealed class TopicState
     public PendingCommit Next { get; private set; } = new();
 
     /// <summary>Digests of the logs as they are stored: peers are told of nothing else.</summary>
-    public IReadOnlyDictionary<LogId, LogDigest> Durable => _durable;
+    public DigestTable Durable { get; private set; }
 
     public bool IsPolicyLog(LogId log) => Permissions.RulingOn(log).IsPolicyLog;
 
     /// <summary>The first slot of a log that does not count; beyond every slot, if none.</summary>
     public long EndOf(LogId log) =>
-        _logs.GetValueOrDefault(log)?.End ?? Permissions.RulingOn(log).End;
+        Logs.GetValueOrDefault(log)?.End ?? Permissions.RulingOn(log).End;
 
     /// <summary>The state of a log, which begins now if nothing of it was held.</summary>
     public LogState LogOf(LogId log)
     {
-        if (!_logs.TryGetValue(log, out var state))
+        if (!Logs.TryGetValue(log, out var state))
         {
-            _logs.Add(log, state = new(log) { SegmentLength = SegmentLength });
+            Logs.Add(state = new(log) { SegmentLength = SegmentLength });
             if (Permissions.RulingOn(log).End is var end and < long.MaxValue)
             {
                 state.Revoke(end, null);
@@ -117,7 +104,7 @@ internal sealed class TopicState
     /// <summary>Removes all that is known of an empty log in a memory topic.</summary>
     public void Forget(LogId log)
     {
-        _logs.Remove(log);
+        Logs.Remove(log);
         Next.Forgotten.Add(log);
     }
 
@@ -204,13 +191,13 @@ internal sealed class TopicState
     public void TellDurable(Outbox outbox)
     {
         Erasures.TellDurable(outbox);
-        if (_durable.Count > ActiveLogs.CountMax)
+        if (Durable.Count > ActiveLogs.CountMax)
         {
-            outbox.Tell(new Signal.AllAdvanced(Id, _durable.ToImmutable()));
+            outbox.Tell(new Signal.AllAdvanced(Id, Durable));
             return;
         }
 
-        _durable.Values.ToList().ForEach(digest => outbox.Tell(new Signal.Advanced(Id, digest)));
+        Durable.Values.ToList().ForEach(digest => outbox.Tell(new Signal.Advanced(Id, digest)));
     }
 
     /// <summary>Tells <see cref="VersionVectors"/> what is durable now.</summary>
@@ -224,14 +211,15 @@ internal sealed class TopicState
 
         foreach (var digest in stored.Digests)
         {
-            _durable[digest.Log] = digest;
+            Durable = Durable.With(digest);
             outbox.Tell(new Signal.Advanced(Id, digest));
         }
 
         foreach (var log in stored.Withdrawn)
         {
-            if (_durable.Remove(log))
+            if (Durable.ContainsKey(log))
             {
+                Durable = Durable.Without(log);
                 outbox.Tell(new Signal.Withdrawn(Id, log));
             }
         }

@@ -28,7 +28,7 @@ internal sealed class UndeliveredHeaders(TopicState topic)
     private readonly HashSet<LogId> _loading = [];
     private readonly SortedSet<LogId> _unread =
     [
-        .. topic.Logs.Values
+        .. topic.Logs.NotPacked
             .Where(log => log.NextToDeliver <= log.Holdings.Head && !topic.IsPolicyLog(log.Log))
             .Select(log => log.Log),
     ];

@@ -54,9 +54,9 @@ internal sealed class LogConfirmations(
 
         var wanted = new Grant(
             peer.GuardingInstance, claim.Logs[0].Log.Incarnation, claim.Logs.Sum(h => h.Seq));
-        var held = topic.Logs.Values
-            .Where(state => state.Log.Incarnation == wanted.Incarnation
-                && state.Log.Author == peer.Did)
+        var held = topic.Logs.Keys
+            .Where(log => log.Incarnation == wanted.Incarnation && log.Author == peer.Did)
+            .Select(log => topic.Logs[log])
             .ToList();
         if (held.Exists(state => state.Holdings.Last > HeadOf(state.Log)))
         {

@@ -40,7 +40,7 @@ internal sealed class LogContinuation(
     {
         _heads =
         [
-            .. from state in topic.Logs.Values
+            .. from state in topic.Logs.ReadOnlyValues
                where own.MayBecomeOurs(state.Log) && state.Holdings.Last > 0
                select new LastSlot(state.Log, state.Holdings.Last),
 

@@ -8,13 +8,20 @@ internal sealed class LogState
     /// <summary>One entry of each of many authors can wait for a slot of the same log.</summary>
     private const int SkippedRangesMax = 64;
 
-    // Most logs have no gaps, and are kept for ever, so neither of these takes memory until then.
+    // Most logs have no gaps, so neither of these takes memory until then.
     private ImmutableSortedDictionary<long, OutOfOrderEntry> _islands =
         ImmutableSortedDictionary<long, OutOfOrderEntry>.Empty;
 
     private UnrecoverableSlots? _lost;
 
     public LogState(LogId log) => (Log, Holdings) = (log, Holdings.None);
+
+    public LogState(PackedLog packed)
+    {
+        (Log, Holdings, HeadId, ImpliedAt) = packed;
+        (Delivered, DeliveredId) = (Holdings.Head, HeadId);
+        (Floor, FloorMax) = (Holdings.Floor, Holdings.Floor);
+    }
 
     public LogState(LogRecord record, IEnumerable<OutOfOrderEntry> islands)
     {
@@ -144,6 +151,13 @@ internal sealed class LogState
         Closure = Closure,
         PolicyEnd = PolicyEnd,
     };
+
+    /// <summary>The same state in less memory; null if packing would lose any part of it.</summary>
+    public PackedLog? Packed =>
+        CanGoOn && IsAllDelivered && DeliveredId == HeadId && FloorMax == Floor
+        && Lost.IsEmpty && Skipped.IsEmpty && ExpectedHead is null && FirstNeeded == 1
+            ? new(Log, Holdings, HeadId, ImpliedAt)
+            : null;
 
     /// <summary>Whether its author may append: the log is open, and has no gap.</summary>
     public bool CanGoOn => ClosedAt is null && Holdings.Islands.IsEmpty;

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Collections.Immutable;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Storage;
 
@@ -14,8 +13,7 @@ internal sealed class TopicFigures(Func<TopicId, CancellationToken, Task<StoreSt
     private readonly ConcurrentDictionary<
         TopicId, (StatusView.Delivery Shown, StoreStatistics Statistics)> _statistics = new();
 
-    private readonly ConcurrentDictionary<
-        TopicId, (ImmutableSortedDictionary<LogId, LogDigest> Rows, Hash Root)> _roots = new();
+    private readonly ConcurrentDictionary<TopicId, (DigestTable Rows, Hash Root)> _roots = new();
 
     /// <param name="topic">The topic.</param>
     /// <param name="shown">Its latest status, which follows every commit.</param>
@@ -37,7 +35,7 @@ internal sealed class TopicFigures(Func<TopicId, CancellationToken, Task<StoreSt
         return statistics;
     }
 
-    public Hash Root(TopicId topic, ImmutableSortedDictionary<LogId, LogDigest> rows)
+    public Hash Root(TopicId topic, DigestTable rows)
     {
         if (!_roots.TryGetValue(topic, out var known) || !ReferenceEquals(known.Rows, rows))
         {

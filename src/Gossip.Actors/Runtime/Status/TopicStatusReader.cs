@@ -32,7 +32,7 @@ internal sealed class TopicStatusReader(
         var topic = shown.Latest<StatusView.Topic>(id);
         var delivery = shown.Latest<StatusView.Delivery>(id);
         var statistics = await _figures.StatisticsAsync(id, delivery, stop).ConfigureAwait(false);
-        var rows = topic?.Rows ?? ImmutableSortedDictionary<LogId, LogDigest>.Empty;
+        var rows = topic?.Table ?? DigestTable.Empty;
         var fitness = conditions.LastReportOf(id);
         return new(
             name, id, _figures.Root(id, rows), statistics, delivery?.Position ?? 0,

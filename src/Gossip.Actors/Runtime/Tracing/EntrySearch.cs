@@ -79,7 +79,7 @@ internal sealed class EntrySearch(StoreAccess storage, CarriedTopics topics, Nod
             + "topic in which to search for it.");
 
     private bool Knows(TopicId topic, LogId log) =>
-        shown.Latest<StatusView.Topic>(topic)?.Rows.ContainsKey(log) == true;
+        shown.Latest<StatusView.Topic>(topic)?.Table.ContainsKey(log) == true;
 
     public static GossipException Ambiguous(string digits, ImmutableArray<StoredEntry> found) =>
         new(

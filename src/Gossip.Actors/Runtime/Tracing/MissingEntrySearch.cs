@@ -27,7 +27,7 @@ internal sealed class MissingEntrySearch(
         {
             var shown = status.Latest<StatusView.Topic>(carried.Id);
             LogDigest[] held =
-                [.. (shown?.Rows.Values ?? []).Where(r => !r.Holdings.Held.IsEmpty).Take(left)];
+                [.. (shown?.Table.Values ?? []).Where(r => !r.Holdings.Held.IsEmpty).Take(left)];
             left -= held.Length;
             await foreach (var found in FindAsync(to, carried, held, stop).ConfigureAwait(false))
             {

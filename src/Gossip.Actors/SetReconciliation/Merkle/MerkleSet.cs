@@ -1,11 +1,17 @@
 namespace Gossip.Actors.SetReconciliation;
 
 /// <summary>
-/// A set of elements that changes. It keeps the hashes of its <see cref="MerkleTree"/>, and
+/// A set of elements that changes. It keeps the upper hashes of its <see cref="MerkleTree"/>, and
 /// computes those anew below which something has changed.
 /// </summary>
 internal sealed class MerkleSet
 {
+    /// <summary>
+    /// A subtree of up to this many elements is one array. Its nodes would take several times as
+    /// much memory as the elements, and computing them again after a change takes about 17 hashes.
+    /// </summary>
+    private const int FlatElementsMax = 128;
+
     private readonly Node _root = new(0);
 
     /// <summary>The same as <see cref="MerkleTree.Root"/> of the elements.</summary>
@@ -24,24 +30,44 @@ internal sealed class MerkleSet
         return root;
     }
 
+    private static UInt128 HashOf(ReadOnlySpan<UInt128> elements, int level)
+    {
+        if (MerkleTree.IsLeaf(level, elements.Length))
+        {
+            return MerkleTree.HashOfLeaf(elements);
+        }
+
+        Span<UInt128> children = stackalloc UInt128[MerkleTree.Fanout];
+        for (var i = 0; i < children.Length; i++)
+        {
+            var count = MerkleTree.CountInChild(elements, i, level);
+            children[i] = HashOf(elements[..count], level + 1);
+            elements = elements[count..];
+        }
+
+        return MerkleTree.HashOfInner(children);
+    }
+
     private sealed class Node(int level)
     {
         private UInt128? _hash;
 
-        /// <summary>Of a leaf, ascending.</summary>
+        /// <summary>Of a flat subtree, ascending.</summary>
         private UInt128[] _elements = [];
 
-        /// <summary>Null: this is a leaf.</summary>
+        /// <summary>Null if this subtree is flat.</summary>
         private Node[]? _children;
 
         private int _count;
 
         public UInt128 Hash => _hash ??= _children is null
-            ? MerkleTree.HashOfLeaf(_elements)
+            ? HashOf(_elements, level)
             : MerkleTree.HashOfInner([.. _children.Select(child => child.Hash)]);
 
         private IEnumerable<UInt128> Elements =>
             _children?.SelectMany(child => child.Elements) ?? _elements;
+
+        private bool IsFlat => _count <= FlatElementsMax || MerkleTree.IsLeaf(level, _count);
 
         /// <summary>Returns whether the element is new.</summary>
         public bool Add(UInt128 element)
@@ -55,7 +81,7 @@ internal sealed class MerkleSet
             (_hash, _count) = (null, _count + 1);
             if (_children is null)
             {
-                _elements = [.. _elements[..~at], element, .. _elements[~at..]];
+                _elements = [.. _elements.AsSpan(..~at), element, .. _elements.AsSpan(~at)];
                 SplitIfLarge();
             }
 
@@ -74,9 +100,9 @@ internal sealed class MerkleSet
             (_hash, _count) = (null, _count - 1);
             if (_children is null)
             {
-                _elements = [.. _elements[..at], .. _elements[(at + 1)..]];
+                _elements = [.. _elements.AsSpan(..at), .. _elements.AsSpan(at + 1)];
             }
-            else if (MerkleTree.IsLeaf(level, _count))
+            else if (IsFlat)
             {
                 (_elements, _children) = ([.. Elements], null);
             }
@@ -88,7 +114,7 @@ internal sealed class MerkleSet
 
         private void SplitIfLarge()
         {
-            if (!MerkleTree.IsLeaf(level, _count))
+            if (!IsFlat)
             {
                 _children =
                     [.. Enumerable.Range(0, MerkleTree.Fanout).Select(_ => new Node(level + 1))];

@@ -70,6 +70,18 @@ internal sealed class MerkleTree
     public static int ChildOf(UInt128 element, int level) =>
         (int)(element >> (124 - (4 * level))) & (Fanout - 1);
 
+    /// <summary>Counts the leading elements that belong to one child of a node.</summary>
+    public static int CountInChild(ReadOnlySpan<UInt128> elements, int child, int level)
+    {
+        var count = 0;
+        while (count < elements.Length && ChildOf(elements[count], level) == child)
+        {
+            count++;
+        }
+
+        return count;
+    }
+
     /// <summary>Whether a node of this level with so many elements has no children.</summary>
     public static bool IsLeaf(int level, int count, int bucketLevel = BucketLevel) =>
         count <= (level < bucketLevel ? LeafElementsMax : BucketElementsMax);
@@ -83,11 +95,7 @@ internal sealed class MerkleTree
         for (var i = 0; i < Fanout; i++)
         {
             var start = end;
-            while (end < elements.Length && ChildOf(elements[end], Level) == i)
-            {
-                end++;
-            }
-
+            end += CountInChild(elements[start..], i, Level);
             var prefix = Prefix | ((UInt128)i << (124 - (4 * Level)));
             children[i] = new(_set, _bucketLevel, Level + 1, prefix, _start + start, end - start);
         }

@@ -67,6 +67,25 @@ internal static class SqlRowMapper
         ImpliedAt = row.GetInt64(column + 18),
     };
 
+    /// <summary>As <see cref="Record"/>, for an open and delivered log without gaps.</summary>
+    public static LogRecord PlainRecord(DbDataReader row, int column, LogId log)
+    {
+        var floor = row.GetInt64(column + 4);
+        var head = row.GetInt64(column + 5);
+        var headId = Id(row, column + 6);
+        return new()
+        {
+            Log = log,
+            Floor = floor,
+            FloorMax = floor,
+            Head = head,
+            HeadId = headId,
+            Delivered = head,
+            DeliveredId = headId,
+            ImpliedAt = row.GetInt64(column + 18),
+        };
+    }
+
     /// <summary>Formats slots as ranges with both ends included, such as "2-5 9-9".</summary>
     public static string Text(IntervalSet slots) =>
         string.Join(' ', slots.Select(r => FormattableString.Invariant($"{r.First}-{r.Last}")));

@@ -20,6 +20,12 @@ internal static class SqlTombstones
     /// <summary>Reads the erasures of all logs of a topic, one by one.</summary>
     public static IEnumerable<Erasure> ReadAll(SqlSession session, SqlTopic topic)
     {
+        // Most stores have none, and the queries below visit every log.
+        if (session.Scalar("SELECT 1 FROM tombstones LIMIT 1") is null)
+        {
+            return [];
+        }
+
         var logs = session
             .Rows(
                 $"SELECT number, {SqlRowMapper.LogColumns} FROM logs WHERE topic = ?1 "

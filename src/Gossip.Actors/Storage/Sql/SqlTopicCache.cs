@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using System.Data.Common;
 using Gossip.Actors.Platform;
 using Gossip.Actors.Protocol;
@@ -13,10 +12,6 @@ internal sealed class SqlTopicCache(SqlSession session)
 {
     public const string IslandsQuery =
         "SELECT seq, id, prev FROM entries WHERE log = ?1 AND seq > ?2 AND seq < ?3 ORDER BY seq";
-
-    private const string LogsWithIslandsQuery =
-        $"SELECT {SqlRowMapper.LogColumns} FROM logs WHERE topic = ?1 "
-        + "AND head < (SELECT max(seq) FROM entries WHERE log = logs.number)";
 
     private const string EdgeQuery =
         "SELECT seq, id, prev FROM entries WHERE log = ?1 AND seq = ?2";
@@ -97,9 +92,7 @@ internal sealed class SqlTopicCache(SqlSession session)
         Advance(id, name, generation);
         var own = session.Scalar(
             "SELECT own_incarnation FROM topics WHERE number = ?1", topic.Number);
-        var records = ReadRecords(topic);
-        var withIslands = session.Rows(LogsWithIslandsQuery, topic.Number)
-            .Select(row => SqlRowMapper.Log(row, 0)).ToHashSet();
+        var (records, withIslands) = SqlLogRecords.Read(session, topic.Number);
         var withGaps = records.Where(log => !log.Lost.IsEmpty || withIslands.Contains(log.Log));
         return new()
         {
@@ -123,20 +116,6 @@ internal sealed class SqlTopicCache(SqlSession session)
             Erasures = [.. SqlErasures.Read(session, topic.Number)],
             ErasureTallies = ErasureTally.Of(SqlTombstones.ReadAll(session, topic), records),
         };
-    }
-
-    /// <summary>The logs of one author share its key and its invitation in memory.</summary>
-    private ImmutableArray<LogRecord> ReadRecords(SqlTopic topic)
-    {
-        const string Query = $"SELECT {SqlRowMapper.RecordColumns} FROM logs WHERE topic = ?1";
-        var firstLogs = new Dictionary<(Did, InvitationId), LogId>();
-        var records = session.Rows(Query, topic.Number)
-            .Select(row => SqlRowMapper.Record(row, 0, Share(SqlRowMapper.Log(row, 0))));
-        return [.. records.OrderBy(record => record.Log)];
-
-        LogId Share(LogId log) => firstLogs.TryAdd((log.Author, log.Invitation), log)
-            ? log
-            : firstLogs[(log.Author, log.Invitation)] with { Incarnation = log.Incarnation };
     }
 
     /// <summary>Reads out-of-order entries: those above the head, and the edges.</summary>
