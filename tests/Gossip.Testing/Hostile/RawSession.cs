@@ -23,6 +23,12 @@ internal sealed class RawSession : IConnection
     public static readonly GossipTimeoutOptions Times =
         new() { HandshakeTimeout = TimeSpan.FromMinutes(1) };
 
+    /// <summary>
+    /// A node's heartbeats leave only two seconds of the default idle timeout. After a stall of the
+    /// machine, the test would stop reading, as if the node had closed the connection.
+    /// </summary>
+    public static readonly TimeSpan IdleTimeout = TimeSpan.FromMinutes(5);
+
     private const int GrantBytes = 256 * 1024;
 
     private readonly IConnection _connection;
@@ -53,7 +59,7 @@ internal sealed class RawSession : IConnection
     public string RemoteAddress => _connection.RemoteAddress;
 
     public static TcpTransport CreateTransport(P256Signer keys, GossipLimitOptions? sizes = null) =>
-        new(keys, Times, sizes ?? new(), TimeProvider.System);
+        new(keys, Times with { IdleTimeout = IdleTimeout }, sizes ?? new(), TimeProvider.System);
 
     /// <summary>As a peer that nobody can dial.</summary>
     /// <exception cref="TransportException">The node does not take it.</exception>

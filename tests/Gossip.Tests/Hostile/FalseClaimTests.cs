@@ -82,7 +82,11 @@ public sealed class FalseClaimTests
     [Fact]
     public async Task A_flood_of_heads_of_logs_that_do_not_exist_is_not_remembered()
     {
-        await using var siege = await Siege.BeginAsync();
+        // The liar answers no pings, and is silent while the memory is measured.
+        await using var siege = await Siege.BeginAsync(o => o with
+        {
+            Times = o.Times with { IdleTimeout = RawSession.IdleTimeout },
+        });
         await using var liar = await HostilePeer.MeetAsync(siege.Target);
         liar.Answer = said => said is GossipMessage.PullRequest pull
             ? new GossipMessage.PullResponse(HostilePeer.Topic, pull.Request, [], [], [])
