@@ -63,7 +63,7 @@ public abstract record StatusView
         internal Topic(TopicId id, TopicName name, DigestTable table, ImmutableArray<LagView> lags)
             : this(id, name, DigestTable.Empty.Unpack(), lags) => Table = table;
 
-        /// <summary>The digest of each log. Reading it can take time for every log.</summary>
+        /// <summary>The digest of each log. Each read may build a new dictionary.</summary>
         public ImmutableSortedDictionary<LogId, LogDigest> Rows
         {
             get => Table.Unpack();

@@ -22,7 +22,7 @@ public sealed record TopicSnapshot(
         TopicId topic, TopicName name, Hash root, DigestTable table, bool isShared)
         : this(topic, name, root, DigestTable.Empty.Unpack(), isShared) => Table = table;
 
-    /// <summary>The digest of each log. Reading it can take time for every log.</summary>
+    /// <summary>The digest of each log. Each read may build a new dictionary.</summary>
     public ImmutableSortedDictionary<LogId, LogDigest> Digests
     {
         get => Table.Unpack();

@@ -8,7 +8,7 @@ internal sealed class LogState
     /// <summary>One entry of each of many authors can wait for a slot of the same log.</summary>
     private const int SkippedRangesMax = 64;
 
-    // Most logs have no gaps, so neither of these takes memory until then.
+    // Most logs have no gaps, so these take memory only when there is one.
     private ImmutableSortedDictionary<long, OutOfOrderEntry> _islands =
         ImmutableSortedDictionary<long, OutOfOrderEntry>.Empty;
 
