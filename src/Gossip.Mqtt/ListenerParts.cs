@@ -74,7 +74,11 @@ internal sealed partial class ListenerParts : IConnectionFactory
         var queues = new QueueStore(clientsTopic.Values);
         _queueSaver = new(context, Messages, queues, Records, steps);
         Queues = new(context, topic.Values.Topic, Messages, queues, _queueSaver);
-        _relay = new(context, ClientsTopic) { IsEnabled = access.HasAclFile };
+        _relay = new(context, ClientsTopic)
+        {
+            IsEnabled = access.HasAclFile,
+            MessagesTopic = topic.Values.Topic,
+        };
         Shared = SharedSubscriptions.Create(
             context, StartJob, topic.Values.Topic, peers, _relay, memory);
         Salvaged = new(context, Records, Exchanges);

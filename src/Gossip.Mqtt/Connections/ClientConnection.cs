@@ -51,7 +51,8 @@ internal sealed class ClientConnection(
     /// <summary>Whether the last packet may be the answer to an invalid message.</summary>
     private bool _hasAnsweredInvalid;
 
-    /// <summary>Whether a takeover has ended the reading before the client's last packet.</summary>
+    /// <summary>Whether a takeover or a shutdown has ended the reading before the last packet.
+    /// </summary>
     private bool _wasCutOff;
 
     public async Task RunAsync(CancellationToken listenerStopped)
@@ -240,6 +241,8 @@ internal sealed class ClientConnection(
             _control.Fail(e);
         }
 
+        _wasCutOff |= _control.CloseReason == Reason.ServerShuttingDown
+            && !receiver.HasDisconnected && !_hasAnsweredInvalid;
         context.Reports.ReportDisconnect(
             _control.Client, _control.CloseReason!.Value, receiver.HasDisconnected);
 #pragma warning disable RS0030 // The source was created with the node's clock.

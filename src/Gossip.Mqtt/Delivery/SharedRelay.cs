@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Globalization;
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using Gossip.Actors;
 using Gossip.Mqtt.Context;
 using Gossip.Mqtt.Messages;
@@ -39,6 +40,9 @@ internal sealed class SharedRelay(ListenerContext context, string topic)
 
     /// <summary>Whether this listener accepts offers.</summary>
     public bool IsEnabled { get; init; }
+
+    /// <summary>The full name of the durable topic that has the offered messages.</summary>
+    public string MessagesTopic { get; init; } = context.Options.Topic;
 
     /// <summary>Tells the other workers of a group that this one accepts offers.</summary>
     public string? WorkerName => IsEnabled ? _self + WorkerSuffix : null;
@@ -88,6 +92,9 @@ internal sealed class SharedRelay(ListenerContext context, string topic)
         return hasAskedAll ? null : false;
     }
 
+    private static bool IsTooLarge(GossipException error) =>
+        error.Code is GossipErrorCodes.PayloadTooLarge or GossipErrorCodes.PayloadsTooMany;
+
     /// <summary>It has no deadline, because a member that stalls is disconnected.</summary>
     private static async Task<string> DeliverAsync(
         SharedMembers? members, string filter, Publication message)
@@ -110,13 +117,35 @@ internal sealed class SharedRelay(ListenerContext context, string topic)
         Message<ReadOnlyMemory<byte>> request, Func<string, SharedMembers?> findMembers)
     {
         var offer = JsonSerializer.Deserialize<Offer>(request.Headers[OfferHeader])!;
-        var message = offer.ToPublication(request.Value);
+        var payload = offer.IsByReference
+            ? await FindPayloadAsync(offer.Id).ConfigureAwait(false)
+            : request.Value;
+        if (payload is null)
+        {
+            await Task.Delay(RetryDelay, context.Time).ConfigureAwait(false);
+            return Returned;
+        }
+
+        var message = offer.ToPublication(payload.Value);
         var key = (offer.Filter, offer.Id);
         var delivery = _open.GetOrAdd(
             key, _ => new(() => DeliverAsync(findMembers(offer.Filter), offer.Filter, message)));
         var answer = await delivery.Value.ConfigureAwait(false);
         _open.TryRemove(new(key, delivery));
         return answer;
+    }
+
+    /// <summary>Returns null unless this node has the message in the listener's topic.</summary>
+    private async Task<ReadOnlyMemory<byte>?> FindPayloadAsync(string id)
+    {
+        if (StoredMessageId.Parse(id) is not { } stored)
+        {
+            return null;
+        }
+
+        var payloads =
+            await stored.ReadEntryAsync(context.Node, MessagesTopic, default).ConfigureAwait(false);
+        return payloads.ElementAtOrDefault(stored.Index)?.Data;
     }
 
     private async Task<string> AskAsync(
@@ -140,6 +169,11 @@ internal sealed class SharedRelay(ListenerContext context, string topic)
         {
             return Returned;
         }
+        catch (GossipException e) when (IsTooLarge(e) && offer.CanBeSentByReference)
+        {
+            var reference = offer with { IsByReference = true };
+            return await AskAsync(node, reference, default, stop).ConfigureAwait(false);
+        }
         catch (GossipException e)
         {
             return await HandleFailureAsync(e, stop).ConfigureAwait(false);
@@ -153,7 +187,7 @@ internal sealed class SharedRelay(ListenerContext context, string topic)
             context.Reports.ReportFailure(Work, error);
         }
 
-        if (error.Code is GossipErrorCodes.PayloadTooLarge or GossipErrorCodes.PayloadsTooMany)
+        if (IsTooLarge(error))
         {
             // No attempt can succeed, and one such message must not block the subscription forever.
             return Unreadable;
@@ -168,6 +202,14 @@ internal sealed class SharedRelay(ListenerContext context, string topic)
         string Filter, string Id, string Name, Dictionary<string, string> Headers, bool IsRetained,
         DateTimeOffset? ExpiresAt)
     {
+        /// <summary>Set if the payload does not fit the request, so the recipient reads its own.
+        /// </summary>
+        public bool IsByReference { get; init; }
+
+        /// <summary>A message with QoS 0 may be in the memory topic, and may be dropped.</summary>
+        [JsonIgnore]
+        public bool CanBeSentByReference => !IsByReference && Publication.QosIn(Headers) > 0;
+
         public static Offer Of(string filter, string id, Publication message)
         {
             var headers = new Dictionary<string, string>(message.Headers)

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Globalization;
 using Gossip.Actors;
 using Gossip.Actors.Packages;
 using Gossip.Actors.Protocol;
@@ -232,21 +231,20 @@ internal sealed class ExchangeStore(
             return (await messages.ReadCurrentAsync([name], stop).ConfigureAwait(false))[0];
         }
 
-        if (delivery.MessageId.Split(':') is not [var entry, var number]
-            || !EntryId.TryParse(entry, out var id)
-            || !int.TryParse(number, NumberStyles.None, null, out var index))
+        if (StoredMessageId.Parse(delivery.MessageId) is not { } id)
         {
             return null;
         }
 
-        if (!entries.TryGetValue(id, out var payloads))
+        if (!entries.TryGetValue(id.Entry, out var payloads))
         {
-            await WaitForEntryAsync(id, stop).ConfigureAwait(false);
-            var found = await context.Node.FindAsync(id, stop).ConfigureAwait(false);
-            var isOwn = found?.Header.Topic == context.Node.Find(new(topic.Values.Topic))?.Id;
-            payloads = entries[id] = isOwn ? found?.Payloads ?? [] : [];
+            await WaitForEntryAsync(id.Entry, stop).ConfigureAwait(false);
+            payloads = entries[id.Entry] = await id
+                .ReadEntryAsync(context.Node, topic.Values.Topic, stop).ConfigureAwait(false);
         }
 
-        return index < payloads.Length ? Publication.Of(payloads[index], delivery.ExpiresAt) : null;
+        return id.Index < payloads.Length
+            ? Publication.Of(payloads[id.Index], delivery.ExpiresAt)
+            : null;
     }
 }

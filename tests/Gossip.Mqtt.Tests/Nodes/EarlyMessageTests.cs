@@ -1,4 +1,5 @@
 using System.Net.WebSockets;
+using Gossip.Mqtt.Wire;
 using Gossip.Tests;
 using MQTTnet.Packets;
 
@@ -86,8 +87,10 @@ public sealed class EarlyMessageTests
             ["not-authorized", "session-taken-over"], brokers[0].Status().Refusals.Keys.Order());
     }
 
-    [Fact]
-    public async Task A_takeover_keeps_the_messages_that_wait_behind_a_stalled_write()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_takeover_or_shutdown_keeps_the_messages_behind_a_stalled_write(bool stops)
     {
         await using var brokers =
             await Brokers.StartAsync(2, Brokers.Defaults with { Acks = MqttAcks.Always });
@@ -103,7 +106,14 @@ public sealed class EarlyMessageTests
         script.Dispose();
         await Brokers.UntilAsync(() => control.HasClientLeft);
 
-        await (await brokers.OpenAsync(0)).SendAsync(Connect);
+        if (stops)
+        {
+            control.Close(Reason.ServerShuttingDown);
+        }
+        else
+        {
+            await (await brokers.OpenAsync(0)).SendAsync(Connect);
+        }
 
         await subscriber.ExpectTextsAsync("last");
         brokers.Cluster.Heal();

@@ -128,6 +128,34 @@ public sealed class SharedUserTests : IAsyncLifetime
         }
     }
 
+    [Fact]
+    public async Task A_message_of_the_largest_size_can_be_offered_to_another_node()
+    {
+        const string Filter = "$share/backend/orders/#";
+        var sizes = new GossipLimitOptions { PayloadBytesMax = 942 * 1024 };
+        var options = Brokers.Defaults with
+        {
+            AllowAnonymous = true,
+            AclFile = _files.Write("open", "topic #"),
+        };
+        await using var brokers = await Brokers.StartAsync(2, options, sizes: sizes);
+        var text = new string('x', sizes.PayloadBytesMax);
+        var receipt = await brokers.Cluster[1].Node.PublishAsync("mqtt", text);
+        var member = await brokers.SubscriberAsync(0, "member", Filter);
+        var workers = brokers.Cluster[0].Node.Groups.List()[0].Workers;
+        var relay = new SharedRelay(brokers[1].Parts.Context, "mqtt.clients");
+        var headers = new Dictionary<string, string> { ["note"] = new('<', 1000) };
+        var message = new Publication("orders/new", Encoding.UTF8.GetBytes(text), headers);
+
+        var receiving = member.ExpectTextsAsync(text);
+        bool? isHandled = null;
+        await Brokers.UntilAsync(async () => (isHandled =
+            await relay.OfferAsync(workers, Filter, receipt.Id, message, default)) != false);
+
+        Assert.True(isHandled);
+        await receiving;
+    }
+
     private MqttOptions CreateOptions() => Brokers.Defaults with
     {
         MaxSharedSubscriptions = 2,
