@@ -86,6 +86,16 @@ public sealed class DirectRouteTests
         Assert.Equal([LimitKind.MemoryBytes], _sender.Limits.Distinct());
     }
 
+    [Fact]
+    public void A_delivered_reply_does_not_use_the_quota_until_its_peer_calls_again()
+    {
+        _sender.Send(0, padding: 40_000);
+
+        Exchange();
+
+        Assert.Equal(0, _sender.Route.Bytes);
+    }
+
     [Theory]
     [InlineData(2, 1)]
     [InlineData(61, 0)]

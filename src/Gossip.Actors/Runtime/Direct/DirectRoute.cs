@@ -10,9 +10,11 @@ namespace Gossip.Actors.Runtime;
 internal sealed class DirectRoute(DirectRoutes routes, TopicId topic, Did node, ulong instance)
     : IDirectRoute
 {
-    /// <summary>Below this size, an acknowledgement waits for a message in the other direction.
+    /// <summary>
+    /// Below this size, an acknowledgement waits for a message in the other direction. Until then,
+    /// delivered messages count toward the node's quota, which thousands of routes can share.
     /// </summary>
-    public const int UnacknowledgedBytesMax = 256 * 1024;
+    private const int UnacknowledgedBytesMax = 32 * 1024;
 
     private readonly Lock _gate = new();
 

@@ -12,6 +12,10 @@ namespace Gossip.Actors.Runtime;
 internal sealed class DirectRoutes(
     NodeContext node, CarriedTopics topics, Action<LimitKind, long, string> reportLimit)
 {
+    /// <summary>The node's quota needs a sum of all routes, so only a backlog causes that check.
+    /// </summary>
+    private const int BacklogBytesMin = 256 * 1024;
+
     /// <summary>After this time, a request that is sent again is too old to be started.</summary>
     private static readonly TimeSpan RouteLifetime = GossipRequestOptions.TimeoutMax;
 
@@ -92,8 +96,7 @@ internal sealed class DirectRoutes(
     {
         Shrink(grown, LimitsOf(grown.Topic).BytesMax, LimitKind.MemoryBytesPerTopic);
 
-        // The sum visits all routes, so only a route with a backlog pays for it.
-        if (grown.Bytes > DirectRoute.UnacknowledgedBytesMax
+        if (grown.Bytes > BacklogBytesMin
             && All.Sum(route => route.Bytes) - node.Options.Retention.MemoryBytesMax
                 is > 0 and var excess
             && All.MaxBy(route => route.Bytes) is { } largest)
