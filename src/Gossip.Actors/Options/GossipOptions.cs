@@ -525,8 +525,9 @@ public sealed record GossipTimeoutOptions
 
     /// <summary>
     /// How long this node's entries may wait to be pushed together, while it commits to a topic
-    /// more than 250 times a second. Receipts do not wait for that. It is also the longest time for
-    /// which concurrent publishes that wait for peers are gathered into one entry.
+    /// more than 250 times a second. A longer delay lowers that rate in proportion. Receipts do not
+    /// wait for that. It is also the longest time for which concurrent publishes that wait for
+    /// peers are gathered into one entry.
     /// </summary>
     public TimeSpan PushDelay { get; init; } = TimeSpan.FromMilliseconds(5);
 

@@ -11,18 +11,12 @@ public sealed class PushPacingTests
     private static readonly TimeSpan Step = TimeSpan.FromMicroseconds(10);
     private static readonly TimeSpan Delay = new Actors.GossipOptions().Times.PushDelay;
 
-    private readonly TopicReplica _replica = new(
-        new() { Topic = Topic, Name = Name }, new(Own.Self, 1, "test", ""), Own, new(), () => 7);
-
     private readonly List<Effect> _effects = [];
+    private TopicReplica _replica = null!;
     private TimeSpan _now = TimeSpan.FromSeconds(1);
     private long _calls;
 
-    public PushPacingTests()
-    {
-        Tell(new Signal.Started());
-        Tell(new Signal.Subscribed(new(1), Some.Author(2), Topic, true));
-    }
+    public PushPacingTests() => Start(Delay);
 
     [Fact]
     public void After_a_burst_entries_wait_for_one_push_but_their_receipts_do_not()
@@ -75,6 +69,19 @@ public sealed class PushPacingTests
         {
             Assert.Equal([1], Publish(after: TimeSpan.FromMilliseconds(milliseconds)));
         }
+    }
+
+    [Theory]
+    [InlineData(10, 3)]
+    [InlineData(17, 1)]
+    public void A_longer_delay_collects_entries_at_a_lower_rate(int milliseconds, int shared)
+    {
+        Start(delay: TimeSpan.FromMilliseconds(20));
+
+        var pushes = Enumerable.Range(0, 100)
+            .SelectMany(_ => Publish(after: TimeSpan.FromMilliseconds(milliseconds)));
+
+        Assert.Equal(shared, pushes.Max());
     }
 
     [Fact]
@@ -172,6 +179,16 @@ public sealed class PushPacingTests
 
     private Link LastRecipient => _effects.OfType<Effect.Tell>().Select(tell => tell.Signal)
         .OfType<Signal.Send>().Last(send => send.Message is GossipMessage.Announcement).Link;
+
+    private void Start(TimeSpan delay)
+    {
+        var options = new Actors.GossipOptions { Times = new() { PushDelay = delay } };
+        _replica = new(
+            new() { Topic = Topic, Name = Name }, new(Own.Self, 1, "test", ""), Own, options,
+            () => 7);
+        Tell(new Signal.Started());
+        Tell(new Signal.Subscribed(new(1), Some.Author(2), Topic, true));
+    }
 
     private void UseUpBurst()
     {

@@ -25,10 +25,15 @@ internal sealed class PushPacing(TopicId topic, TimeSpan delay, Lanes lanes)
     /// <summary>At this size, the cost of a push is small beside the cost of its bytes.</summary>
     public const int BytesMax = 64 * 1024;
 
-    /// <summary>Below this rate, a wait of a few milliseconds would collect little.</summary>
-    private const int CommitsPerSecond = 250;
+    /// <summary>Above this rate, entries wait however short the delay is.</summary>
+    private const int CommitsPerSecondMax = 250;
 
-    private readonly TokenBucket _commits = new(CommitsPerSecond, Burst);
+    /// <summary>At a lower rate, most waits would end before the next commit.</summary>
+    private const double CommitsPerWaitMin = 1.25;
+
+    private readonly TokenBucket _commits = new(
+        (long)Math.Clamp(CommitsPerWaitMin / delay.TotalSeconds, 1, CommitsPerSecondMax), Burst);
+
     private readonly List<Entry> _held = [];
 
     /// <summary>The peers that have already been sent the entries that wait.</summary>
