@@ -320,7 +320,7 @@ public sealed class ConsumerGroups
     /// <summary>Lists the groups that have a worker on any node.</summary>
     internal IEnumerable<GroupId> ListActive() => _groups.Directory.All
         .Where(known => !known.View.Workers.IsEmpty).Select(known => known.View.Id)
-        .Union(_groups.Directory.Workers.Select(worker => worker.Id));
+        .Union(_groups.Directory.LocalGroups);
 
     /// <summary>Returns a sentence for each of those groups that is not idle.</summary>
     internal async Task<List<string>> DescribeUnfinishedAsync(CancellationToken stop)

@@ -26,15 +26,18 @@ internal sealed class IdleWait(GossipNode node, DeliveryWatermarks watermarks, M
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
 
     private ImmutableList<Outbox> _outboxes = [];
+    private ImmutableList<(Task Started, string Description)> _starts = [];
 
     /// <summary>Finds messages that are due, but have not been published.</summary>
     public delegate Task<IEnumerable<PendingWork>> Outbox(CancellationToken stop);
 
-    /// <summary>A service can get the node before its host has started the consumers.</summary>
-    public Task ConsumersStarted { get; set; } = Task.CompletedTask;
-
     public static Task PauseAsync(CancellationToken stop) =>
         Task.Delay(PollInterval, RealTime.Clock, stop);
+
+    /// <summary>Counts the start of a consumer as work, because it has no lag before that.
+    /// </summary>
+    public void AddStart(Task started, string description) =>
+        ImmutableInterlocked.Update(ref _starts, all => all.Add((started, description)));
 
     public void AddOutbox(Outbox outbox) =>
         ImmutableInterlocked.Update(ref _outboxes, all => all.Add(outbox));
@@ -74,9 +77,9 @@ internal sealed class IdleWait(GossipNode node, DeliveryWatermarks watermarks, M
     /// </summary>
     public async Task<List<string>> FindWorkAsync(CancellationToken stop)
     {
-        if (!ConsumersStarted.IsCompleted)
+        if (_starts.FindAll(start => !start.Started.IsCompleted) is [_, ..] pending)
         {
-            return ["The host has not started its consumers."];
+            return [.. pending.Select(start => start.Description).Distinct()];
         }
 
         List<string> work = [.. FindCatchUps()];

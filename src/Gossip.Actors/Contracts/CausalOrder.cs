@@ -15,7 +15,7 @@ public enum CausalOrder
     /// <summary>The first message happened after the second.</summary>
     After,
 
-    /// <summary>Each message was published by a node that had not delivered the other.</summary>
+    /// <summary>Neither message has a recorded dependency on the other.</summary>
     Concurrent,
 
     /// <summary>Both ids identify the same message.</summary>

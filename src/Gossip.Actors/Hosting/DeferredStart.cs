@@ -20,13 +20,14 @@ internal static class DeferredStart
             return start(stop);
         }
 
-        node.Jobs.Start(
+        var job = node.Jobs.Start(
             new("deferred-start", $"A consumer of '{topic}' could not be started", StartLaterAsync)
             {
                 Topic = topic,
                 Owner = consumer,
                 Area = ProblemArea.Topic,
             });
+        node.Idle.AddStart(job.Ended, $"The node is waiting for the topic '{topic}' of its hub.");
         return Task.CompletedTask;
 
         async Task StartLaterAsync(CancellationToken ended)

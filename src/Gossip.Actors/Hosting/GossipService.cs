@@ -149,7 +149,7 @@ internal sealed class GossipService : IHostedLifecycleService, IAsyncDisposable
         HostShutdownTimeout.AddTo(node, _services);
         SeatLossShutdown.AddTo(node, _services);
         OutboxBacklogs.AddTo(node, _services);
-        node.Idle.ConsumersStarted = Started;
+        node.Idle.AddStart(Started, "The host has not started its consumers.");
         if (_builder.HasResponders)
         {
             HostLifecycle.Of(_services).AddToReadiness(node);

@@ -1,3 +1,4 @@
+using Gossip.Actors.Adapters;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Logging;
 
@@ -19,7 +20,11 @@ internal sealed class HostedOutbox(OutboxOptions options) : IHealthCheck
     public void Start(GossipNode node)
     {
         node.AddProblemSource(FindProblems, hasOwnHealthCheck: true);
-        node.System.ActorOf(GossipOutbox.Props(node, options, fault => _fault = fault), Name);
+        var props = GossipOutbox.Props(node, options, fault => _fault = fault);
+        var supervisor = node.System.ActorOf(props, Name);
+
+        // The actor starts later, and the node must not count as idle until then.
+        _ = OutboxWatch.Of(supervisor, node, options);
     }
 
     public Task<HealthCheckResult> CheckHealthAsync(

@@ -35,7 +35,11 @@ public sealed class FleetNameTests
             () => site.PublishAsync(FleetTopics.OwnSite, "sale"));
         Assert.Equal("policy-missing", early.Code);
         Assert.EndsWith($"fleet add NAME {site.Did}", Assert.Single(site.Status().TopicWarnings));
+        Assert.Equal(
+            [$"The node is waiting for the topic '{FleetTopics.Common}' of its hub."],
+            await site.Idle.FindWorkAsync(default));
         await hub.Fleet.AddAsync("oslo", [$"{site.Did}"]);
+        await site.WaitUntilIdleAsync(TimeSpan.FromMinutes(2));
 
         Assert.Equal(["prices"], await reading);
         Assert.Equal(["got prices"], await hub.ReadTextsAsync(FleetTopics.Site("oslo"), 1));

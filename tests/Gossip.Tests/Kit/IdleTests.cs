@@ -72,6 +72,23 @@ public sealed class IdleTests
     }
 
     [Fact]
+    public async Task A_pattern_counts_in_a_new_topic_before_its_worker_has_started()
+    {
+        await using var cluster = await TestCluster.StartAsync(1);
+        var node = cluster[0].Node;
+        await node.Groups.JoinAsync<string>($"orders/*@{node.Did}", "mail", CountAsync, AtOnce);
+
+        for (var round = 1; round <= 20; round++)
+        {
+            var topic = await node.Policies.CreateAsync($"orders/{round}", new());
+            Assert.Contains(node.Groups.ListActive(), group => group.Topic == topic.Id);
+            await node.PublishAsync(topic.Name.Value, "tea");
+            await node.WaitUntilIdleAsync(Patience);
+            Assert.Equal(round, _handled);
+        }
+    }
+
+    [Fact]
     public async Task A_timeout_names_the_group_that_is_busy()
     {
         await using var cluster = await TestCluster.StartAsync(1);

@@ -9,7 +9,9 @@ namespace Gossip.Actors.Adapters;
 /// </summary>
 internal sealed class OutboxWatch
 {
-    private static readonly ConditionalWeakTable<IActorRef, OutboxWatch> BySupervisor = [];
+    /// <summary>The table can create a value twice, and each watch registers with the node.
+    /// </summary>
+    private static readonly ConditionalWeakTable<IActorRef, Lazy<OutboxWatch>> BySupervisor = [];
 
     private readonly ReaderProgress _progress;
     private long _record;
@@ -51,7 +53,8 @@ internal sealed class OutboxWatch
 
     public static OutboxWatch Of(
         IActorRef supervisor, IGossipPublisher publisher, OutboxOptions options) =>
-        BySupervisor.GetValue(supervisor, _ => new(supervisor, publisher, options));
+        BySupervisor.GetValue(supervisor, _ => new(() => new(supervisor, publisher, options)))
+            .Value;
 
     /// <summary>Notes the start of the batch that follows a stored record.</summary>
     public void BeginBatch(long record)

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Collections.Immutable;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Storage;
 using Gossip.Actors.Threading;
@@ -17,11 +18,17 @@ internal sealed class GroupDirectory(
     private readonly GroupStateWriter? _writer =
         StoreFeatures.Of(store).Groups is { } groups ? new(node, groups, topics) : null;
 
+    private ImmutableList<PatternWorker> _patterns = [];
     private volatile bool _isClosed;
 
     public IEnumerable<KnownGroup> All => _groups.Values;
 
     public IEnumerable<LocalWorker> Workers => _workers.Values;
+
+    /// <summary>The groups in which this node has a worker, or a pattern is about to start one.
+    /// </summary>
+    public IEnumerable<GroupId> LocalGroups =>
+        _workers.Keys.Union(_patterns.SelectMany(pattern => pattern.Groups));
 
     public RunningHandlers Handlers { get; } = new();
 
@@ -48,6 +55,9 @@ internal sealed class GroupDirectory(
         select GroupProblemText.ProblemOf(view, topics.NameOf(view.Id.Topic));
 
     public bool TryAdd(LocalWorker worker) => _workers.TryAdd(worker.Id, worker);
+
+    public void Add(PatternWorker pattern) => ImmutableInterlocked.Update(
+        ref _patterns, all => all.RemoveAll(former => former.IsLeaving).Add(pattern));
 
     public void Remove(LocalWorker worker) => _workers.TryRemove(new(worker.Id, worker));
 

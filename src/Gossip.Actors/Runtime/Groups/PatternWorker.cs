@@ -24,6 +24,10 @@ internal sealed class PatternWorker(
     public bool IsLeaving =>
         _leaving.IsCancellationRequested || node.Stopping.IsCancellationRequested;
 
+    /// <summary>The group in each matching topic, also before its worker has started.</summary>
+    public IEnumerable<GroupId> Groups =>
+        IsLeaving ? [] : topics.Current.Select(topic => new GroupId(topic.Id, group));
+
     /// <summary>Completes when each present topic has a worker or has failed to get one.</summary>
     /// <param name="start">Applies to the present topics. Later ones are handled in full.</param>
     public async Task StartAsync(StartAt start)

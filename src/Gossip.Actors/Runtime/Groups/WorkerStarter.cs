@@ -106,6 +106,7 @@ internal sealed class WorkerStarter(
             topic => groups.Directory.Find(new(topic.Id, group)) is { View.State.Exists: true });
         var pool = new HandlerPool();
         var worker = new PatternWorker(context, matching, group, JoinUnlessLeftAsync);
+        groups.Directory.Add(worker);
         await worker.StartAsync(exists ? StartAt.Beginning : options.Start).ConfigureAwait(false);
         return worker;
 

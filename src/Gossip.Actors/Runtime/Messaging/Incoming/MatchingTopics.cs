@@ -20,6 +20,9 @@ internal sealed class MatchingTopics(
     public IReadOnlySet<JoinedTopic> Initial { get; } =
         topics.Joined.Where(topic => matches(topic.Name)).ToHashSet();
 
+    /// <summary>The topics that match now, including those whose reader has not started.</summary>
+    public IEnumerable<JoinedTopic> Current => topics.Joined.Where(topic => matches(topic.Name));
+
     /// <summary>
     /// Creates the readers of the present topics before it returns. The task completes when it is
     /// canceled or the node has stopped, and all readers have ended.
