@@ -20,8 +20,10 @@ public sealed partial class DesignPagesTests : IDisposable
         ("repair clock", "news +clock"), ("gossip topics create", "@did:key:"),
         ("gossip topics show", "\"floor\""), ("gossip trust", "0.8"), ("gossip peers", "member-2"),
         ("gossip verify", "news"), ("gossip limits", "connections"), ("gossip kv", "^1$"),
-        ("gossip config", "partners"), ("gossip diagnose", "delivered"), ("gossip tail", "hello"),
-        ("curl", "gossip_deltas_sent_total|isInMesh"), ("gossip store", "news"),
+        ("gossip config", @"(?s)\A(?=.*partners)(?=.*quic)(?=.*page-bytes-max).*compression ="),
+        ("gossip diagnose", "delivered"), ("gossip tail", "hello"),
+        ("curl", "gossip_deltas_sent_total|isInMesh"), ("gossip store stats", "news"),
+        ("gossip store backup", "seed.zip"),
         ("gossip check", "round-interval"), ("gossip events", "[0-9]"),
     ];
 
