@@ -3,6 +3,7 @@ using Gossip.Mqtt.Context;
 using Gossip.Mqtt.Delivery;
 using Gossip.Mqtt.Peers;
 using Gossip.Mqtt.Sessions;
+using Gossip.Mqtt.Storage;
 using Gossip.Mqtt.Telemetry;
 using Gossip.Mqtt.Topics;
 using Gossip.Mqtt.Transport;
@@ -54,6 +55,11 @@ internal sealed class ClientConnection(
     /// <summary>Whether a takeover or a shutdown has ended the reading before the last packet.
     /// </summary>
     private bool _wasCutOff;
+
+    /// <summary>The messages that were read, but still waited behind a write at the end.</summary>
+    private IEnumerable<PendingWrite> _unwritten = [];
+
+    private bool IsShuttingDown => _control.CloseReason == Reason.ServerShuttingDown;
 
     public async Task RunAsync(CancellationToken listenerStopped)
     {
@@ -161,6 +167,7 @@ internal sealed class ClientConnection(
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(late.Token, revoked);
         var messages = factory.CreateEarlyMessages(_control, terms, sentAt);
         messages.Connection = _claim?.Session?.Record.Connection;
+        messages.AddEarlier(_unwritten);
         await messages.StoreAsync(link.Input, _reader, stop.Token).ConfigureAwait(false);
     }
 
@@ -225,14 +232,15 @@ internal sealed class ClientConnection(
         {
             await receiver.RunAsync().ConfigureAwait(false);
             _control.Close(Reason.Success);
+            _wasCutOff = IsShuttingDown && !receiver.HasDisconnected;
         }
         catch (MqttRefusalException e) when (e.Publish is { } invalid)
         {
             publishes.RefuseInvalid(invalid, e);
             _hasAnsweredInvalid = true;
         }
-        catch (OperationCanceledException)
-            when (_control is { CloseReason: Reason.SessionTakenOver, IsTakenOver: true })
+        catch (OperationCanceledException) when (IsShuttingDown
+            || _control is { CloseReason: Reason.SessionTakenOver, IsTakenOver: true })
         {
             _wasCutOff = true;
         }
@@ -241,14 +249,13 @@ internal sealed class ClientConnection(
             _control.Fail(e);
         }
 
-        _wasCutOff |= _control.CloseReason == Reason.ServerShuttingDown
-            && !receiver.HasDisconnected && !_hasAnsweredInvalid;
         context.Reports.ReportDisconnect(
             _control.Client, _control.CloseReason!.Value, receiver.HasDisconnected);
 #pragma warning disable RS0030 // The source was created with the node's clock.
         _abort.CancelAfter(CloseTimeout);
 #pragma warning restore RS0030
         await publishes.CloseAsync().ConfigureAwait(false);
+        _unwritten = publishes.Unwritten;
         sender.Bridge?.AdvanceCursor();
         sender.Finish();
         return receiver.Expiry;

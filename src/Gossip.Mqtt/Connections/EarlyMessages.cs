@@ -38,6 +38,16 @@ internal sealed class EarlyMessages(
         is { CloseReason: Reason.SessionTakenOver }
         or { CloseReason: Reason.ServerBusy or Reason.ServerShuttingDown, HasClientLeft: true };
 
+    /// <summary>Adds what the session has read but not stored, so that nothing overtakes it.
+    /// </summary>
+    public void AddEarlier(IEnumerable<PendingWrite> unwritten) => _writes.AddRange(
+        from write in unwritten
+        where write.Answer is not MqttPubRecPacket && !terms.IsBridge
+        select new PendingWrite(write.Message, write.Write, answer: null)
+        {
+            NeedsDisk = write.NeedsDisk,
+        });
+
     public async Task StoreAsync(PipeReader input, PacketReader reader, CancellationToken stop)
     {
         try

@@ -32,6 +32,9 @@ internal sealed class PublishBatcher(
     /// <summary>Completes when all messages so far are answered, or have failed.</summary>
     public Task Idle { get; private set; } = Task.CompletedTask;
 
+    /// <summary>After <see cref="CloseAsync"/>, the messages behind a write that failed.</summary>
+    public IEnumerable<PendingWrite> Unwritten => _waiting?.Writes ?? [];
+
     private int ExchangesMax =>
         session.Terms.Format.IsVersion5 ? PublishRules.ReceiveMaximum : ushort.MaxValue;
 

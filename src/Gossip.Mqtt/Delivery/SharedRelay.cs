@@ -117,13 +117,19 @@ internal sealed class SharedRelay(ListenerContext context, string topic)
         Message<ReadOnlyMemory<byte>> request, Func<string, SharedMembers?> findMembers)
     {
         var offer = JsonSerializer.Deserialize<Offer>(request.Headers[OfferHeader])!;
+        if (offer.IsByReference && findMembers(offer.Filter)?.HasReaderOf(offer.Name) != true)
+        {
+            return Unreadable;
+        }
+
         var payload = offer.IsByReference
             ? await FindPayloadAsync(offer.Id).ConfigureAwait(false)
             : request.Value;
         if (payload is null)
         {
+            // The caller keeps the message, and asks the other nodes meanwhile.
             await Task.Delay(RetryDelay, context.Time).ConfigureAwait(false);
-            return Returned;
+            return Unreachable;
         }
 
         var message = offer.ToPublication(payload.Value);

@@ -98,11 +98,12 @@ public sealed class EarlyMessageTests
         var script = await brokers.ConnectAsync(0, "script");
         var control = brokers[0].Parts.Clients.Find(new("", "script"))!.Control;
         brokers.Cluster.Partition(0);
+        await script.SendAsync(RawClient.Publish("a", "waits for a peer"));
+        await subscriber.ExpectTextsAsync("waits for a peer");
         await script.SendAsync(
-            RawClient.Publish("a", "waits for a peer"),
+            RawClient.Publish("a", "waits for that write", id: 2),
             new MqttUnsubscribePacket { PacketIdentifier = 9, TopicFilters = ["b"] },
             RawClient.Publish("a", "last", qos: 0));
-        await subscriber.ExpectTextsAsync("waits for a peer");
         script.Dispose();
         await Brokers.UntilAsync(() => control.HasClientLeft);
 
@@ -115,7 +116,7 @@ public sealed class EarlyMessageTests
             await (await brokers.OpenAsync(0)).SendAsync(Connect);
         }
 
-        await subscriber.ExpectTextsAsync("last");
+        await subscriber.ExpectTextsAsync("waits for that write", "last");
         brokers.Cluster.Heal();
     }
 

@@ -154,6 +154,10 @@ public sealed class SharedUserTests : IAsyncLifetime
 
         Assert.True(isHandled);
         await receiving;
+
+        // The id of a message in another topic must not reveal it.
+        var secret = await brokers.Cluster[0].Node.PublishAsync("secrets", text);
+        Assert.False(await relay.OfferAsync(workers, Filter, secret.Id, message, default));
     }
 
     private MqttOptions CreateOptions() => Brokers.Defaults with
