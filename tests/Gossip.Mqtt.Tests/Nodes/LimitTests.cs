@@ -155,7 +155,8 @@ public sealed class LimitTests
             // These 128 MiB are far more than the buffers of both sockets hold.
             for (var i = 0; i < 2048 && brokers[0].Status().Refusals.Count == 0; i++)
             {
-                await client.SendBytesAsync(pings).WaitAsync(Brokers.Patience);
+                // A full socket accepts more only after the listener has answered a million pings.
+                await client.SendBytesAsync(pings).WaitAsync(5 * Brokers.Patience);
             }
         }
         catch (IOException)
