@@ -4,6 +4,8 @@ using Gossip.Tests;
 using Gossip.Tests.Storage;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Diagnostics;
+using Microsoft.EntityFrameworkCore.Infrastructure;
+using Microsoft.EntityFrameworkCore.Storage;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Gossip.EntityFrameworkCore.Tests;
@@ -106,11 +108,33 @@ public sealed class WriteLockTests(PostgresServer server) : DatabaseTests(server
         Assert.Equal(["timer", "next"], (await app.ReadAsync<string>(2)).Select(m => m.Value));
     }
 
+    [Theory]
+    [InlineData("wal", 0)]
+    [InlineData("delete", 1)]
+    public async Task A_database_without_a_write_ahead_log_causes_a_warning(
+        string journalMode, int warnings)
+    {
+        await using var shop = await CreateShopAsync(Provider.Sqlite);
+        await using var db = shop.Open();
+        var pragma = $"PRAGMA journal_mode={journalMode}";
+        await db.Database.ExecuteSqlRawAsync(pragma);
+        var app = shop.Add();
+        await app.SaveAsync("1");
+
+        await app.StartAsync();
+
+        await AssertPublishedAsync(app, "1");
+        Assert.Equal(warnings, app.Log.With("PRAGMA journal_mode=WAL").Length);
+    }
+
     private static async Task RemoveAutoIncrementAsync(Shop shop)
     {
         await using var db = shop.Open();
         var script = db.Database.GenerateCreateScript();
         await db.Database.EnsureDeletedAsync();
+
+        // EF Core creates an empty database in WAL mode, and a script alone does not.
+        await db.GetService<IRelationalDatabaseCreator>().CreateAsync();
         await db.Database.ExecuteSqlRawAsync(
             script.Replace(" AUTOINCREMENT", "", StringComparison.Ordinal));
     }

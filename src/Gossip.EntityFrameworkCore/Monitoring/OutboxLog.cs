@@ -70,4 +70,9 @@ internal static partial class OutboxLog
         "The outbox of {context} has no node in this process. Its rows wait for an instance that "
         + "has one.")]
     public static partial void RelayAbsent(this ILogger logger, string context);
+
+    [LoggerMessage(912, LogLevel.Warning,
+        "The SQLite database of {context} has no write-ahead log, so SaveChanges can fail with "
+        + "'database is locked' while the outbox reads. Run 'PRAGMA journal_mode=WAL' on it once.")]
+    public static partial void WriteAheadLogMissing(this ILogger logger, string context);
 }

@@ -100,6 +100,11 @@ internal sealed class RelayService(
         {
             outbox.Monitor.ReportRefusal(refusal);
         }
+        else if (await outbox.UseContextAsync(SqliteWriteLock.IsBlockedByReadersAsync)
+            .ConfigureAwait(false))
+        {
+            outbox.Logger.WriteAheadLogMissing(outbox.Name);
+        }
     }
 
     private async Task<DatabaseRefusal?> CheckTablesAsync(

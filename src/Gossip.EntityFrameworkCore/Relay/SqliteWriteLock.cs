@@ -38,6 +38,30 @@ internal static class SqliteWriteLock
         }
     }
 
+    /// <summary>
+    /// Without a write-ahead log, a reader makes a commit fail. The driver cannot retry that for a
+    /// statement with <c>RETURNING</c>, which EF Core uses: dotnet/efcore#31053.
+    /// </summary>
+    public static async Task<bool> IsBlockedByReadersAsync(DbContext db)
+    {
+        if (!Providers.HasOneWriter(db))
+        {
+            return false;
+        }
+
+        await db.Database.OpenConnectionAsync().ConfigureAwait(false);
+        try
+        {
+            // A database in memory cannot have such a log.
+            var mode = Run(db.Database.GetDbConnection(), "PRAGMA journal_mode");
+            return mode is not ("wal" or "memory");
+        }
+        finally
+        {
+            await db.Database.CloseConnectionAsync().ConfigureAwait(false);
+        }
+    }
+
     private static async Task<T> RunWithTimeoutAsync<T>(DbConnection connection, Func<Task<T>> work)
     {
         SetBusyTimeout(connection, BusyMilliseconds);
