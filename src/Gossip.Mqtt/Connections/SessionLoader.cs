@@ -66,6 +66,7 @@ internal sealed class SessionLoader(
             IsPersistent = own.IsPersistent,
             BridgeConnection = terms.IsBridge ? connection : null,
         };
+        var loadedAt = live.Place;
         var (start, missed) = subscriptions.WantsStored
             ? await queues.FindStartAsync(resumed!, stop).ConfigureAwait(false)
             : (live.Place, 0);
@@ -85,12 +86,13 @@ internal sealed class SessionLoader(
         {
             // A record that was salvaged for the previous connection may still be on its way.
             KeepsStarts = isFork || resumed?.Fork is not null,
+            LoadedAt = loadedAt,
         };
+        var toRelease = state.Open(terms.ReceiveMaximum, unfinished);
         var keepsOutbound = !record.Exchanges!.Outbound.IsEmpty;
         var names = (keepsOutbound ? resumed : resumed?.WithoutOutbound())?.Corrections ?? [];
         state.AddCorrections(
             await messages.ReadCurrentAsync(names, stop).ConfigureAwait(false));
-        var toRelease = state.Open(terms.ReceiveMaximum, unfinished);
         var session = new ActiveSession(context, control, terms, state, record);
         session.ReportMissed(missed);
         return (session, toRelease);

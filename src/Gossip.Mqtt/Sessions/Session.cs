@@ -22,7 +22,10 @@ internal sealed class Session(SubscriptionList subscriptions, ClientRights right
     private readonly RetainedQueue _retained = new(subscriptions.All);
     private readonly CorrectionQueue _corrections = new(subscriptions);
 
-    /// <summary>The names of the retained messages that followed a stored cursor.</summary>
+    /// <summary>
+    /// The names of the values that followed a stored cursor. That cursor can cover a newer value
+    /// which this node has yet to receive, and which the client must then get again.
+    /// </summary>
     private readonly HashSet<string> _sentNames = [];
 
     /// <summary>The messages of the memory topic, which never hold the cursor back.</summary>
@@ -50,6 +53,10 @@ internal sealed class Session(SubscriptionList subscriptions, ClientRights right
     /// a subscription is younger than the same one at another node.
     /// </summary>
     public bool KeepsStarts { get; init; }
+
+    /// <summary>A place before which the node had all messages when it loaded the session.
+    /// </summary>
+    public TopicPlace LoadedAt { get; init; } = TopicPlace.Beginning;
 
     /// <summary>Whether this connection may have sent a retained message.</summary>
     public bool HasSentValues { get; private set; }
@@ -148,7 +155,14 @@ internal sealed class Session(SubscriptionList subscriptions, ClientRights right
         _ready.Clear();
         _shared.Clear();
         _fromMemory = null;
-        return new(Inbound, _window, sent) { Doubted = doubted };
+        return new(Inbound, _window, sent)
+        {
+            Doubted = doubted,
+            SentNames = [.. _sentNames],
+
+            // A stored cursor also covers messages that this node has not seen.
+            ComparedUpTo = sent.Stored is null ? TopicPlace.Later(LoadedAt, sent) : LoadedAt,
+        };
     }
 
     /// <summary>The QoS 2 ids that earlier connections began, and that are still open.</summary>
@@ -199,8 +213,14 @@ internal sealed class Session(SubscriptionList subscriptions, ClientRights right
             scan, page.Where(m => subscriptions.WantsRetained(scan.Subscription, m)), last);
 
     /// <summary>Adds the current values that an earlier connection did not get to send.</summary>
-    public void AddCorrections(List<Publication> values) =>
-        values.ForEach(value => _corrections.Add(value, now: null));
+    public void AddCorrections(List<Publication> values)
+    {
+        foreach (var value in values)
+        {
+            _corrections.Add(value, now: null);
+            AddSentName(value.Name);
+        }
+    }
 
     public void AddShared(string filter, Publication message, Action<bool> settle)
     {
@@ -371,6 +391,7 @@ internal sealed class Session(SubscriptionList subscriptions, ClientRights right
         if (message.Scan is not null)
         {
             _corrections.Cancel(message.Message.Name);
+            AddSentName(message.Message.Name);
 
             // A scan with QoS 0 has no acknowledgements, but its end must be saved too.
             Acknowledged += message.Fields.Qos == 0 && _retained.Current is null ? 1 : 0;
@@ -439,9 +460,14 @@ internal sealed class Session(SubscriptionList subscriptions, ClientRights right
         }
 
         _corrections.Cancel(message.Name);
+        AddSentName(message.Name);
+    }
+
+    private void AddSentName(string name)
+    {
         if ((_start.Stored ?? _sent) is not null && _sentNames.Count < SentNamesMax)
         {
-            _sentNames.Add(message.Name);
+            _sentNames.Add(name);
         }
     }
 

@@ -81,6 +81,7 @@ internal sealed record SessionFork(long Version)
                 Fork = new(earlier.Fork.Version),
                 Expiry = earlier.Expiry > later.Expiry ? earlier.Expiry : later.Expiry,
                 HasUsedQos2 = earlier.HasUsedQos2 || later.HasUsedQos2,
+                Corrections = [.. CorrectionsOf(earlier).Union(CorrectionsOf(later))],
 
                 // The later record does not know the earlier one's open packet ids.
                 Exchanges = earlier.HasUsedQos2 ? null : later.Exchanges,
@@ -127,6 +128,7 @@ internal sealed record SessionFork(long Version)
         {
             Exchanges = exchanges,
             HasUsedQos2 = resumed.HasUsedQos2 || salvaged.HasUsedQos2,
+            Corrections = [.. resumed.Corrections.Union(CorrectionsOf(salvaged))],
         };
 
         // A cursor also covers the messages that its own subscriptions did not want.
@@ -213,6 +215,10 @@ internal sealed record SessionFork(long Version)
             ? all
             : [.. all.Select(s => s.Start is null ? s : s with { Start = start })];
     }
+
+    /// <summary>The deliveries of a salvaged record are never repeated.</summary>
+    private static ImmutableArray<string> CorrectionsOf(SessionRecord salvaged) =>
+        salvaged.WithoutOutbound().Corrections;
 
     /// <summary>Only the last record of a connection says all that it has sent.</summary>
     private static bool MayHaveSentValues(SessionRecord record) =>

@@ -49,6 +49,14 @@ internal sealed class ExchangeStore(
         var earlierSent = first.Sent.Length > 0 ? first.Sent : first.Cursor;
         var sent = await UniteAsync(unfinished.Sent.Cursor, earlierSent, stop)
             .ConfigureAwait(false);
+        if (await MayHaveSentOlderValuesAsync(unfinished, earlierSent, stop).ConfigureAwait(false))
+        {
+            record = record with
+            {
+                Corrections = [.. record.Corrections.Union(unfinished.SentNames)],
+            };
+        }
+
         if (outbound.Any(delivery => delivery.HoldsCursor))
         {
             var cursor = await UniteAsync(record.Cursor, first.Cursor, stop)
@@ -165,6 +173,25 @@ internal sealed class ExchangeStore(
         }
 
         return deliveries.DrainToImmutable();
+    }
+
+    /// <summary>
+    /// A session's record can reach a node before the messages that its cursor covers. Any of them
+    /// may be newer than a value that the node has sent meanwhile.
+    /// </summary>
+    private async Task<bool> MayHaveSentOlderValuesAsync(
+        UnfinishedExchanges unfinished, string? earlierSent, CancellationToken stop)
+    {
+        if (unfinished.SentNames.IsEmpty
+            || await TryResolveAsync(earlierSent, stop).ConfigureAwait(false) is not { } covered)
+        {
+            return false;
+        }
+
+        var compared = await TryResolveAsync(unfinished.ComparedUpTo.Cursor, stop)
+            .ConfigureAwait(false);
+        return compared is null
+            || !await SharedReading.CoversAsync(compared, covered, stop).ConfigureAwait(false);
     }
 
     private SessionRecord Fit(SessionRecord record)

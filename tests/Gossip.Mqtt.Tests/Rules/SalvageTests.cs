@@ -105,6 +105,19 @@ public sealed class SalvageTests
     }
 
     [Fact]
+    public void The_corrections_of_all_sides_are_kept()
+    {
+        var earlier = Loser with { Fork = new(Version: 1), Corrections = ["a"] };
+        var later = Parent with { Corrections = ["b"] };
+        var resumed = Record(listener: 3, connection: 300_000) with { Corrections = ["b", "c"] };
+
+        var united = SessionFork.Unite(earlier, later)!;
+        var (merged, _) = SessionFork.Merge(resumed, united, awaitsOthers: false);
+
+        Assert.Equal(["a", "b", "c"], merged.Corrections.Order());
+    }
+
+    [Fact]
     public void The_deletion_of_a_united_record_does_not_stand_for_a_later_write()
     {
         var united = SessionFork.Unite(Loser with { Fork = new(Version: 1) }, Parent)!;
