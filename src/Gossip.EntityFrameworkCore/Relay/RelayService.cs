@@ -100,7 +100,7 @@ internal sealed class RelayService(
         {
             outbox.Monitor.ReportRefusal(refusal);
         }
-        else if (await outbox.UseContextAsync(SqliteWriteLock.IsBlockedByReadersAsync)
+        else if (await outbox.UseContextAsync(SqliteWriteLock.LacksWriteAheadLogAsync)
             .ConfigureAwait(false))
         {
             outbox.Logger.WriteAheadLogMissing(outbox.Name);
@@ -118,7 +118,7 @@ internal sealed class RelayService(
             return await outbox.UseContextAsync(db => check.CheckRoundTripAsync(db, stop))
                 .ConfigureAwait(false);
         }
-        catch (DbException e) when (++_refusedChecks == CheckAttemptsMax)
+        catch (DbException e) when (++_refusedChecks >= CheckAttemptsMax)
         {
             // A relay can work without the right to insert messages.
             outbox.Logger.DatabaseNotChecked(outbox.Name, e.Message);

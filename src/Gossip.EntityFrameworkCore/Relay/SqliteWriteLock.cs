@@ -42,7 +42,7 @@ internal static class SqliteWriteLock
     /// Without a write-ahead log, a reader makes a commit fail. The driver cannot retry that for a
     /// statement with <c>RETURNING</c>, which EF Core uses: dotnet/efcore#31053.
     /// </summary>
-    public static async Task<bool> IsBlockedByReadersAsync(DbContext db)
+    public static async Task<bool> LacksWriteAheadLogAsync(DbContext db)
     {
         if (!Providers.HasOneWriter(db))
         {
