@@ -1,3 +1,5 @@
+using Gossip.Actors;
+using Gossip.Actors.Packages;
 using Gossip.Mqtt.Context;
 using Gossip.Mqtt.Delivery;
 using Gossip.Mqtt.Peers;
@@ -28,7 +30,7 @@ internal sealed class SessionLoader(
             context.Reports.ReportRefusal(
                 resumed.Client, Reason.QuotaExceeded,
                 "Its subscriptions at a node that was unreachable do not fit into its record.");
-            return resumed;
+            return resumed with { Corrections = merged.Corrections };
         }
 
         var cursor = await (cursors switch
@@ -66,7 +68,11 @@ internal sealed class SessionLoader(
             IsPersistent = own.IsPersistent,
             BridgeConnection = terms.IsBridge ? connection : null,
         };
-        var loadedAt = live.Place;
+
+        // It is read first, because a message that arrives meanwhile is unknown to the copies.
+        var end = subscriptions.WantsStored && peers.MayLackMessages()
+            ? await messages.ResolveAsync(StartAt.Now, stop).ConfigureAwait(false)
+            : null;
         var (start, missed) = subscriptions.WantsStored
             ? await queues.FindStartAsync(resumed!, stop).ConfigureAwait(false)
             : (live.Place, 0);
@@ -82,12 +88,15 @@ internal sealed class SessionLoader(
                 .TryLoadAsync(record.Exchanges, start, terms.Reading, stop).ConfigureAwait(false);
         }
 
-        var state = new Session(subscriptions, terms.Reading, start)
+        var isAheadOfNode = end is not null && unfinished!.Sent.Stored is { } sent
+            && !await SharedReading.CoversAsync(end, sent, stop).ConfigureAwait(false);
+        var state = new Session(subscriptions, terms.Reading, start, isAheadOfNode)
         {
             // A record that was salvaged for the previous connection may still be on its way.
             KeepsStarts = isFork || resumed?.Fork is not null,
-            LoadedAt = loadedAt,
         };
+
+        // The session tracks corrections only once it knows what earlier connections have sent.
         var toRelease = state.Open(terms.ReceiveMaximum, unfinished);
         var keepsOutbound = !record.Exchanges!.Outbound.IsEmpty;
         var names = (keepsOutbound ? resumed : resumed?.WithoutOutbound())?.Corrections ?? [];

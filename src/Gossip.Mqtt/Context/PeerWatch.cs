@@ -40,6 +40,9 @@ internal sealed class PeerWatch(ListenerContext context, IrreversibleSteps steps
 
     public bool HasMetPeer => !_direct.IsEmpty;
 
+    private bool HasRecentDoubt => Volatile.Read(ref _lastDoubt) is not 0 and var doubt
+        && context.Time.GetElapsedTime(doubt) < RecoveryTime;
+
     private bool HasUnmetPeer => !HasMetPeer || context.Node.Peers().Any(
         peer => !NodePeers.IsConnected(peer) && peer.Did != _self
             && !_direct.ContainsKey(peer.Did ?? ""));
@@ -176,15 +179,19 @@ internal sealed class PeerWatch(ListenerContext context, IrreversibleSteps steps
     public void NoteDoubt() => Volatile.Write(ref _lastDoubt, context.Time.GetTimestamp());
 
     /// <summary>
+    /// Whether messages that a session's cursor covers may still be on their way. At other times,
+    /// a handover has waited for them, or they are lost.
+    /// </summary>
+    public bool MayLackMessages() => Check() || MayLackListeners || HasRecentDoubt;
+
+    /// <summary>
     /// Whether the node may delete what no known session needs. That can wait, so it also waits
     /// while a peer is unreachable, or was so until recently.
     /// </summary>
     public bool MayDeleteUnused()
     {
         Check();
-        var doubt = Volatile.Read(ref _lastDoubt);
-        var mayLackRecords = doubt != 0 && context.Time.GetElapsedTime(doubt) < RecoveryTime;
-        return !mayLackRecords && steps.AreAllowedByClock();
+        return !HasRecentDoubt && steps.AreAllowedByClock();
     }
 
     /// <summary>

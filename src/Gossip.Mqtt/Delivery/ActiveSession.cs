@@ -181,13 +181,14 @@ internal sealed class ActiveSession(
         lock (Gate)
         {
             var subscriptions = state.Subscriptions;
-            return first with
+            var progress = state.Progress(live);
+            var record = first with
             {
                 Writes = _writes,
                 SeenAt = context.Now - control.Silence,
                 Subscriptions = first.IsPersistent ? state.SubscriptionsToStore(live, filters) : [],
                 Corrections = first.IsPersistent ? state.CorrectionsToStore : [],
-                Cursor = first.IsPersistent ? state.Progress(live).Cursor : "",
+                Cursor = first.IsPersistent ? progress.Cursor : "",
                 HasUsedQos2 = state.Subscriptions.HasUsedQos2,
                 Exchanges = first.IsPersistent
                     ? new(first.Exchanges!.Salt, first.Exchanges.Block)
@@ -204,6 +205,11 @@ internal sealed class ActiveSession(
                 },
                 BridgeCursor = BridgeCursor,
             };
+
+            // Any other cursor leaves out the messages that the node lacks, so they are sent again.
+            return first.IsPersistent && !progress.IsOfOwnReading
+                ? record.WithCorrections(state.DoubtedNames)
+                : record;
         }
     }
 

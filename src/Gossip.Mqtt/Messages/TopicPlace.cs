@@ -43,6 +43,9 @@ internal sealed class TopicPlace
     /// <summary>Whether it follows a copy from an offline queue, which has no position.</summary>
     public bool IsOfCopy => Next is { Position: 0, Index: > 0 };
 
+    /// <summary>Whether its cursor is known to cover only what this node has read.</summary>
+    public bool IsOfOwnReading => Last is not null && !IsOfCopy;
+
     public static TopicPlace Earlier(TopicPlace first, TopicPlace? second) =>
         second is not null && first.IsAfter(second) ? second : first;
 

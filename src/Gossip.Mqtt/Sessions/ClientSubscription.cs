@@ -44,6 +44,9 @@ internal sealed record ClientSubscription(string Filter, int Qos)
 
     public bool IsShared { get; } = TopicFilter.IsShared(Filter);
 
+    /// <summary>Marks all retained messages as not sent. A shared subscription gets none.</summary>
+    public ClientSubscription RestartScan() => IsShared ? this : this with { RetainedAfter = "" };
+
     /// <summary>Whether a message was published before the subscription began.</summary>
     /// <remarks>
     /// Lateness rests on clocks, which can be wrong, so it never costs a persistent session a

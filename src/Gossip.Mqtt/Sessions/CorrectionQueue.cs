@@ -12,7 +12,7 @@ internal sealed class CorrectionQueue(SubscriptionList subscriptions)
     public static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
 
     /// <summary>The waiting names are stored in the session's record.</summary>
-    private const int NameCharsMax = 8192;
+    public const int NameCharsMax = 8192;
 
     /// <summary>After this time, a value no longer waits for the messages to other names.</summary>
     private static readonly TimeSpan WaitMax = TimeSpan.FromSeconds(5);

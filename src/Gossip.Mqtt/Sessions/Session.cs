@@ -11,10 +11,17 @@ namespace Gossip.Mqtt.Sessions;
 /// Decides what a client is sent next, and how far its cursor may move. Like everything in this
 /// folder, it has no I/O, clock or lock.
 /// </summary>
-internal sealed class Session(SubscriptionList subscriptions, ClientRights rights, TopicPlace start)
+/// <param name="subscriptions">The subscriptions with which the connection begins.</param>
+/// <param name="rights">What the client may receive.</param>
+/// <param name="start">The place before the first message that the client may lack.</param>
+/// <param name="isAheadOfNode">Whether the stored cursor covers messages that the node lacks.
+/// </param>
+internal sealed class Session(
+    SubscriptionList subscriptions, ClientRights rights, TopicPlace start,
+    bool isAheadOfNode = false)
 {
     /// <summary>Beyond this number, every name counts as one of <see cref="_sentNames"/>.</summary>
-    private const int SentNamesMax = 1024;
+    public const int SentNamesMax = 1024;
 
     private readonly TopicPlace _start = start;
     private readonly Queue<Outbound> _ready = new();
@@ -23,8 +30,8 @@ internal sealed class Session(SubscriptionList subscriptions, ClientRights right
     private readonly CorrectionQueue _corrections = new(subscriptions);
 
     /// <summary>
-    /// The names of the values that followed a stored cursor. That cursor can cover a newer value
-    /// which this node has yet to receive, and which the client must then get again.
+    /// The names of the values that a resumed session has sent or queued. Its stored cursor can
+    /// cover a newer value that comes later, and which the client must then get again.
     /// </summary>
     private readonly HashSet<string> _sentNames = [];
 
@@ -39,7 +46,7 @@ internal sealed class Session(SubscriptionList subscriptions, ClientRights right
 
     public SubscriptionList Subscriptions => subscriptions;
 
-    public SessionFeed Feed { get; private set; } = new(start);
+    public SessionFeed Feed { get; private set; } = new(start, isAheadOfNode);
 
     public InboundExchanges Inbound { get; private set; } = new();
 
@@ -54,9 +61,9 @@ internal sealed class Session(SubscriptionList subscriptions, ClientRights right
     /// </summary>
     public bool KeepsStarts { get; init; }
 
-    /// <summary>A place before which the node had all messages when it loaded the session.
+    /// <summary>The names of the values that the node has sent, but may lack newer ones of.
     /// </summary>
-    public TopicPlace LoadedAt { get; init; } = TopicPlace.Beginning;
+    public ImmutableArray<string> DoubtedNames => isAheadOfNode ? [.. _sentNames] : [];
 
     /// <summary>Whether this connection may have sent a retained message.</summary>
     public bool HasSentValues { get; private set; }
@@ -155,14 +162,7 @@ internal sealed class Session(SubscriptionList subscriptions, ClientRights right
         _ready.Clear();
         _shared.Clear();
         _fromMemory = null;
-        return new(Inbound, _window, sent)
-        {
-            Doubted = doubted,
-            SentNames = [.. _sentNames],
-
-            // A stored cursor also covers messages that this node has not seen.
-            ComparedUpTo = sent.Stored is null ? TopicPlace.Later(LoadedAt, sent) : LoadedAt,
-        };
+        return new(Inbound, _window, sent) { Doubted = doubted, DoubtedNames = DoubtedNames };
     }
 
     /// <summary>The QoS 2 ids that earlier connections began, and that are still open.</summary>
@@ -213,6 +213,7 @@ internal sealed class Session(SubscriptionList subscriptions, ClientRights right
             scan, page.Where(m => subscriptions.WantsRetained(scan.Subscription, m)), last);
 
     /// <summary>Adds the current values that an earlier connection did not get to send.</summary>
+    /// <remarks>They count as sent, because this node's current value can be outdated.</remarks>
     public void AddCorrections(List<Publication> values)
     {
         foreach (var value in values)

@@ -17,14 +17,16 @@ internal sealed class SessionFeed
 {
     private readonly TopicPlace _start;
     private readonly Shortcut? _shortcut;
+    private readonly ResolvedStart? _cursorAhead;
     private readonly MessageQueue _queue = new();
     private MessageQueue _held = new();
     private MessagePosition _lastLive;
     private TopicPlace? _gapEnd;
     private (object Owner, TopicPlace End)? _pass;
 
-    public SessionFeed(TopicPlace start)
+    public SessionFeed(TopicPlace start, bool isAheadOfNode = false)
     {
+        _cursorAhead = isAheadOfNode ? start.Stored : null;
         if (start.Shortcut?.RemoveCopies() is { } copies)
         {
             _shortcut = start.Shortcut;
@@ -80,7 +82,7 @@ internal sealed class SessionFeed
     public Outcome OfferLive(PlacedMessage message)
     {
         if (!message.After.IsAfter(_lastLive) || (GapStart is not null && _gapEnd is null)
-            || _shortcut?.Covers(message) == true)
+            || IsLeftToShortcut(message))
         {
             return Outcome.None;
         }
@@ -121,7 +123,7 @@ internal sealed class SessionFeed
     {
         if (_pass is not var (owner, end) || owner != pass
             || !message.After.IsAfter(GapStart!) || message.After.IsAfter(end)
-            || _shortcut?.Covers(message) == true)
+            || IsLeftToShortcut(message))
         {
             return Outcome.None;
         }
@@ -156,6 +158,13 @@ internal sealed class SessionFeed
             CloseGapIfEmpty();
         }
     }
+
+    /// <summary>
+    /// The session must see a value that the client got at another node, because this node may
+    /// have sent an older one before it arrived.
+    /// </summary>
+    private bool IsLeftToShortcut(PlacedMessage message) => _shortcut?.Covers(message) == true
+        && !(message.Content.IsRetained && _cursorAhead?.Covers(message.After.Last!) == true);
 
     private Outcome Enqueue(PlacedMessage message)
     {

@@ -54,7 +54,7 @@ internal sealed record SessionRecord(ClientKey Client, long Listener, long Conne
 
     public ImmutableArray<ClientSubscription> Subscriptions { get; init; } = [];
 
-    /// <summary>The names whose current value the client must get, because it has an older one.
+    /// <summary>The names whose current value the client must get, as it may have an older one.
     /// </summary>
     public ImmutableArray<string> Corrections { get; init; } = [];
 
@@ -138,6 +138,16 @@ internal sealed record SessionRecord(ClientKey Client, long Listener, long Conne
         Exchanges = Exchanges?.WithoutOutbound(),
         Corrections = [.. Corrections.Union(Exchanges?.ValueNames ?? [])],
     };
+
+    /// <summary>
+    /// Makes the next connection send the current values of further names. If they are too many to
+    /// list, it sends all retained messages of the subscriptions.
+    /// </summary>
+    public SessionRecord WithCorrections(ImmutableArray<string> names) =>
+        names.Length < Session.SentNamesMax
+        && names.Sum(name => name.Length) <= CorrectionQueue.NameCharsMax
+            ? this with { Corrections = [.. Corrections.Union(names)] }
+            : this with { Subscriptions = [.. Subscriptions.Select(s => s.RestartScan())] };
 
     public SessionRecord Settle(DateTimeOffset now) =>
         Revise() with { Will = null, DisconnectedAt = DisconnectedAt ?? now };

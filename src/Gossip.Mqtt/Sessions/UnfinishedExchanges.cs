@@ -13,9 +13,6 @@ internal sealed record UnfinishedExchanges(
     /// <inheritdoc cref="StoredExchanges.Doubted"/>
     public ImmutableArray<ushort> Doubted { get; init; } = [];
 
-    /// <summary>The names of the retained messages that a resumed session was sent.</summary>
-    public ImmutableArray<string> SentNames { get; init; } = [];
-
-    /// <summary>The connection has compared those with all values before this place.</summary>
-    public TopicPlace ComparedUpTo { get; init; } = TopicPlace.Beginning;
+    /// <inheritdoc cref="Session.DoubtedNames"/>
+    public ImmutableArray<string> DoubtedNames { get; init; } = [];
 }

@@ -49,12 +49,10 @@ internal sealed class ExchangeStore(
         var earlierSent = first.Sent.Length > 0 ? first.Sent : first.Cursor;
         var sent = await UniteAsync(unfinished.Sent.Cursor, earlierSent, stop)
             .ConfigureAwait(false);
-        if (await MayHaveSentOlderValuesAsync(unfinished, earlierSent, stop).ConfigureAwait(false))
+        if (!unfinished.DoubtedNames.IsEmpty
+            && !await HasPassedAsync(unfinished.Sent, earlierSent, stop).ConfigureAwait(false))
         {
-            record = record with
-            {
-                Corrections = [.. record.Corrections.Union(unfinished.SentNames)],
-            };
+            record = record.WithCorrections(unfinished.DoubtedNames);
         }
 
         if (outbound.Any(delivery => delivery.HoldsCursor))
@@ -175,24 +173,14 @@ internal sealed class ExchangeStore(
         return deliveries.DrainToImmutable();
     }
 
-    /// <summary>
-    /// A session's record can reach a node before the messages that its cursor covers. Any of them
-    /// may be newer than a value that the node has sent meanwhile.
+    /// <summary>Returns whether a session has read all the messages that a cursor covers.
     /// </summary>
-    private async Task<bool> MayHaveSentOlderValuesAsync(
-        UnfinishedExchanges unfinished, string? earlierSent, CancellationToken stop)
-    {
-        if (unfinished.SentNames.IsEmpty
-            || await TryResolveAsync(earlierSent, stop).ConfigureAwait(false) is not { } covered)
-        {
-            return false;
-        }
-
-        var compared = await TryResolveAsync(unfinished.ComparedUpTo.Cursor, stop)
-            .ConfigureAwait(false);
-        return compared is null
-            || !await SharedReading.CoversAsync(compared, covered, stop).ConfigureAwait(false);
-    }
+    private async Task<bool> HasPassedAsync(
+        TopicPlace place, string? cursor, CancellationToken stop) =>
+        place.IsOfOwnReading
+        && await TryResolveAsync(place.Cursor, stop).ConfigureAwait(false) is { } read
+        && await TryResolveAsync(cursor, stop).ConfigureAwait(false) is { } covered
+        && await SharedReading.CoversAsync(read, covered, stop).ConfigureAwait(false);
 
     private SessionRecord Fit(SessionRecord record)
     {
@@ -215,9 +203,8 @@ internal sealed class ExchangeStore(
         };
 
         ClientSubscription RestartScanIfAffected(ClientSubscription subscription) =>
-            !subscription.IsShared
-            && exchanges.ValueNames.Any(name => TopicFilter.Matches(subscription.Filter, name))
-                ? subscription with { RetainedAfter = "" }
+            exchanges.ValueNames.Any(name => TopicFilter.Matches(subscription.Filter, name))
+                ? subscription.RestartScan()
                 : subscription;
     }
 

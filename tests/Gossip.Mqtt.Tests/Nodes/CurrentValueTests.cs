@@ -143,41 +143,6 @@ public sealed class CurrentValueTests
     }
 
     [Fact]
-    public async Task A_correction_from_a_node_that_lags_is_followed_by_the_current_value()
-    {
-        await using var brokers = await Brokers.StartAsync(2);
-        var subscriber = await brokers.SubscriberAsync(0, "s", "#");
-        await brokers.PublishAsync(0, "a", "old", retain: true);
-        await subscriber.ExpectTextsAsync("old");
-        await brokers.Cluster.WaitForConvergenceAsync();
-        await brokers.PartitionAsync();
-        await LetRecordOvertakeValueAsync(brokers, subscriber, corrections: ["a"]);
-
-        var resumed = await brokers.ConnectAsync(1, "s");
-        await resumed.ExpectTextsAsync("old");
-        await brokers.HealAsync();
-
-        await resumed.ExpectTextsAsync("new");
-    }
-
-    [Fact]
-    public async Task A_session_that_leaves_a_node_that_lags_gets_the_current_value_later()
-    {
-        await using var brokers = await Brokers.StartAsync(2);
-        var subscriber = await brokers.SubscriberAsync(0, "s", "#");
-        await brokers.PartitionAsync();
-        await brokers.PublishAsync(1, "a", "concurrent", retain: true);
-        await LetRecordOvertakeValueAsync(brokers, subscriber, corrections: []);
-
-        var resumed = await brokers.ConnectAsync(1, "s");
-        await resumed.ExpectTextsAsync("concurrent");
-        await resumed.DisconnectAsync();
-        await brokers.HealAsync();
-
-        await (await brokers.ConnectAsync(1, "s")).ExpectTextsAsync("new");
-    }
-
-    [Fact]
     public async Task A_session_gets_the_rest_of_its_retained_messages_at_another_node()
     {
         await using var brokers = await Brokers.StartAsync(2);
@@ -201,31 +166,6 @@ public sealed class CurrentValueTests
         await resumed.DisconnectAsync();
         await brokers.PublishAsync(1, "a/end", "end");
         await (await brokers.ConnectAsync(1, "s")).ExpectTextsAsync("end");
-    }
-
-    /// <summary>
-    /// Gives node 1 a record whose cursor covers the value "new", but not that value. Two topics
-    /// replicate independently, so this can happen for a moment when a partition ends.
-    /// </summary>
-    private static async Task LetRecordOvertakeValueAsync(
-        Brokers brokers, RawClient subscriber, string[] corrections)
-    {
-        await brokers.PublishAsync(0, "a", "new", retain: true);
-        await subscriber.ExpectTextsAsync("new");
-        await subscriber.DisconnectAsync();
-
-        var source = await brokers.Cluster[0].Node.OpenLatestAsync("mqtt.clients");
-        SessionRecord record = null!;
-        await Brokers.UntilAsync(async () =>
-        {
-            record = SessionRecordFormat.TryDecode((await source.GetAsync("client//s"))!.Value)!;
-            return record.DisconnectedAt is not null;
-        });
-        var copy = record with { Corrections = [.. corrections], Writes = record.Writes + 1 };
-        var message = OutgoingMessage.Of(SessionRecordFormat.Encode(copy));
-        var target = await brokers.Cluster[1].Node.OpenLatestAsync("mqtt.clients");
-        await target.WriteAsync(
-            [LatestWrite.Put("client//s", message) with { Version = copy.Version }]);
     }
 
     private static MqttPublishPacket Retained(string text, int qos, int id = 1, string name = "a")

@@ -65,6 +65,25 @@ public sealed class DeliveryOrderTests
         Assert.Equal("b", session.SubscriptionsToStore(After(0))[0].RetainedAfter);
     }
 
+    [Theory]
+    [InlineData(3, 10, true)]
+    [InlineData(Session.SentNamesMax, 4, false)]
+    [InlineData(100, 100, false)]
+    public void Too_many_corrections_become_a_scan(int count, int length, bool areListed)
+    {
+        var names = Enumerable.Range(0, count).Select(n => $"{n}".PadLeft(length, 'x'));
+        var record = new SessionRecord(Client, 1, 1)
+        {
+            Subscriptions = [new("#", 1), new("$share/group/#", 1)],
+        };
+
+        var changed = record.WithCorrections([.. names]);
+
+        Assert.Equal(areListed ? count : 0, changed.Corrections.Length);
+        Assert.Equal(
+            [areListed ? null : "", null], changed.Subscriptions.Select(s => s.RetainedAfter));
+    }
+
     [Fact]
     public void Many_subscriptions_can_be_replaced_and_removed()
     {
