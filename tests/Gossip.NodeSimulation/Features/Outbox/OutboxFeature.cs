@@ -33,6 +33,9 @@ internal sealed class OutboxFeature : Feature
 
     public override void Prepare() => SharedDatabase.Create(World);
 
+    /// <summary>The simulation has one thread, so no reader can be in a writer's way.</summary>
+    public override bool ExpectsWarning(string name, string text) => name == "WriteAheadLogMissing";
+
     public override GossipOptions Configure(Machine machine, GossipOptions options) =>
         options with { Topics = [.. options.Topics, TopicRef.Parse(Topic)] };
 
