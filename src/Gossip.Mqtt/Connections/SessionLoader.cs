@@ -2,6 +2,7 @@ using Gossip.Actors;
 using Gossip.Actors.Packages;
 using Gossip.Mqtt.Context;
 using Gossip.Mqtt.Delivery;
+using Gossip.Mqtt.Messages;
 using Gossip.Mqtt.Peers;
 using Gossip.Mqtt.Sessions;
 using Gossip.Mqtt.Sessions.Handover;
@@ -88,8 +89,8 @@ internal sealed class SessionLoader(
                 .TryLoadAsync(record.Exchanges, start, terms.Reading, stop).ConfigureAwait(false);
         }
 
-        var isAheadOfNode = end is not null && unfinished!.Sent.Stored is { } sent
-            && !await SharedReading.CoversAsync(end, sent, stop).ConfigureAwait(false);
+        var isAheadOfNode = await IsAheadAsync(unfinished!.Sent, end, stop).ConfigureAwait(false)
+            || await IsAheadAsync(start.Shortcut?.End, end, stop).ConfigureAwait(false);
         var state = new Session(subscriptions, terms.Reading, start, isAheadOfNode)
         {
             // A record that was salvaged for the previous connection may still be on its way.
@@ -106,4 +107,10 @@ internal sealed class SessionLoader(
         session.ReportMissed(missed);
         return (session, toRelease);
     }
+
+    /// <summary>Returns whether a stored cursor covers messages beyond the node's end.</summary>
+    private static async ValueTask<bool> IsAheadAsync(
+        TopicPlace? place, ResolvedStart? end, CancellationToken stop) =>
+        end is not null && place?.Stored is { } stored
+        && !await SharedReading.CoversAsync(end, stored, stop).ConfigureAwait(false);
 }

@@ -14,7 +14,8 @@ namespace Gossip.Mqtt.Sessions;
 /// <param name="subscriptions">The subscriptions with which the connection begins.</param>
 /// <param name="rights">What the client may receive.</param>
 /// <param name="start">The place before the first message that the client may lack.</param>
-/// <param name="isAheadOfNode">Whether the stored cursor covers messages that the node lacks.
+/// <param name="isAheadOfNode">
+/// Whether the session's cursors or its offline queue cover messages that the node lacks.
 /// </param>
 internal sealed class Session(
     SubscriptionList subscriptions, ClientRights rights, TopicPlace start,
@@ -404,7 +405,8 @@ internal sealed class Session(
     private void Prepare(PlacedMessage placed, DateTimeOffset now)
     {
         var content = placed.Content;
-        if (WasSentEarlier(placed.After.Last!))
+        var wasQueued = !placed.After.IsOfCopy && _start.Shortcut?.Covers(placed) == true;
+        if (wasQueued || WasSentEarlier(placed.After.Last!))
         {
             // The client got this value at another node, and may have got an older one since.
             if (content.IsRetained && placed is { Correction: null, LaterValue: null }

@@ -17,7 +17,7 @@ internal sealed class SessionFeed
 {
     private readonly TopicPlace _start;
     private readonly Shortcut? _shortcut;
-    private readonly ResolvedStart? _cursorAhead;
+    private readonly bool _isAheadOfNode;
     private readonly MessageQueue _queue = new();
     private MessageQueue _held = new();
     private MessagePosition _lastLive;
@@ -26,7 +26,7 @@ internal sealed class SessionFeed
 
     public SessionFeed(TopicPlace start, bool isAheadOfNode = false)
     {
-        _cursorAhead = isAheadOfNode ? start.Stored : null;
+        _isAheadOfNode = isAheadOfNode;
         if (start.Shortcut?.RemoveCopies() is { } copies)
         {
             _shortcut = start.Shortcut;
@@ -160,11 +160,11 @@ internal sealed class SessionFeed
     }
 
     /// <summary>
-    /// The session must see a value that the client got at another node, because this node may
-    /// have sent an older one before it arrived.
+    /// The session must see a value that the client got before this node did, because the node
+    /// may have sent an older one meanwhile.
     /// </summary>
-    private bool IsLeftToShortcut(PlacedMessage message) => _shortcut?.Covers(message) == true
-        && !(message.Content.IsRetained && _cursorAhead?.Covers(message.After.Last!) == true);
+    private bool IsLeftToShortcut(PlacedMessage message) =>
+        _shortcut?.Covers(message) == true && !(_isAheadOfNode && message.Content.IsRetained);
 
     private Outcome Enqueue(PlacedMessage message)
     {

@@ -86,7 +86,8 @@ internal sealed class SalvagedRecords(
             return later;
         }
 
-        if (!store.Measure(united).Fits)
+        // The record gives up its corrections if they do not fit, and keeps the subscriptions.
+        if (!store.Measure(united with { Corrections = [] }).Fits)
         {
             context.Reports.ReportRefusal(
                 later.Client, Reason.QuotaExceeded,

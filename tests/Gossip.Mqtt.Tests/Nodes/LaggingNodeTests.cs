@@ -1,4 +1,5 @@
 using Gossip.Actors;
+using Gossip.Mqtt.Messages;
 using Gossip.Mqtt.Sessions;
 using Gossip.Mqtt.Storage;
 using Gossip.Tests;
@@ -25,10 +26,30 @@ public sealed class LaggingNodeTests
         await CopyToLaggingNodeAsync(brokers, record with { Corrections = ["a"] });
         if (hasQueue)
         {
-            await CopyQueueToLaggingNodeAsync(brokers, record);
+            await brokers.PublishAsync(0, "b", "unwanted");
+            await CopyQueueToLaggingNodeAsync(brokers, record, isLastWanted: false);
         }
 
         var resumed = await brokers.ConnectAsync(1, "s");
+        await resumed.ExpectTextsAsync("old");
+        await brokers.HealAsync();
+
+        await resumed.ExpectTextsAsync("new");
+    }
+
+    [Fact]
+    public async Task A_queued_value_is_repeated_after_an_outdated_retained_message()
+    {
+        await using var brokers = await Brokers.StartAsync(2);
+        var subscriber = await SubscribeAndPartitionAsync(brokers);
+        var record = await DisconnectAsync(brokers, subscriber);
+        await CopyToLaggingNodeAsync(brokers, record);
+        await brokers.PublishAsync(0, "a", "new", retain: true);
+        await CopyQueueToLaggingNodeAsync(brokers, record, isLastWanted: true);
+
+        var resumed = await brokers.ConnectAsync(1, "s");
+        await resumed.ExpectTextsAsync("new");
+        await resumed.SubscribeAsync("a");
         await resumed.ExpectTextsAsync("old");
         await brokers.HealAsync();
 
@@ -74,14 +95,25 @@ public sealed class LaggingNodeTests
     private static async Task<SessionRecord> ReceiveValueInPartitionAsync(
         Brokers brokers, Func<Task>? beforeNewValue = null)
     {
+        var subscriber = await SubscribeAndPartitionAsync(brokers);
+        await (beforeNewValue?.Invoke() ?? Task.CompletedTask);
+        await brokers.PublishAsync(0, "a", "new", retain: true);
+        await subscriber.ExpectTextsAsync("new");
+        return await DisconnectAsync(brokers, subscriber);
+    }
+
+    private static async Task<RawClient> SubscribeAndPartitionAsync(Brokers brokers)
+    {
         var subscriber = await brokers.SubscriberAsync(0, "s", "a");
         await brokers.PublishAsync(0, "a", "old", retain: true);
         await subscriber.ExpectTextsAsync("old");
         await brokers.Cluster.WaitForConvergenceAsync();
         await brokers.PartitionAsync();
-        await (beforeNewValue?.Invoke() ?? Task.CompletedTask);
-        await brokers.PublishAsync(0, "a", "new", retain: true);
-        await subscriber.ExpectTextsAsync("new");
+        return subscriber;
+    }
+
+    private static async Task<SessionRecord> DisconnectAsync(Brokers brokers, RawClient subscriber)
+    {
         await subscriber.DisconnectAsync();
         return await WaitForRecordAsync(brokers, 0, record => record.DisconnectedAt is not null);
     }
@@ -95,13 +127,26 @@ public sealed class LaggingNodeTests
             [LatestWrite.Put(RecordKey, message) with { Version = copy.Version }]);
     }
 
-    /// <summary>The queue has searched one further message, which the session does not want.
-    /// </summary>
-    private static async Task CopyQueueToLaggingNodeAsync(Brokers brokers, SessionRecord record)
+    /// <summary>The queue ends after the last message of node 0.</summary>
+    private static async Task CopyQueueToLaggingNodeAsync(
+        Brokers brokers, SessionRecord record, bool isLastWanted)
     {
-        await brokers.PublishAsync(0, "b", "unwanted");
-        var end = await brokers.Cluster[0].Node.ResolveStartAsync("mqtt", StartAt.Now);
-        var queue = OfflineQueue.EmptyFor(record) with { End = await end.GetCursorAsync() };
+        var options = new SubscribeOptions { Start = StartAt.Beginning, StopAtEnd = true };
+        List<Message<byte[]>> messages = [];
+        await foreach (var message in brokers.Cluster[0].Node
+            .SubscribeAsync<byte[]>("mqtt", options))
+        {
+            messages.Add(message);
+        }
+
+        var last = messages[^1];
+        var queue = OfflineQueue.EmptyFor(record) with { End = last.Cursor };
+        if (isLastWanted)
+        {
+            var content = Publication.Of(last, last.Value)!;
+            queue = queue.Add(QueuedMessage.Of(new(content, TopicPlace.Beginning, new(last))));
+        }
+
         var records = await brokers.Cluster[1].Node.OpenLatestAsync("mqtt.clients");
         await new QueueStore(records).SaveAsync(record, queue, CancellationToken.None);
     }
