@@ -83,6 +83,7 @@ internal sealed class ApiRig : IAsyncDisposable
         // By default, a body is sent after a second, although the server may still refuse it.
         var handler = new ApiEndpoint(Server.Address, null, _certificate).Handler();
         handler.Expect100ContinueTimeout = GossipProcess.Deadline;
+        handler.ConnectTimeout = GossipProcess.Deadline;
         return handler;
     }
 

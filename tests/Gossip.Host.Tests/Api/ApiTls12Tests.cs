@@ -34,6 +34,7 @@ public sealed class ApiTls12Tests : IDisposable
         async Task<string> GetAsync(CipherSuitesPolicy? suites)
         {
             var handler = new ApiEndpoint(server.Address, null, http.Certificate).Handler();
+            handler.ConnectTimeout = GossipProcess.Deadline;
             handler.SslOptions.EnabledSslProtocols = SslProtocols.Tls12;
             handler.SslOptions.CipherSuitesPolicy = suites;
             using var client = new HttpClient(handler);

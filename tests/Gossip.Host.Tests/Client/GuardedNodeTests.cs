@@ -1,9 +1,9 @@
 using Gossip.Actors.Keys;
 using Gossip.Actors.Storage;
-using Gossip.Host.Commands;
 using Gossip.Host.Contracts;
 using Gossip.Host.Tests.Api;
 using Gossip.Tests;
+using Gossip.Tests.Nodes;
 
 namespace Gossip.Host.Tests.Client;
 
@@ -41,8 +41,7 @@ public sealed class GuardedNodeTests : IDisposable
             Assert.Equal(ExitCode.Done, await AskAsync(reader, command.Split(' ')));
         }
 
-        var lines = await InProcess.RunAsync(["tail", "news", "--no-follow", "--name", "n",
-            "--api", node.Api, "--ca", certificate, "--token-file", reader]);
+        var lines = await RunPinnedAsync(reader, "tail", "news", "--no-follow", "--name", "n");
         Assert.Equal($"{await File.ReadAllTextAsync(certificate)}\n", lines.Output);
         Assert.Equal((ExitCode.Refused, "certificate-refused"),
             await RunAsync("status", "--api", node.Api, "--token-file", reader));
@@ -50,8 +49,13 @@ public sealed class GuardedNodeTests : IDisposable
             await RunAsync("status", "--api", node.Api, "--ca", certificate));
         Assert.Equal(ExitCode.Done, await node.TerminateAsync());
 
-        Task<int> AskAsync(string token, params string[] command) => GossipCommand.RunAsync(
-            [.. command, "--api", node.Api, "--ca", certificate, "--token-file", token]);
+        async Task<int> AskAsync(string token, params string[] command) =>
+            (await RunPinnedAsync(token, command)).Code;
+
+        Task<(int Code, string Output, string Error)> RunPinnedAsync(
+            string token, params string[] command) => RepeatUntilConnectedAsync(
+            () => InProcess.RunAsync(
+                [.. command, "--api", node.Api, "--ca", certificate, "--token-file", token]));
     }
 
     [Fact]
@@ -102,8 +106,10 @@ public sealed class GuardedNodeTests : IDisposable
             {
                 foreach (var path in new[] { "/status", "/topics/none", "/nothing" })
                 {
-                    using var http = new HttpClient(new Host.Client.ApiEndpoint(
-                        node.Api, null, certificate).Handler());
+                    var endpoint = new Host.Client.ApiEndpoint(node.Api, null, certificate);
+                    var handler = endpoint.Handler();
+                    handler.ConnectTimeout = GossipProcess.Deadline;
+                    using var http = new HttpClient(handler);
                     using var request = new HttpRequestMessage(HttpMethod.Get, node.Api + path);
                     request.Headers.TryAddWithoutValidation("Authorization", $"Bearer {shown}");
                     using var answer = await http.SendAsync(request);
@@ -171,9 +177,22 @@ public sealed class GuardedNodeTests : IDisposable
     /// <summary>How it ended, and the code of the error.</summary>
     private static async Task<(int Code, string Error)> RunAsync(params string[] command)
     {
-        var (code, _, error) = await GossipProcess.RunAsync([.. command, "--json"]);
+        var (code, _, error) = await RepeatUntilConnectedAsync(
+            () => GossipProcess.RunAsync([.. command, "--json"]));
         return (code, error.StartsWith("{\"error\":\"", StringComparison.Ordinal)
             ? error.Split('"')[3]
             : "");
+    }
+
+    /// <summary>
+    /// A command has five seconds to connect, and on a busy machine its TLS handshake takes longer.
+    /// </summary>
+    private static async Task<(int Code, string Output, string Error)> RepeatUntilConnectedAsync(
+        Func<Task<(int Code, string Output, string Error)>> run)
+    {
+        (int Code, string Output, string Error) result = (0, "", "");
+        await Cluster.UntilAsync(
+            async () => (result = await run()).Code != ExitCode.Unreachable, () => result.Error);
+        return result;
     }
 }

@@ -35,7 +35,9 @@ public sealed class DirectRequestTests : IAsyncLifetime
     public async Task A_third_node_sees_a_request_only_if_it_has_to_relay_it(bool isDirect)
     {
         var third = await _cluster.StartRelayAsync(Topic);
-        var node = await _cluster.StartAsync("responder", null, third);
+
+        // Beside a direct route, a relayed offer could be the first to arrive.
+        var node = await _cluster.StartAsync("responder", null, isDirect ? [] : [third]);
         var caller = await _cluster.StartAsync("caller", null, isDirect ? [third, node] : [third]);
         ConcurrentQueue<Message<string>> seen = [];
         await node.StartResponderAsync<string, string>(Topic, (request, _) =>
@@ -44,7 +46,7 @@ public sealed class DirectRequestTests : IAsyncLifetime
             return Task.FromResult("reply");
         });
         await caller.JoinRequestsAsync(Topic);
-        await node.WaitForRoutesAsync(Topic, isDirect ? 2 : 1);
+        await node.WaitForRoutesAsync(Topic, 1);
         await caller.WaitForRoutesAsync(Topic, isDirect ? 2 : 1);
 
         seen.Enqueue(await caller.RequestMessageAsync<string, string>(Topic, "1", Asking.Patient));
@@ -78,8 +80,8 @@ public sealed class DirectRequestTests : IAsyncLifetime
     {
         await using var cluster = await TestCluster.StartAsync(2);
         var (caller, node) = (cluster[0].Node, cluster[1].Node);
-        var responder =
-            await node.StartResponderAsync<string, string>(Topic, _handler.RespondAsync);
+        var responder = await node.StartResponderAsync<string, string>(
+            Topic, _handler.RespondAsync, new() { LeaveTimeout = Asking.Long });
         await caller.JoinRequestsAsync(Topic);
         await node.WaitForRoutesAsync(Topic, 1);
         var held = caller.AskAsync(Topic, GatedHandler.Slow);
