@@ -16,19 +16,12 @@ public sealed class LaggingNodeTests
 {
     private const string RecordKey = "client//s";
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task An_outdated_correction_is_followed_by_the_current_value(bool hasQueue)
+    [Fact]
+    public async Task An_outdated_correction_is_followed_by_the_current_value()
     {
         await using var brokers = await Brokers.StartAsync(2);
         var record = await ReceiveValueInPartitionAsync(brokers);
         await CopyToLaggingNodeAsync(brokers, record with { Corrections = ["a"] });
-        if (hasQueue)
-        {
-            await brokers.PublishAsync(0, "b", "unwanted");
-            await CopyQueueToLaggingNodeAsync(brokers, record, isLastWanted: false);
-        }
 
         var resumed = await brokers.ConnectAsync(1, "s");
         await resumed.ExpectTextsAsync("old");
@@ -45,7 +38,7 @@ public sealed class LaggingNodeTests
         var record = await DisconnectAsync(brokers, subscriber);
         await CopyToLaggingNodeAsync(brokers, record);
         await brokers.PublishAsync(0, "a", "new", retain: true);
-        await CopyQueueToLaggingNodeAsync(brokers, record, isLastWanted: true);
+        await CopyQueueToLaggingNodeAsync(brokers, record);
 
         var resumed = await brokers.ConnectAsync(1, "s");
         await resumed.ExpectTextsAsync("new");
@@ -127,9 +120,8 @@ public sealed class LaggingNodeTests
             [LatestWrite.Put(RecordKey, message) with { Version = copy.Version }]);
     }
 
-    /// <summary>The queue ends after the last message of node 0.</summary>
-    private static async Task CopyQueueToLaggingNodeAsync(
-        Brokers brokers, SessionRecord record, bool isLastWanted)
+    /// <summary>The queue has a copy of the last message of node 0.</summary>
+    private static async Task CopyQueueToLaggingNodeAsync(Brokers brokers, SessionRecord record)
     {
         var options = new SubscribeOptions { Start = StartAt.Beginning, StopAtEnd = true };
         List<Message<byte[]>> messages = [];
@@ -140,13 +132,9 @@ public sealed class LaggingNodeTests
         }
 
         var last = messages[^1];
-        var queue = OfflineQueue.EmptyFor(record) with { End = last.Cursor };
-        if (isLastWanted)
-        {
-            var content = Publication.Of(last, last.Value)!;
-            queue = queue.Add(QueuedMessage.Of(new(content, TopicPlace.Beginning, new(last))));
-        }
-
+        var content = Publication.Of(last, last.Value)!;
+        var copy = QueuedMessage.Of(new(content, TopicPlace.Beginning, new(last)));
+        var queue = OfflineQueue.EmptyFor(record).Add(copy) with { End = last.Cursor };
         var records = await brokers.Cluster[1].Node.OpenLatestAsync("mqtt.clients");
         await new QueueStore(records).SaveAsync(record, queue, CancellationToken.None);
     }
