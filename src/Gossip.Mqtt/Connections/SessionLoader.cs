@@ -70,7 +70,7 @@ internal sealed class SessionLoader(
             BridgeConnection = terms.IsBridge ? connection : null,
         };
 
-        // It is read first, because a message that arrives meanwhile is unknown to the copies.
+        // The end is read first, so that a message which arrives during the load counts as missing.
         var end = subscriptions.WantsStored && peers.MayLackMessages()
             ? await messages.ResolveAsync(StartAt.Now, stop).ConfigureAwait(false)
             : null;

@@ -206,7 +206,7 @@ internal sealed class ActiveSession(
                 BridgeCursor = BridgeCursor,
             };
 
-            // Any other cursor leaves out the messages that the node lacks, so they are sent again.
+            // A cursor from this node's reading does not cover the missing values, so they follow.
             return first.IsPersistent && !progress.IsOfOwnReading
                 ? record.WithCorrections(state.DoubtedNames)
                 : record;

@@ -62,8 +62,7 @@ internal sealed class Session(
     /// </summary>
     public bool KeepsStarts { get; init; }
 
-    /// <summary>The names of the values that the node has sent, but may lack newer ones of.
-    /// </summary>
+    /// <summary>The names whose sent values may be outdated, because the node lags.</summary>
     public ImmutableArray<string> DoubtedNames => isAheadOfNode ? [.. _sentNames] : [];
 
     /// <summary>Whether this connection may have sent a retained message.</summary>
