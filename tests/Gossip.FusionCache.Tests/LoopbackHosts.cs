@@ -1,4 +1,5 @@
 using Gossip.Actors;
+using Gossip.Tests.Nodes;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
@@ -18,19 +19,17 @@ internal static class LoopbackHosts
 
     public static GossipOptions OptionsOf(string? listen, params string[] bootstrap) => new()
     {
-        Network = "test",
+        Network = RigDefaults.Network,
         DataDirectory = null,
         Listen = listen,
         Bootstrap = [.. bootstrap],
         Cluster = false,
         Discovery = new() { Multicast = MulticastMode.Off },
         Retention = new() { MemoryKeep = CacheRig.Keep },
-        Times = new()
+        Times = RigDefaults.Times with
         {
             CatchUpTimeout = Patience,
             AcksTimeout = Patience,
-            HandshakeTimeout = Patience,
-            IdleTimeout = Patience,
             WriteTimeout = Patience,
             PullTimeout = Patience,
             StopTimeout = Patience,

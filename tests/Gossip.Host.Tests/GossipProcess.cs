@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Text.Json;
+using Gossip.Tests.Nodes;
 
 namespace Gossip.Host.Tests;
 
@@ -63,9 +64,31 @@ internal sealed class GossipProcess : IDisposable
             // How long a stop or an acknowledgement takes on a busy machine is no test's business.
             start.Environment["GOSSIP_TIMES_ACKS_TIMEOUT"] = "1 m";
             start.Environment["GOSSIP_TIMES_STOP_TIMEOUT"] = "1 m";
+            AddRigDefaults(start, arguments);
         }
 
         return new(Process.Start(start)!);
+    }
+
+    /// <summary>A variable overrides the test's file, so those in the file are left out.</summary>
+    private static void AddRigDefaults(ProcessStartInfo start, string[] arguments)
+    {
+        var file = arguments.SkipWhile(argument => argument != "--config").ElementAtOrDefault(1);
+        var settings = File.Exists(file) ? File.ReadAllText(file) : "";
+        var times = RigDefaults.Times;
+        Add("network", "GOSSIP_NETWORK", RigDefaults.Network);
+        Add("handshake-timeout", "GOSSIP_TIMES_HANDSHAKE_TIMEOUT", Format(times.HandshakeTimeout));
+        Add("idle-timeout", "GOSSIP_TIMES_IDLE_TIMEOUT", Format(times.IdleTimeout));
+
+        static string Format(TimeSpan time) => $"{(int)time.TotalSeconds} s";
+
+        void Add(string key, string variable, string value)
+        {
+            if (!settings.Contains(key, StringComparison.Ordinal))
+            {
+                start.Environment[variable] = value;
+            }
+        }
     }
 
     /// <summary>A node on any free ports, once it is ready.</summary>

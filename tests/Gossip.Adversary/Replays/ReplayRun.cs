@@ -14,7 +14,7 @@ namespace Gossip.Adversary.Replays;
 /// </summary>
 internal sealed class ReplayRun : IAsyncDisposable
 {
-    private readonly Cluster _cluster = new() { HasRawPeers = true };
+    private readonly Cluster _cluster = new();
     private GossipNode _one = null!;
     private GossipNode _other = null!;
     private int _payloads;

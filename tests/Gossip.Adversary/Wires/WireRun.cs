@@ -10,7 +10,7 @@ namespace Gossip.Adversary.Wires;
 /// </summary>
 internal sealed class WireRun : IAsyncDisposable
 {
-    private readonly Cluster _cluster = new() { HasRawPeers = true };
+    private readonly Cluster _cluster = new();
     private Ground _ground = null!;
 
     private WireRun()

@@ -3,6 +3,7 @@ using System.Text.Encodings.Web;
 using Gossip.Actors;
 using Gossip.Actors.Protocol;
 using Gossip.Tests;
+using Gossip.Tests.Nodes;
 using Microsoft.AspNetCore.Authentication;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.DataProtection;
@@ -37,7 +38,7 @@ internal sealed class Application : IAsyncDisposable
     }
 
     public static GossipOptions Options =>
-        new() { Network = "test", Listen = null, Topics = [new TopicName("news")] };
+        new() { Network = RigDefaults.Network, Listen = null, Topics = [new TopicName("news")] };
 
     public WebApplication App { get; }
 

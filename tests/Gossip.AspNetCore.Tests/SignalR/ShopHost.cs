@@ -1,6 +1,7 @@
 using Gossip.Actors;
 using Gossip.Actors.Hosting;
 using Gossip.AspNetCore.Tests.Embedded;
+using Gossip.Tests.Nodes;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.SignalR;
 using Microsoft.Extensions.DependencyInjection;
@@ -32,7 +33,7 @@ internal sealed class ShopHost(Action<ISignalRServerBuilder> addBackplane) : IAs
     /// </summary>
     public static GossipOptions NodeBeside(params IEnumerable<ShopHost> others) => new()
     {
-        Network = "test",
+        Network = RigDefaults.Network,
         Listen = "127.0.0.1:0",
         Bootstrap = [.. others.Select(o => o.Services.GetRequiredService<GossipNode>().Address!)],
         Retention = new() { Topics = [new(BackplaneRig.Topic) { Keep = TimeSpan.FromHours(1) }] },

@@ -12,7 +12,7 @@ using Gossip.AspNetCore.Contracts;
 using Gossip.Host.Client;
 using Gossip.Host.Configuration;
 using Gossip.Host.Server;
-using Gossip.Tests.Hostile;
+using Gossip.Tests.Nodes;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Gossip.Host.Tests.Api;
@@ -39,13 +39,13 @@ internal sealed class ApiRig : IAsyncDisposable
     {
         var options = new GossipOptions
         {
-            Network = "test",
+            Network = RigDefaults.Network,
             Listen = listen,
             Topics = [new TopicName("news")],
             Retention = retention ?? new(),
 
             // The first use of a key waits for Akka.Persistence to start, which a busy host delays.
-            Times = RawSession.Times with { AcksTimeout = TimeSpan.FromMinutes(1) },
+            Times = RigDefaults.Times with { AcksTimeout = TimeSpan.FromMinutes(1) },
         };
         var node = await GossipNode.StartAsync(
             options, NullLoggerFactory.Instance, nodeTime ?? TimeProvider.System, default);

@@ -5,6 +5,7 @@ using Gossip.Actors;
 using Gossip.Actors.Protocol;
 using Gossip.AspNetCore.Api;
 using Gossip.Tests;
+using Gossip.Tests.Nodes;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Gossip.Host.Tests.Api;
@@ -152,7 +153,7 @@ public sealed partial class MetricsTests : IDisposable
         GossipNode.StartAsync(new()
         {
             DataDirectory = Path.Combine(_folder, $"{bootstrap.Length}"),
-            Network = "test",
+            Network = RigDefaults.Network,
             Listen = "127.0.0.1:0",
             Topics = [new("news")],
             Bootstrap = bootstrap,

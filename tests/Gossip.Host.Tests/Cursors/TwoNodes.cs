@@ -48,7 +48,7 @@ public sealed class TwoNodes : IAsyncLifetime
     internal static async Task<ApiServer> ListenAsync(
         GossipNode? node, string address = "127.0.0.1:0")
     {
-        var options = node?.Options ?? new() { Network = "test" };
+        var options = node?.Options ?? new() { Network = RigDefaults.Network };
         var server = await new ApiServer(
             new(options, address), NullLoggerFactory.Instance, TimeProvider.System)
             .ListenAsync(default);

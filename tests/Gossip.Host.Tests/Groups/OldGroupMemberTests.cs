@@ -74,7 +74,7 @@ public sealed class OldGroupMemberTests : IDisposable
     private static async Task<GossipNode> StartAsync(Cluster cluster, string name, RunningBuild old)
     {
         var node = await cluster.StartAsync(
-            name, options => options with { Network = "default", Bootstrap = [old.Listen] });
+            name, options => options with { Bootstrap = [old.Listen] });
         await Cluster.CompareAsync(node, 1);
         return node;
     }

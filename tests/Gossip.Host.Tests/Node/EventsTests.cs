@@ -8,9 +8,6 @@ namespace Gossip.Host.Tests.Node;
 [Slow]
 public sealed class EventsTests : IDisposable
 {
-    /// <summary>Keeps out the node of another test that gets the port of a killed one.</summary>
-    private const string Network = "events";
-
     private readonly string _data =
         Directory.CreateTempSubdirectory("gossip-events-tests-").FullName;
 
@@ -29,7 +26,7 @@ public sealed class EventsTests : IDisposable
         var config = Path.Combine(_data, "node.conf");
         await File.WriteAllTextAsync(config, "gossip.times.partition-threshold = 1s");
         using var first = await GossipProcess.StartNodeAsync(
-            First, "--topic", "news", "--config", config, "--network", Network);
+            First, "--topic", "news", "--config", config);
         using var events = GossipProcess.Start("events", "--json", "--data", First);
         await UntilWatchedAsync(events);
 
@@ -90,8 +87,7 @@ public sealed class EventsTests : IDisposable
     }
 
     private Task<GossipProcess> StartSecondAsync(GossipProcess first) =>
-        GossipProcess.StartNodeAsync(
-            Second, "--topic", "news", "--bootstrap", first.Listen, "--network", Network);
+        GossipProcess.StartNodeAsync(Second, "--topic", "news", "--bootstrap", first.Listen);
 
     /// <summary>Told from now on: once an event is seen, none is missed.</summary>
     private async Task UntilWatchedAsync(GossipProcess events)

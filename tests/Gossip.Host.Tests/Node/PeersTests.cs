@@ -32,10 +32,10 @@ public sealed class PeersTests : IDisposable
     {
         var options = new GossipOptions
         {
-            Network = "test",
+            Network = RigDefaults.Network,
             Listen = "127.0.0.1:0",
             Topics = [new("news")],
-            Times = RawSession.Times,
+            Times = RigDefaults.Times,
         };
         await using var node = await GossipNode.StartAsync(
             options, NullLoggerFactory.Instance, TimeProvider.System, default);

@@ -60,7 +60,7 @@ public sealed class GroupUpgradeTests : IDisposable
         using var old = await RunningBuild.StartAsync(release, DataOf("old"));
         await using var cluster = new Cluster(onDisk: false);
         var current = await cluster.StartAsync(
-            "current", o => o with { Network = "default", Bootstrap = [old.Listen] });
+            "current", o => o with { Bootstrap = [old.Listen] });
         ConcurrentQueue<string> failed = [];
         await using var handler = await current.Groups.JoinAsync<string>(
             Topic,
@@ -96,7 +96,7 @@ public sealed class GroupUpgradeTests : IDisposable
         var topic = new TopicName(Topic);
         await using var cluster = new Cluster(onDisk: false)
         {
-            Tune = (_, options) => options with { Network = "default", Topics = [topic] },
+            Tune = (_, options) => options with { Topics = [topic] },
         };
         var current = await cluster.StartAsync("current", null);
         for (var log = 0; log < 60; log++)

@@ -44,7 +44,7 @@ public sealed class LatestUpgradeTests
         await old.StopAsync();
 
         Task<GossipNode> StartAsync(string name, params string[] peers) => cluster.StartAsync(
-            name, o => o with { Network = "default", Bootstrap = peers, Retention = retention });
+            name, o => o with { Bootstrap = peers, Retention = retention });
 
         async Task ExpectAsync(GossipNode node, int round)
         {

@@ -14,7 +14,7 @@ public sealed class OlderSiteTests
     public async Task It_joins_by_reference_and_by_itself_after_its_upgrade(string release)
     {
         await using var fleet = new HubAndSites();
-        var hub = await fleet.StartHubAsync(o => o with { Network = "default" });
+        var hub = await fleet.StartHubAsync();
         var data = fleet.Cluster.DirectoryOf("site");
         using var installed = await RunningBuild.StartAsync(release, data);
         await installed.StopAsync();

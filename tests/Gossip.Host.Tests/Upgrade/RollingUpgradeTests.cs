@@ -104,18 +104,20 @@ public sealed class RollingUpgradeTests : IDisposable
     }
 
     /// <summary>The old node dials, because only the accepting side behaves differently.</summary>
-    [ReleaseFact(Builds.OldestCompatible)]
-    public async Task An_old_node_with_the_secret_replicates_with_one_that_accepts_only_members()
+    [Theory]
+    [WithRelease(Builds.OldestCompatible)]
+    public async Task An_old_node_with_the_secret_replicates_with_one_that_accepts_only_members(
+        string release)
     {
         var secret = DataOf("member.secret");
         await using var cluster = new Cluster(onDisk: false);
         var current = await cluster.StartAsync(
             "current",
-            o => o with { Network = "default", MemberSecretFile = secret, MembersOnly = true });
+            o => o with { MemberSecretFile = secret, MembersOnly = true });
         await Cluster.PublishAsync(current, "from the new node");
         using var old = await RunningBuild.StartAsync(
-            Builds.OldestCompatible,
-            DataOf(Builds.OldestCompatible),
+            release,
+            DataOf(release),
             hocon: $"gossip {{ member-secret-file = \"{secret}\", "
                 + $"bootstrap = [\"{current.Address}\"] }}");
         await old.PublishAsync(RunningBuild.PublicTopic, "from the old node");

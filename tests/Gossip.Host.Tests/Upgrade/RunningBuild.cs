@@ -17,8 +17,6 @@ internal sealed class RunningBuild : IDisposable
     /// <summary>A slow machine must not cause timeouts, which cost a peer penalty points.</summary>
     private const string Settings = """
         gossip.times {
-          handshake-timeout = 1 m
-          idle-timeout = 2 m
           pull-timeout = 1 m
           write-timeout = 1 m
         }

@@ -65,7 +65,7 @@ internal sealed class VoidTakeOver : IAsyncDisposable
     private Task<GossipNode> StartAsync(string name, params RunningBuild[] peers) =>
         _cluster.StartAsync(name, options => options with
         {
-            Network = new GossipOptions().Network,
+            Network = RigDefaults.Network,
             Topics = [],
             Bootstrap = [.. peers.Select(peer => peer.Listen)],
             Times = RecordedPeer.Times with { PingInterval = options.Times.RoundInterval },

@@ -2,6 +2,7 @@ using System.Numerics;
 using System.Text;
 using Gossip.Actors.Keys;
 using Gossip.Actors.Protocol;
+using Gossip.Tests.Nodes;
 
 namespace Gossip.Tests.Hostile;
 
@@ -42,7 +43,7 @@ internal sealed class Forge(P256Signer keys, ulong incarnation = 1)
     {
         var header = new Header
         {
-            Network = "test",
+            Network = RigDefaults.Network,
             Topic = HostilePeer.Topic,
             Log = Log,
             Seq = seq,

@@ -105,7 +105,8 @@ internal sealed class HostilePeer : IAsyncDisposable
     }
 
     public GossipMessage.Hello Hello() => new(
-        ProtocolLimits.ProtocolVersion, "test", Keys.Self, 1, _nonce, "", Sizes.FrameBytesMax);
+        ProtocolLimits.ProtocolVersion, RigDefaults.Network, Keys.Self, 1, _nonce, "",
+        Sizes.FrameBytesMax);
 
     /// <summary>Reads from now on. Without it the node's sends pile up.</summary>
     public void Listen() => _reading = ListenAsync();

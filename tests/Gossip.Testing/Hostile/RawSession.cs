@@ -6,6 +6,7 @@ using Gossip.Actors.Keys;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Remoting;
 using Gossip.Actors.Transport;
+using Gossip.Tests.Nodes;
 using AkkaAddress = Akka.Actor.Address;
 
 namespace Gossip.Tests.Hostile;
@@ -16,13 +17,6 @@ namespace Gossip.Tests.Hostile;
 /// </summary>
 internal sealed class RawSession : IConnection
 {
-    /// <summary>
-    /// The timeouts for both ends of a connection that a test opens itself. Unlike a node, a test
-    /// dials only once, so the handshake must outlast a stall of the machine.
-    /// </summary>
-    public static readonly GossipTimeoutOptions Times =
-        new() { HandshakeTimeout = TimeSpan.FromMinutes(1) };
-
     /// <summary>
     /// A node's heartbeats leave only two seconds of the default idle timeout. After a stall of the
     /// machine, the test would stop reading, as if the node had closed the connection.
@@ -59,7 +53,9 @@ internal sealed class RawSession : IConnection
     public string RemoteAddress => _connection.RemoteAddress;
 
     public static TcpTransport CreateTransport(P256Signer keys, GossipLimitOptions? sizes = null) =>
-        new(keys, Times with { IdleTimeout = IdleTimeout }, sizes ?? new(), TimeProvider.System);
+        new(
+            keys, RigDefaults.Times with { IdleTimeout = IdleTimeout }, sizes ?? new(),
+            TimeProvider.System);
 
     /// <summary>As a peer that nobody can dial.</summary>
     /// <exception cref="TransportException">The node does not take it.</exception>

@@ -6,7 +6,6 @@ using Gossip.Actors.Keys;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Storage;
 using Gossip.Actors.Transport;
-using Gossip.Tests.Hostile;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -32,12 +31,6 @@ internal sealed class Cluster(MemoryNetwork? memory = null, bool onDisk = true) 
     /// <summary>HOCON over what the nodes' actor systems are shipped with.</summary>
     public string Akka { get; set; } = "";
 
-    /// <summary>
-    /// Whether the test dials the nodes itself, so that they need <see cref="RawSession.Times"/>.
-    /// Other nodes keep the short default, after which they dial again.
-    /// </summary>
-    public bool HasRawPeers { get; init; }
-
     /// <summary>Changes the options of every node, by its name.</summary>
     public Func<string, GossipOptions, GossipOptions> Tune { get; init; } = (_, same) => same;
 
@@ -57,17 +50,16 @@ internal sealed class Cluster(MemoryNetwork? memory = null, bool onDisk = true) 
         string name, Func<GossipOptions, GossipOptions>? with, IEntryStore? store,
         params GossipNode[] bootstrap)
     {
-        var times = HasRawPeers ? RawSession.Times : new();
         var options = new GossipOptions
         {
-            Network = "test",
+            Network = RigDefaults.Network,
             DataDirectory = onDisk ? DirectoryOf(name) : null,
             Listen = memory is null ? "127.0.0.1:0" : $"{name}:{++_started}",
             Bootstrap = [.. bootstrap.Select(n => n.Address!)],
             Topics = [Topic],
             Cluster = false,
             Discovery = new() { Exchange = false }, // A test says who is connected with whom.
-            Times = times with
+            Times = RigDefaults.Times with
             {
                 RoundInterval = TimeSpan.FromSeconds(0.2),
                 AcksTimeout = Deadline,

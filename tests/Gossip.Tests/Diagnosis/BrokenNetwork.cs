@@ -17,7 +17,7 @@ public sealed class BrokenNetwork : IAsyncLifetime
 {
     private static readonly CancellationToken Go = CancellationToken.None;
     public static readonly TopicName Regional = new("regional");
-    private readonly Cluster _cluster = new(onDisk: false) { HasRawPeers = true };
+    private readonly Cluster _cluster = new(onDisk: false);
     private readonly List<HostilePeer> _peers = [];
     private readonly List<GossipNode> _guests = [];
 

@@ -177,7 +177,7 @@ public sealed class MisconductTests
     [Fact]
     public async Task Bans_and_blocks_outlive_a_restart_and_a_lifted_one_does_not()
     {
-        await using var cluster = new Cluster { HasRawPeers = true };
+        await using var cluster = new Cluster();
         var node = await cluster.StartAsync("node", null);
         var (banned, pardoned, blocked, lifted) = (
             P256Signer.Generate(), P256Signer.Generate(),
@@ -211,7 +211,7 @@ public sealed class MisconductTests
     [Fact]
     public async Task A_blocked_peer_loses_its_link_is_not_dialled_and_comes_back_unblocked()
     {
-        await using var cluster = new Cluster { HasRawPeers = true };
+        await using var cluster = new Cluster();
         var seed = await cluster.StartAsync("seed", null);
         var node = await cluster.StartAsync("node", null, seed);
         await Cluster.PublishAsync(seed, "one");
@@ -231,7 +231,7 @@ public sealed class MisconductTests
     [Fact]
     public async Task A_node_does_not_block_itself_and_keeps_no_long_reasons()
     {
-        await using var cluster = new Cluster { HasRawPeers = true };
+        await using var cluster = new Cluster();
         var node = await cluster.StartAsync("node", null);
         var self = await Assert.ThrowsAsync<GossipException>(
             () => node.BlockAsync(node.Did, "me", Go));

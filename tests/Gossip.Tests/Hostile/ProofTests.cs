@@ -15,7 +15,7 @@ public sealed class ProofTests
     [Fact]
     public async Task A_proof_alone_closes_the_log_on_nodes_that_hold_no_entry_of_it()
     {
-        await using var cluster = new Cluster { HasRawPeers = true };
+        await using var cluster = new Cluster();
         var first = await cluster.StartAsync("first", null);
         var second = await cluster.StartAsync("second", null, first);
         var third = await cluster.StartAsync("third", null, second);
@@ -72,7 +72,7 @@ public sealed class ProofTests
     [Row("D2")]
     public async Task What_a_relay_respells_is_the_same_entry_on_every_node()
     {
-        await using var cluster = new Cluster { HasRawPeers = true };
+        await using var cluster = new Cluster();
         var author = await cluster.StartAsync("author", null);
         var apart = await cluster.StartAsync("apart", null);
         var entries = new List<Entry>();

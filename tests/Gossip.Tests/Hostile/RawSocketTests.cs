@@ -162,7 +162,7 @@ public sealed class RawSocketTests
     [Row("C3")]
     public async Task A_node_that_is_told_to_dial_itself_notices_under_any_name()
     {
-        await using var cluster = new Cluster { HasRawPeers = true };
+        await using var cluster = new Cluster();
         var probe = await cluster.StartAsync("probe", null);
         var address = probe.Address!;
         var port = address[(address.LastIndexOf(':') + 1)..];

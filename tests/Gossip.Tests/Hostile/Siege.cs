@@ -10,7 +10,7 @@ namespace Gossip.Tests.Hostile;
 /// </summary>
 internal sealed class Siege : IAsyncDisposable
 {
-    private readonly Cluster _cluster = new() { HasRawPeers = true };
+    private readonly Cluster _cluster = new();
     private int _published;
 
     private Siege()

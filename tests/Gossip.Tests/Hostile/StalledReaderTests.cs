@@ -10,7 +10,7 @@ public sealed class StalledReaderTests
     [Fact]
     public async Task A_burst_that_a_peer_does_not_take_is_cut_to_the_send_queue()
     {
-        await using var cluster = new Cluster { HasRawPeers = true };
+        await using var cluster = new Cluster();
         var node = await cluster.StartAsync("node", options => options with
         {
             Sizes = options.Sizes with { SendQueueBytesMax = 1024 * 1024 },

@@ -19,7 +19,7 @@ public sealed class TrustAttackTests
     [Fact]
     public async Task What_a_fork_takes_back_counts_no_more()
     {
-        await using var cluster = new Cluster { HasRawPeers = true };
+        await using var cluster = new Cluster();
         var node = await cluster.StartAsync("a", null);
         await using var peer = await MeetAsync(node);
         var author = new Forge(peer.Keys);
@@ -36,7 +36,7 @@ public sealed class TrustAttackTests
     [Fact]
     public async Task What_is_no_attestation_is_counted_and_changes_nothing()
     {
-        await using var cluster = new Cluster { HasRawPeers = true };
+        await using var cluster = new Cluster();
         var node = await cluster.StartAsync("a", null);
         await using var peer = await MeetAsync(node);
         var author = new Forge(peer.Keys);
@@ -53,7 +53,7 @@ public sealed class TrustAttackTests
     [Fact]
     public async Task A_log_that_goes_on_beyond_its_limit_is_refused_there()
     {
-        await using var cluster = new Cluster { HasRawPeers = true };
+        await using var cluster = new Cluster();
         var node = await cluster.StartAsync("a", null);
         await using var peer = await MeetAsync(node);
         var author = new Forge(peer.Keys);

@@ -3,6 +3,7 @@ using System.Text;
 using Gossip.Actors;
 using Gossip.Actors.Keys;
 using Gossip.Actors.Protocol;
+using Gossip.Tests.Nodes;
 using Gossip.Tests.Storage;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -164,7 +165,7 @@ public sealed class BackupTests : IDisposable
     private static Task<GossipNode> StartAsync(string directory) => GossipNode.StartAsync(
         new()
         {
-            Network = "test",
+            Network = RigDefaults.Network,
             Listen = "127.0.0.1:0",
             DataDirectory = directory,
             Topics = [News],

@@ -4,6 +4,7 @@ using Akka.Actor;
 using Gossip.Actors;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Storage;
+using Gossip.Tests.Nodes;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Gossip.Tests.Library;
@@ -57,7 +58,7 @@ public sealed class TracingTests
     private static Task<GossipNode> StartAsync(string[] bootstrap) => GossipNode.StartAsync(
         new()
         {
-            Network = "test",
+            Network = RigDefaults.Network,
             Listen = "127.0.0.1:0",
             Bootstrap = bootstrap,
             Topics = [Orders, Bills],

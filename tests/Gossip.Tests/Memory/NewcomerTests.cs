@@ -162,7 +162,7 @@ public sealed class NewcomerTests : IAsyncLifetime
     {
         var options = new GossipOptions
         {
-            Network = "test",
+            Network = RigDefaults.Network,
             DataDirectory = _cluster.DirectoryOf(name),
             Listen = "127.0.0.1:0",
             Bootstrap = [member.Address!],

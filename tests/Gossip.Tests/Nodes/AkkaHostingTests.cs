@@ -115,7 +115,7 @@ public sealed class AkkaHostingTests
 
     private static GossipOptions OptionsOf(params string[] bootstrap) => new()
     {
-        Network = "test",
+        Network = RigDefaults.Network,
         Listen = "127.0.0.1:0",
         Bootstrap = bootstrap,
         Topics = [Cluster.Topic],

@@ -135,7 +135,7 @@ public sealed class ApplicationSystemTests
     {
         var options = new GossipOptions
         {
-            Network = "test",
+            Network = RigDefaults.Network,
             DataDirectory = cluster.DirectoryOf("within"),
             Listen = "127.0.0.1:0",
             Bootstrap = other is null ? [] : [other.Address!],

@@ -17,7 +17,7 @@ public sealed class DeliverableAcksTests
     [Fact]
     public async Task A_node_tells_an_author_what_waits_for_an_indirect_dependency_and_its_end()
     {
-        await using var cluster = new Cluster(onDisk: false) { HasRawPeers = true };
+        await using var cluster = new Cluster(onDisk: false);
         var node = await cluster.StartAsync("a", null);
         await using var author = await HostilePeer.MeetAsync(node);
         var (missing, blocked) = DependentEntries();
@@ -41,7 +41,7 @@ public sealed class DeliverableAcksTests
     [InlineData(true)]
     public async Task A_peer_counts_only_after_it_has_delivered(bool isRetryOnAnotherNode)
     {
-        await using var cluster = new Cluster(onDisk: false) { HasRawPeers = true };
+        await using var cluster = new Cluster(onDisk: false);
         var node = await cluster.StartAsync("a", null);
         var author = isRetryOnAnotherNode ? await cluster.StartAsync("b", null, node) : node;
         var receipt = await author.PublishAsync("news", "paid", Order with { Acks = Acks.Local });
@@ -74,7 +74,7 @@ public sealed class DeliverableAcksTests
     [Fact]
     public async Task A_dependency_that_only_the_publisher_has_skipped_does_not_block_it()
     {
-        await using var cluster = new Cluster(onDisk: false) { HasRawPeers = true };
+        await using var cluster = new Cluster(onDisk: false);
         var node = await cluster.StartAsync("a", null);
         var peer = await cluster.StartAsync("b", null, node);
         var (missing, blocked) = DependentEntries();
@@ -96,7 +96,7 @@ public sealed class DeliverableAcksTests
     [InlineData(true)]
     public async Task A_deleted_dependency_does_not_block_a_publish(bool isClosed)
     {
-        await using var cluster = new Cluster(onDisk: false) { HasRawPeers = true };
+        await using var cluster = new Cluster(onDisk: false);
         var node = await cluster.StartAsync("a", null);
         var former = await cluster.StartAsync("former", null, node);
         await Cluster.PublishAsync(former, "one");

@@ -17,7 +17,7 @@ public sealed class LateErasureTests
     [InlineData(false)]
     public async Task An_erasure_that_a_later_key_rotation_permits_reaches_the_state(bool isRunning)
     {
-        await using var nodes = new Cluster { HasRawPeers = true };
+        await using var nodes = new Cluster();
         using var author = P256Signer.Generate();
         using var successor = P256Signer.Generate();
         var secret = new Forge(author).Write(1, EntryId.None, await EventAsync(nodes, "secret"));

@@ -200,10 +200,10 @@ public sealed class MembersOnlyTests : IAsyncLifetime
     {
         options = options with
         {
-            Network = "test",
+            Network = RigDefaults.Network,
             Listen = "127.0.0.1:0",
             Topics = [Cluster.Topic],
-            Times = RawSession.Times,
+            Times = RigDefaults.Times,
         };
         var setup = await GossipSetup.PrepareAsync(options, new(), TimeProvider.System, default);
         var config = ConfigurationFactory

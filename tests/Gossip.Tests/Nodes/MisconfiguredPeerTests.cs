@@ -35,11 +35,11 @@ public sealed class MisconfiguredPeerTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData(true, "test", "P6", "different member secret")]
-    [InlineData(false, "test", "P6", "different member secret")]
+    [InlineData(true, null, "P6", "different member secret")]
+    [InlineData(false, null, "P6", "different member secret")]
     [InlineData(true, "other", "P5", "another network name")]
     public async Task Both_nodes_name_the_cause(
-        bool membersOnly, string network, string code, string words)
+        bool membersOnly, string? network, string code, string words)
     {
         GossipOptions Closed(GossipOptions options) => options with
         {
@@ -53,7 +53,7 @@ public sealed class MisconfiguredPeerTests : IAsyncLifetime
             "broken",
             o => Closed(o) with
             {
-                Network = network,
+                Network = network ?? o.Network,
                 MemberSecretFile = code == "P6" ? $"{Secret}.missing" : Secret,
             },
             healthy);

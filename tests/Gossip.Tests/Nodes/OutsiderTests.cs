@@ -16,7 +16,7 @@ public sealed partial class OutsiderTests
     [Row("D8")]
     public async Task An_outsider_that_knows_the_topic_is_answered_as_if_it_did_not_exist()
     {
-        await using var cluster = new Cluster { HasRawPeers = true };
+        await using var cluster = new Cluster();
         var owner = await cluster.StartAsync("owner", null);
         var topic = await owner.Policies.CreateAsync("plans", new(), Go);
         await owner.PublishAsync(topic.Name, "secret"u8.ToArray(), Go);
@@ -56,7 +56,7 @@ public sealed partial class OutsiderTests
     [Row("D8")]
     public async Task What_an_uninvited_author_writes_is_refused_by_honest_receivers()
     {
-        await using var cluster = new Cluster { HasRawPeers = true };
+        await using var cluster = new Cluster();
         var owner = await cluster.StartAsync("owner", null);
         var topic = await owner.Policies.CreateAsync("plans", new(), Go);
         await using var reader = await HostilePeer.MeetAsync(owner);

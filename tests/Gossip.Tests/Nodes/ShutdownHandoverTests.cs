@@ -60,7 +60,7 @@ public sealed class ShutdownHandoverTests : IAsyncLifetime
         var member = await _cluster.StartAsync("member", null);
         var options = Passive(new()
         {
-            Network = "test",
+            Network = RigDefaults.Network,
             Listen = "127.0.0.1:0",
             Bootstrap = [member.Address!],
             Topics = [Cluster.Topic],
@@ -280,7 +280,7 @@ public sealed class ShutdownHandoverTests : IAsyncLifetime
     public async Task What_a_member_never_fetches_is_reported(bool isOnDisk, string outcome)
     {
         await using var cluster = new Cluster(onDisk: isOnDisk) { Logs = _warnings };
-        var times = RawSession.Times with
+        var times = RigDefaults.Times with
         {
             RoundInterval = TimeSpan.FromMilliseconds(100),
             RoundTimeout = TimeSpan.FromMilliseconds(300),

@@ -22,7 +22,7 @@ public sealed class UndeliveredRetryTests : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        _cluster = new() { Logs = _log, HasRawPeers = true };
+        _cluster = new() { Logs = _log };
         _node = await _cluster.StartAsync("a", null);
         _peer = await HostilePeer.MeetAsync(_node);
         var payload = new Payload(

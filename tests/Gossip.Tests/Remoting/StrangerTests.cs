@@ -25,7 +25,7 @@ public sealed class StrangerTests : IAsyncLifetime
 
     private static readonly GossipLimitOptions Sizes = new();
 
-    private readonly Cluster _cluster = new() { HasRawPeers = true };
+    private readonly Cluster _cluster = new();
     private readonly P256Signer _member = P256Signer.Generate();
     private readonly TaskCompletionSource<object> _told = new();
     private GossipNode _node = null!;

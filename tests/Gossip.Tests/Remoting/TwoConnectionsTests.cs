@@ -5,6 +5,7 @@ using Gossip.Actors.Keys;
 using Gossip.Actors.Remoting;
 using Gossip.Actors.Transport;
 using Gossip.Tests.Hostile;
+using Gossip.Tests.Nodes;
 
 namespace Gossip.Tests.Remoting;
 
@@ -14,7 +15,7 @@ namespace Gossip.Tests.Remoting;
 /// </summary>
 public sealed class TwoConnectionsTests : IAsyncLifetime
 {
-    private static readonly GossipOptions Options = new() { Times = RawSession.Times };
+    private static readonly GossipOptions Options = new() { Times = RigDefaults.Times };
     private static readonly Membership Members = new([], null, isOpen: false);
 
     private readonly MemoryNetwork _network = new();

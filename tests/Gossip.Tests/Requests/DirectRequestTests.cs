@@ -18,7 +18,7 @@ public sealed class DirectRequestTests : IAsyncLifetime
 {
     private const string Topic = "stock";
 
-    private readonly Cluster _cluster = new() { HasRawPeers = true };
+    private readonly Cluster _cluster = new();
     private readonly GatedHandler _handler = new();
 
     public Task InitializeAsync() => Task.CompletedTask;

@@ -21,7 +21,7 @@ internal sealed class Instances(string database) : IAsyncDisposable
         SharedDatabase = database,
         ApplicationName = "shop",
         Listen = "127.0.0.1:0",
-        Times = new() { RoundInterval = TimeSpan.FromSeconds(0.2) },
+        Times = RigDefaults.Times with { RoundInterval = TimeSpan.FromSeconds(0.2) },
     };
 
     public static async Task<Instances> CreateAsync(PostgresServer server) =>

@@ -72,7 +72,7 @@ public sealed partial class ProtocolPageTests
         await Cluster.PublishAsync(node, "before");
         using var python = System.Diagnostics.Process.Start(new ProcessStartInfo(
             "python3", [Path.Combine(SourceTree.Root, "samples", "peer.py"), node.Address!,
-                "news", "hello from Python", "--network", "test"])
+                "news", "hello from Python", "--network", RigDefaults.Network])
         {
             RedirectStandardOutput = true,
         })!;

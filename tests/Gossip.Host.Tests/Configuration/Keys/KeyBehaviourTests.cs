@@ -1,5 +1,6 @@
 using Gossip.Host.Configuration;
 using Gossip.Tests;
+using Gossip.Tests.Nodes;
 
 namespace Gossip.Host.Tests.Configuration.Keys;
 
@@ -22,9 +23,10 @@ internal sealed record KeyRow(
 public sealed class KeyBehaviourTests : IDisposable
 {
     // A node that meets nobody by itself, on free ports.
-    private const string Ground = """
+    private static string Ground => $$"""
         gossip {
-          network = test, data-directory = null, listen = "127.0.0.1:0", api = "127.0.0.1:0"
+          network = {{RigDefaults.Network}}
+          data-directory = null, listen = "127.0.0.1:0", api = "127.0.0.1:0"
           bootstrap = [], topics = [news]
         }
 

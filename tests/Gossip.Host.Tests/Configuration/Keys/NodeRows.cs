@@ -257,7 +257,7 @@ internal static class NodeRows
     private static async Task<string> NodeAsync(
         Settings s, Func<GossipNode, Task<string>> observeAsync)
     {
-        var times = s.Options.Times with { HandshakeTimeout = RawSession.Times.HandshakeTimeout };
+        var times = s.Options.Times with { HandshakeTimeout = RigDefaults.Times.HandshakeTimeout };
         await using var node = await GossipNode.StartAsync(
             s.Options with { Times = times }, NullLoggerFactory.Instance, TimeProvider.System,
             default);
