@@ -1,3 +1,4 @@
+# shellcheck shell=bash disable=SC2034 # The scripts use the variables.
 # Sourced by the scripts in this folder. Changes to the root of the repository.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
@@ -11,12 +12,15 @@ unset Configuration Dependencies Lint Precompile
 mkdir -p "$HOME" artifacts
 
 # The releases whose programs must keep working, and whose nodes must replicate with this build.
-releases=(50a6274 b8309c05 e742d7bf 56e5b473)
+releases=(50a6274 b8309c05 e742d7bf 56e5b473 cf43580c)
 
-# .ci/run builds only the oldest and the newest, so that it does not grow with each release.
-# `.ci/extended middle-releases` builds and runs the others.
-outer_releases=("${releases[0]}" "${releases[-1]}")
-middle_releases=("${releases[@]:1:${#releases[@]}-2}")
+# The gate builds only the newest release, so that it does not grow with each one.
+newest_release=${releases[-1]}
+older_releases=("${releases[@]:0:${#releases[@]}-1}")
+
+# Built releases and the results of runs are kept outside the clone. The folder may be deleted.
+export GOSSIP_CI_CACHE=${GOSSIP_CI_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/gossip-ci}
+mkdir -p "$GOSSIP_CI_CACHE"
 
 # Options of `dotnet test` that end a project in which no test has started or finished for this long,
 # and name the tests that were still running. The longest deadline that a test sets is ten minutes.
@@ -31,9 +35,8 @@ libraries_of() {
 allowed_skips() {
     sed -E '/^(#|$)/d' .ci/skips-allowed
 
-    # A test that runs a release has its commit as an argument. Result files escape the quotes.
-    printf '"%s"\n' "${middle_releases[@]}"
-    printf '&quot;%s&quot;\n' "${middle_releases[@]}"
+    # A test that runs a release has its commit as an argument.
+    printf '"%s"\n' "${older_releases[@]}"
 }
 
 # Prints the code block that follows <!-- ci: NAME --> in README.md. Fails if there is none.
@@ -46,32 +49,6 @@ readme_block() {
     ' "${2:-README.md}"
 }
 
-# Prints the idle and the total clock ticks of all cores.
-cpu_ticks() {
-    awk '/^cpu / { print $5 + $6, $2 + $3 + $4 + $5 + $6 + $7 + $8 + $9 }' /proc/stat
-}
-
-# Prints the time since a moment, and how idle the whole machine was. The arguments are the value of
-# $SECONDS and the output of cpu_ticks at that moment.
-describe_time_since() {
-    local idle total idle_before total_before
-    read -r idle_before total_before <<< "$2"
-    read -r idle total < <(cpu_ticks)
-    echo "$((SECONDS - $1)) s, $((100 * (idle - idle_before) / (total - total_before + 1)))% idle"
-}
-
-# Runs a command as a named step, and writes one line with the result to the file $step_results/NAME.
-# A failure does not end the script, and steps can run side by side.
-# A step must be a program, not a function: bash ignores `set -e` in a function called this way.
-step() {
-    local name=$1 started=$SECONDS ticks result=passed
-    ticks=$(cpu_ticks)
-    shift
-    echo "== $name"
-    "$@" || result=FAILED
-    echo "$result: $name ($(describe_time_since "$started" "$ticks"))" > "$step_results/$name"
-}
-
 # Prints the name and the error of each failed test in a log of `dotnet test`, and why a test host ended.
 list_failed_tests() {
     awk '/^  Failed / { left = 8 } /running when the crash occurred/ { left = 5 }
@@ -79,10 +56,12 @@ list_failed_tests() {
     grep -E -m 1 -A 8 'test run was aborted|inactivity time' "$1" | cut -c 1-300 || true
 }
 
-has_passed() {
-    grep -qs '^passed' "$step_results/$1"
-}
-
 can_install() {
     [[ ${CI:-} == true && $(id -u) == 0 ]] && command -v apt-get > /dev/null
+}
+
+# Runs the command's tests that match a filter, and fails if there are none or if one is skipped.
+test_without_skips() {
+    dotnet test tests/Gossip.Host.Tests --configuration Release --filter "$1" "${on_hang[@]}" "${@:2}" |
+        awk '{ print } /Passed!.* Skipped: +0,/ { ran = 1 } END { exit !ran }'
 }
