@@ -110,8 +110,11 @@ class Job:
         return replace(check, cpu=max(cpu, 0), wall=end - start)
 
     def cpu_at(self, moment: float) -> float:
-        index = bisect(self.samples, (moment, float("inf")))
-        return self.samples[max(index - 1, 0)][1]
+        """Interpolates between the samples before and after a moment."""
+        index = min(max(bisect(self.samples, (moment, 0)), 1), len(self.samples) - 1)
+        (start, before), (end, after) = self.samples[index - 1], self.samples[index]
+        share = min(max((moment - start) / max(end - start, 0.01), 0), 1)
+        return before + share * (after - before)
 
 
 def read_tests(file: Path) -> list[Test]:
@@ -175,4 +178,7 @@ def discover_classes(project: str, folder: Path) -> set[tuple[str, str]]:
         "dotnet", "vstest", assembly_of(project), f"--TestCaseFilter:{filter_of(project)}",
         "--ListFullyQualifiedTests", f"--ListTestsTargetPath:{listing}"],
         check=True, stdout=subprocess.DEVNULL)
-    return {(project, test.rsplit(".", 1)[0]) for test in listing.read_text().split()}
+    tests = listing.read_text().split() if listing.exists() else []
+    if not tests:
+        raise ValueError(f"No tests were found in {assembly_of(project)}.")
+    return {(project, test.rsplit(".", 1)[0]) for test in tests}

@@ -63,6 +63,16 @@ class Run:
         for job in postponed:
             self.judge(job)
 
+    def discover_classes(self) -> set[tuple[str, str]]:
+        projects = [folder.name for folder in Path("tests").glob("*.Tests")]
+        before = os.times()
+        with ThreadPoolExecutor(self.lanes) as pool:
+            listings = list(pool.map(discover_classes, projects, itertools.repeat(OUTPUT)))
+        after = os.times()
+        self.cpu += after.children_user - before.children_user
+        self.cpu += after.children_system - before.children_system
+        return set().union(*listings)
+
     def make_folder(self) -> Path:
         return OUTPUT / f"{next(self.numbers):03}"
 
@@ -145,12 +155,6 @@ def is_forbidden_skip(test: Test) -> bool:
     if test.outcome != "NotExecuted" or os.environ.get("CI") != "true":
         return False
     return not any(part in test.name for part in os.environ["ALLOWED_SKIPS"].splitlines())
-
-
-def discover_all_classes() -> set[tuple[str, str]]:
-    projects = [folder.name for folder in Path("tests").glob("*.Tests")]
-    with ThreadPoolExecutor(os.cpu_count()) as pool:
-        return set().union(*pool.map(discover_classes, projects, itertools.repeat(OUTPUT)))
 
 
 def is_named(check: Check, name: str) -> bool:
@@ -236,7 +240,7 @@ def run_checks(run: Run, checks: list[Check], arguments: argparse.Namespace) -> 
     if run.problems:
         return
 
-    classes = discover_all_classes()
+    classes = run.discover_classes()
     if arguments.names:
         new = classes - {check.key for check in checks}
         selected = select(checks + [Check(*key) for key in new], arguments)

@@ -1,6 +1,6 @@
 """Usage: measure.py FILE COMMAND...
 
-Runs a command, and writes the time and the CPU seconds so far to FILE several times a second.
+Runs a command, and writes the time and the CPU seconds so far to FILE twice a second.
 Unlike `time`, it also counts daemons such as PostgreSQL and the compiler's server. It ends the
 processes that the command leaves behind, and all of them when it receives SIGTERM or SIGINT.
 """
@@ -17,18 +17,26 @@ from collections.abc import Iterator
 from pathlib import Path
 
 PR_SET_CHILD_SUBREAPER = 36
-INTERVAL_SECONDS = 0.25
+PF_KTHREAD = 0x200000
+INTERVAL_SECONDS = 0.5
+
+# Most processes are these, and reading them again would take a percent of a core.
+KERNEL_THREADS: set[str] = set()
 
 
 def list_descendants() -> Iterator[tuple[int, float]]:
     """Yields each process with its CPU seconds, including those of its finished children."""
     children: dict[int, list[tuple[int, float]]] = {}
-    for name in filter(str.isdigit, os.listdir("/proc")):
+    names = set(filter(str.isdigit, os.listdir("/proc")))
+    for name in names - KERNEL_THREADS:
         with contextlib.suppress(OSError, IndexError), open(f"/proc/{name}/stat", "rb") as file:
             fields = file.read().rsplit(b")", 1)[1].split()
+            if int(fields[6]) & PF_KTHREAD:
+                KERNEL_THREADS.add(name)
             seconds = sum(map(int, fields[11:15])) / os.sysconf("SC_CLK_TCK")
             children.setdefault(int(fields[1]), []).append((int(name), seconds))
 
+    KERNEL_THREADS.intersection_update(names)
     pending = [os.getpid()]
     while pending:
         for child in children.get(pending.pop(), []):
@@ -62,9 +70,10 @@ def main(samples: Path, arguments: list[str]) -> int:
     command = subprocess.Popen(arguments, stdin=subprocess.DEVNULL)
     with samples.open("w") as output:
         try:
+            output.write(take_sample())
             while (code := reap(command.pid)) is None:
-                output.write(take_sample())
                 time.sleep(INTERVAL_SECONDS)
+                output.write(take_sample())
             return code
         except KeyboardInterrupt:
             # Scripts get a moment to delete their temporary folders.

@@ -5,6 +5,7 @@ on:
     branches: [main]
   pull_request:
   schedule:
+    - cron: "17 1 * * *" # Every night
     - cron: "17 2 * * 6" # Saturdays
   workflow_dispatch:
 
@@ -12,8 +13,8 @@ permissions:
   contents: read
 
 jobs:
-  # A change gets .ci/run. The schedule and a manual start also get each part of .ci/extended, on a
-  # machine of its own.
+  # A change gets the gate, and each night gets all checks. Saturdays get each part of .ci/extended,
+  # on a machine of its own. A manual start gets both.
   plan:
     runs-on: ubuntu-24.04
     timeout-minutes: 5
@@ -25,9 +26,15 @@ jobs:
           persist-credentials: false
       - id: list
         shell: bash
+        env:
+          WHEN: ${{ github.event.schedule || github.event_name }}
         run: |
-          commands=(.ci/run)
-          if [[ $GITHUB_EVENT_NAME == schedule || $GITHUB_EVENT_NAME == workflow_dispatch ]]; then
+          case $WHEN in
+            "17 1 * * *" | workflow_dispatch) commands=(".ci/run --all") ;;
+            "17 2 * * 6") commands=() ;;
+            *) commands=(.ci/run) ;;
+          esac
+          if [[ $WHEN == "17 2 * * 6" || $WHEN == workflow_dispatch ]]; then
             parts=$(.ci/extended --list)
             for part in $parts; do commands+=(".ci/extended $part"); done
           fi
@@ -47,8 +54,8 @@ jobs:
       image: debian:12
       options: --privileged --init --volume /dev:/dev
     steps:
-      - name: Install what the checkout and the SDK need
-        run: apt-get update && apt-get install -y --no-install-recommends ca-certificates curl git libicu72
+      - name: Install what the checkout, the SDK and .ci/run need
+        run: apt-get update && apt-get install -y --no-install-recommends ca-certificates curl git libicu72 python3
       # Debian has no libmsquic, and the QUIC tests are skipped without it.
       - name: Install libmsquic from Microsoft's repository
         run: |
@@ -58,7 +65,7 @@ jobs:
           echo REQUIRE_QUIC=true >> "$GITHUB_ENV"
       - uses: actions/checkout@v5
         with:
-          fetch-depth: 0 # Earlier releases are built from the history.
+          fetch-depth: 0 # The history has the earlier releases, and tells which tests have changed.
           persist-credentials: false
       - name: Trust the checkout, which belongs to another user than root
         run: git config --system --add safe.directory '*'
@@ -73,7 +80,7 @@ jobs:
           path: |
             artifacts/*.log
             artifacts/extended
-            artifacts/test-results
+            artifacts/checks
 
   # Debian has no SQL Server, so only this job tests the EF Core outbox with it.
   sql-server:
