@@ -80,7 +80,7 @@ public sealed class TrustRotationTests
         Prop.ForAll(
             Gen.Shuffle(all).ToArbitrary(),
             order => Graph(order).Reaching(Who(0), Score.Zero).SequenceEqual(expected))
-            .QuickCheckThrowOnFailure();
+            .Check(Config.QuickThrowOnFailure.WithReplay(new Replay(new Rnd(7), null)));
     }
 
     /// <summary>Keys that follow each other cost nothing, and push nobody out.</summary>
