@@ -2,6 +2,31 @@ using Gossip.Actors;
 using Gossip.Tests.Releases;
 
 // Usage: (write | report | die)[-hub] DIRECTORY [CONNECTION-STRING]
+//        (write | report)-recurring DIRECTORY
+//        (die | write | report)-cursors DIRECTORY
+//        (die | report)-shared CONNECTION-STRING
+#if SEATS
+var work = args[0] switch
+{
+    "write-recurring" => RecurringScenario.WriteAsync(args[1]),
+    "report-recurring" => PrintAsync(ReleaseRecurring.ContinueAsync(args[1])),
+    "die-cursors" => new CursorsScenario(args[1]).WriteLostBranchAndDieAsync(),
+    "write-cursors" => new CursorsScenario(args[1]).WriteNewBranchAsync(),
+    "report-cursors" => PrintAsync(ReleaseCursors.ContinueAsync(args[1])),
+    "die-shared" => SeatsScenario.WriteAndDieAsync(args[1]),
+    "report-shared" => PrintAsync(ReleaseSeats.ContinueAsync(args[1])),
+    _ => null,
+};
+if (work is not null)
+{
+    await work;
+    return;
+}
+
+static async Task PrintAsync(Task<List<string>> report) =>
+    (await report).ForEach(Console.WriteLine);
+#endif
+
 #if HUB
 if (args[0] is "write-hub" or "die-hub" or "report-hub")
 {

@@ -10,6 +10,7 @@ public sealed class ReleaseTokenTests
     [Theory]
     [InlineData("e742d7bf/tokens")]
     [InlineData("56e5b473/tokens")]
+    [InlineData("cf43580c/tokens")]
     public void A_token_keeps_its_scopes_topics_and_MQTT_filters(string name)
     {
         using var archive = new ReleaseArchive(name);

@@ -11,6 +11,7 @@ public sealed class ReleaseMqttPostgresTests(PostgresServer server) : IClassFixt
     [PostgresTheory]
     [InlineData("e742d7bf/hub-postgres")]
     [InlineData("56e5b473/hub-postgres")]
+    [InlineData("cf43580c/hub-postgres")]
     public async Task Clients_get_their_sessions_retained_messages_and_wills(string archive)
     {
         using var fixture = await HubFixture.LoadAsync(archive, server);

@@ -12,6 +12,8 @@ public sealed class ReleaseMqttTests
     [InlineData("e742d7bf/hub-killed")]
     [InlineData("56e5b473/hub-sqlite")]
     [InlineData("56e5b473/hub-killed")]
+    [InlineData("cf43580c/hub-sqlite")]
+    [InlineData("cf43580c/hub-killed")]
     public async Task Clients_get_their_sessions_retained_messages_and_wills(string archive)
     {
         using var fixture = new HubFixture(archive);

@@ -10,7 +10,7 @@ internal sealed class HubFixture(string name) : IDisposable
     private string? _database;
 
     /// <summary>The commits of the releases that have written a hub.</summary>
-    public static IReadOnlyList<string> Releases { get; } = ["e742d7bf", "56e5b473"];
+    public static IReadOnlyList<string> Releases { get; } = ["e742d7bf", "56e5b473", "cf43580c"];
 
     public ReleaseHub Hub => field ??= new(_archive.Folder, _database);
 

@@ -24,6 +24,10 @@ public sealed class ReleasePostgresTests(PostgresServer server) : IClassFixture<
         CompareAsync("56e5b473/postgres");
 
     [StoreFact]
+    public Task The_database_of_cf43580c_has_everything_that_it_read_back() =>
+        CompareAsync("cf43580c/postgres");
+
+    [StoreFact]
     public async Task A_migration_is_logged_once()
     {
         using var fixture = new ReleaseFixture("b8309c05/postgres");
@@ -39,6 +43,7 @@ public sealed class ReleasePostgresTests(PostgresServer server) : IClassFixture<
     [InlineData("b8309c05/postgres")]
     [InlineData("e742d7bf/postgres")]
     [InlineData("56e5b473/postgres")]
+    [InlineData("cf43580c/postgres")]
     public async Task A_migrated_database_has_the_schema_of_a_new_one(string name)
     {
         using var migrated = new ReleaseFixture(name);

@@ -15,6 +15,7 @@ public sealed class ReleaseStoreTests
     [InlineData("b8309c05/sqlite")]
     [InlineData("e742d7bf/sqlite")]
     [InlineData("56e5b473/sqlite")]
+    [InlineData("cf43580c/sqlite")]
     public async Task A_store_has_everything_that_its_release_read_back(string name)
     {
         using var fixture = new ReleaseFixture(name);
@@ -27,6 +28,7 @@ public sealed class ReleaseStoreTests
     [InlineData("b8309c05/sqlite")]
     [InlineData("e742d7bf/sqlite")]
     [InlineData("56e5b473/sqlite")]
+    [InlineData("cf43580c/sqlite")]
     public async Task A_backup_has_everything_that_its_release_read_back(string name)
     {
         using var fixture = new ReleaseFixture(name);
@@ -52,6 +54,7 @@ public sealed class ReleaseStoreTests
     [InlineData("b8309c05/killed")]
     [InlineData("e742d7bf/killed")]
     [InlineData("56e5b473/killed")]
+    [InlineData("cf43580c/killed")]
     public async Task The_store_of_a_killed_node_has_its_last_commits_and_their_ids(string name)
     {
         using (var untouched = new ReleaseFixture(name))
@@ -77,6 +80,7 @@ public sealed class ReleaseStoreTests
     [InlineData("b8309c05/sqlite")]
     [InlineData("e742d7bf/sqlite")]
     [InlineData("56e5b473/sqlite")]
+    [InlineData("cf43580c/sqlite")]
     public async Task A_migrated_store_has_the_schema_of_a_new_one(string name)
     {
         using var migrated = new ReleaseFixture(name);
