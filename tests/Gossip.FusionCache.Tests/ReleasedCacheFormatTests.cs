@@ -17,10 +17,16 @@ public sealed class ReleasedCacheFormatTests() : ReleasedFormat("fusioncache")
         // FusionCache removes a tag, and clears a cache, by setting an entry with a special key.
         var names = new FusionCacheOptions().InternalStrings;
         var (set, tag) = (BackplaneMessageAction.EntrySet, names.TagCacheKeyPrefix);
+        var sender = new SenderSummary(
+            "fedcba9876543210", "did:key:node", Run: 5, Count: 6, IsLeaving: true, Silence: 7,
+            [new(Age: 8, new(set, "apple", Timestamp))]);
+        var welcome = new Welcome(To: "00112233aabbccdd", Covers: 9, [sender]);
         return Task.FromResult<RecordedMessage[]>(
         [
             Write(Heartbeat) with { Name = "heartbeat" },
             Write(Heartbeat with { IsLeaving = true }) with { Name = "leaving" },
+            Write(Heartbeat with { Run = 3, Age = 4 }) with { Name = "run and age" },
+            Write(Heartbeat with { Age = 0, Welcome = welcome }) with { Name = "welcome" },
             WriteChanges("set", set, "apple", "Zoë"),
             WriteChanges("remove", BackplaneMessageAction.EntryRemove, "apple"),
             WriteChanges("expire", BackplaneMessageAction.EntryExpire, "apple"),

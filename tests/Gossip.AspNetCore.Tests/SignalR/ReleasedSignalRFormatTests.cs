@@ -21,6 +21,8 @@ public sealed class ReleasedSignalRFormatTests() : ReleasedFormat("signalr")
         ("cancellation", new Cancellation("call-1")),
         ("part", new Part(Offset: 8, TotalBytes: 900, "abc"u8.ToArray())),
         ("pace report", new PaceReport(Run: 9, Hub, Audience.Users(["Ada"]), PauseBytes: 70_000)),
+        ("reply with other runs", new Reply("call-4", ReplyKind.Done) { OtherRuns = [10, -11] }),
+        ("reply of a new run", new Reply("call-5", ReplyKind.Done) { MayLackInstances = true }),
         .. from kind in Enum.GetValues<AudienceKind>()
            let audience = new Audience(kind, Names: ["Zoë", "Ada"], Excluded: ["connection-1"])
            select ($"delivery {kind}", new Delivery(Hub, audience, Forms)),

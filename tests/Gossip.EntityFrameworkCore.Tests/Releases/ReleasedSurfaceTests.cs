@@ -50,6 +50,19 @@ public sealed class ReleasedSurfaceTests
     }
 
     [Fact]
+    public void The_marks_of_stopped_relays_and_published_rows_are_written_as_before()
+    {
+        string[] marks =
+        [
+            $"owner: {StopMark.Naming("did:key:node")}",
+            $"last error: {PublishedMark.Create(version: null)}",
+            $"last error: {PublishedMark.Create(version: 7)}",
+        ];
+
+        ReleasedItems.AssertNoneIsMissing("outbox-marks", marks, ReleaseLists.FirstWithSeats);
+    }
+
+    [Fact]
     public void Released_log_events_and_problem_codes_of_the_outbox_still_exist()
     {
         var package = typeof(OutboxMessage).Assembly;

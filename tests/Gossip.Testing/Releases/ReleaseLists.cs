@@ -11,6 +11,9 @@ internal sealed class ReleaseLists(string folder)
     /// <summary>The first release with lists of formats, log events and problem codes.</summary>
     public const string FirstWithFormats = "56e5b473";
 
+    /// <summary>The first release with seats, recurring messages and direct requests.</summary>
+    public const string FirstWithSeats = "cf43580c";
+
     /// <summary>It has no GOSSIP_ prefix, because commands refuse unknown ones.</summary>
     public const string RecordVariable = "RECORD_RELEASE";
 

@@ -2,9 +2,14 @@ using System.Reflection;
 using System.Text;
 using System.Text.RegularExpressions;
 using Gossip.Actors;
+using Gossip.Actors.Delayed;
+using Gossip.Actors.Entities.Runtime;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Requests;
 using Gossip.Actors.Runtime;
 using Gossip.Actors.Storage;
+using Gossip.Mqtt.Administration;
+using Gossip.Mqtt.Delivery;
 using Gossip.Mqtt.Upkeep;
 using Gossip.Tests.Releases;
 using Proto = Gossip.Actors.Wire.Proto;
@@ -17,6 +22,9 @@ namespace Gossip.Host.Tests.Compatibility.Formats;
 /// </summary>
 public sealed partial class ReleasedNameTests
 {
+    private const BindingFlags Constants =
+        BindingFlags.Static | BindingFlags.Public | BindingFlags.NonPublic;
+
     private static readonly Did Owner =
         Did.Parse("did:key:zDnaerDaTF5BXEavCrfRZEk316dpbLsfPDZ3WJ5hRTPFU2169");
 
@@ -36,8 +44,6 @@ public sealed partial class ReleasedNameTests
     [Fact]
     public void Headers_keys_and_hidden_subscriptions_keep_their_names()
     {
-        const BindingFlags Constants =
-            BindingFlags.Static | BindingFlags.Public | BindingFlags.NonPublic;
         var names =
             from assembly in new[] { typeof(GossipNode).Assembly, typeof(SharedGap).Assembly }
             from type in assembly.GetTypes()
@@ -73,6 +79,38 @@ public sealed partial class ReleasedNameTests
 
         ReleasedItems.AssertNoneIsMissing("recovery", records, ReleaseLists.FirstWithFormats);
     }
+
+    /// <summary>Instances of several releases must agree on these while they run together.
+    /// </summary>
+    [Fact]
+    public void The_names_that_instances_share_are_written_as_before()
+    {
+        var recurrence = Recurrence.Create("nightly", "@daily", "jobs", _ => "text", null);
+        var occurrence = recurrence.CreateMessage(2_208_988_800_000);
+        string[] names =
+        [
+            $"schema of seats: {SeatSchema.Name}",
+            $"lock class of seats: {SeatSchema.LockClass}",
+            $"error of a lost seat: {SeatSchema.SeatLost}",
+            $"error of a changed session: {SeatSchema.SessionChanged}",
+            $"connection of an instance: {SharedDatabase.SessionNameOf(-2)}",
+            $"occurrence: id {occurrence.MessageId}, partition key {occurrence.PartitionKey}",
+            $"page of MQTT clients: {new PageCursor(300, new("plant/1", "meter/2"))}",
+            .. ListConstants(typeof(RequestChannel), "InstanceHeader"),
+            .. ListConstants(typeof(EntityPayload), "KeyedById"),
+            .. ListConstants(typeof(SeatStore), "MarkKey"),
+            .. ListConstants(typeof(StoredClockDoubt), "FileName"),
+            .. ListConstants(
+                typeof(SharedRelay), "WorkerSuffix", "Handled", "Returned", "Unreadable",
+                "Unreachable"),
+        ];
+
+        ReleasedItems.AssertNoneIsMissing("shared-names", names, ReleaseLists.FirstWithSeats);
+    }
+
+    /// <summary>Lists only the values, so that a constant can be renamed.</summary>
+    private static IEnumerable<string> ListConstants(Type type, params string[] names) =>
+        names.Select(name => $"constant: {type.GetField(name, Constants)!.GetRawConstantValue()}");
 
     private static TopicRef CreateTopic(string label) =>
         new(new(Hash.Of(label)), TopicName.Of(label, Owner));

@@ -11,22 +11,42 @@ public sealed class ReleasedRequestFormatTests() : ReleasedFormat("requests")
     private static readonly TopicId Source = TopicRef.Public(new("prices")).Id;
 
     private protected override Task<RecordedMessage[]> WriteSamplesAsync() =>
-        Task.FromResult(Array.ConvertAll(Enum.GetValues<EnvelopeKind>(), WriteSample));
+        Task.FromResult<RecordedMessage[]>(
+        [
+            .. Enum.GetValues<EnvelopeKind>().Select(WriteSample),
+            WriteObstacle(EnvelopeKind.Pass, Obstacle.Standby, "while on standby"),
+            WriteObstacle(EnvelopeKind.Pass, Obstacle.Overdue, "with overdue handlers"),
+            WriteObstacle(EnvelopeKind.Notice, Obstacle.Nested, "of nested requests"),
+            WriteObstacle(EnvelopeKind.Notice, Obstacle.Loss, "of a loss"),
+        ]);
 
     private protected override Task<RecordedMessage> ReadAndRewriteAsync(RecordedMessage recorded)
     {
         Assert.Equal(Source, CompanionTopics.SourceOfRequests(new(recorded.Topic!)));
         var message = new Payload(recorded.GetData(), [.. recorded.Headers]);
         var envelope = Assert.NotNull(Envelope.Of(message));
-        var content = RewriteContent(envelope.Kind, Envelope.ContentOf(message));
+        var read = Envelope.ContentOf(message);
+        var content = Obstacle.Of(read) is { } obstacle
+            ? Obstacle.Write(obstacle, envelope.Kind == EnvelopeKind.Pass
+                ? RewriteContent(envelope.Kind, read)
+                : null)
+            : RewriteContent(envelope.Kind, read);
         return Task.FromResult(Write(envelope, content));
     }
 
-    private static RecordedMessage WriteSample(EnvelopeKind kind)
+    private static RecordedMessage WriteSample(EnvelopeKind kind) =>
+        Write(CreateEnvelope(kind), CreateContent(kind)) with { Name = $"{kind}" };
+
+    private static RecordedMessage WriteObstacle(EnvelopeKind kind, string obstacle, string name)
+    {
+        var content = Obstacle.Write(obstacle, CreateContent(kind));
+        return Write(CreateEnvelope(kind), content) with { Name = $"{kind} {name}" };
+    }
+
+    private static Envelope CreateEnvelope(EnvelopeKind kind)
     {
         var clocks = new ClockReading(TimeSpan.FromSeconds(90), 2_208_988_800_000);
-        var envelope = new Envelope(kind, From: 0xfedcba9876543210, To: 0xabc, Call: 17, clocks);
-        return Write(envelope, CreateContent(kind)) with { Name = $"{kind}" };
+        return new(kind, From: 0xfedcba9876543210, To: 0xabc, Call: 17, clocks);
     }
 
     private static Payload? CreateContent(EnvelopeKind kind) => kind switch
