@@ -1,4 +1,6 @@
 using Gossip.Actors;
+using Gossip.Actors.Protocol;
+using Gossip.Actors.Requests;
 using Gossip.AspNetCore.Tests.SignalR;
 using Gossip.Tests;
 using Gossip.Tests.Nodes;
@@ -21,6 +23,7 @@ public sealed class ApplicationUpgradeTests : IDisposable
 
     [Theory]
     [WithRelease(Builds.FirstWithRequests)]
+    [WithRelease(Builds.FirstWithSeats)]
     public Task Each_build_answers_the_requests_of_the_other(string release) =>
         RunBesideAsync(release, async (old, current) =>
         {
@@ -28,8 +31,23 @@ public sealed class ApplicationUpgradeTests : IDisposable
             await ExpectReplyAndErrorAsync(current, responder: PeerApplication.Old);
         });
 
+    /// <summary>A caller uses the topic of requests until the direct route is set up.</summary>
+    [Theory]
+    [WithRelease(Builds.FirstWithSeats)]
+    public Task Requests_and_replies_go_directly_in_both_directions(string release) =>
+        RunBesideAsync(release, (old, current, node) => Cluster.UntilAsync(
+            async () =>
+            {
+                var before = await CountRelayedAsync(node);
+                await ExpectReplyAndErrorAsync(old, responder: PeerApplication.Current);
+                await ExpectReplyAndErrorAsync(current, responder: PeerApplication.Old);
+                return await CountRelayedAsync(node) == before;
+            },
+            () => "requests and replies that are not in the topic"));
+
     [Theory]
     [WithRelease(Builds.FirstWithRequests)]
+    [WithRelease(Builds.FirstWithSeats)]
     public Task Each_build_reaches_the_SignalR_clients_of_the_other(string release) =>
         RunBesideAsync(release, async (old, current) =>
         {
@@ -39,6 +57,7 @@ public sealed class ApplicationUpgradeTests : IDisposable
 
     [Theory]
     [WithRelease(Builds.FirstWithRequests)]
+    [WithRelease(Builds.FirstWithSeats)]
     public Task Each_build_evicts_the_cache_entries_that_the_other_changes(string release) =>
         RunBesideAsync(release, async (old, current) =>
         {
@@ -59,6 +78,15 @@ public sealed class ApplicationUpgradeTests : IDisposable
 
         Assert.Equal($"{responder} offers an apple to Zoë", reply);
         Assert.Equal($"sold-out: {responder} has no pear", error);
+    }
+
+    private static async Task<int> CountRelayedAsync(GossipNode node)
+    {
+        var topic = CompanionTopics.RequestsOf(TopicId.OfPublic(new(PeerApplication.QuoteTopic)));
+        var entries = await node.ReadAsync(topic.Name, 0, 1000);
+        Assert.InRange(entries.Length, 0, 999);
+        return entries.SelectMany(entry => entry.Payloads).Count(
+            message => Envelope.Of(message)?.Kind is EnvelopeKind.Request or EnvelopeKind.Reply);
     }
 
     private static async Task ExpectResultAndDeliveriesAsync(HubClient from, HubClient to)
@@ -130,8 +158,13 @@ public sealed class ApplicationUpgradeTests : IDisposable
     private static Task<T> CallAsync<T>(HubClient client, string method, params object[] values) =>
         client.Connection.InvokeCoreAsync<T>(method, values).WaitAsync(GossipProcess.Deadline);
 
-    /// <summary>Passes the clients of the old and of the current instance to a test.</summary>
-    private async Task RunBesideAsync(string release, Func<HubClient, HubClient, Task> test)
+    private Task RunBesideAsync(string release, Func<HubClient, HubClient, Task> test) =>
+        RunBesideAsync(release, (old, current, _) => test(old, current));
+
+    /// <summary>Passes the old and the current instance's client, and the current node, to a test.
+    /// </summary>
+    private async Task RunBesideAsync(
+        string release, Func<HubClient, HubClient, GossipNode, Task> test)
     {
         var secret = Path.Combine(_directory.FullName, "member.secret");
         await using var app = await PeerApplication.StartAsync(PeerApplication.Current, secret);
@@ -142,7 +175,7 @@ public sealed class ApplicationUpgradeTests : IDisposable
             var (oldUrl, url) = (await peer.ReadUrlAsync(), PeerApplication.GetHubUrl(app));
             await using var old = await HubClient.ConnectAsync(oldUrl, usesMessagePack: false);
             await using var current = await HubClient.ConnectAsync(url, usesMessagePack: false);
-            await test(old, current);
+            await test(old, current, node);
         }
         finally
         {

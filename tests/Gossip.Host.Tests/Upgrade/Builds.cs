@@ -21,6 +21,9 @@ internal static class Builds
     /// <summary>Version 0.4.0.</summary>
     public const string FirstWithRequests = "56e5b473";
 
+    /// <summary>Version 0.5.0.</summary>
+    public const string FirstWithSeats = "cf43580c";
+
     public static string FolderOf(string build) => build == Current
         ? AppContext.BaseDirectory
         : Path.Combine(SourceTree.Root, "artifacts", "releases", build);

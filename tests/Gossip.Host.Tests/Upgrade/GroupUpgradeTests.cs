@@ -21,6 +21,7 @@ public sealed class GroupUpgradeTests : IDisposable
     [Theory]
     [WithRelease(Builds.FirstWithGroups)]
     [WithRelease(Builds.FirstWithRequests)]
+    [WithRelease(Builds.FirstWithSeats)]
     public async Task Both_builds_share_the_work_and_the_upgraded_node_keeps_the_progress(
         string release)
     {
@@ -54,6 +55,7 @@ public sealed class GroupUpgradeTests : IDisposable
     [Theory]
     [WithRelease(Builds.FirstWithGroups)]
     [WithRelease(Builds.FirstWithRequests)]
+    [WithRelease(Builds.FirstWithSeats)]
     public async Task A_handler_shares_the_work_and_its_dead_letters_with_an_old_worker(
         string release)
     {

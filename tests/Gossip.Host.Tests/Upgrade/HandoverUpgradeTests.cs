@@ -16,6 +16,7 @@ public sealed class HandoverUpgradeTests : IDisposable
 
     [Theory]
     [WithRelease(Builds.FirstWithRequests)]
+    [WithRelease(Builds.FirstWithSeats)]
     public async Task Each_build_hands_over_a_session_with_its_message_in_flight(string release)
     {
         using var old = await RunningBuild.StartAsync(release, DataOf("old"), hocon: Settings);

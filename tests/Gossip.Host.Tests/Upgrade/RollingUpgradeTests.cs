@@ -78,6 +78,8 @@ public sealed class RollingUpgradeTests : IDisposable
     [WithRelease(Builds.Current, Builds.FirstWithMqtt)]
     [WithRelease(Builds.FirstWithRequests, Builds.Current)]
     [WithRelease(Builds.Current, Builds.FirstWithRequests)]
+    [WithRelease(Builds.FirstWithSeats, Builds.Current)]
+    [WithRelease(Builds.Current, Builds.FirstWithSeats)]
     public async Task Nodes_share_topics_and_an_MQTT_session_while_the_older_one_is_upgraded(
         string listening, string dialing)
     {
