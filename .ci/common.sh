@@ -19,8 +19,9 @@ newest_release=${releases[-1]}
 older_releases=("${releases[@]:0:${#releases[@]}-1}")
 
 # Built releases and the results of runs are kept outside the clone. The folder may be deleted.
-export GOSSIP_CI_CACHE=${GOSSIP_CI_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/gossip-ci}
-mkdir -p "$GOSSIP_CI_CACHE"
+# The variable has no prefix GOSSIP_, because nodes refuse such variables if they are not settings.
+export CHECKS_CACHE=${CHECKS_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/gossip-ci}
+mkdir -p "$CHECKS_CACHE"
 
 # Options of `dotnet test` that end a project in which no test has started or finished for this long,
 # and name the tests that were still running. The longest deadline that a test sets is ten minutes.

@@ -62,7 +62,8 @@ class Job:
         measure = [sys.executable, ".ci/runner/measure.py", str(self.folder / "cpu.txt")]
         with self.log.open("w") as log:
             self.process = subprocess.Popen(
-                measure + self.command, stdout=log, stderr=log, env=os.environ | variables)
+                measure + self.command, stdout=log, stderr=log, env=os.environ | variables,
+                start_new_session=True)
 
     def is_running(self) -> bool:
         return self.process is not None and self.process.poll() is None

@@ -83,7 +83,7 @@ class Run:
         result = "FAILED" if job.failures or job.find_breakdown() else "passed"
         print(f"{result}: {describe(job)} ({cpu:.0f} CPU s, {ended - started:.0f} s, {job.log})")
         for test in job.failures:
-            print(f"  {test.name}\n{indent(test.error.splitlines()[:6])}")
+            print(f"  {test.name}\n{indent(test.error.splitlines()[:2])}")
 
     def judge(self, job: Job) -> bool:
         """Records the problems and the results of a job, and returns whether it has none."""
@@ -126,7 +126,10 @@ class Run:
     def passes_alone(self, test: Test) -> bool:
         retry = make_retry(test, self.make_folder())
         retry.start()
-        self.report(retry)
+        try:
+            self.report(retry)
+        finally:
+            retry.stop()
         return not retry.failures and not retry.find_breakdown()
 
     def summarize(self, left_out: int, seconds: float) -> None:
@@ -256,6 +259,7 @@ def run_checks(run: Run, checks: list[Check], arguments: argparse.Namespace) -> 
 def main() -> int:
     arguments = parse_arguments()
     signal.signal(signal.SIGTERM, signal.default_int_handler)
+    signal.signal(signal.SIGHUP, signal.default_int_handler)
     started = time.monotonic()
     run = Run(arguments.lanes, stops_early=not arguments.all)
     checks: list[Check] = []

@@ -10,7 +10,7 @@ from pathlib import Path
 
 from checks import Check, parse
 
-RESULTS = Path(os.environ["GOSSIP_CI_CACHE"], "results.tsv")
+RESULTS = Path(os.environ["CHECKS_CACHE"], "results.tsv")
 DECLARATION = re.compile(r"^public (?:[a-z]+ )*class (\w+)[^:{;]*(?::\s*(\w+))?", re.MULTILINE)
 
 
