@@ -3,6 +3,7 @@ using Gossip.Actors;
 using Gossip.Actors.Hosting;
 using Gossip.Host.Contracts;
 using Gossip.Tests;
+using Gossip.Tests.Nodes;
 using Microsoft.Extensions.Logging;
 
 namespace Gossip.Host.Tests.Node;
@@ -77,6 +78,7 @@ public sealed class NewcomerTests : IDisposable
             builder.Logging.ClearProviders();
             var options = new GossipOptions
             {
+                Network = RigDefaults.Network,
                 DataDirectory = Path.Combine(_folder, "data"),
                 Listen = "127.0.0.1:0",
                 Bootstrap = [seed.Listen],

@@ -156,6 +156,7 @@ public sealed class PeersTests : IDisposable
     {
         var options = new GossipOptions
         {
+            Network = RigDefaults.Network,
             Listen = "127.0.0.1:0",
             Topics = [new("news")],
             Times = new()

@@ -18,7 +18,7 @@ public sealed class BootstrapCheckTests
     {
         await using var cluster = new Cluster(onDisk: false);
         var node = await cluster.StartAsync(
-            "node", options => options with { Times = RecordedPeer.Times, Transport = transport });
+            "node", options => options with { Times = RigDefaults.Times, Transport = transport });
 
         var finding = await CheckAsync(node.Address!, transport);
 
@@ -33,8 +33,8 @@ public sealed class BootstrapCheckTests
         await using var cluster = new Cluster(onDisk: false);
         var right = new GossipOptions
         {
-            Network = "test",
-            Times = RecordedPeer.Times,
+            Network = RigDefaults.Network,
+            Times = RigDefaults.Times,
             MemberSecretFile = cluster.DirectoryOf("secret"),
             MembersOnly = true,
         };
@@ -42,7 +42,8 @@ public sealed class BootstrapCheckTests
         var wrong = right with { MemberSecretFile = cluster.DirectoryOf("other") };
 
         await ExpectAsync(right, FindingLevel.Ok, "is a cluster member");
-        await ExpectAsync(right with { Network = "prod" }, FindingLevel.Failure, "network 'test'");
+        await ExpectAsync(
+            right with { Network = "prod" }, FindingLevel.Failure, $"network '{right.Network}'");
         await ExpectAsync(right, FindingLevel.Warning, "by -3d", new AheadClock());
         await ExpectAsync(wrong, FindingLevel.Failure, "this node has no member secret");
         Assert.Contains(MembershipCheck.Run(wrong), f => f.Level == FindingLevel.Warning);
@@ -67,7 +68,7 @@ public sealed class BootstrapCheckTests
         var folder = Directory.CreateDirectory(cluster.DirectoryOf("own")).FullName;
         using var key = Actors.Keys.KeyFile.LoadOrCreate(folder);
         var node = await cluster.StartAsync("node", options =>
-            options with { Times = RecordedPeer.Times, Members = [key.Self], MembersOnly = true });
+            options with { Times = RigDefaults.Times, Members = [key.Self], MembersOnly = true });
         var own = node.Options with { Members = [node.Did], DataDirectory = folder };
 
         var finding = await PeerCheck.RunAsync(node.Address!, own, TimeProvider.System, default);
@@ -97,8 +98,8 @@ public sealed class BootstrapCheckTests
     {
         var options = new GossipOptions
         {
-            Network = "test",
-            Times = RecordedPeer.Times,
+            Network = RigDefaults.Network,
+            Times = RigDefaults.Times,
             Transport = transport,
         };
         return await PeerCheck.RunAsync(address, options, TimeProvider.System, default);

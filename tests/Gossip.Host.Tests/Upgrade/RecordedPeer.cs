@@ -1,8 +1,8 @@
-using Gossip.Actors;
 using Gossip.Actors.Keys;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Transport;
 using Gossip.Tests;
+using Gossip.Tests.Nodes;
 
 namespace Gossip.Host.Tests.Upgrade;
 
@@ -15,16 +15,9 @@ internal sealed class RecordedPeer : IDisposable
     /// <summary>The goodbye that it sends instead to a peer that it has banned.</summary>
     public const string Banned = "228347b-banned.hex";
 
-    /// <summary>Timeouts that only a failing test reaches.</summary>
-    public static readonly GossipTimeoutOptions Times = new()
-    {
-        HandshakeTimeout = TimeSpan.FromMinutes(1),
-        IdleTimeout = TimeSpan.FromMinutes(1),
-    };
-
     private readonly P256Signer _keys = P256Signer.Generate();
 
-    public RecordedPeer() => Transport = new(_keys, Times, new(), TimeProvider.System);
+    public RecordedPeer() => Transport = new(_keys, RigDefaults.Times, new(), TimeProvider.System);
 
     public Did Did => _keys.Self;
 

@@ -54,7 +54,7 @@ public sealed class VersionRefusalTests
     public async Task A_refused_peer_is_greeted_again_after_its_upgrade()
     {
         using var keys = P256Signer.Generate();
-        var transport = new TcpTransport(keys, RecordedPeer.Times, new(), TimeProvider.System);
+        var transport = new TcpTransport(keys, RigDefaults.Times, new(), TimeProvider.System);
         await using var cluster = new Cluster(onDisk: false);
         var node = await StartAsync(cluster);
         await RecordedPeer.ReplayAsync(
@@ -101,7 +101,7 @@ public sealed class VersionRefusalTests
     }
 
     private static Task<GossipNode> StartAsync(Cluster cluster) =>
-        cluster.StartAsync("node", options => options with { Times = RecordedPeer.Times });
+        cluster.StartAsync("node", options => options with { Times = RigDefaults.Times });
 
     private static Task UntilRefusedAsync(GossipNode node, int count) => Cluster.UntilAsync(
         () => Task.FromResult(node.Status().Counters["refused.version-wrong"] >= count),

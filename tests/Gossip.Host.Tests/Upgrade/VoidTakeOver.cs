@@ -68,7 +68,7 @@ internal sealed class VoidTakeOver : IAsyncDisposable
             Network = RigDefaults.Network,
             Topics = [],
             Bootstrap = [.. peers.Select(peer => peer.Listen)],
-            Times = RecordedPeer.Times with { PingInterval = options.Times.RoundInterval },
+            Times = RigDefaults.Times with { PingInterval = options.Times.RoundInterval },
         });
 
     private Task UntilOwnerAsync(RunningBuild node, Did owner) => node.UntilAsync(

@@ -158,7 +158,7 @@ public sealed class SharedDatabaseTests(PostgresServer server) : IClassFixture<P
     {
         await using var shop = await CreateAsync(server);
         await using var disks = new Cluster();
-        var seated = await shop.StartAsync(options => options with { Network = "test" });
+        var seated = await shop.StartAsync(o => o with { Network = RigDefaults.Network });
         await seated.JoinAsync(Cluster.Topic);
         var file = disks.DirectoryOf("secret");
         var secret = await shop.QueryAsync("SELECT member_secret FROM gossip_seats.networks");
