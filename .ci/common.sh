@@ -34,7 +34,9 @@ libraries_of() {
 
 # Prints parts of the names of the tests that may be skipped.
 allowed_skips() {
-    sed -E '/^(#|$)/d' .ci/skips-allowed
+    local required='^(#|$)'
+    [[ ${REQUIRE_QUIC:-} != true ]] || required+='|\.Quic\.'
+    grep -vE "$required" .ci/skips-allowed
 
     # A test that runs a release has its commit as an argument.
     printf '"%s"\n' "${older_releases[@]}"

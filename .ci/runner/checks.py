@@ -16,20 +16,23 @@ HOST_COST = 8
 # A batch of classes ends after this many seconds, so that the last ones keep all lanes busy.
 BATCH_SECONDS = 240
 
-# A class counts as changed until it has passed on a commit that is this many seconds newer.
+# A class counts as changed until it has run on a commit that is this many seconds newer.
 RECENT_SECONDS = 12 * 60 * 60
 
 PARTS = ("setup", "first", "fixed", "rest")
+RESULTS = ("passed", "unstable", "failed", "skipped")
 STEP = "step"
+GATE_STEPS = ("scripts", "lint", "newest-release", "api", "quick-tests", "package")
 COLUMNS = "# part\tcpu\twall\tran\tresult\tproject\tname"
 
 SIMULATIONS_AND_TRIALS = re.compile(
-    r"^Gossip\.(NodeSimulation|Crash|Adversary|Fuzz)\.Tests\.|^Gossip\.Tests\.Scenarios\.")
+    r"^[\w.]*(Simulat|Scenarios\.|Crash|Trial|Adversary|Fuzz|Differential)\w*\.")
 ABOUT_DATA = re.compile(
     r"(?<![a-z])(los[et]s?|loss|missing|miss(es|ed)|surviv\w+|acknowledged"
-    r"|repeat\w*|duplicat\w+|twice|once"
+    r"|repeat\w*|duplicat\w+|twice|once|every.message|killed"
     r"|unauthori\w+|forbid\w*|forged|denied|strangers?|outsiders?|revoked|secrets?|rights?"
-    r"|collections differ|ConvergeAsync)(?![a-z])", re.IGNORECASE)
+    r"|collections differ|Assert\.(Single|Empty)|item not found|Expected: +\d+|ConvergeAsync"
+    r")(?![a-z])", re.IGNORECASE)
 
 
 @dataclass(frozen=True)
@@ -67,6 +70,8 @@ def parse(line: str) -> Check:
         check = Check(project, name, part, float(cpu), float(wall), int(ran), result)
     except ValueError:
         raise ValueError(f"This line needs seven columns with tabs between them: {line}") from None
+    if not check.cpu >= 0 or result not in RESULTS:
+        raise ValueError(f"This line has an invalid cost or result: {line}")
     if part not in PARTS:
         raise ValueError(f"{name} belongs to no part. The parts are: {', '.join(PARTS)}")
     return check
@@ -141,6 +146,14 @@ def find_excess(checks: list[Check]) -> list[str]:
             "Make a check cheaper, or move it to the part 'rest' in .ci/checks.tsv."]
 
 
+def find_missing_steps(checks: list[Check], older_releases: list[str]) -> list[str]:
+    steps = {check.name for check in checks if check.is_step}
+    fixed = {check.name for check in select_fixed(checks)}
+    others = ["package --applications", *(f"older-release {commit}" for commit in older_releases)]
+    missing = [s for s in GATE_STEPS if s not in fixed] + [s for s in others if s not in steps]
+    return [f"The step '{step}' is missing from its part in .ci/checks.tsv." for step in missing]
+
+
 def find_mismatches(checks: list[Check], classes: set[tuple[str, str]]) -> list[str]:
     listed = {check.key for check in checks if not check.is_step}
     new = [f"{name} belongs to no part. Run '.ci/run {name.rsplit('.', 1)[-1]}' and then "
@@ -155,7 +168,7 @@ def merge(checks: list[Check], results: Iterable[Check]) -> list[Check]:
     merged = {check.key: check for check in checks}
     for result in results:
         old = merged.get(result.key, Check(*result.key, cpu=0))
-        if result.ran < old.ran:
+        if result.ran < old.ran or result.result == "skipped":
             continue
 
         # A failure ends early or waits for a deadline, and a cache hides most of a step's cost.

@@ -19,6 +19,9 @@ SLOW_FILTER = "Tier=Slow&Tier!=Quick"
 QUICK_PROJECTS = {
     Path(project).stem
     for project in json.loads(Path("QuickTests.slnf").read_text())["solution"]["projects"]}
+RELEASES = os.environ["RELEASES"].split()
+BREAKDOWN = re.compile(
+    r"test run was aborted|Cleanup Failure|Catastrophic failure|^Incomplete:", re.MULTILINE)
 
 
 @dataclass(frozen=True)
@@ -83,8 +86,8 @@ class Job:
     def find_breakdown(self) -> str | None:
         """Returns why the job failed, unless its failed tests are the only reason."""
         output = self.log.read_text(errors="replace")
-        if re.search(r"test run was aborted|Cleanup Failure|Catastrophic failure", output):
-            return "A test host crashed, hung or could not clean up."
+        if BREAKDOWN.search(output):
+            return "A test host crashed, hung, ran nothing or could not clean up."
         if self.process is not None and self.process.returncode != 0 and not self.failures:
             return f"The exit code was {self.process.returncode}."
         ran = {test.test_class for test in self.tests}
@@ -128,12 +131,13 @@ def read_tests(file: Path) -> list[Test]:
     for result in run.iterfind("{*}Results/{*}UnitTestResult"):
         method = methods[result.attrib["testId"]]
         error = (text for info in result.iterfind(".//{*}ErrorInfo") for text in info.itertext())
+        ended = datetime.fromisoformat(result.attrib["endTime"]).timestamp()
+        hours, minutes, seconds = map(float, result.get("duration", "0:0:0").split(":"))
         tests.append(Test(
             Path(method["codeBase"]).stem, method["className"], method["name"],
             result.attrib["testName"], result.attrib["outcome"],
             "\n".join(filter(str.strip, error)),
-            datetime.fromisoformat(result.attrib["startTime"]).timestamp(),
-            datetime.fromisoformat(result.attrib["endTime"]).timestamp()))
+            ended - 3600 * hours - 60 * minutes - seconds, ended))
     return tests
 
 
@@ -142,10 +146,10 @@ def assembly_of(project: str) -> str:
 
 
 def filter_of(project: str, *conditions: str) -> str:
-    """Leaves out the quick tier, and the older releases, which have their own steps."""
+    """Leaves out the quick tier and the nodes of older releases, which have their own steps."""
     tier = [SLOW_FILTER] if project in QUICK_PROJECTS else []
-    releases = [f"DisplayName!~{commit}" for commit in os.environ["OLDER_RELEASES"].split()]
-    return "&".join([*tier, *releases, "FullyQualifiedName!~FirstReleaseTests", *conditions])
+    release = f"(Runs!=Release|DisplayName~{RELEASES[-1]})"
+    return "&".join([*tier, release, "FullyQualifiedName!~FirstReleaseTests", *conditions])
 
 
 def make_test_command(project: str, test_filter: str, folder: Path) -> list[str]:
@@ -175,11 +179,11 @@ def make_retry(test: Test, folder: Path) -> Job:
 def discover_classes(project: str, folder: Path) -> set[tuple[str, str]]:
     """Returns the classes of a project that need a line in the list."""
     listing = folder / f"{project}.txt"
-    subprocess.run([
+    discovery = subprocess.run([
         "dotnet", "vstest", assembly_of(project), f"--TestCaseFilter:{filter_of(project)}",
         "--ListFullyQualifiedTests", f"--ListTestsTargetPath:{listing}"],
-        check=True, stdout=subprocess.DEVNULL)
+        stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
     tests = listing.read_text().split() if listing.exists() else []
-    if not tests:
-        raise ValueError(f"No tests were found in {assembly_of(project)}.")
+    if discovery.returncode != 0 or not tests:
+        raise ValueError(f"The tests of {project} could not be listed: {discovery.stdout}")
     return {(project, test.rsplit(".", 1)[0]) for test in tests}

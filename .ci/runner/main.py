@@ -7,6 +7,7 @@ import shutil
 import signal
 import sys
 import time
+import traceback
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import replace
 from pathlib import Path
@@ -14,7 +15,7 @@ from pathlib import Path
 import checks as rules
 import repository
 from checks import Check
-from jobs import Job, Test, discover_classes, make_job, make_retry
+from jobs import RELEASES, Job, Test, discover_classes, make_job, make_retry
 
 LIST = Path(".ci/checks.tsv")
 OUTPUT = Path("artifacts/checks")
@@ -29,7 +30,7 @@ class Run:
         self.stops_early = stops_early
         self.passed = 0
         self.problems: list[str] = []
-        self.unstable: list[str] = []
+        self.notes: list[str] = []
         self.costs: list[Check] = []
         self.cpu = 0.0
         self.numbers = itertools.count(1)
@@ -50,7 +51,7 @@ class Run:
                     self.report(job)
                     part = job.checks[0].part
                     is_decisive = part == "setup" or (part == "first" and self.stops_early)
-                    if job.failures and not is_decisive:
+                    if job.failures and not (is_decisive and self.is_broken(job)):
                         postponed.append(job)
                     elif not self.judge(job) and is_decisive:
                         print("The run stops, because one of its first checks failed.")
@@ -88,9 +89,12 @@ class Run:
     def judge(self, job: Job) -> bool:
         """Records the problems and the results of a job, and returns whether it has none."""
         problems = len(self.problems)
-        results = {test.test_class: "failed" for test in job.tests if is_forbidden_skip(test)}
-        self.problems += [f"Skipped, and not in .ci/skips-allowed: {test.name}"
-                          for test in job.tests if is_forbidden_skip(test)]
+        results: dict[str, str] = {}
+        for test in filter(is_unexpected_skip, job.tests):
+            results[test.test_class] = "skipped"
+            reports = self.problems if os.environ.get("CI") == "true" else self.notes
+            reports.append(f"Skipped, and not in .ci/skips-allowed: {test.name}")
+
         for test in job.failures:
             if not self.excuse(test, job):
                 results[test.test_class] = "failed"
@@ -103,22 +107,26 @@ class Run:
         self.passed += sum(test.outcome == "Passed" for test in job.tests)
         for check in job.measure_checks():
             own = [r for name, r in results.items() if check.is_step or name == check.name]
-            result = "failed" if breakdown or "failed" in own else "unstable" if own else "passed"
+            result = "failed" if breakdown else max(own, key=rules.RESULTS.index, default="passed")
             repository.save_result(replace(check, result=result))
             self.costs.append(check)
         return len(self.problems) == problems
 
+    def is_broken(self, job: Job) -> bool:
+        """Tells without waiting for a quiet machine whether a failure is certain."""
+        if job.find_breakdown() or any(explain_no_excuse(test, job) for test in job.failures):
+            return True
+        return not any(self.passes_alone(job.failures[0]) for _ in range(RETRIES))
+
     def excuse(self, test: Test, job: Job) -> bool:
         """Repeats a failed test if it may merely be unstable, and returns whether it is."""
-        check = next(c for c in job.checks if c.is_step or c.name == test.test_class)
-        is_changed = check.is_recent(repository.find_change_time(test.test_class))
-        reason = rules.explain_no_excuse(test.name, test.error, is_changed)
+        reason = explain_no_excuse(test, job)
         if reason is None and not all(self.passes_alone(test) for _ in range(RETRIES)):
             reason = "it failed again"
 
         details = f"{test.name} (first log: {job.log})\n{indent(test.error.splitlines()[:6])}"
         if reason is None:
-            self.unstable.append(details)
+            self.notes.append(f"UNSTABLE, fix it next: {details}")
         else:
             self.problems.append(f"{details}\n    It is not excused, because {reason}.")
         return reason is None
@@ -133,11 +141,12 @@ class Run:
         return not retry.failures and not retry.find_breakdown()
 
     def summarize(self, left_out: int, seconds: float) -> None:
-        print("The most expensive checks, in CPU seconds:")
+        if self.costs:
+            print("The most expensive checks, in CPU seconds:")
         for check in sorted(self.costs, key=lambda check: -check.cpu)[:10]:
             print(f"{check.cpu:6.0f}  {check.name}")
-        for details in self.unstable:
-            print(f"UNSTABLE, fix it next: {details}")
+        for note in self.notes:
+            print(note)
         for problem in self.problems:
             print(f"FAILED: {problem}")
         print(f"{len(self.costs)} checks ran in {seconds:.0f} s with {self.cpu:.0f} CPU s, "
@@ -154,10 +163,15 @@ def indent(lines: list[str]) -> str:
     return "\n".join(f"    {line[:300]}" for line in lines)
 
 
-def is_forbidden_skip(test: Test) -> bool:
-    if test.outcome != "NotExecuted" or os.environ.get("CI") != "true":
-        return False
-    return not any(part in test.name for part in os.environ["ALLOWED_SKIPS"].splitlines())
+def explain_no_excuse(test: Test, job: Job) -> str | None:
+    check = next(c for c in job.checks if c.is_step or c.name == test.test_class)
+    is_changed = check.is_recent(repository.find_change_time(test.test_class))
+    return rules.explain_no_excuse(f"{test.test_class}.{test.method}", test.error, is_changed)
+
+
+def is_unexpected_skip(test: Test) -> bool:
+    allowed = os.environ["ALLOWED_SKIPS"].splitlines()
+    return test.outcome == "NotExecuted" and not any(part in test.name for part in allowed)
 
 
 def is_named(check: Check, name: str) -> bool:
@@ -170,25 +184,23 @@ def select(checks: list[Check], arguments: argparse.Namespace) -> list[Check]:
                 or any(is_named(check, name) for name in arguments.names)]
 
     if arguments.all:
-        commits = {repository.read_head()[0].replace("+", "-uncommitted")}
-        if arguments.since:
-            commits = repository.list_commits(arguments.since)
+        commits = repository.list_commits(arguments.since or "HEAD")
+        if repository.read_head()[0].endswith("+") and not arguments.since:
+            print("The clone has uncommitted changes, so this run cannot continue or be continued.")
+            commits = set()
         latest = {result.key: result.result for result in repository.read_results(commits)}
-        remaining = [check for check in checks
-                     if check.part == "setup" or latest.get(check.key, "failed") == "failed"]
+        remaining = [check for check in checks if check.part == "setup"
+                     or latest.get(check.key) not in ("passed", "unstable")]
         print(f"{len(checks) - len(remaining)} checks have passed before, and are not repeated.")
         return remaining
 
     gate = rules.select_gate(checks, lambda check: repository.find_change_time(check.name))
     if arguments.rest is None:
-        for check in sorted(set(checks) - set(gate), key=lambda check: check.key):
-            if repository.find_change_time(check.name) > check.ran or check.result != "passed":
-                print(f"Changed or failed, but over the budget. Run it by its name: {check.name}")
         return gate
 
     parts = rules.split_rest(checks, gate)
     if not 1 <= arguments.rest <= len(parts):
-        raise ValueError(f"There is no part {arguments.rest}. The rest has {len(parts)} parts.")
+        raise ValueError(f"There is no part {arguments.rest}. The last one is {len(parts)}.")
     print(f"This is part {arguments.rest} of {len(parts)}.")
     return parts[arguments.rest - 1]
 
@@ -213,30 +225,50 @@ def parse_arguments() -> argparse.Namespace:
     arguments = parser.parse_args()
     if arguments.since and not arguments.all:
         parser.error("--since needs --all.")
+    if arguments.record and arguments.list:
+        parser.error("--record cannot be combined with --list.")
     if arguments.lanes < 1:
         parser.error("--lanes needs a positive number.")
     return arguments
 
 
+def list_overdue(checks: list[Check], selected: list[Check]) -> list[str]:
+    """Names what the budget leaves out although it has not passed since its last change."""
+    return [f"Left out, although it has changed or failed. Run it by its name: {check.name}"
+            for check in checks if check not in selected
+            and (repository.find_change_time(check.name) > check.ran or check.result != "passed")]
+
+
 def record(checks: list[Check]) -> int:
-    merged = rules.merge(checks, repository.read_results(repository.list_commits()))
+    commits = repository.list_commits()
+    results = repository.read_results(commits | {f"{commit}+" for commit in commits})
+    listed = {check.key for check in checks}
+    merged = rules.merge(checks, (
+        result for result in results
+        if result.key in listed or repository.is_declared(result.name)))
     LIST.write_text(rules.format_list(merged))
-    print(f"Updated {len(set(merged) - set(checks))} lines of {LIST}. Commit the file.")
+    print(f"Lines of {LIST} that have changed: {len(set(merged) - set(checks))}")
     excess = rules.find_excess(merged)
     print(*excess, sep="\n", end="\n" * len(excess))
     return len(excess)
 
 
 def run_checks(run: Run, checks: list[Check], arguments: argparse.Namespace) -> None:
+    for name in arguments.names:
+        if not any(is_named(check, name) for check in checks) and not repository.is_declared(name):
+            raise ValueError(f"There is no step, project or test class named '{name}'.")
+
     selected = select(checks, arguments)
+    if not arguments.names:
+        run.problems += rules.find_excess(checks) + rules.find_missing_steps(checks, RELEASES[:-1])
+    if not (arguments.names or arguments.all or arguments.rest):
+        run.notes += list_overdue(checks, selected)
     print(f"Selected {len(selected)} of {len(checks)} checks, "
           f"with a recorded cost of {rules.cost_of(selected):.0f} CPU s.")
     if arguments.list:
         print(rules.format_list(selected), end="")
         return
 
-    if not arguments.names:
-        run.problems += rules.find_excess(checks)
     if not run.problems:
         shutil.rmtree(OUTPUT, ignore_errors=True)
         run.execute([check for check in selected if check.part == "setup"])
@@ -247,7 +279,7 @@ def run_checks(run: Run, checks: list[Check], arguments: argparse.Namespace) -> 
     if arguments.names:
         new = classes - {check.key for check in checks}
         selected = select(checks + [Check(*key) for key in new], arguments)
-        run.problems += [f"There is no step, project or slow test class named '{name}'."
+        run.problems += [f"{name} has no slow tests. The step quick-tests runs the others."
                          for name in arguments.names
                          if not any(is_named(check, name) for check in selected)]
     else:
@@ -275,6 +307,8 @@ def main() -> int:
         run.problems.append(str(error))
     except KeyboardInterrupt:
         run.problems.append("The run was interrupted.")
+    except Exception:
+        run.problems.append(traceback.format_exc())
 
     if run.problems or not arguments.list:
         left_out = {check.key for check in checks} - {check.key for check in run.costs}

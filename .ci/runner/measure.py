@@ -67,10 +67,10 @@ def signal_descendants(number: int) -> None:
 def main(samples: Path, arguments: list[str]) -> int:
     ctypes.CDLL(None).prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0)
     signal.signal(signal.SIGTERM, signal.default_int_handler)
-    command = subprocess.Popen(arguments, stdin=subprocess.DEVNULL)
     with samples.open("w") as output:
         try:
             output.write(take_sample())
+            command = subprocess.Popen(arguments, stdin=subprocess.DEVNULL)
             while (code := reap(command.pid)) is None:
                 time.sleep(INTERVAL_SECONDS)
                 output.write(take_sample())

@@ -1,5 +1,6 @@
 """What the runner reads from git, and the results that it keeps outside the clone."""
 
+import contextlib
 import os
 import re
 import subprocess
@@ -11,7 +12,7 @@ from pathlib import Path
 from checks import Check, parse
 
 RESULTS = Path(os.environ["CHECKS_CACHE"], "results.tsv")
-DECLARATION = re.compile(r"^public (?:[a-z]+ )*class (\w+)[^:{;]*(?::\s*(\w+))?", re.MULTILINE)
+DECLARATION = re.compile(r"^ *public (?:[a-z]+ )*class (\w+)[^:{;]*(?::\s*(\w+))?", re.M)
 
 
 def git(*arguments: str) -> list[str]:
@@ -27,14 +28,14 @@ def read_head() -> tuple[str, int]:
 
 @cache
 def read_change_times() -> dict[str, int]:
-    """Maps each file in tests/ to the time of its last change."""
+    """Maps each file in tests/ to the time of its last change, which a rebase keeps."""
     times: dict[str, int] = {}
-    committed = 0
-    for line in git("log", "--format=%ct", "--name-only", "--no-renames", "--", "tests/*.cs"):
+    authored = 0
+    for line in git("log", "--format=%at", "--name-only", "--no-renames", "--", "tests/*.cs"):
         if line.isdigit():
-            committed = int(line)
+            authored = int(line)
         else:
-            times.setdefault(line, committed)
+            times.setdefault(line, authored)
 
     uncommitted = git("diff", "--name-only", "HEAD") + git("ls-files", "-o", "--exclude-standard")
     return times | dict.fromkeys(uncommitted, int(time.time()))
@@ -51,9 +52,17 @@ def read_declarations() -> dict[str, list[tuple[str, str]]]:
     return declarations
 
 
+def shorten(test_class: str) -> str:
+    return test_class.split("+")[0].rsplit(".", 1)[-1]
+
+
+def is_declared(test_class: str) -> bool:
+    return shorten(test_class) in read_declarations()
+
+
 def find_change_time(test_class: str) -> int:
     """Returns when a class, a namesake or one of their base classes was last changed."""
-    name = test_class.split("+")[0].rsplit(".", 1)[-1]
+    name = shorten(test_class)
     times = [0]
     for file, base in read_declarations().get(name, []):
         times.append(read_change_times().get(file, 0))
@@ -71,11 +80,19 @@ def save_result(check: Check) -> None:
 def read_results(commits: set[str]) -> list[Check]:
     """Returns the results of this machine on the given commits, in the order of their runs."""
     lines = RESULTS.read_text().splitlines() if RESULTS.exists() else []
-    rows = (line.split("\t", 1) for line in lines)
-    return [parse(row[1]) for row in rows if row[0] in commits]
+    results = []
+    for commit, _, result in (line.partition("\t") for line in lines):
+        # An interrupted run may have left half a line. That check merely runs again.
+        with contextlib.suppress(ValueError):
+            results += [parse(result)] if commit in commits else []
+    return results
 
 
 def list_commits(since: str | None = None) -> set[str]:
-    """Returns the history, or its part from a commit on, with and without uncommitted changes."""
-    commits = git("rev-list", "HEAD", *([f"^{since}^"] if since else []))
-    return {*commits, *(f"{commit}+" for commit in commits)}
+    """Returns the history, or its part from a commit on."""
+    if since is None:
+        return set(git("rev-list", "HEAD"))
+    try:
+        return {*git("rev-list", f"{since}..HEAD"), *git("rev-parse", f"{since}^{{commit}}")}
+    except subprocess.CalledProcessError:
+        raise ValueError(f"--since needs a commit, not '{since}'.") from None

@@ -63,6 +63,13 @@ class ListTests(unittest.TestCase):
         self.assertEqual([], rules.find_excess([build, make_class("a")]))
         self.assertTrue(rules.find_excess([build, replace(make_class("a"), part="fixed")]))
 
+    def test_steps_that_are_missing_or_outside_the_gate_are_reported(self) -> None:
+        steps = [replace(BUILD, name=name) for name in rules.GATE_STEPS]
+        steps.append(Check(rules.STEP, "package --applications"))
+        self.assertEqual([], rules.find_missing_steps(steps, []))
+        self.assertIn("older-release abc", rules.find_missing_steps(steps, ["abc"])[0])
+        self.assertTrue(rules.find_missing_steps([replace(s, part="rest") for s in steps], []))
+
     def test_classes_without_a_line_and_lines_without_a_class_are_reported(self) -> None:
         new, gone = rules.find_mismatches([BUILD, make_class("Gone")], {("Tests", "New")})
         self.assertIn("New belongs to no part", new)
@@ -83,6 +90,8 @@ class ExcuseTests(unittest.TestCase):
                 ("Gossip.Tests.A.It_closes", "Timeout", True),
                 ("Gossip.NodeSimulation.Tests.A.It_runs", "Timeout", False),
                 ("Gossip.Tests.Scenarios.A.It_runs", "Timeout", False),
+                ("Gossip.Mqtt.Tests.HandoverSimulationTests.It_runs", "Timeout", False),
+                ("Gossip.Tests.A.It_counts", "Expected: 100\nActual:   99", False),
                 ("Gossip.Tests.A.Nothing_is_lost", "Timeout", False),
                 ("Gossip.Tests.A.A_message_is_handled_once", "Timeout", False),
                 ("Gossip.Tests.A.A_stranger_reads_nothing", "Timeout", False),
