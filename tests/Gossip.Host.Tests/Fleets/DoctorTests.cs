@@ -19,7 +19,9 @@ public sealed class DoctorTests : IAsyncLifetime
 {
     private const string CopyAdvice = "(?i)copy";
 
-    private readonly Cluster _cluster = new();
+    /// <summary>The command runs without a configuration, so it uses the default network.</summary>
+    private readonly Cluster _cluster =
+        new() { Tune = (_, options) => options with { Network = new GossipOptions().Network } };
 
     public Task InitializeAsync() => Task.CompletedTask;
 

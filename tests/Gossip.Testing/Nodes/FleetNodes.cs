@@ -14,6 +14,8 @@ internal static class FleetNodes
         this Cluster cluster, string name, Func<GossipOptions, GossipOptions> with) =>
         cluster.StartAsync(name, given => with(GossipOptions.Hub with
         {
+            Network = given.Network,
+            Times = WithLongLinkLimits(GossipOptions.Hub.Times),
             NodeName = name,
             DataDirectory = given.DataDirectory,
             Listen = given.Listen,
@@ -35,6 +37,8 @@ internal static class FleetNodes
 
     public static GossipOptions SiteOptions(params GossipNode[] hubs) => GossipOptions.Site with
     {
+        Network = hubs is [var first, ..] ? first.Options.Network : RigDefaults.Network,
+        Times = WithLongLinkLimits(GossipOptions.Site.Times),
         Listen = null,
         Bootstrap = [.. hubs.Select(hub => hub.Address!)],
         JoinOffersFrom = [.. hubs.Select(hub => hub.Did)],
@@ -66,4 +70,11 @@ internal static class FleetNodes
         node.SubscribeAsync<string>(topic, new() { Start = StartAt.Beginning }).Take(count)
             .Select(message => message.Value).ToListAsync().AsTask()
             .WaitAsync(TimeSpan.FromMinutes(2));
+
+    private static GossipTimeoutOptions WithLongLinkLimits(GossipTimeoutOptions preset) =>
+        preset with
+        {
+            HandshakeTimeout = RigDefaults.Times.HandshakeTimeout,
+            IdleTimeout = RigDefaults.Times.IdleTimeout,
+        };
 }
