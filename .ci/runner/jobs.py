@@ -148,7 +148,10 @@ def assembly_of(project: str) -> str:
 def filter_of(project: str, *conditions: str) -> str:
     """Leaves out the quick tier and the nodes of older releases, which have their own steps."""
     tier = [SLOW_FILTER] if project in QUICK_PROJECTS else []
-    release = f"(Runs!=Release|DisplayName~{RELEASES[-1]})"
+
+    # A listing finds nothing with DisplayName~, so this names the releases that are left out.
+    not_older = "&".join(f"DisplayName!~{commit}" for commit in RELEASES[:-1])
+    release = f"(Runs!=Release|({not_older}))"
     return "&".join([*tier, release, "FullyQualifiedName!~FirstReleaseTests", *conditions])
 
 
