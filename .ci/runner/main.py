@@ -21,6 +21,9 @@ LIST = Path(".ci/checks.tsv")
 OUTPUT = Path("artifacts/checks")
 RETRIES = 3
 
+# A broken fixture fails hundreds of tests, which would hide the other failures.
+FAILURES_SHOWN = 5
+
 
 class Run:
     """The jobs of one invocation, and what they have found."""
@@ -83,7 +86,7 @@ class Run:
         self.cpu += cpu
         result = "FAILED" if job.failures or job.find_breakdown() else "passed"
         print(f"{result}: {describe(job)} ({cpu:.0f} CPU s, {ended - started:.0f} s, {job.log})")
-        for test in job.failures:
+        for test in job.failures[:FAILURES_SHOWN]:
             print(f"  {test.name}\n{indent(test.error.splitlines()[:2])}")
 
     def judge(self, job: Job) -> bool:
@@ -95,10 +98,13 @@ class Run:
             reports = self.problems if os.environ.get("CI") == "true" else self.notes
             reports.append(f"Skipped, and not in .ci/skips-allowed: {test.name}")
 
-        for test in job.failures:
-            if not self.excuse(test, job):
-                results[test.test_class] = "failed"
-            results.setdefault(test.test_class, "unstable")
+        for test in job.failures[:FAILURES_SHOWN]:
+            result = "unstable" if self.excuse(test, job) else "failed"
+            if results.get(test.test_class) != "failed":
+                results[test.test_class] = result
+        if others := job.failures[FAILURES_SHOWN:]:
+            results |= {test.test_class: "failed" for test in others}
+            self.problems.append(f"Further failed tests in {job.log}: {len(others)}")
 
         if breakdown := job.find_breakdown():
             tail = indent(job.log.read_text(errors="replace").splitlines()[-15:])

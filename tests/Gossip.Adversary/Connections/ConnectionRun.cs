@@ -13,7 +13,19 @@ namespace Gossip.Adversary.Connections;
 /// </summary>
 internal sealed class ConnectionRun : IAsyncDisposable
 {
-    private readonly Cluster _cluster = new();
+    /// <summary>Many cases wait until the node gives up, so it has its usual limits.</summary>
+    private readonly Cluster _cluster = new()
+    {
+        Tune = (_, options) => options with
+        {
+            Times = options.Times with
+            {
+                HandshakeTimeout = new GossipTimeoutOptions().HandshakeTimeout,
+                IdleTimeout = new GossipTimeoutOptions().IdleTimeout,
+            },
+        },
+    };
+
     private readonly CancellationTokenSource _stop = new();
     private readonly ConcurrentDictionary<Did, bool> _met = new();
     private Task _watching = Task.CompletedTask;

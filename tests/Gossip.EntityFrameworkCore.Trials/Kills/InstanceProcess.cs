@@ -39,7 +39,7 @@ internal sealed class InstanceProcess(string[] settings)
             () => _process!.HasExited
                 ? throw new InvalidOperationException("An instance has ended by itself.")
                 : Task.FromResult(CountOf(name) > before),
-            () => $"An instance has not reported '{name}'.");
+            () => $"An instance has not reported '{name}', only {string.Join(", ", _events)}.");
     }
 
     public async Task KillAsync()

@@ -12,7 +12,7 @@ internal sealed class KillTrial(Shop shop, List<Forwarder> links, List<InstanceP
 {
     public static async Task<KillReport> RunAsync(Shop shop, int kills)
     {
-        var random = new Random(Environment.ProcessId);
+        var random = new Random(kills);
         var links = Ports.Find(3).Select(port => new Forwarder($"127.0.0.1:{port}"))
             .ToList();
         var instances = links.Select((link, i) => new InstanceProcess(

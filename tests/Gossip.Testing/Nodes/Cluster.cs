@@ -18,8 +18,11 @@ internal sealed class Cluster(MemoryNetwork? memory = null, bool onDisk = true) 
 {
     public static readonly TopicName Topic = new("news");
 
-    /// <summary>Only a test that fails waits so long.</summary>
-    private static readonly TimeSpan Deadline = TimeSpan.FromMinutes(2);
+    /// <summary>
+    /// Only a test that fails waits so long. On a busy machine, a process can take two minutes
+    /// to start.
+    /// </summary>
+    private static readonly TimeSpan Deadline = TimeSpan.FromMinutes(5);
 
     private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("gossip-");
     private readonly List<GossipNode> _nodes = [];
