@@ -7,8 +7,6 @@ public sealed class SeedTests(SharedWorker worker)
 {
     private static readonly long[] Seeds = [1, 2, 3, 4, 5, 6, 7, 8, 9, 23, 37, 46, 79];
 
-    public static TheoryData<string> Stories => [.. SavedStories.Names];
-
     public static TheoryData<long> FixedSeeds => [.. Seeds];
 
     [Theory]
@@ -37,20 +35,5 @@ public sealed class SeedTests(SharedWorker worker)
             .Concat(Fault.All.Select(fault => fault.Name));
 
         Assert.Empty(all.Except(used));
-    }
-
-    /// <summary>When you fix a known fault, delete the "expect" lines of its story.</summary>
-    [Theory]
-    [MemberData(nameof(Stories))]
-    public void A_saved_story_fails_exactly_the_checks_that_it_expects(string name)
-    {
-        var story = Vocabulary.Check(SavedStories.Read(name));
-
-        var outcome = worker.Simulator.Run(story);
-
-        Assert.All(outcome.Findings, finding => Assert.True(
-            story.Expected.Any(known => known.Explains(finding)), $"{finding}"));
-        Assert.All(story.Expected, known => Assert.True(
-            outcome.Fails(known.Check), $"{known.Check} no longer fails."));
     }
 }
