@@ -121,9 +121,10 @@ internal sealed class AccessMapping(
     {
         if (UserAsId is { } line)
         {
-            notes.Drop(line,
+            notes.ReportLoss(line,
                 "Clients keep their own ids, which are separate for each user. A client that "
-                + "changes its id therefore starts a new session. Anonymous clients are refused.");
+                + "changes its id therefore starts a new session, and misses the messages of its "
+                + "old one. Give each client a fixed id. Anonymous clients are refused.");
         }
 
         if (AdmitsAnonymous && _security["password_file"] is null

@@ -113,7 +113,7 @@ internal sealed class LimitMapping(MosquittoSection broker, ImportNotes notes)
 
         if (limit > PayloadBytesMax)
         {
-            notes.Remark(line, $"The node {DropsLargeMessages}");
+            notes.ReportLoss(line, $"The node {DropsLargeMessages}");
         }
 
         // Session records must fit into the node's limit, so it is never lowered.

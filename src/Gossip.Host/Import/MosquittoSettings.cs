@@ -58,6 +58,9 @@ internal static class MosquittoSettings
             + "other broker connect to the node, or keep a Mosquitto that connects to both.")),
         ("queue_qos0_messages", new(Broker,
             "The node keeps no QoS 0 messages for absent clients.", Same: "false")),
+        ("upgrade_outgoing_qos", new(Broker,
+            "The node never raises the QoS of a message, so a subscriber can miss those with QoS "
+            + "0. Let the publishers use QoS 1.", Same: "false")),
         ("http_dir", new(Listener, "The node serves no files. Move them to a web server.")),
     ];
 
@@ -76,8 +79,6 @@ internal static class MosquittoSettings
         ("max_queued_messages", new(Broker, "The node limits queues by mqtt.queue-bytes-max.")),
         ("max_inflight_messages max_inflight_bytes",
             new(Broker, "The node sends a client up to 256 unacknowledged messages or 1 MiB.")),
-        ("upgrade_outgoing_qos", new(Broker,
-            "The node never raises the QoS of a message.", Same: "false")),
         ("allow_duplicate_messages", new(Broker,
             "The node sends one copy, however many subscriptions match.", Same: "false")),
         ("set_tcp_nodelay", new(Broker, "The node always sets TCP_NODELAY.", Same: "true")),

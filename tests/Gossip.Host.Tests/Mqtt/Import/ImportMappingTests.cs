@@ -155,6 +155,10 @@ public sealed class ImportMappingTests
     [InlineData("listener 9883;protocol http_api", "listener")]
     [InlineData("protocol websockets;http_dir /www", "http_dir")]
     [InlineData("queue_qos0_messages true", "queue_qos0_messages")]
+    [InlineData("upgrade_outgoing_qos true", "upgrade_outgoing_qos")]
+    [InlineData("password_file /p;use_username_as_clientid true", "use_username_as_clientid")]
+    [InlineData("message_size_limit 10000000", "message_size_limit")]
+    [InlineData("max_packet_size 10000000", "max_packet_size")]
     [InlineData(Tls + "tls_version tlsv1.1", "tls_version")]
     [InlineData(Tls + "listener 2;" + Tls + "tls_version tlsv1.3", "tls_version")]
     [InlineData(Tls + "ciphers unreadable", "ciphers")]
@@ -218,6 +222,14 @@ public sealed class ImportMappingTests
         Assert.True(imported.IsComplete);
         Assert.Single(ImportRun.NotesOf(imported, ImportNoteKind.Dropped));
     }
+
+    [Theory]
+    [InlineData("upgrade_outgoing_qos false")]
+    [InlineData("use_username_as_clientid false")]
+    [InlineData("message_size_limit 921600")]
+    [InlineData("message_size_limit 10000000;max_packet_size 5000")]
+    public void A_value_with_which_no_message_is_lost_does_not_fail_the_import(string text) =>
+        Assert.True(ImportRun.Of($"{Open}listener 1;{text}").IsComplete);
 
     [Theory]
     [InlineData("", "20,000 connections", true)]
