@@ -21,6 +21,7 @@ internal static class NodeProcess
     public static async Task<int> RunAsync(
         Settings settings, Terminal terminal, TimeProvider time, CancellationToken stop)
     {
+        using var ignored = new IgnoredSignals();
         using var reload = settings.Mqtt.ReloadOnSighup ? new ReloadSignal() : null;
         StartupProfile.Begin(settings.Options.DataDirectory);
         var classes = new TopicActorLoader();

@@ -71,6 +71,19 @@ public sealed class NodeTests : IDisposable
         Assert.False(File.Exists(Path.Combine(_data, "api.address")));
     }
 
+    [Theory]
+    [InlineData("USR1")]
+    [InlineData("USR2")]
+    public async Task A_signal_that_scripts_send_to_Mosquitto_is_ignored(string signal)
+    {
+        using var node = await GossipProcess.StartNodeAsync(_data);
+
+        await node.SignalAsync(signal);
+
+        Assert.Equal(node.Did, await DidAsync(node));
+        Assert.Equal(ExitCode.Done, await node.TerminateAsync());
+    }
+
     [Fact]
     public async Task Entries_and_identity_survive_a_restart()
     {
