@@ -92,6 +92,9 @@ internal sealed partial class ListenerParts
         Continuous(
             "shared-relay", "accept shared messages from other nodes",
             stop => _relay.RunAsync(Shared.FindMembers, stop)),
+        Every(
+            Second, "shared-workers", "follow the shared subscriptions of other nodes",
+            () => _silentWorkers.Check(Topic.Values.Topic)),
     ];
 
     private PackageJob[] ListPeerJobs() =>

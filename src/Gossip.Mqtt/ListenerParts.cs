@@ -28,6 +28,7 @@ internal sealed partial class ListenerParts : IConnectionFactory
     private readonly StalledClients _stalled;
     private readonly QueueSaver _queueSaver;
     private readonly RetainedQuota _retained;
+    private readonly SilentWorkers _silentWorkers;
     private readonly SharedRelay _relay;
     private readonly SharedQuota _sharedQuota;
     private readonly MemoryReader? _memory;
@@ -74,15 +75,17 @@ internal sealed partial class ListenerParts : IConnectionFactory
         var queues = new QueueStore(clientsTopic.Values);
         _queueSaver = new(context, Messages, queues, Records, steps);
         Queues = new(context, topic.Values.Topic, Messages, queues, _queueSaver);
+        Salvaged = new(context, Records, Exchanges);
+        Directory = new(context, Records, Clients, Roster, Quota, Silence, peers, Salvaged);
+        _silentWorkers = new(context, Roster.FindRun);
         _relay = new(context, ClientsTopic)
         {
+            Absent = new AbsentMembers(context, Directory, access, steps, _silentWorkers),
             IsEnabled = access.HasAclFile,
             MessagesTopic = topic.Values.Topic,
         };
         Shared = SharedSubscriptions.Create(
             context, StartJob, topic.Values.Topic, peers, _relay, memory);
-        Salvaged = new(context, Records, Exchanges);
-        Directory = new(context, Records, Clients, Roster, Quota, Silence, peers, Salvaged);
         _sharedQuota = new(context.Options.MaxSharedSubscriptions, Shared, Directory);
         Settler = new(context, Records, Wills, Directory, Clients, Silence, Gate, steps);
         _undated = new(context, Records, Directory, steps);

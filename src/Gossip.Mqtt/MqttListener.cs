@@ -36,6 +36,7 @@ public sealed class MqttListener : IMqttClientAdministration, IAsyncDisposable
         _endpoints = options.CreateEndpoints?.Invoke(ServeAsync) ?? new KestrelEndpoints(
             options, time, new PendingConnections(options, time, reports),
             address => AddressAccess.Of(address, options).NeedsCertificate, ServeAsync);
+        parts.Clients.StopAccepting = _endpoints.StopAccepting;
         _problems = parts.CreateProblems();
         _problemSource = node.AddProblemSource(_problems.FindAll, hasOwnHealthCheck);
         _running = parts.RunJobsAsync(_stoppingQueues.Token, _stopToken);
@@ -154,6 +155,7 @@ public sealed class MqttListener : IMqttClientAdministration, IAsyncDisposable
             QueueOverflows = reports.Overflows.Value,
             SessionsOvertaken = reports.Overtaken.Value,
             OfflineQueuesFilled = reports.FullQueues.Value,
+            SharedMessagesDropped = reports.SharedDropped.Value,
             WillsPublished = reports.Wills.Value,
             IncompleteHandovers = reports.IncompleteHandovers.Value,
             Refusals = reports.Refusals.ToDictionary(),

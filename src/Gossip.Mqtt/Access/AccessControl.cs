@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Gossip.Actors;
 using Gossip.Actors.Packages;
+using Gossip.Mqtt.Topics;
 using Gossip.Mqtt.Transport;
 using Microsoft.Extensions.Logging;
 
@@ -48,6 +49,16 @@ internal sealed class AccessControl
     /// <summary>A connection without a socket counts as one to the first address.</summary>
     public Admission Begin(ClientLink link) => new(
         this, _files.Addresses[link.Address ?? ListenAddress.TryParse(Options.Listen[0])!], link);
+
+    /// <summary>
+    /// Whether the ACL files could let an absent client read a name. They do not apply to a client
+    /// that only the callback admits.
+    /// </summary>
+    public bool CouldRead(ClientKey client, string name)
+    {
+        var admitting = _files.Addresses.Values.Where(rules => rules.CanAdmit(client)).ToList();
+        return admitting is [] || admitting.Exists(rules => rules.CouldRead(client, name));
+    }
 
     public void Watch(Admission admission) => _admitted.TryAdd(admission, true);
 

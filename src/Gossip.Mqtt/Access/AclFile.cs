@@ -36,6 +36,9 @@ internal sealed class AclFile
 
     public IReadOnlyList<string> Warnings { get; }
 
+    /// <summary>Whether a user name can give a client any right.</summary>
+    public bool HasUsers => !_users.IsEmpty || _patterns.Exists(line => HasUser(line.Filter));
+
     /// <exception cref="AccessFileException">A line is invalid.</exception>
     public static AclFile Parse(FileContent file) => new(file);
 

@@ -1,4 +1,5 @@
 using Gossip.Actors.Packages;
+using Gossip.Mqtt.Topics;
 
 namespace Gossip.Mqtt.Access;
 
@@ -12,4 +13,22 @@ internal sealed record AddressRules(AddressAccess Options)
     public WatchedFiles<ClientTrust>? Trust { get; init; }
 
     public bool HasFiles => Passwords is not null || Acl is not null || Trust is not null;
+
+    /// <summary>Whether the client of a session can connect here without a token.</summary>
+    public bool CanAdmit(ClientKey client) => client.Name is ""
+        ? Options.AllowsAnonymous != false && !Options.CertificateNamesUser
+        : Options.CertificateNamesUser || Passwords?.Current.Find(client.Name) is not null;
+
+    /// <summary>Whether the client of a session could read a name if it connected here.</summary>
+    public bool CouldRead(ClientKey client, string name)
+    {
+        // A session does not have the unverified user name, which can be that of any user.
+        if (Acl?.Current is not { } file || (Options.TrustsUserNames && file.HasUsers))
+        {
+            return true;
+        }
+
+        var user = client.Name is "" ? null : client.Name;
+        return file.RightsOf(user, client.Id).Subscribe.Allows(name);
+    }
 }

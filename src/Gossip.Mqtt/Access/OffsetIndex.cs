@@ -15,6 +15,8 @@ internal sealed class OffsetIndex
         Array.Sort(_entries);
     }
 
+    public bool IsEmpty => _entries.Length == 0;
+
     public static int HashOf(string key) => key.GetHashCode(StringComparison.Ordinal);
 
     public static int HashOf(ReadOnlySpan<byte> key)

@@ -56,6 +56,9 @@ internal sealed class ClientConnection(
     /// </summary>
     private bool _wasCutOff;
 
+    /// <summary>Whether the reading has ended while it waited for a write.</summary>
+    private bool _wasHeldUp;
+
     /// <summary>The messages that were read, but still waited behind a write at the end.</summary>
     private IEnumerable<PendingWrite> _unwritten = [];
 
@@ -146,6 +149,12 @@ internal sealed class ClientConnection(
         var hasReadEnough = _input is { HasBegun: true } && !(_wasCutOff && _control.HasClientLeft);
         if (hasReadEnough || !EarlyMessages.AreOwedTo(_control))
         {
+            if (_wasHeldUp || _unwritten.Any())
+            {
+                context.Reports.ReportLoss(
+                    _control.Client, "Its connection has ended while they waited for a write.");
+            }
+
             return;
         }
 
@@ -256,6 +265,7 @@ internal sealed class ClientConnection(
 #pragma warning restore RS0030
         await publishes.CloseAsync().ConfigureAwait(false);
         _unwritten = publishes.Unwritten;
+        _wasHeldUp = receiver.IsHeldUp;
         sender.Bridge?.AdvanceCursor();
         sender.Finish();
         return receiver.Expiry;

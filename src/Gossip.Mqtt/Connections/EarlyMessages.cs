@@ -40,13 +40,22 @@ internal sealed class EarlyMessages(
 
     /// <summary>Adds what the session has read but not stored, so that nothing overtakes it.
     /// </summary>
-    public void AddEarlier(IEnumerable<PendingWrite> unwritten) => _writes.AddRange(
-        from write in unwritten
-        where write.Answer is not MqttPubRecPacket && !terms.IsBridge
-        select new PendingWrite(write.Message, write.Write, answer: null)
+    public void AddEarlier(IEnumerable<PendingWrite> unwritten)
+    {
+        foreach (var write in unwritten)
         {
-            NeedsDisk = write.NeedsDisk,
-        });
+            if (FindNeedForSession(write.Answer is MqttPubRecPacket) is var (reason, detail))
+            {
+                context.Reports.ReportDropped(control.Client, write.Message.Name, reason, detail);
+                continue;
+            }
+
+            _writes.Add(new(write.Message, write.Write, answer: null)
+            {
+                NeedsDisk = write.NeedsDisk,
+            });
+        }
+    }
 
     public async Task StoreAsync(PipeReader input, PacketReader reader, CancellationToken stop)
     {
@@ -71,9 +80,7 @@ internal sealed class EarlyMessages(
         }
     }
 
-    private void ReportLoss(string cause) => context.Reports.ReportRefusal(
-        control.Client, Reason.ServerBusy,
-        $"Its last unacknowledged messages may be lost. {cause}");
+    private void ReportLoss(string cause) => context.Reports.ReportLoss(control.Client, cause);
 
     /// <summary>The result is canceled if nothing more has arrived.</summary>
     private async Task<ReadResult> ReadArrivedAsync(PipeReader input, CancellationToken stop)
@@ -136,9 +143,11 @@ internal sealed class EarlyMessages(
     {
         var rules = terms.Publishing;
         var message = rules.Read(publish, packet.Properties);
+        var beginsExchange = publish.QualityOfServiceLevel == MqttQualityOfServiceLevel.ExactlyOnce
+            || requests.IsRequest(publish);
         var refusal = message is null ? rules.ExplainRefusalOf(publish.Topic)
             : rules.IsTooLarge(publish, packet.Bytes) ? (Reason.PacketTooLarge, rules.TooLarge)
-            : FindNeedForSession(publish);
+            : FindNeedForSession(beginsExchange);
         if (refusal is var (reason, detail))
         {
             context.Reports.ReportDropped(control.Client, publish.Topic, reason, detail);
@@ -154,11 +163,10 @@ internal sealed class EarlyMessages(
     }
 
     /// <summary>Only a session can recognize a repeat with QoS 2, or receive a reply.</summary>
-    private (Reason, string)? FindNeedForSession(MqttPublishPacket publish) =>
-        publish.QualityOfServiceLevel == MqttQualityOfServiceLevel.ExactlyOnce
-        || requests.IsRequest(publish) || terms.IsBridge
+    private (Reason, string)? FindNeedForSession(bool beginsExchange) =>
+        beginsExchange || terms.IsBridge
             ? (control.CloseReason!.Value,
-                "Its connection has ended before the message was read, so it must send it again.")
+                "Its connection ended before the message was stored, so it must send it again.")
             : null;
 
     private async Task WriteAsync(CancellationToken stop)

@@ -13,6 +13,9 @@ internal sealed class PacketReceiver(
     /// <summary>Whether the client has sent DISCONNECT.</summary>
     public bool HasDisconnected { get; private set; }
 
+    /// <summary>Whether the reading waits for a write, or has ended during such a wait.</summary>
+    public bool IsHeldUp { get; private set; }
+
     /// <summary>The expiry of the session, which a DISCONNECT can change.</summary>
     public TimeSpan Expiry { get; private set; } = session.Terms.Expiry;
 
@@ -102,7 +105,9 @@ internal sealed class PacketReceiver(
         // The input must be read before the first wait, during which it is searched for pings.
         var subscribes = ReadSeries<MqttSubscribePacket>(packet);
         var unsubscribes = ReadSeries<MqttUnsubscribePacket>(packet);
+        IsHeldUp = true;
         await publishes.Idle.WaitAsync(session.Control.Closing).ConfigureAwait(false);
+        IsHeldUp = false;
         await (packet switch
         {
             MqttSubscribePacket => subscriptions.SubscribeAsync(subscribes),

@@ -32,7 +32,7 @@ internal sealed class PublishBatcher(
     /// <summary>Completes when all messages so far are answered, or have failed.</summary>
     public Task Idle { get; private set; } = Task.CompletedTask;
 
-    /// <summary>After <see cref="CloseAsync"/>, the messages behind a write that failed.</summary>
+    /// <summary>The messages behind the write that is in flight, or that has failed.</summary>
     public IEnumerable<PendingWrite> Unwritten => _waiting?.Writes ?? [];
 
     private int ExchangesMax =>
@@ -108,6 +108,8 @@ internal sealed class PublishBatcher(
             session.State.Inbound.End(answer.PacketIdentifier);
         }
     }
+
+    private static bool IsRetained(PendingWrite write) => write.Message.IsRetained;
 
     /// <summary>Returns false for a repeat of a message with QoS 2.</summary>
     private bool TryBeginExchange(MqttPublishPacket packet, ClientMessage message)
@@ -230,20 +232,54 @@ internal sealed class PublishBatcher(
     /// <summary>See <see cref="PendingWrite.FollowEarlierRefusal"/>.</summary>
     private void LinkRetainedWrites(Batch batch)
     {
-        if (session.Terms.Format.IsVersion5 || !batch.Writes.Exists(IsRepeatable))
+        if (session.Terms.Format.IsVersion5 || !batch.Writes.Exists(IsRetained))
         {
             return;
         }
 
         Dictionary<string, PendingWrite> latest = [];
-        foreach (var write in _repeated.Concat(batch.Writes).Where(IsRepeatable))
+        foreach (var write in _repeated.Concat(batch.Writes).Where(IsRetained))
         {
             write.Earlier = latest.GetValueOrDefault(write.Message.Name);
-            latest[write.Message.Name] = write;
+            if (write.Answer is not null)
+            {
+                latest[write.Message.Name] = write;
+            }
+        }
+    }
+
+    /// <summary>
+    /// A client repeats a refused value, but not a newer one with QoS 0, so the older one would win
+    /// in the end. That one is therefore passed on without being retained, which needs no room.
+    /// </summary>
+    private async Task WriteReplacedAsync(Batch batch)
+    {
+        var refused =
+            batch.Writes.FindAll(write => write is { Refusal: not null, CanNeverFit: false });
+        if (session.Terms.Format.IsVersion5 || refused is [])
+        {
+            return;
         }
 
-        static bool IsRepeatable(PendingWrite write) =>
-            write is { Message.IsRetained: true, Answer: not null };
+        var replaced = FindReplaced(batch).Intersect(refused).ToList();
+        replaced.ForEach(write => write.DropKey());
+        var names = replaced.Select(write => write.Message.Name).ToHashSet();
+        var retried = refused.FindAll(write => names.Contains(write.Message.Name));
+        retried.ForEach(write => write.Refusal = null);
+        await writer.WriteAsync(retried, abort).ConfigureAwait(false);
+    }
+
+    /// <summary>Returns the repeatable values that a later one with QoS 0 replaces.</summary>
+    private List<PendingWrite> FindReplaced(Batch batch)
+    {
+        using var scope = session.Gate.EnterScope();
+        return
+        [
+            .. batch.Writes.Concat(Unwritten).Where(IsRetained)
+                .GroupBy(write => write.Message.Name)
+                .SelectMany(values => values.Reverse().SkipWhile(write => write.Answer is not null))
+                .Where(write => write.Answer is not null),
+        ];
     }
 
     private Batch? BeginNext()
@@ -275,6 +311,7 @@ internal sealed class PublishBatcher(
 
                 LinkRetainedWrites(batch);
                 await writer.WriteAsync(batch.Writes, abort).ConfigureAwait(false);
+                await WriteReplacedAsync(batch).ConfigureAwait(false);
                 sender.Bridge?.NoteStored();
                 var refused = batch.Writes.FindAll(write => write.Refusal is not null);
                 refused.ForEach(RefuseWrite);

@@ -50,6 +50,9 @@ public sealed record MqttStatus
     /// <summary>How often the queue of an absent client had no room for a message.</summary>
     public long OfflineQueuesFilled { get; init; }
 
+    /// <summary>The shared messages that were dropped, because no member may read them.</summary>
+    public long SharedMessagesDropped { get; init; }
+
     /// <summary>The wills that this listener has published.</summary>
     public long WillsPublished { get; init; }
 

@@ -18,6 +18,9 @@ internal sealed class ClientRegistry(int connectionsMax)
     /// <summary>The most clients that have been connected at the same time.</summary>
     public int HighestCount { get; private set; }
 
+    /// <summary>Closes the ports, which must precede the end of the connections.</summary>
+    public Action? StopAccepting { get; set; }
+
     public ActiveSession[] ListSessions()
     {
         lock (_gate)
@@ -81,6 +84,7 @@ internal sealed class ClientRegistry(int connectionsMax)
     /// </summary>
     public Task CloseAllAsync()
     {
+        StopAccepting?.Invoke();
         lock (_gate)
         {
             _isClosed = true;

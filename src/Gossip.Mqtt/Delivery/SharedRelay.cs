@@ -44,6 +44,9 @@ internal sealed class SharedRelay(ListenerContext context, string topic)
     /// <summary>The full name of the durable topic that has the offered messages.</summary>
     public string MessagesTopic { get; init; } = context.Options.Topic;
 
+    /// <summary>Without it, only the members at the listed workers count.</summary>
+    public IAbsentMembers? Absent { get; init; }
+
     /// <summary>Tells the other workers of a group that this one accepts offers.</summary>
     public string? WorkerName => IsEnabled ? _self + WorkerSuffix : null;
 
@@ -62,6 +65,45 @@ internal sealed class SharedRelay(ListenerContext context, string topic)
         await using (responder.ConfigureAwait(false))
         {
             await Task.Delay(Timeout.InfiniteTimeSpan, context.Time, stop).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Finds a reader for a message, or drops the message if there can be none.</summary>
+    /// <returns>False if the message has to be tried again.</returns>
+    public async Task<bool> PassAsync(
+        string groupTopic, string filter, string id, Publication message, SharedMembers members,
+        CancellationToken stop)
+    {
+        var group = SharedGroup.Of(filter).Name;
+        var asked = ListWorkers();
+        if (await OfferAsync(asked, filter, id, message, stop).ConfigureAwait(false) is { } outcome)
+        {
+            return outcome;
+        }
+
+        if (Absent?.AreKnown() == false
+            || Absent?.MustWait(filter, message, members, IsAsked) == true)
+        {
+            await DelayRetryAsync(stop).ConfigureAwait(false);
+            return false;
+        }
+
+        // A worker without members is leaving, and a reader can have arrived during the offers.
+        if (members.Count == 0 || members.HasReaderOf(message.Name)
+            || !ListWorkers().All(worker => IsAsked(worker.Node)))
+        {
+            return false;
+        }
+
+        context.Reports.ReportSharedDropped(filter, message.Name);
+        return true;
+
+        bool IsAsked(string node) => asked.Any(worker => worker.Node == node);
+
+        IReadOnlyList<GroupWorkerStatus> ListWorkers()
+        {
+            var listed = context.Node.Groups.Find(groupTopic, group)?.Workers ?? [];
+            return Absent is null || message.Qos == 0 ? listed : Absent.AddSilent(listed, group);
         }
     }
 
@@ -117,6 +159,23 @@ internal sealed class SharedRelay(ListenerContext context, string topic)
         Message<ReadOnlyMemory<byte>> request, Func<string, SharedMembers?> findMembers)
     {
         var offer = JsonSerializer.Deserialize<Offer>(request.Headers[OfferHeader])!;
+        var answer = await TakeAsync(offer, request.Value, findMembers).ConfigureAwait(false);
+        var (message, members) = (offer.ToPublication(default), findMembers(offer.Filter));
+        var mustWait = answer == Unreadable
+            && Absent?.MustWait(offer.Filter, message, members, isAsked: _ => true) == true;
+        if (mustWait || answer == Unreachable)
+        {
+            // The caller keeps the message, and asks the other nodes meanwhile.
+            await DelayRetryAsync(default).ConfigureAwait(false);
+            return Unreachable;
+        }
+
+        return answer;
+    }
+
+    private async Task<string> TakeAsync(
+        Offer offer, ReadOnlyMemory<byte> sent, Func<string, SharedMembers?> findMembers)
+    {
         if (offer.IsByReference && findMembers(offer.Filter)?.HasReaderOf(offer.Name) != true)
         {
             return Unreadable;
@@ -124,11 +183,9 @@ internal sealed class SharedRelay(ListenerContext context, string topic)
 
         var payload = offer.IsByReference
             ? await FindPayloadAsync(offer.Id).ConfigureAwait(false)
-            : request.Value;
+            : sent;
         if (payload is null)
         {
-            // The caller keeps the message, and asks the other nodes meanwhile.
-            await Task.Delay(RetryDelay, context.Time).ConfigureAwait(false);
             return Unreachable;
         }
 
@@ -199,10 +256,13 @@ internal sealed class SharedRelay(ListenerContext context, string topic)
             return Unreadable;
         }
 
-        await Task.Delay(RetryDelay, context.Time, stop)
-            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await DelayRetryAsync(stop).ConfigureAwait(false);
         return error.Code == GossipErrorCodes.NoResponder ? Unreachable : Returned;
     }
+
+    private async Task DelayRetryAsync(CancellationToken stop) =>
+        await Task.Delay(RetryDelay, context.Time, stop)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
     private sealed record Offer(
         string Filter, string Id, string Name, Dictionary<string, string> Headers, bool IsRetained,

@@ -214,10 +214,8 @@ internal sealed class SharedWorker(
         var isHandled = false;
         try
         {
-            var asked = ListWorkers();
-            var outcome = await relay.OfferAsync(asked, filter, id, message, _leaving.Token)
+            isHandled = await relay.PassAsync(topic, filter, id, message, Members, _leaving.Token)
                 .ConfigureAwait(false);
-            isHandled = outcome ?? MayDrop(asked);
         }
         catch (Exception e)
         {
@@ -225,14 +223,6 @@ internal sealed class SharedWorker(
         }
 
         _settlements.Writer.TryWrite(new(token, isHandled, null));
-
-        IReadOnlyList<GroupWorkerStatus> ListWorkers() =>
-            context.Node.Groups.Find(topic, _group.Name)?.Workers ?? [];
-
-        // A worker without members is leaving, and a reader can have arrived during the offers.
-        bool MayDrop(IEnumerable<GroupWorkerStatus> asked) =>
-            Members.Count > 0 && !Members.HasReaderOf(message.Name)
-            && ListWorkers().All(worker => asked.Any(known => known.Node == worker.Node));
     }
 
     /// <summary>The lists outlast a failure, because a lost token would block its bucket.</summary>

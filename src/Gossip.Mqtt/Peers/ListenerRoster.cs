@@ -79,6 +79,10 @@ internal sealed class ListenerRoster(ListenerContext context, ListenerTopic topi
             || (entry is { IsListed: false, LostAt: not null } && entry.Run == holder)));
     }
 
+    /// <summary>Returns the run of a direct peer's listener, reachable or not, or null.</summary>
+    public long? FindRun(string node) =>
+        Select(entry => entry.Node == node && entry.IsListed).FirstOrDefault()?.Run;
+
     /// <summary>Whether a node runs a listener of release 0.3.0.</summary>
     public bool RunsOlderRelease(string? node) =>
         Select(entry => entry.Node == node && IsOlder(entry)).Count > 0;

@@ -38,7 +38,7 @@ internal sealed class PendingWrite(ClientMessage message, LatestWrite write, Mqt
 
     /// <summary>
     /// Refuses it together with <see cref="Earlier"/>, whose repeat would otherwise replace this
-    /// newer value after it was acknowledged.
+    /// newer value.
     /// </summary>
     public void FollowEarlierRefusal() => Refusal ??= Earlier?.TemporaryRefusal;
 

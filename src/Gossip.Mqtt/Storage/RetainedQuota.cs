@@ -76,7 +76,7 @@ internal sealed class RetainedQuota(
         Reservation? reservation = null;
         try
         {
-            foreach (var write in writes.Where(write => write.Message.IsRetained))
+            foreach (var write in writes.Where(write => write.Write.Key is not null))
             {
                 reservation ??= new(_shares, NameIn(write.Message.Headers)!);
                 await AdmitAsync(write, reservation, stop).ConfigureAwait(false);

@@ -41,6 +41,8 @@ internal sealed class ListenerReports(ILogger logger, TimeProvider time)
 
     public Total FullQueues { get; } = new();
 
+    public Total SharedDropped { get; } = new();
+
     public Total Wills { get; } = new();
 
     public Total IncompleteHandovers { get; } = new();
@@ -85,14 +87,32 @@ internal sealed class ListenerReports(ILogger logger, TimeProvider time)
     public void ReportDropped(object? client, string name, Reason reason, string detail) =>
         ReportRefusal(client, reason, DescribeDropped(name, detail));
 
+    public void ReportLoss(object? client, string cause) => ReportRefusal(
+        client, Reason.ServerBusy, $"Its last unacknowledged messages may be lost. {cause}");
+
     public static string DescribeDropped(string name, string detail) =>
         $"Its message to '{MqttLog.Printable(name)}' is dropped. {detail}";
 
     public void ReportFullQueue(object client, int bytes)
     {
         FullQueues.Add(1);
-        var level = MayWarn(nameof(FullQueues)) ? LogLevel.Warning : LogLevel.Debug;
-        logger.QueueFull(level, client, bytes);
+        logger.QueueFull(LevelOf(nameof(FullQueues)), client, bytes);
+    }
+
+    public void ReportSharedDropped(string filter, string name)
+    {
+        SharedDropped.Add(1);
+        logger.SharedDropped(
+            LevelOf(nameof(SharedDropped)), MqttLog.Printable(filter), MqttLog.Printable(name));
+    }
+
+    /// <summary>Each message is tried again every second, so the repeats are not logged.</summary>
+    public void ReportSharedWaiting(string filter, string name, object client)
+    {
+        if (MayWarn(nameof(ReportSharedWaiting)))
+        {
+            logger.SharedWaiting(MqttLog.Printable(filter), MqttLog.Printable(name), client);
+        }
     }
 
     /// <summary>Logs the first message whose subject is not that of an MQTT name.</summary>
@@ -110,6 +130,9 @@ internal sealed class ListenerReports(ILogger logger, TimeProvider time)
 
     private static string NameOf(Reason reason) =>
         JsonNamingPolicy.KebabCaseLower.ConvertName(reason.ToString());
+
+    private LogLevel LevelOf(string subject) =>
+        MayWarn(subject) ? LogLevel.Warning : LogLevel.Debug;
 
     private bool MayWarn(string subject) => _warnedAt.TryGetValue(subject, out var at)
         ? time.GetElapsedTime(at) >= WarningInterval

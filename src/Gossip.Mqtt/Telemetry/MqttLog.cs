@@ -98,6 +98,21 @@ internal static partial class MqttLog
     public static partial void SharedNotRestarted(
         this ILogger logger, ClientKey client, string detail);
 
+    [LoggerMessage(
+        EventId = 1045,
+        Message = "The shared subscription '{filter}' has dropped a message to '{name}', because "
+            + "none of its connected members may read it. Give the members the right, or narrow "
+            + "the filter.")]
+    public static partial void SharedDropped(
+        this ILogger logger, LogLevel level, string filter, string name);
+
+    [LoggerMessage(1046, LogLevel.Warning,
+        "The shared subscription '{filter}' keeps a message to '{name}' for the absent MQTT client "
+        + "{client}, because no connected member may read it. This can hold up its other messages. "
+        + "If the client does not return, delete its session.")]
+    public static partial void SharedWaiting(
+        this ILogger logger, string filter, string name, object client);
+
     [LoggerMessage(1043, LogLevel.Warning,
         "The memory topic of this MQTT listener is {own}, but that of the listener at {node} is "
         + "{other}. Subscribers miss the messages that go through a memory topic which their own "

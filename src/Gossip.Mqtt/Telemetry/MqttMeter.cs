@@ -36,6 +36,9 @@ internal sealed class MqttMeter : IDisposable
         Counter(
             "offline_queues.filled", "Times that the queue of an absent MQTT client became full.",
             s => s.OfflineQueuesFilled);
+        Counter(
+            "shared_messages.dropped", "Shared messages that no member was allowed to read.",
+            s => s.SharedMessagesDropped);
         Counter("wills", "Wills that this node published.", s => s.WillsPublished);
         Counter(
             "handovers.incomplete", "MQTT connections that began without every node's answer.",

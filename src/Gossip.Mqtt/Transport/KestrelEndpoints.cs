@@ -24,6 +24,7 @@ internal sealed class KestrelEndpoints(
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(1);
 
     private readonly List<(string Scheme, ListenOptions Socket)> _bound = [];
+    private readonly SocketAcceptor.Factory _acceptors = new(time);
     private WebApplication? _server;
 
     public async Task<string[]> StartAsync(CancellationToken stop)
@@ -34,7 +35,7 @@ internal sealed class KestrelEndpoints(
         builder.Services.AddSingleton<ILoggerFactory>(new HandshakeErrors());
         builder.WebHost.UseKestrelCore().ConfigureKestrel(Configure);
         builder.Services.RemoveAll<IConnectionListenerFactory>()
-            .AddSingleton<IConnectionListenerFactory>(new SocketAcceptor.Factory(time));
+            .AddSingleton<IConnectionListenerFactory>(_acceptors);
         _server = builder.Build();
         _server.UseWebSockets(new() { KeepAliveInterval = TimeSpan.Zero });
         _server.Run(new WebSocketEndpoint(ServeAsync, time).HandleAsync);
@@ -53,6 +54,8 @@ internal sealed class KestrelEndpoints(
                 e);
         }
     }
+
+    public void StopAccepting() => _acceptors.ClosePorts();
 
     public async ValueTask DisposeAsync()
     {

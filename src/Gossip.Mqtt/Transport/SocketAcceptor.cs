@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 using Gossip.Actors.Packages;
@@ -52,12 +53,25 @@ internal sealed class SocketAcceptor(Socket socket, TimeProvider time) : IConnec
 
     internal sealed class Factory(TimeProvider time) : IConnectionListenerFactory
     {
+        private readonly ConcurrentQueue<Socket> _sockets = new();
+
+        /// <summary>Kestrel closes its ports only together with their connections.</summary>
+        public void ClosePorts()
+        {
+            foreach (var socket in _sockets)
+            {
+                socket.Dispose();
+            }
+        }
+
         public ValueTask<IConnectionListener> BindAsync(
             EndPoint endpoint, CancellationToken cancellationToken = default)
         {
             var socket = SocketTransportOptions.CreateDefaultBoundListenSocket(endpoint);
             socket.Listen(Backlog);
-            return new(new SocketAcceptor(socket, time));
+            var acceptor = new SocketAcceptor(socket, time);
+            _sockets.Enqueue(socket);
+            return new(acceptor);
         }
     }
 }

@@ -20,11 +20,22 @@ internal sealed class SessionDirectory(
     private readonly ConcurrentDictionary<string, SessionAmendment> _amendments = new();
     private readonly ClientIdIndex _ids = new();
 
+    /// <summary>The keys of the records that may have a shared subscription.</summary>
+    private readonly ConcurrentDictionary<string, bool> _sharing = new();
+
     /// <summary>
     /// The forked records as of the write that <see cref="FollowLosersAsync"/> has reached. The
     /// other records can be ahead of that write or behind it.
     /// </summary>
     private readonly ConcurrentDictionary<string, SessionRecord> _forks = new();
+
+    private volatile bool _isLoaded;
+
+    /// <summary>
+    /// Whether it has read the records that were stored at its start. Only a later write shows
+    /// that, and a listener with clients writes heartbeats.
+    /// </summary>
+    public bool IsLoaded => _isLoaded;
 
     /// <summary>The records that are open or persistent.</summary>
     public IEnumerable<SessionRecord> Records => _records.Select(pair => pair.Value.Record);
@@ -38,9 +49,14 @@ internal sealed class SessionDirectory(
         }
     }
 
+    /// <summary>The resumable records that may have a shared subscription.</summary>
+    public IEnumerable<SessionRecord> Sharing => _sharing
+        .Select(pair => _records.GetValueOrDefault(pair.Key)?.Record).OfType<SessionRecord>()
+        .Where(record => record.CanResumeAt(context.ExpiredBy));
+
     /// <summary>Returns the shared subscriptions of one user's sessions, or of all.</summary>
     public IEnumerable<string> ListSharedFilters(string? user = null) =>
-        from record in Resumable
+        from record in Sharing
         where user is null || record.Client.Name == user
         from subscription in record.Subscriptions
         where subscription.IsShared
@@ -56,6 +72,7 @@ internal sealed class SessionDirectory(
         await foreach (var change in store.WatchAsync(stop).ConfigureAwait(false))
         {
             var (key, value) = change;
+            _isLoaded |= !change.IsInitial;
             if (SessionStore.ListenerOf(key) is { } listener)
             {
                 roster.ApplyHeartbeat(value);
@@ -231,7 +248,7 @@ internal sealed class SessionDirectory(
         if (_records.GetValueOrDefault(recordKey) is { } known && amendment.Amends(known.Whole))
         {
             silence.Reset(amendment.Record.Listener);
-            _records[recordKey] = new(known.Whole, amendment);
+            Remember(recordKey, known.Whole, amendment);
         }
     }
 
@@ -253,8 +270,23 @@ internal sealed class SessionDirectory(
         }
     }
 
+    private void Remember(string key, SessionRecord whole, SessionAmendment? amendment)
+    {
+        _records[key] = new(whole, amendment);
+        var subscriptions = whole.Subscriptions.Concat(amendment?.Record.Subscriptions ?? []);
+        if (subscriptions.Any(subscription => subscription.IsShared))
+        {
+            _sharing.TryAdd(key, true);
+        }
+        else
+        {
+            _sharing.TryRemove(key, out _);
+        }
+    }
+
     private SessionRecord? Forget(string key)
     {
+        _sharing.TryRemove(key, out _);
         if (_records.TryRemove(key, out var removed) && Find(removed.Whole.Client) is null)
         {
             _ids.Remove(removed.Whole.Client);
@@ -278,7 +310,7 @@ internal sealed class SessionDirectory(
         if (record.IsOpen || record.IsPersistent)
         {
             _ids.Add(record.Client);
-            _records[key] = new(record, _amendments.GetValueOrDefault(key));
+            Remember(key, record, _amendments.GetValueOrDefault(key));
         }
         else
         {

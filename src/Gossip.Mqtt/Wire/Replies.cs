@@ -30,9 +30,15 @@ internal static class Replies
         (answer as MqttPubRecPacket)?.ReasonCode = (MqttPubRecReasonCode)reason;
     }
 
-    /// <summary>Returns null if version 3.1.1 requires closing without an answer.</summary>
+    /// <summary>Returns null if the connection must be closed without an answer.</summary>
     public static MqttPacket? RefuseConnect(Reason reason, bool isVersion5)
     {
+        // Clients such as Mosquitto's give up after any refusal, but retry after a lost connection.
+        if (reason == Reason.ServerShuttingDown)
+        {
+            return null;
+        }
+
         if (!isVersion5 && reason is Reason.MalformedPacket or Reason.ProtocolError
             or Reason.PacketTooLarge or Reason.NameInvalid)
         {

@@ -75,6 +75,30 @@ public sealed class AccessEdgeTests
     }
 
     [Fact]
+    public async Task A_shared_message_waits_for_an_unverified_user_only_until_it_returns()
+    {
+        const string Filter = "$share/team/jobs/+";
+        await using var rig = new AccessRig();
+        await rig.StartAsync(Brokers.Defaults with
+        {
+            AllowAnonymous = true,
+            AclFile = rig.Write("acl", "topic write #\ntopic read jobs/a\nuser admin\ntopic #"),
+        });
+        await rig.Brokers.SubscriberAsync(0, "present", Filter);
+        await (await rig.Brokers.SubscriberAsync(0, "away", Filter)).DisconnectAsync();
+        await Brokers.UntilAsync(
+            () => rig.Listener.Parts.Directory.Find(new("", "away")) is { IsOpen: false });
+
+        await rig.Brokers.PublishAsync(0, "jobs/b", "only for admin");
+
+        await Brokers.UntilAsync(() => rig.Logs.With("for the absent MQTT client away") is [_]);
+        Assert.Equal(0, rig.Listener.Status().SharedMessagesDropped);
+        await rig.Brokers.ConnectAsync(0, "away");
+        await Brokers.UntilAsync(() => rig.Logs.With("dropped a message to 'jobs/b'") is [_]);
+        Assert.Equal(1, rig.Listener.Status().SharedMessagesDropped);
+    }
+
+    [Fact]
     public async Task A_shared_message_is_kept_while_another_node_with_members_does_not_answer()
     {
         await using var brokers = await Brokers.StartAsync(1);

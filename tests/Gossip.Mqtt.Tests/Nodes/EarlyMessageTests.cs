@@ -1,6 +1,7 @@
 using System.Net.WebSockets;
 using Gossip.Mqtt.Wire;
 using Gossip.Tests;
+using Gossip.Tests.Nodes;
 using MQTTnet.Packets;
 
 namespace Gossip.Mqtt.Tests;
@@ -118,6 +119,45 @@ public sealed class EarlyMessageTests
 
         await subscriber.ExpectTextsAsync("waits for that write", "last");
         brokers.Cluster.Heal();
+    }
+
+    [Theory]
+    [InlineData(true, false, "Its message to 'b' is dropped")]
+    [InlineData(false, false, "may be lost")]
+    [InlineData(false, true, "may be lost")]
+    public async Task Messages_that_are_dropped_behind_a_stalled_write_are_logged(
+        bool isTakenOver, bool isUnread, string expected)
+    {
+        using var log = new LoggedWarnings();
+        var options = Brokers.Defaults with { Acks = MqttAcks.Always };
+        await using var brokers = await Brokers.StartAsync(1, options, logs: log);
+        var subscriber = await brokers.ConnectAsync(0, "s", c => c.SessionExpiryInterval = 0);
+        await subscriber.SubscribeAsync("a", qos: 0);
+        var script = await brokers.ConnectAsync(0, "script", c => c.SessionExpiryInterval = 0);
+        var control = brokers[0].Parts.Clients.Find(new("", "script"))!.Control;
+        await script.SendAsync(RawClient.Publish("a", "waits for a peer"));
+        await subscriber.ExpectTextsAsync("waits for a peer");
+
+        MqttPacket late = RawClient.Publish("b", "behind it", qos: 2, id: 2);
+        var waiting = new MqttUnsubscribePacket { PacketIdentifier = 9, TopicFilters = ["c"] };
+        await script.SendAsync(isUnread ? [waiting, late] : [late, waiting]);
+
+        // The ping is answered once the listener has read up to the packet that waits.
+        await script.SendAsync(MqttPingReqPacket.Instance);
+        await script.ExpectAsync<MqttPingRespPacket>();
+        script.Dispose();
+        await Brokers.UntilAsync(() => control.HasClientLeft);
+        if (isTakenOver)
+        {
+            control.TakeOver();
+        }
+        else
+        {
+            control.Close(Reason.AdministrativeAction);
+        }
+
+        await Brokers.UntilAsync(() => brokers[0].Parts.Clients.Find(new("", "script")) is null);
+        Assert.Contains("script", Assert.Single(log.With(expected)));
     }
 
     [Fact]

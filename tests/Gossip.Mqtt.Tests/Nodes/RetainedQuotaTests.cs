@@ -145,6 +145,38 @@ public sealed class RetainedQuotaTests
         Assert.Null(await client.ReadAsync());
     }
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public async Task A_value_without_room_is_not_repeated_after_a_newer_one_with_QoS_0(int qos)
+    {
+        await using var brokers = await StartAsync(Named);
+        var subscriber = await brokers.SubscriberAsync(0, "other", "b");
+        var client = await brokers.ConnectAsync(0, "greedy-2", isVersion5: false);
+        await client.PublishAsync("b", "first", retain: true);
+        await FillAsync(await brokers.ConnectAsync(0, "greedy"));
+
+        await client.SendAsync(Retained("b", Large, id: 2, qos), Retained("b", "new", 0, qos: 0));
+
+        Assert.Equal((2, 0), Describe(await client.ReadAsync()));
+        await subscriber.ExpectTextsAsync("first", Large, "new");
+        var values = await brokers.Cluster[0].Node.OpenLatestAsync("mqtt");
+        Assert.Equal("new"u8.ToArray(), (await values.GetAsync("b"))!.Value.ToArray());
+    }
+
+    [Fact]
+    public async Task A_new_name_on_a_full_node_is_not_repeated_after_its_deletion_with_QoS_0()
+    {
+        await using var brokers = await StartAsync(Brokers.Defaults);
+        var client = await brokers.ConnectAsync(0, "device", isVersion5: false);
+        await FillAsync(await brokers.ConnectAsync(0, "greedy"));
+
+        await client.SendAsync(Retained("b", "old", id: 1), Retained("b", "", id: 0, qos: 0));
+
+        Assert.Equal((1, 0), Describe(await client.ReadAsync()));
+        Assert.Null(await (await brokers.Cluster[0].Node.OpenLatestAsync("mqtt")).GetAsync("b"));
+    }
+
     [Fact]
     public async Task The_sessions_of_a_name_leave_room_when_other_topics_use_much_memory()
     {

@@ -12,6 +12,10 @@ namespace Gossip.Mqtt.Tests;
 [Slow]
 public sealed class SharedUserTests : IAsyncLifetime
 {
+    private const string Backend = "$share/backend/orders/#";
+
+    private static readonly string[] Orders = [.. Enumerable.Range(0, 20).Select(n => $"{n}")];
+
     private readonly AccessRig _files = new();
     private Brokers _brokers = null!;
 
@@ -40,7 +44,7 @@ public sealed class SharedUserTests : IAsyncLifetime
 
         Assert.Equal(0x97, await again.SubscribeAsync("$share/g2/orders/low"));
         Assert.Equal(1, await again.SubscribeAsync("$share/g0/orders/low"));
-        Assert.Equal(1, await admin.SubscribeAsync("$share/backend/orders/#"));
+        Assert.Equal(1, await admin.SubscribeAsync(Backend));
         Assert.Equal(0x97, await admin.SubscribeAsync("$share/more/orders/#"));
     }
 
@@ -69,8 +73,8 @@ public sealed class SharedUserTests : IAsyncLifetime
         var admin = await ConnectAsync(0, "admin");
         var low = await ConnectAsync(1, "low");
         var publisher = await ConnectAsync(0, "admin", "publisher");
-        await admin.SubscribeAsync("$share/backend/orders/#");
-        await low.SubscribeAsync("$share/backend/orders/#");
+        await admin.SubscribeAsync(Backend);
+        await low.SubscribeAsync(Backend);
         await Brokers.UntilAsync(() => _brokers.Cluster.Nodes.All(node =>
             node.Node.Groups.List() is [{ Workers: [{ Buckets: > 0 }, { Buckets: > 0 }] }]));
         var texts = Enumerable.Range(0, 100).Select(n => $"{n}").ToHashSet();
@@ -90,12 +94,85 @@ public sealed class SharedUserTests : IAsyncLifetime
         await low.ExpectAsync<MqttPingRespPacket>();
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(3600)]
+    public async Task No_message_is_lost_while_the_node_of_the_only_reader_is_silent(uint expiry)
+    {
+        foreach (var node in new[] { 0, 1 })
+        {
+            var options = CreateOptions() with { NodeTimeout = TimeSpan.FromSeconds(3) };
+            await _brokers[node].DisposeAsync();
+            await _brokers.StartListenerAsync(node, options);
+        }
+
+        var low = await ConnectAsync(0, "low");
+        var admin = await ConnectAsync(1, "admin", expiry: expiry);
+        await low.SubscribeAsync(Backend);
+        await admin.SubscribeAsync(Backend);
+        await _brokers.Cluster.WaitForConvergenceAsync();
+        var (groups, directory) = (_brokers.Cluster[0].Node.Groups, _brokers[0].Parts.Directory);
+        await Brokers.UntilAsync(
+            () => groups.List() is [{ Workers: [{ Buckets: > 0 }, { Buckets: > 0 }] }]);
+        await _brokers.PartitionAsync();
+        await Brokers.UntilAsync(() => groups.List() is [{ Workers: [{ Buckets: 64 }] }]
+            && directory.Find(new("admin", "id")) is not { IsOpen: true });
+
+        await PublishPastAsync(low);
+        await _brokers.HealAsync();
+
+        await ExpectAllAsync(admin);
+    }
+
+    [Theory]
+    [InlineData(0, false)]
+    [InlineData(1, false)]
+    [InlineData(1, true)]
+    public async Task No_message_is_lost_while_the_only_reader_has_left_its_session(
+        int node, bool restarts)
+    {
+        var admin = await ConnectAsync(node, "admin");
+        await admin.SubscribeAsync(Backend);
+        var low = await ConnectAsync(0, "low");
+        await low.SubscribeAsync(Backend);
+        await admin.DisconnectAsync();
+        await Brokers.UntilAsync(
+            () => _brokers[0].Parts.Directory.Find(new("admin", "id")) is { IsOpen: false });
+
+        await PublishPastAsync(low);
+        if (restarts)
+        {
+            await _brokers[0].DisposeAsync();
+            await _brokers.StartListenerAsync(0);
+            await ConnectAsync(0, "low");
+        }
+
+        await ExpectAllAsync(await ConnectAsync(node, "admin"));
+    }
+
+    [Fact]
+    public async Task A_message_that_no_absent_member_is_owed_is_dropped_and_counted()
+    {
+        var admin = await ConnectAsync(1, "admin");
+        await admin.SubscribeAsync(Backend);
+        await (await ConnectAsync(0, "low")).SubscribeAsync(Backend);
+        await admin.DisconnectAsync();
+        await _brokers.Cluster.WaitForConvergenceAsync();
+        var publisher = await ConnectAsync(0, "admin", "publisher");
+
+        await publisher.SendAsync(RawClient.Publish("orders/new", "is not kept", qos: 0));
+        await publisher.PublishAsync("orders/unread", "has no reader");
+
+        await Brokers.UntilAsync(
+            () => _brokers[0].Status().SharedMessagesDropped
+                + _brokers[1].Status().SharedMessagesDropped >= 2);
+    }
+
     [Fact]
     public async Task A_failed_offer_is_repeated_and_a_slow_member_gets_it_once()
     {
-        const string Filter = "$share/backend/orders/#";
-        var admin = await ConnectAsync(0, "admin");
-        await admin.SubscribeAsync(Filter);
+        var admin = await ConnectAsync(0, "admin", expiry: 0);
+        await admin.SubscribeAsync(Backend);
         var workers = _brokers.Cluster[0].Node.Groups.List()[0].Workers;
         var relay = new SharedRelay(_brokers[1].Parts.Context, "mqtt.clients");
         using var impatient = new CancellationTokenSource();
@@ -124,14 +201,13 @@ public sealed class SharedUserTests : IAsyncLifetime
         {
             var headers = new Dictionary<string, string>();
             var message = new Publication("orders/new", Encoding.UTF8.GetBytes(id), headers);
-            return relay.OfferAsync([worker], Filter, id, message, stop);
+            return relay.OfferAsync([worker], Backend, id, message, stop);
         }
     }
 
     [Fact]
     public async Task A_message_of_the_largest_size_can_be_offered_to_another_node()
     {
-        const string Filter = "$share/backend/orders/#";
         var sizes = new GossipLimitOptions { PayloadBytesMax = 942 * 1024 };
         var options = Brokers.Defaults with
         {
@@ -141,7 +217,7 @@ public sealed class SharedUserTests : IAsyncLifetime
         await using var brokers = await Brokers.StartAsync(2, options, sizes: sizes);
         var text = new string('x', sizes.PayloadBytesMax);
         var receipt = await brokers.Cluster[1].Node.PublishAsync("mqtt", text);
-        var member = await brokers.SubscriberAsync(0, "member", Filter);
+        var member = await brokers.SubscriberAsync(0, "member", Backend);
         var workers = brokers.Cluster[0].Node.Groups.List()[0].Workers;
         var relay = new SharedRelay(brokers[1].Parts.Context, "mqtt.clients");
         var headers = new Dictionary<string, string> { ["note"] = new('<', 1000) };
@@ -150,14 +226,38 @@ public sealed class SharedUserTests : IAsyncLifetime
         var receiving = member.ExpectTextsAsync(text);
         bool? isHandled = null;
         await Brokers.UntilAsync(async () => (isHandled =
-            await relay.OfferAsync(workers, Filter, receipt.Id, message, default)) != false);
+            await relay.OfferAsync(workers, Backend, receipt.Id, message, default)) != false);
 
         Assert.True(isHandled);
         await receiving;
 
         // The id of a message in another topic must not reveal it.
         var secret = await brokers.Cluster[0].Node.PublishAsync("secrets", text);
-        Assert.False(await relay.OfferAsync(workers, Filter, secret.Id, message, default));
+        Assert.False(await relay.OfferAsync(workers, Backend, secret.Id, message, default));
+    }
+
+    private static async Task ExpectAllAsync(RawClient reader)
+    {
+        for (var missing = Orders.ToHashSet(); missing.Count > 0;)
+        {
+            missing.Remove(RawClient.TextOf(await reader.ReceiveAsync()));
+        }
+    }
+
+    /// <summary>
+    /// Publishes orders that a member may not read. Two later rounds of its own messages show that
+    /// its worker has decided on them, because a bucket gives out nothing while it has any out.
+    /// </summary>
+    private async Task PublishPastAsync(RawClient low)
+    {
+        var publisher = await ConnectAsync(0, "admin", "publisher");
+        await publisher.PublishAllAsync("orders/new", Orders);
+        foreach (var round in new[] { "first", "second" })
+        {
+            var texts = Enumerable.Repeat(round, 100).ToList();
+            await publisher.PublishAllAsync("orders/low", texts);
+            await low.ExpectTextsAsync(texts);
+        }
     }
 
     private MqttOptions CreateOptions() => Brokers.Defaults with
@@ -174,7 +274,11 @@ public sealed class SharedUserTests : IAsyncLifetime
             """),
     };
 
-    private Task<RawClient> ConnectAsync(int node, string user, string id = "id") =>
+    private Task<RawClient> ConnectAsync(
+        int node, string user, string id = "id", uint expiry = 3600) =>
         _brokers.ConnectAsync(node, id, connect =>
-            (connect.Username, connect.Password) = (user, Encoding.UTF8.GetBytes(user)));
+        {
+            (connect.Username, connect.Password) = (user, Encoding.UTF8.GetBytes(user));
+            connect.SessionExpiryInterval = expiry;
+        });
 }

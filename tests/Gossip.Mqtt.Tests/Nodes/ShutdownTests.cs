@@ -1,8 +1,10 @@
+using System.Net.Sockets;
 using Gossip.Actors.Packages;
 using Gossip.Mqtt.Sessions;
 using Gossip.Mqtt.Transport;
 using Gossip.Tests;
 using Gossip.Tests.Nodes;
+using MQTTnet.Packets;
 
 namespace Gossip.Mqtt.Tests;
 
@@ -77,6 +79,49 @@ public sealed class ShutdownTests
 
         await client.ExpectDisconnectAsync(0x8B);
         await Brokers.UntilAsync(() => brokers[0].Parts.Pauses.Check() is null);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task The_port_is_closed_before_the_clients_are(bool nodeStopsFirst)
+    {
+        await using var brokers = await Brokers.StartAsync(1);
+        var client = await brokers.SubscriberAsync(0, "s", "a");
+
+        // This stands for a connection that is slow to save its session.
+        var parts = brokers[0].Parts;
+        var slow = parts.Clients.Add(new("", "slow"), new(parts.Context, null));
+        var stopping =
+            nodeStopsFirst ? brokers.Cluster[0].StopAsync() : brokers[0].DisposeAsync().AsTask();
+
+        try
+        {
+            await client.ExpectDisconnectAsync(0x8B);
+            await Assert.ThrowsAsync<SocketException>(() => brokers.OpenAsync(0));
+        }
+        finally
+        {
+            parts.Clients.Release(slow);
+            await stopping;
+        }
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_client_that_is_connecting_during_the_stop_gets_no_refusal(bool isVersion5)
+    {
+        await using var brokers = await Brokers.StartAsync(1);
+        var late = await brokers.OpenAsync(0, isVersion5);
+
+        // Connections are accepted in order, so the first one has been accepted too.
+        await brokers.ConnectAsync(0, "next");
+        await brokers[0].Parts.Clients.CloseAllAsync();
+
+        await late.SendAsync(new MqttConnectPacket { ClientId = "late" });
+
+        Assert.Null(await late.ReadAsync());
     }
 
     [Fact]
