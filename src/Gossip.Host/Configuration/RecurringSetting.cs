@@ -49,6 +49,7 @@ internal sealed record RecurringSetting(Recurrence Declared, string Shown)
 
         var options = new RecurringMessageOptions
         {
+            TimeZone = Find("time-zone") is { } zone ? ZoneNames.Find(zone) : TimeZoneInfo.Utc,
             Subject = Find("subject"),
             Headers = Find("content-type") is { } type
                 ? new Dictionary<string, string> { ["content-type"] = type }
@@ -63,8 +64,7 @@ internal sealed record RecurringSetting(Recurrence Declared, string Shown)
 
         var template = Find("message") ?? Placeholder;
         return Recurrence.Create(
-            Get("name"), Get("cron"), Get("topic"), at => Fill(template, at), options,
-            Find("time-zone"));
+            Get("name"), Get("cron"), Get("topic"), at => Fill(template, at), options);
 
         string? Find(string key) => values.ContainsKey(key) ? Get(key) : null;
 

@@ -1,5 +1,7 @@
 using System.Diagnostics.Metrics;
 using Gossip.Actors;
+using Gossip.Actors.Delayed;
+using Gossip.Host.Configuration;
 using Gossip.Host.Tests.Api;
 using Gossip.Host.Tests.Dashboard;
 using Gossip.Host.Tests.Upgrade;
@@ -48,6 +50,7 @@ public sealed class RecurringCommandTests(Browser browser) : IClassFixture<Brows
     [InlineData("name = a, topic = b, cron = \"0 2\"", "'0 2' is invalid")]
     [InlineData("name = a, topic = b", "needs a text for 'cron'")]
     [InlineData("name = a, topic = b, cron = \"@daily\", zone = UTC", "'zone' is unknown")]
+    [InlineData("name = a, topic = b, cron = \"@daily\", time-zone = Mars", "'Mars' is unknown")]
     [InlineData("name = a, topic = \"b c\", cron = \"@daily\"", "A topic name")]
     public async Task A_mistake_in_the_file_is_named_with_its_line(string fields, string cause)
     {
@@ -58,6 +61,34 @@ public sealed class RecurringCommandTests(Browser browser) : IClassFixture<Brows
         Assert.NotEqual(0, code);
         Assert.Contains("node.conf:2", output + error, StringComparison.Ordinal);
         Assert.Contains(cause, output + error, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("W. Europe Standard Time", "Europe/Berlin", "2027-07-01T02:00:00Z")]
+    [InlineData(" Tokyo Standard Time", "Asia/Tokyo", "2027-07-01T19:00:00Z")]
+    [InlineData("Europe/Oslo", "Europe/Oslo", "2027-07-01T02:00:00Z")]
+    public void A_zone_can_have_its_Windows_or_its_IANA_name(string name, string iana, string next)
+    {
+        var july = new DateTimeOffset(2027, 7, 1, 0, 0, 0, TimeSpan.Zero).ToUnixTimeMilliseconds();
+
+        var setting = (RecurringSetting)RecurringSetting.Type.FromFields!(
+            [("name", "a"), ("topic", "b"), ("cron", "0 4 * * *"), ("time-zone", name)])!;
+
+        var cron = setting.Declared.Cron;
+        Assert.Equal(OperatingSystem.IsWindows() ? name.Trim() : iana, cron.ZoneName);
+        Assert.Equal(next, CronSchedule.FormatUtc(cron.FindNext(july)));
+    }
+
+    [Fact]
+    public async Task The_check_accepts_a_pasted_expression_with_a_warning()
+    {
+        await File.WriteAllTextAsync(
+            PathOf("node.conf"), $"{Key} = [{{ name = a, topic = b, cron = \"0 14 * * ? *\" }}]");
+
+        var (code, _, error) = await InProcess.RunAsync(["check", PathOf("node.conf")]);
+
+        Assert.Equal(0, code);
+        Assert.Matches(@"EventBridge.*'0 14 \* \* \*'", error);
     }
 
     [Fact]

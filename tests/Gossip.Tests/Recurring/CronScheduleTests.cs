@@ -1,6 +1,7 @@
 using System.Globalization;
 using Gossip.Actors;
 using Gossip.Actors.Delayed;
+using Gossip.Actors.Protocol;
 
 namespace Gossip.Tests.Recurring;
 
@@ -24,6 +25,27 @@ public sealed class CronScheduleTests
         ["31 02:30+02", "31 02:30+01", "31 03:30+01"],
         ListInOslo("30 * * * *", "2027-10-31T00:00Z", "2027-10-31T03:00Z"));
 
+    /// <summary>Ireland's standard time is the summer's, so its daylight saving is negative.
+    /// </summary>
+    [Theory]
+    [InlineData("0 * * * *", "2027-03-28T00:30Z", "2027-03-28T01:00Z")]
+    [InlineData("0 * * * *", "2027-03-28T01:00Z", "2027-03-28T02:00Z")]
+    [InlineData("30 1 * * *", "2027-03-28T00:00Z", "2027-03-28T01:00Z")]
+    [InlineData("*/15 * * * *", "2027-10-31T00:45Z", "2027-10-31T01:00Z")]
+    [InlineData("30 1 * * *", "2027-10-31T00:30Z", "2027-11-01T01:30Z")]
+    [InlineData("*/15 1 31 10 *", "2027-10-31T00:45Z", "2027-10-31T01:00Z")]
+    [InlineData("30 1 28 3 *", "2026-04-01T00:00Z", "2027-03-28T01:00Z")]
+    [InlineData("30 1 31 10 *", "2026-12-01T00:00Z", "2027-10-31T00:30Z")]
+    [InlineData("@hourly", "2027-10-31T00:00Z", "2027-10-31T01:00Z")]
+    [InlineData("@every_minute", "2027-10-31T00:59Z", "2027-10-31T01:00Z")]
+    [InlineData("0/20 59 1 * * *", "2027-10-31T00:59:40Z", "2027-10-31T01:59Z")]
+    public void The_rules_hold_in_Dublin(string cron, string after, string next)
+    {
+        var schedule = new CronSchedule(cron, CronSchedule.FindZone("Europe/Dublin"));
+
+        Assert.Equal(Parse(next), schedule.FindNext(Parse(after)));
+    }
+
     [Theory]
     [InlineData("2027-03-28T01:00Z")]
     [InlineData("2027-10-31T00:30Z")]
@@ -37,6 +59,54 @@ public sealed class CronScheduleTests
             Assert.Equal([at], cron.FindLatest(0, at + offset, countMax: 1));
         }
     }
+
+    [Fact]
+    public void A_search_fails_instead_of_returning_an_earlier_time() =>
+        Assert.Throws<InvalidOperationException>(
+            () => new ZoneClock(TimeZoneInfo.Utc).FindFirst(60, time => time - 1, repeats: true));
+
+    [Theory]
+    [InlineData("Pacific/Kiritimati")]
+    [InlineData("Pacific/Pago_Pago")]
+    public void Nothing_occurs_after_the_last_time(string zone)
+    {
+        var cron = new CronSchedule("* * * * *", CronSchedule.FindZone(zone));
+
+        Assert.Equal(ProtocolLimits.TimeMax, cron.FindNext(ProtocolLimits.TimeMax));
+    }
+
+    [Theory]
+    [InlineData("0 14 * * ? *", "Amazon EventBridge", "0 14 * * *")]
+    [InlineData("0 9 ? * 2-6 *", "Amazon EventBridge", "0 9 * * MON-FRI")]
+    [InlineData("0/15 * ? * * *", "Amazon EventBridge", "0/15 * * * *")]
+    [InlineData("0 0 12 ? * 2", "Quartz", "0 0 12 * * MON")]
+    [InlineData("0 0 12 ? * 1,7", "Quartz", "0 0 12 * * SUN,SAT")]
+    [InlineData("0 0 12 ? * 6L", "Quartz", "0 0 12 * * FRIL")]
+    [InlineData("0 0 12 ? * 6#3", "Quartz", "0 0 12 * * FRI#3")]
+    [InlineData("0 0 12 ? * 2/2", "Quartz", "0 0 12 * * MON-SAT/2")]
+    [InlineData("0 12 ? * 2", "Quartz or", "0 12 * * MON")]
+    public void A_pasted_expression_keeps_its_meaning_and_has_a_warning(
+        string pasted, string origin, string right)
+    {
+        var cron = new CronSchedule(pasted, TimeZoneInfo.Utc);
+        var plain = new CronSchedule(pasted.Replace('?', '*'), TimeZoneInfo.Utc);
+
+        Assert.Contains($"comes from {origin}", cron.Warning, StringComparison.Ordinal);
+        Assert.Contains($"write '{right}'", cron.Warning, StringComparison.Ordinal);
+        Assert.Equal(plain.DescribeNext(0, 3), cron.DescribeNext(0, 3));
+        Assert.Null(plain.Warning);
+    }
+
+    [Theory]
+    [InlineData("0 0 12 * * ?")]
+    [InlineData("0 0 12 ? * MON-FRI")]
+    [InlineData("0 0 12 ? * 1-7")]
+    [InlineData("0 0 12 ? * */2")]
+    [InlineData("0 0 12 ? * 0-4")]
+    [InlineData("0 12 * * ?")]
+    [InlineData("@daily")]
+    public void An_expression_that_has_no_other_meaning_has_no_warning(string cron) =>
+        Assert.Null(new CronSchedule(cron, TimeZoneInfo.Utc).Warning);
 
     [Fact]
     public void Only_the_latest_occurrences_of_a_long_backlog_are_due()
@@ -53,6 +123,9 @@ public sealed class CronScheduleTests
     [InlineData("job", "0 25 * * *", "UTC", 1, "'0 25 * * *' is invalid")]
     [InlineData("job", "", "UTC", 1, "'' is invalid")]
     [InlineData("job", "H 2 * * *", "UTC", 1, "is invalid")]
+    [InlineData("job", "0 9 ? * 2-6 2027", "UTC", 1, "'0 9 * * MON-FRI'")]
+    [InlineData("job", "cron(0 14 * * ? *)", "UTC", 1, "write '0 14 * * *'")]
+    [InlineData("job", "0 0 12 ? * L 2027", "UTC", 1, "* SAT'. An expression cannot select years")]
     [InlineData("job", "0 0 30 2 *", "UTC", 1, "never occurs")]
     [InlineData("job", "@daily", "Europe/Olso", 1, "'Europe/Olso' is unknown")]
     [InlineData("job", "@daily", "", 1, "'' is unknown")]

@@ -3,6 +3,7 @@ using Gossip.Actors;
 using Gossip.Actors.Delayed;
 using Gossip.TestKit;
 using Gossip.Tests.Nodes;
+using Microsoft.Extensions.Logging;
 
 namespace Gossip.Tests.Recurring;
 
@@ -47,6 +48,24 @@ public sealed class RecurringMessageTests : IAsyncLifetime, IDisposable
 
         Assert.Equal(expected, await AdvanceAsync(Day, node));
         Assert.Equal(limit == 2 ? 1 : 0, _logs.With("skips the earlier ones").Length);
+    }
+
+    [Fact]
+    public async Task The_start_logs_the_next_times_and_warns_of_a_pasted_expression()
+    {
+        using var logs = new LoggedWarnings { Level = LogLevel.Information };
+        await using var cluster = new Cluster { Logs = logs };
+        var node = await cluster.StartAsync("a", null);
+        var tokyo = new RecurringMessageOptions { TimeZone = CronSchedule.FindZone("Asia/Tokyo") };
+
+        await node.DeclareRecurringMessageAsync("quartz", "0 0 12 ? * 2", Topic, Describe, tokyo);
+        await node.DeclareRecurringMessageAsync("own", Nightly, Topic, Describe);
+
+        Assert.Matches("'quartz'.*Quartz.*'0 0 12 . . MON'", Assert.Single(logs.With("probably")));
+        Assert.Collection(
+            logs.With("next times"),
+            line => Assert.Matches(@"'quartz'.*Asia/Tokyo(.*Tue \S+ 12:00:00 \+09:00){3}", line),
+            line => Assert.Matches(@"'own'.*UTC(.* 02:00:00 \+00:00){3}", line));
     }
 
     [Fact]

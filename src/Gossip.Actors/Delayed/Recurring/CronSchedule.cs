@@ -12,14 +12,16 @@ internal sealed class CronSchedule
 
     private readonly CronExpression _cron;
     private readonly TimeZoneInfo _zone;
+    private readonly ZoneClock _clock;
+    private readonly bool _isInterval;
 
     /// <exception cref="FormatException">The expression is invalid, or never occurs.</exception>
     public CronSchedule(string expression, TimeZoneInfo zone)
     {
         var fields = expression.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries);
         Expression = string.Join(' ', fields);
-        _cron = Parse(Expression, hasSeconds: fields.Length == FieldsWithSeconds);
-        _zone = zone;
+        _cron = Parse(Expression);
+        (_zone, _clock, _isInterval) = (zone, new(zone), IsInterval(fields));
         if (FindNext(0) == ProtocolLimits.TimeMax)
         {
             throw new FormatException($"The cron expression '{Expression}' never occurs.");
@@ -27,6 +29,13 @@ internal sealed class CronSchedule
     }
 
     public string Expression { get; }
+
+    /// <summary>Null unless the expression means something else where it seems to come from.
+    /// </summary>
+    public string? Warning => FindAdvice(Expression, _cron) is { } advice
+        ? $"The cron expression '{Expression}' may not mean what you intend. {advice} If it is "
+            + "right as it is, replace ? with * to remove this warning."
+        : null;
 
     /// <summary>The same on Windows and on Linux, where that is possible.</summary>
     public string ZoneName =>
@@ -48,9 +57,22 @@ internal sealed class CronSchedule
 
     /// <summary>Returns <see cref="ProtocolLimits.TimeMax"/> if there is no later occurrence.
     /// </summary>
-    public long FindNext(long after) => _cron
-        .GetNextOccurrence(DateTimeOffset.FromUnixTimeMilliseconds(after), _zone)
-        ?.ToUnixTimeMilliseconds() ?? ProtocolLimits.TimeMax;
+    public long FindNext(long after)
+    {
+        var from = (after / 1000) + 1;
+        return (_clock.FindFirst(from, FindMatch, repeats: _isInterval) * 1000)
+            ?? ProtocolLimits.TimeMax;
+    }
+
+    /// <summary>Lists the next occurrences with their weekdays, in the schedule's zone.</summary>
+    public string DescribeNext(long after, int count)
+    {
+        var times = ListAfter(after).Take(count)
+            .Select(DateTimeOffset.FromUnixTimeMilliseconds)
+            .Select(at => at.ToOffset(_zone.GetUtcOffset(at)))
+            .Select(at => at.ToString("ddd yyyy-MM-dd HH:mm:ss zzz", CultureInfo.InvariantCulture));
+        return string.Join(", ", times);
+    }
 
     /// <summary>
     /// Returns the latest occurrences of a period in order. It searches ever further back from the
@@ -69,22 +91,47 @@ internal sealed class CronSchedule
         }
     }
 
-    private static CronExpression Parse(string expression, bool hasSeconds)
+    private static CronExpression Parse(string expression)
     {
         try
         {
-            var format = hasSeconds ? CronFormat.IncludeSeconds : CronFormat.Standard;
-            return CronExpression.Parse(expression, format);
+            return CronExpression.Parse(expression, FormatOf(expression));
         }
         catch (Exception e) when (e is FormatException or ArgumentException or MissingSeedException)
         {
             var reason = e is CronFormatException ? $" {e.Message.TrimEnd('.')}." : "";
+            var advice = FindAdvice(expression, meaning: null)
+                ?? "Its fields are the minute, hour, day, month and weekday, as in '0 2 * * *'.";
             throw new FormatException(
-                $"The cron expression '{expression}' is invalid.{reason} Its fields are the "
-                + "minute, hour, day, month and weekday, as in '0 2 * * *'.",
-                e);
+                $"The cron expression '{expression}' is invalid.{reason} {advice}", e);
         }
     }
+
+    private static CronFormat FormatOf(string expression) =>
+        expression.Split(' ').Length == FieldsWithSeconds
+            ? CronFormat.IncludeSeconds
+            : CronFormat.Standard;
+
+    /// <summary>Advice is useful only if it gives a valid expression with another meaning.
+    /// </summary>
+    private static string? FindAdvice(string expression, CronExpression? meaning) =>
+        ForeignCron.Recognize(expression) is { Translation: var text } foreign
+        && CronExpression.TryParse(text, FormatOf(text), out var meant)
+        && meant != meaning
+            ? foreign.Advice
+            : null;
+
+    /// <summary>Whether the second, minute or hour has a wildcard, a range or a step.</summary>
+    private static bool IsInterval(string[] fields) => fields is [var macro]
+        ? macro.ToUpperInvariant() is "@HOURLY" or "@EVERY_MINUTE" or "@EVERY_SECOND"
+        : fields[..^3].Any(field => field.AsSpan().ContainsAny("*?-/"));
+
+    /// <summary>Cronos reads the local time as UTC, so that it applies no rules of a zone.
+    /// </summary>
+    private long? FindMatch(long localTime) => _cron
+        .GetNextOccurrence(
+            DateTimeOffset.FromUnixTimeSeconds(localTime), TimeZoneInfo.Utc, inclusive: true)
+        ?.ToUnixTimeSeconds();
 
     private IEnumerable<long> ListAfter(long start)
     {

@@ -13,6 +13,9 @@ internal sealed partial class RecurringMessages(ScheduleParts parts, ScheduleTop
     /// <summary>Long enough for a service that is switched off for some weeks.</summary>
     private const int UndeclaredDaysMax = 30;
 
+    /// <summary>Enough to show the interval of a schedule.</summary>
+    private const int LoggedTimes = 3;
+
     /// <summary>It also gives a starting application the time to declare its messages.</summary>
     private static readonly TimeSpan SweepInterval = TimeSpan.FromMinutes(5);
 
@@ -47,6 +50,7 @@ internal sealed partial class RecurringMessages(ScheduleParts parts, ScheduleTop
         }
 
         _runners.Enqueue(runner);
+        LogSchedule(declared, topic);
         _node.Jobs.Start(new(
             "recurring-message",
             $"The node cannot publish the recurring message '{declared.Name}' of topic '{topic}'",
@@ -137,6 +141,27 @@ internal sealed partial class RecurringMessages(ScheduleParts parts, ScheduleTop
         var sleep = await runner.TryPublishAsync(topic, values, stop).ConfigureAwait(false);
         await Task.Delay(sleep, _node.Time, stop).ConfigureAwait(false);
     }
+
+    private void LogSchedule(Recurrence declared, TopicName topic)
+    {
+        if (declared.Warning is { } warning)
+        {
+            LogDoubtfulExpression(_node.Logger, warning);
+        }
+
+        var cron = declared.Cron;
+        var times = cron.DescribeNext(parts.Context.Now.UnixMilliseconds, LoggedTimes);
+        LogDeclared(_node.Logger, declared.Name, topic, cron.Expression, cron.ZoneName, times);
+    }
+
+    [LoggerMessage(955, LogLevel.Information,
+        "The recurring message '{name}' of topic '{topic}' has the schedule '{cron}' in the time "
+        + "zone {zone}. Its next times are {times}.")]
+    private static partial void LogDeclared(
+        ILogger logger, string name, TopicName topic, string cron, string zone, string times);
+
+    [LoggerMessage(956, LogLevel.Warning, "{warning}")]
+    private static partial void LogDoubtfulExpression(ILogger logger, string warning);
 
     [LoggerMessage(953, LogLevel.Information,
         "The record of the recurring message '{name}' of topic '{topic}' was deleted, because no "

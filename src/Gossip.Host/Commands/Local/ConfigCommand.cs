@@ -115,10 +115,12 @@ internal static class ConfigCommand
             NotesOf(configured));
     }
 
-    /// <summary>A node logs invalid topic scopes itself, so they are not among the notes.</summary>
+    /// <summary>The notes leave out what a node logs itself: invalid scopes and doubtful schedules.
+    /// </summary>
     private static string[] NotesOf(ConfigurationResult result) =>
     [
         .. result.Notes, .. result.Missing,
         .. Actors.AccessSettings.InvalidScopes(result.Settings.Options),
+        .. result.Settings.RecurringMessages.Select(one => one.Declared.Warning).OfType<string>(),
     ];
 }
