@@ -95,6 +95,7 @@ internal sealed partial class NodeWithEveryJob : IAsyncDisposable
             .Ask(new Subscribe("news", node.System.ActorOf(Props.Empty, "listener")));
         await node.PublishAsync("news", "later", new() { Delay = TimeSpan.FromMilliseconds(1) });
         await node.DeclareRecurringMessageAsync("leap", "0 12 29 2 *", "news", _ => "leap day");
+        await node.ResolveStartAsync("news", await ReadForeignCursorAsync());
         var own = await node.Policies.CreateAsync("own/a", new());
         await node.PublishAsync(own.Name.Value, "now");
         Handled = Task.WhenAll(
@@ -106,6 +107,17 @@ internal sealed partial class NodeWithEveryJob : IAsyncDisposable
         // A pattern's handlers start when its first readers have, so these need no reader.
         await node.Groups.JoinAsync<string>(
             $"none/*@{node.Did}", "idle", (_, _) => Task.CompletedTask, OneHandler);
+    }
+
+    /// <summary>Returns a start after a message that the node never gets.</summary>
+    private async Task<StartAt> ReadForeignCursorAsync()
+    {
+        var stranger = await _cluster.StartAsync("stranger", null);
+        await stranger.PublishAsync("news", "lost");
+        var read = stranger.SubscribeAsync<string>("news", new() { Start = StartAt.Beginning });
+        var cursor = await read.Select(message => message.Cursor).FirstAsync();
+        await _cluster.StopAsync(stranger);
+        return StartAt.After(cursor);
     }
 
     private async Task HandleOneAsync(string topic, string group)

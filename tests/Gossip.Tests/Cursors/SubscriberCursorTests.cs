@@ -57,6 +57,60 @@ public sealed class SubscriberCursorTests
     }
 
     [Fact]
+    public async Task A_node_warns_once_of_the_entries_in_a_cursor_that_no_member_holds()
+    {
+        const string Warning = "no connected member holds";
+        using var logs = new LoggedWarnings();
+        await using var cluster = new Cluster(new MemoryNetwork())
+        {
+            Logs = logs,
+            Tune = (_, options) => options with
+            {
+                Push = false,
+                Times = options.Times with
+                {
+                    RoundInterval = TimeSpan.FromHours(1),
+                    CatchUpTimeout = TimeSpan.FromMilliseconds(100),
+                },
+            },
+        };
+        var node = await cluster.StartAsync("node", null);
+        var member = await cluster.StartAsync("member", null, node);
+        await Cluster.CompareAsync(node, peers: 1);
+        var lost = await WriteAsync(await cluster.StartAsync("stranger", null), entries: 3);
+
+        // The node is merely behind the first cursor.
+        await node.ResolveStartAsync(News, await WriteAsync(member, entries: 2));
+        await node.ResolveStartAsync(News, lost);
+        await UntilWarnedAsync(times: 1);
+
+        // A reader keeps the lost entries in all its later cursors.
+        var other = await WriteAsync(await cluster.StartAsync("other", null), entries: 4);
+        await node.ResolveStartAsync(News, lost);
+        await node.ResolveStartAsync(News, other);
+        await UntilWarnedAsync(times: 2);
+
+        Assert.Collection(
+            logs.With(Warning),
+            line => Assert.Matches("'news'.* 3 entries", line),
+            line => Assert.Matches("'news'.* 4 entries", line));
+
+        static async Task<StartAt> WriteAsync(GossipNode author, int entries)
+        {
+            for (var i = 0; i < entries; i++)
+            {
+                await author.PublishAsync(News, "a");
+            }
+
+            var read = await ReadAsync(author, entries, StartAt.Beginning);
+            return StartAt.After(read[^1].Cursor);
+        }
+
+        Task UntilWarnedAsync(int times) => Cluster.UntilAsync(
+            () => Task.FromResult(logs.With(Warning).Length >= times), () => "No warning came.");
+    }
+
+    [Fact]
     public async Task Readers_and_groups_continue_on_an_empty_node_after_hundreds_of_logs()
     {
         const int logs = 220;

@@ -146,6 +146,7 @@ internal sealed class NodeCore : IVacantSeatNode
         {
             AreAnchorsUnderstood = () => !Outputs.PeerHistory.HasEarlierMember(
                 node.Now.UnixMilliseconds),
+            OnResumed = new UnheldEntries(node, Jobs, Outputs.Facts, Conditions, Calls).Check,
         };
 
         // Topic actors, trust, peers and integrity.

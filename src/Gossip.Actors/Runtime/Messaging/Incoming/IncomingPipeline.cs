@@ -18,6 +18,9 @@ internal sealed class IncomingPipeline(
     /// <inheritdoc cref="TopicFrontiers.AreAnchorsUnderstood"/>
     public Func<bool> AreAnchorsUnderstood { get; init; } = () => true;
 
+    /// <summary>Gets what a cursor covers when a reader of a durable topic resumes.</summary>
+    public Action<TopicRef, MessageFrontier>? OnResumed { get; init; }
+
     public PatternReview Patterns { get; } = new(node.Logger);
 
     /// <summary>The last position of a topic that can be read.</summary>
@@ -46,7 +49,13 @@ internal sealed class IncomingPipeline(
         var topic = new TopicRef(topics.IdOf(name), name);
         var finder =
             new StartFinder(topic, ReaderOf(topic.Id), FrontiersOf(topic.Id), catchUp(topic));
-        return await finder.FindAsync(start, stop).ConfigureAwait(false);
+        var found = await finder.FindAsync(start, stop).ConfigureAwait(false);
+        if (found is { IsResumed: true, Cursor: { } cursor } && !name.IsInMemory)
+        {
+            OnResumed?.Invoke(topic, cursor.Seen);
+        }
+
+        return found;
     }
 
     /// <summary>
