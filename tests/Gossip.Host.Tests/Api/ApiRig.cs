@@ -13,6 +13,7 @@ using Gossip.Host.Client;
 using Gossip.Host.Configuration;
 using Gossip.Host.Server;
 using Gossip.Tests.Nodes;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Gossip.Host.Tests.Api;
@@ -35,8 +36,10 @@ internal sealed class ApiRig : IAsyncDisposable
 
     public static async Task<ApiRig> StartAsync(
         ApiSettings http, string address = "127.0.0.1:0", GossipRetentionOptions? retention = null,
-        TimeProvider? apiTime = null, string? listen = null, TimeProvider? nodeTime = null)
+        TimeProvider? apiTime = null, string? listen = null, TimeProvider? nodeTime = null,
+        Func<GossipOptions, GossipOptions>? with = null, ILoggerFactory? logs = null)
     {
+        logs ??= NullLoggerFactory.Instance;
         var options = new GossipOptions
         {
             Network = RigDefaults.Network,
@@ -47,8 +50,9 @@ internal sealed class ApiRig : IAsyncDisposable
             // The first use of a key waits for Akka.Persistence to start, which a busy host delays.
             Times = RigDefaults.Times with { AcksTimeout = TimeSpan.FromMinutes(1) },
         };
+        options = with?.Invoke(options) ?? options;
         var node = await GossipNode.StartAsync(
-            options, NullLoggerFactory.Instance, nodeTime ?? TimeProvider.System, default);
+            options, logs, nodeTime ?? TimeProvider.System, default);
         try
         {
             var server = await ApiServer.StartAsync(

@@ -1,9 +1,14 @@
+using System.Collections.Concurrent;
+using System.Net;
 using Gossip.Actors;
 using Gossip.Host.Commands;
 using Gossip.Host.Contracts;
 using Gossip.Host.Tests.Api;
 using Gossip.Tests;
 using Gossip.Tests.Nodes;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http;
 
 namespace Gossip.Host.Tests.Commands;
 
@@ -80,6 +85,54 @@ public sealed class GroupCommandTests : IDisposable
                 () => "there is no dead letter");
             return fetched.Message.Id;
         }
+    }
+
+    [Fact]
+    public async Task Only_a_call_without_all_causes_a_warning_when_it_discards_all_dead_letters()
+    {
+        const string Route = "/topics/news/groups/g/discard";
+        using var logs = new LoggedWarnings();
+        await using var rig = await ApiRig.StartAsync(new(), logs: logs);
+        await rig.Node.Groups.ResetAsync("news", "g", StartAt.Beginning);
+
+        await RunAsync(rig, "group", "discard", "news", "g", "--all");
+        Assert.Equal(HttpStatusCode.OK, await PostAsync($"{Route}?all=true"));
+        Assert.Equal(HttpStatusCode.BadRequest, await PostAsync($"{Route}?all=false"));
+        Assert.Empty(logs.With("all=true"));
+
+        Assert.Equal(HttpStatusCode.OK, await PostAsync(Route));
+        Assert.Matches("group 'g' of topic 'news'", Assert.Single(logs.With("all=true")));
+
+        async Task<HttpStatusCode> PostAsync(string route)
+        {
+            using var answer = await rig.Client().PostAsync(route, null);
+            return answer.StatusCode;
+        }
+    }
+
+    [Fact]
+    public async Task All_dead_letters_are_discarded_on_a_node_that_refuses_the_parameter()
+    {
+        var builder = WebApplication.CreateEmptyBuilder(new());
+        builder.WebHost.UseKestrelCore().UseUrls("http://127.0.0.1:0");
+        await using var old = builder.Build();
+        var queries = new ConcurrentQueue<string>();
+        old.Run(context =>
+        {
+            var query = context.Request.QueryString;
+            queries.Enqueue($"{query}");
+            context.Response.StatusCode = query.HasValue ? 400 : 200;
+            return query.HasValue
+                ? context.Response.WriteAsJsonAsync(new { error = "query-invalid", message = "" })
+                : context.Response.WriteAsJsonAsync(new { discarded = 2 });
+        });
+        await old.StartAsync();
+
+        var (_, output, error) = await InProcess.RunAsync(
+            ["group", "discard", "news", "g", "--all", "--api", old.Urls.Single()]);
+
+        Assert.Equal(("dead letters discarded: 2\n", ""), (output, error));
+        Assert.Equal(["?all=true", ""], queries);
     }
 
     [Fact]

@@ -59,6 +59,34 @@ public sealed class TopicRemovalCommandTests : IDisposable
         Assert.Matches("only in memory, so their copies do not count: worker\n", output);
     }
 
+    [Theory]
+    [InlineData("leave", "warning: ")]
+    [InlineData("purge", "warning: ")]
+    [InlineData("leave --json", "\"warning\":\"")]
+    public async Task The_command_warns_if_the_only_other_copy_is_in_memory(
+        string verb, string prefix)
+    {
+        const string Warning = "Only peers without a disk have copies of 1 entries of topic";
+        using var logs = new LoggedWarnings();
+        await using var peers = new Cluster();
+        var secret = peers.DirectoryOf("secret");
+        await using var rig = await ApiRig.StartAsync(
+            new(), listen: "127.0.0.1:0", logs: logs,
+            with: o => o with { DataDirectory = _data.FullName, MemberSecretFile = secret });
+        await rig.Node.PublishAsync("spare", "a");
+        var worker = await peers.StartAsync(
+            "worker", o => o with { DataDirectory = null, MemberSecretFile = secret }, rig.Node);
+        await worker.SubscribeAsync<string>("spare", new() { Start = StartAt.Beginning })
+            .FirstAsync().AsTask().WaitAsync(GossipProcess.Deadline);
+        await Cluster.CompareAsync(rig.Node, peers: 1);
+
+        var (code, output, error) = await RunAsync(rig, $"topics {verb} spare");
+
+        Assert.Equal(ExitCode.Done, code);
+        Assert.Contains(prefix + Warning, output + error, StringComparison.Ordinal);
+        Assert.Single(logs.With($"{Warning} 'spare'"));
+    }
+
     [Fact]
     public async Task Keys_are_listed_by_prefix_and_by_page_and_go_with_their_topic()
     {

@@ -171,7 +171,9 @@ public sealed class BranchBrowserTests(Browser browser) : IClassFixture<Browser>
         await node.PublishAsync($"{topic}", "late");
         await Expect(rows.Locator("code")).ToHaveTextAsync(["late"]);
         await ClickAsync(page, "Discard all…");
-        await ClickAsync(page, "Discard");
+        await page.RunAndWaitForRequestAsync(
+            () => ClickAsync(page, "Discard"),
+            request => request.Url.EndsWith("/discard?all=true", StringComparison.Ordinal));
         await Expect(status).ToHaveTextAsync("Discarded 1 dead letter.");
         await SaysAsync(page, "This node has no connected peers.");
         Assert.Empty(problems);

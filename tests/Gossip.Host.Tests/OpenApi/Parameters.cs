@@ -62,6 +62,7 @@ internal static class Parameters
         ["force"] = "Proceed even if no connected peer or reader has some of the messages.",
         ["enableLatest force"] = "Proceed although the topic has messages without a key.",
         ["eraseEntry force"] = "Proceed although a message has the header gossip-key.",
+        ["all"] = "Set it to true to confirm the call. Without it, the node logs a warning.",
         ["accept-gap"] = "Proceed although this node lacks entries, whose values are then lost.",
         ["version"] = "The version in Unix microseconds. The highest one wins. Default: now.",
         ["wait"] = "First wait until the node has caught up with the topic once.",
@@ -86,7 +87,7 @@ internal static class Parameters
 
     private static readonly string[] Integers = ["limit", "last"];
     private static readonly string[] Flags =
-        ["public", "skip", "follow", "force", "accept-gap", "wait", "ready"];
+        ["public", "skip", "follow", "force", "accept-gap", "wait", "ready", "all"];
 
     private static readonly string[] Lists = ["header"];
     private static readonly string[] Required = ["entry", "slot", "id", "first", "second"];

@@ -118,9 +118,10 @@ public sealed class PeerWithoutDiskTests : IAsyncLifetime, IDisposable
         var node = await Nodes.StartAsync("node", OnDisk);
         await ReplicateAsync(node, await Nodes.StartAsync("worker", InMemory, node));
 
-        await node.PurgeTopicAsync(News);
+        var removal = await node.PurgeTopicAsync(News);
 
-        Assert.NotEmpty(_log.With("without a disk have copies of 1 entries of topic 'news'"));
+        var logged = _log.With("without a disk have copies of 1 entries of topic 'news'");
+        Assert.Equal(Assert.Single(logged), removal.Warning);
     }
 
     [Fact]

@@ -59,12 +59,13 @@ internal sealed class PeerCopies(
     }
 
     /// <summary>As below, but first gives peers a round in which to fetch what they lack.</summary>
-    public async Task<long> CountAfterSyncAsync(
+    public async Task<CopyCount> CountAfterSyncAsync(
         TopicId topic, Dictionary<LogId, IntervalSet> slots, CancellationToken stop)
     {
-        if (await CountUncopiedAsync(topic, slots, stop).ConfigureAwait(false) == 0)
+        var count = await CountUncopiedAsync(topic, slots, stop).ConfigureAwait(false);
+        if (count.Uncopied == 0)
         {
-            return 0;
+            return count;
         }
 
         await calls.SyncAsync(null, null, stop).ConfigureAwait(false);
@@ -73,9 +74,9 @@ internal sealed class PeerCopies(
 
     /// <summary>
     /// Counts those of the slots that no connected peer reports to hold. A peer that keeps less of
-    /// the topic than this node is not asked. Relying on a peer without a disk causes a warning.
+    /// the topic than this node is not asked.
     /// </summary>
-    public async Task<long> CountUncopiedAsync(
+    public async Task<CopyCount> CountUncopiedAsync(
         TopicId topic, Dictionary<LogId, IntervalSet> slots, CancellationToken stop)
     {
         var known = await calls.CallAsync<SoleCopies>(
@@ -86,16 +87,11 @@ internal sealed class PeerCopies(
         var onNoDisk = await CountMissingAsync(topic, slots, counted, stop).ConfigureAwait(false);
         if (onNoDisk == 0 || counted.Count == peers.Count)
         {
-            return onNoDisk;
+            return new(Uncopied: onNoDisk, OnlyInMemory: 0);
         }
 
         var uncopied = await CountMissingAsync(topic, slots, peers, stop).ConfigureAwait(false);
-        if (uncopied == 0)
-        {
-            node.Logger.CopiesOnlyInMemory(onNoDisk, topics.NameOf(topic).Value);
-        }
-
-        return uncopied;
+        return new(uncopied, OnlyInMemory: Math.Max(0, onNoDisk - uncopied));
     }
 
     private async Task<long> CountMissingAsync(
@@ -128,3 +124,8 @@ internal sealed class PeerCopies(
         return count;
     }
 }
+
+/// <summary>The entries of a topic that are at risk if this node deletes them.</summary>
+/// <param name="Uncopied">Those that no connected peer holds.</param>
+/// <param name="OnlyInMemory">Those that only peers without a disk hold.</param>
+internal readonly record struct CopyCount(long Uncopied, long OnlyInMemory);

@@ -119,6 +119,8 @@ internal sealed class TopicLeaving(
         await groups.Directory.StopPatternWorkersAsync(topic.Id).ConfigureAwait(false);
         var generation = await StopActorAsync(topic).ConfigureAwait(false);
         StoreStatistics held;
+        TopicRemoval? ofOthers = null;
+        var onlyInMemory = 0L;
         try
         {
             // This waits for the actor's last commit, and makes the store refuse a later one.
@@ -126,7 +128,7 @@ internal sealed class TopicLeaving(
                 .ConfigureAwait(false);
             if (!force)
             {
-                await checks.CheckStoppedAsync(record, stop).ConfigureAwait(false);
+                onlyInMemory = await checks.CheckStoppedAsync(record, stop).ConfigureAwait(false);
             }
 
             held = await storage.AskAsync(store => store.StatisticsAsync(topic.Id, stop))
@@ -134,7 +136,7 @@ internal sealed class TopicLeaving(
             held = TopicPurge.WithoutPolicy(held, record.Policies);
             if (others.Length > 0)
             {
-                await LeaveInTurnAsync(others, force, stop).ConfigureAwait(false);
+                ofOthers = await LeaveInTurnAsync(others, force, stop).ConfigureAwait(false);
             }
 
             DeleteIndexes(topic.Id);
@@ -149,10 +151,15 @@ internal sealed class TopicLeaving(
         }
 
         node.Logger.TopicLeft(topic.Name, held.Payloads, held.Bytes);
+        var own = node.Logger.WarnOfCopiesInMemory(onlyInMemory, topic.Name);
+        var warnings = new[] { own, ofOthers?.Warning }.OfType<string>().ToList();
         await ForgetAsync(topic).ConfigureAwait(false);
         await TryDeleteLeftAsync().ConfigureAwait(false);
         holds.Forget(topic.Id);
-        return new(topic.Name.Value, held.Payloads, held.Bytes);
+        return new(topic.Name.Value, held.Payloads, held.Bytes)
+        {
+            Warning = warnings.Count == 0 ? null : string.Join(' ', warnings),
+        };
     }
 
     /// <summary>After a failure, only the store knows which names the topics have.</summary>

@@ -40,7 +40,7 @@ internal sealed class TopicPurge(
     {
         // Taken before the check, which then covers at least these entries.
         var slots = PeerCopies.SlotsOf(facts.DeliveryOf(topic.Id));
-        await checks.CheckPurgeAsync(topic, force, stop).ConfigureAwait(false);
+        var onlyInMemory = await checks.CheckPurgeAsync(topic, force, stop).ConfigureAwait(false);
         await actors.SaveAsync(topic.Id).ConfigureAwait(false);
         var before = await StatisticsAsync(topic.Id, stop).ConfigureAwait(false);
         var segments = await storage.AskAsync(store => store.SurveyAsync(topic.Id, stop))
@@ -63,6 +63,7 @@ internal sealed class TopicPurge(
             Math.Max(0, before.Bytes - after.Bytes))
         {
             RemainingMessages = await CountKeptAsync(topic.Id, slots, stop).ConfigureAwait(false),
+            Warning = node.Logger.WarnOfCopiesInMemory(onlyInMemory, topic.Name),
         };
         node.Logger.TopicPurged(topic.Name, removal.Messages, removal.Bytes);
         return removal;

@@ -29,7 +29,10 @@ internal sealed class RemovalRoutes(GossipNode node)
         var removal = await remove(
             RequestParameters.Topic(context).Value, RequestParameters.Flag(context, "force"),
             CancellationToken.None);
-        return new(removal.Topic, removal.Messages, removal.Bytes, removal.RemainingMessages);
+        return new(removal.Topic, removal.Messages, removal.Bytes, removal.RemainingMessages)
+        {
+            Warning = removal.Warning,
+        };
     }
 
     private async Task<RetentionShape> WarningsAsync(HttpContext context) => new(

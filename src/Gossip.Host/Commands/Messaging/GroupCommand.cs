@@ -180,10 +180,26 @@ internal static class GroupCommand
                 id, all,
             },
             (call, path) => call.Result.GetValue(all) == (call.Result.GetValue(id) is null)
-                ? call.ShowAsync<DiscardedShape>(
-                    new(HttpMethod.Post, $"{path}{LetterPath(call.Result.GetValue(id))}/discard"),
-                    result => call.Terminal.Print($"dead letters discarded: {result.Discarded}"))
+                ? DiscardAsync(call, path, call.Result.GetValue(id))
                 : throw CommandException.Usage("Specify either the ID of a message or --all."));
+    }
+
+    private static async Task DiscardAsync(ClientCall call, string path, string? id)
+    {
+        var route = $"{path}{LetterPath(id)}/discard";
+        try
+        {
+            await PostAsync(id is null ? $"{route}?all=true" : route);
+        }
+        catch (CommandException e) when (e.Code == "query-invalid" && id is null)
+        {
+            // A node before 0.6.0 refuses the parameter.
+            await PostAsync(route);
+        }
+
+        Task PostAsync(string target) => call.ShowAsync<DiscardedShape>(
+            new(HttpMethod.Post, target),
+            result => call.Terminal.Print($"dead letters discarded: {result.Discarded}"));
     }
 
     private static Argument<string?> MessageArgument(string help) => OptionalArgument(

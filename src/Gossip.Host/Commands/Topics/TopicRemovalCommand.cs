@@ -41,10 +41,18 @@ internal static class TopicRemovalCommand
             + $"acknowledged them, or {risk}.");
         command.Add(name);
         command.Add(force);
-        return command.Asks(
+        return command.Asks<TopicRemovalShape>(
             result => new(method, NodeClient.Path(
                 result.GetValue(name)!, result.GetValue(force) ? $"{route}?force=true" : route)),
-            text);
+            (removal, call) =>
+            {
+                if (removal.Warning is { } warning)
+                {
+                    call.Terminal.Warn(warning);
+                }
+
+                call.Terminal.Print(text(removal));
+            });
     }
 
     private static string Amount(TopicRemovalShape removal) =>

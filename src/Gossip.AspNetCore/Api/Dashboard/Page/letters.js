@@ -98,10 +98,12 @@ class DeadLetters {
     const what = id ? 'this dead letter' : `all dead letters of ${this.group.name}`;
     if (action === 'discard' && !await confirmDiscard(what)) return;
     const path = id ? `${this.path}/dead-letters/${encodeURIComponent(id)}` : this.path;
+    const query = action === 'discard' && !id ? '?all=true' : '';
     this.isBusy = true;
     this.#show();
     say($('.status', dialog),
-      await post(`${path}/${action}`).then(outcomes[action], (failure) => failure.message));
+      await post(`${path}/${action}${query}`)
+        .then(outcomes[action], (failure) => failure.message));
     await this.#load(this.starts);
     this.isBusy = false;
     this.#show();
