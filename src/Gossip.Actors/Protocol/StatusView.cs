@@ -105,6 +105,13 @@ public abstract record StatusView
     {
         public ImmutableArray<LostView> Lost { get; init; } = [];
 
+        /// <inheritdoc cref="LogGaps.Views"/>
+        internal ImmutableArray<BlockedView> Gaps { get; init; } = [];
+
+        /// <summary>The stored entries that wait, whether for another log or for their own.
+        /// </summary>
+        internal ImmutableArray<BlockedView> Waiting => Blocked.AddRange(Gaps);
+
         /// <inheritdoc cref="TopicObservation.IsDelivering"/>
         internal bool IsDelivering { get; init; }
 
@@ -399,9 +406,15 @@ public sealed record PartitionView(string Did, long SilentSince, bool IsBack)
 }
 
 /// <summary>
-/// A stored entry that is not delivered yet, and the first dependency it waits for.
+/// A stored entry that is not delivered yet, and what it waits for: an entry of another log, or the
+/// one before it in its own log.
 /// </summary>
-public sealed record BlockedView(Dot Entry, Dot WaitsFor);
+public sealed record BlockedView(Dot Entry, Dot WaitsFor)
+{
+    /// <summary>The first missing slot of the entry's own log; 0 if it waits for another log.
+    /// </summary>
+    internal long GapStart { get; init; }
+}
 
 /// <summary>Slots of a log that no peer could serve: delivery went on without them.</summary>
 public sealed record LostView(LogId Log, IntervalSet Slots);

@@ -19,7 +19,11 @@ internal sealed class TopicFitness(bool hasCaughtUp, TimeSpan timeout, TimeSpan 
     private readonly CatchUp _catchUp = new(timeout, quietSince);
 
     private readonly StandstillTimer _standstill = new();
-    private Dictionary<Dot, TimeSpan>? _blockedSince;
+
+    /// <summary>A gap that is being filled has a new start each time, and so does not last.
+    /// </summary>
+    private Dictionary<(Dot Entry, long GapStart), TimeSpan>? _blockedSince;
+
     private TimeSpan? _deliveringSince;
     private TimeSpan? _uninvitedSince;
     private TimeSpan? _uncomparedSince;
@@ -156,8 +160,8 @@ internal sealed class TopicFitness(bool hasCaughtUp, TimeSpan timeout, TimeSpan 
         _deliveringSince = seen.IsDelivering ? _deliveringSince ?? now : null;
         _uninvitedSince = seen.LacksPolicy || seen.LacksInvitation ? _uninvitedSince ?? now : null;
         _uncomparedSince = seen.Members.Any(m => m.IsUnfetched) ? _uncomparedSince ?? now : null;
-        _blockedSince = seen.Blocked.IsEmpty ? null : seen.Blocked.ToDictionary(
-            blocked => blocked.Entry,
-            blocked => _blockedSince?.GetValueOrDefault(blocked.Entry, now) ?? now);
+        _blockedSince = seen.Blocked.IsEmpty ? null : seen.Blocked
+            .Select(blocked => (blocked.Entry, blocked.GapStart))
+            .ToDictionary(wait => wait, wait => _blockedSince?.GetValueOrDefault(wait, now) ?? now);
     }
 }

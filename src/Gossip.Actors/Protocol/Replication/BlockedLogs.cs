@@ -6,7 +6,7 @@ namespace Gossip.Actors.Protocol;
 internal sealed class BlockedLogs
 {
     /// <summary>Blocked entries that the status view shows at most.</summary>
-    private const int ShownMax = 100;
+    public const int ShownMax = 100;
 
     private readonly SortedDictionary<LogId, (long Seq, CausalDependency On)> _blocked = [];
     private readonly Dictionary<LogId, SortedSet<(long Awaited, LogId Log)>> _waitingOn = [];

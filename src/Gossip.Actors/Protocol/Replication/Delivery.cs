@@ -14,6 +14,7 @@ internal sealed class Delivery(TopicState topic, long position)
     private const long MissedMax = 1 << 20;
 
     private readonly BlockedLogs _blocked = new();
+    private readonly LogGaps _gaps = new();
     private readonly List<Dot> _late = [];
     private readonly Queue<LogId> _due = [];
 
@@ -36,6 +37,9 @@ internal sealed class Delivery(TopicState topic, long position)
     public CausalPast Past { get; } = new(topic);
 
     public ImmutableArray<BlockedView> BlockedViews => _blocked.Views;
+
+    /// <inheritdoc cref="LogGaps.Views"/>
+    public ImmutableArray<BlockedView> GapViews => _gaps.Views;
 
     /// <summary>Logs whose next entry waits for another log.</summary>
     public IEnumerable<LogId> BlockedLogs => _blocked.Logs;
@@ -169,6 +173,12 @@ internal sealed class Delivery(TopicState topic, long position)
                 Headers.Keep(state.Log, header);
                 break;
             }
+        }
+
+        // A memory topic gives its gaps up by itself.
+        if (!topic.Name.IsInMemory)
+        {
+            _gaps.Update(state);
         }
 
         if (state.Delivered > before)

@@ -91,6 +91,7 @@ internal sealed class DeliveryStatus
             _revoked)
         {
             Lost = _lost,
+            Gaps = _delivery.GapViews,
             IsDelivering = _delivery.Headers.IsLoading,
             Missing = _missing,
             MemoryPeriod = period,

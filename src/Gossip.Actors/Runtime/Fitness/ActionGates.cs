@@ -105,7 +105,7 @@ internal sealed class ActionGates(
         var source = CompanionTopics.SourceOf(topics.NameOf(topic)) ?? topic;
         var isPublic = topics.Has(source) && topics.NameOf(source).IsPublic;
         var writers = isPublic ? ReadAccess.Everyone : topics.WritersOf(topic);
-        var isReceiving = conditions.Check(topic).IsSyncing || AwaitsSeats(topics.NameOf(topic));
+        var isReceiving = conditions.Check(topic).IsReceiving || AwaitsSeats(topics.NameOf(topic));
         var contact = facts.Contact.Read(node.Clock.Pauses)
             .Among(member => writers.Allow(member) && !facts.IsVacant(member));
         var clock = node.Clock.Judge();

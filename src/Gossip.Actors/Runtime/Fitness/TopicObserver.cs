@@ -79,7 +79,7 @@ internal sealed class TopicObserver(
             IsDelivering = delivery?.IsDelivering == true,
             GapSearchTime = UnavailableSlotSearch.PatienceOf(node.Options)
                 + node.Options.Times.RoundInterval,
-            Blocked = delivery?.Blocked ?? [],
+            Blocked = delivery?.Waiting ?? [],
             Position = delivery?.Position ?? 0,
             EntityPosition = isNew ? FindEntityPosition(tracked, around) : null,
         };

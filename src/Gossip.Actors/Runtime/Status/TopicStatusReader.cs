@@ -37,7 +37,7 @@ internal sealed class TopicStatusReader(
         return new(
             name, id, _figures.Root(id, rows), statistics, delivery?.Position ?? 0,
             delivery?.Clock ?? VectorClock.Zero, [.. rows.Values], topic?.Lags ?? [],
-            delivery?.Blocked ?? [], delivery?.Closures ?? [],
+            delivery?.Waiting ?? [], delivery?.Closures ?? [],
             shown.Latest<StatusView.Policy>(id)?.Said)
         {
             // In a memory topic, entries that have gone from all peers are normal.

@@ -7,7 +7,7 @@ namespace Gossip.Actors.Runtime;
 /// <summary>
 /// Keeps the list of a topic's withdrawn messages, and works it off: messages of a fork are
 /// published again by their author, and all others wait for an operator. A message leaves the list
-/// when the topic has a copy of it, or when it is discarded. Only <see cref="Summary"/> and
+/// when a copy of it is delivered, or when it is discarded. Only <see cref="Summary"/> and
 /// <see cref="AwaitsCopies"/> are thread-safe.
 /// </summary>
 internal sealed class TopicWithdrawals(

@@ -85,7 +85,8 @@ internal sealed class WithdrawnEntries(
 
     /// <summary>
     /// A message with the same id and content is a copy, whoever wrote it, unless it belongs to an
-    /// earlier use of that id.
+    /// earlier use of that id. It counts only once it is delivered, because the entries before it
+    /// may never arrive.
     /// </summary>
     private async Task<HashSet<(UInt128, UInt128)>> FindCopiedAsync(
         Entry entry, List<Uncopied> messages, CancellationToken stop)
@@ -94,7 +95,9 @@ internal sealed class WithdrawnEntries(
         var oldest = entry.Header.Time - (long)idWindow.TotalMilliseconds;
         UInt128[] hashes = [.. wanted.Select(identity => identity.IdHash).Distinct()];
         var found = await _ids!.FindIdsAsync(topic.Id, hashes, IsCopy, stop).ConfigureAwait(false);
-        return [.. found.SelectMany(copies => copies).Select(copy => (copy.IdHash, copy.Content))];
+        await MessagePositions.AddAsync(store, found, stop).ConfigureAwait(false);
+        var delivered = found.SelectMany(copies => copies).Where(copy => !copy.IsUndelivered);
+        return [.. delivered.Select(copy => (copy.IdHash, copy.Content))];
 
         // The original is found too until its withdrawal is stored. The id of a copy that the
         // library has given is never used again, so a wrong clock does not matter there.

@@ -43,7 +43,7 @@ internal sealed class MessageIdIndex(
                 }
             }
 
-            await AddPositionsAsync(found, stop).ConfigureAwait(false);
+            await MessagePositions.AddAsync(storage.Store, found, stop).ConfigureAwait(false);
             return found;
         }
         catch (StoreException e)
@@ -171,32 +171,8 @@ internal sealed class MessageIdIndex(
             && node.Options.Retention.AreInOneIdWindow(node.Now.UnixMilliseconds, time);
     }
 
-    /// <summary>An entry that arrived before its predecessors got its position later.</summary>
-    private async Task AddPositionsAsync(IdentifiedMessage[][] found, CancellationToken stop)
-    {
-        StoredEntry? last = null;
-        foreach (var messages in found)
-        {
-            for (var i = 0; i < messages.Length; i++)
-            {
-                if (messages[i].Receipt is { Position: 0, Entry: var id } receipt)
-                {
-                    last = last?.Id == id
-                        ? last
-                        : await LocateAsync(id, stop).ConfigureAwait(false);
-                    messages[i] = messages[i] with
-                    {
-                        Receipt = receipt with { Position = last?.Position ?? 0 },
-                        IsUndelivered = last is { Position: 0 },
-                    };
-                }
-            }
-        }
-    }
-
-    private async Task<StoredEntry?> LocateAsync(EntryId entry, CancellationToken stop) =>
-        (await storage.Store.LocateAsync(entry, entry, 1, stop).ConfigureAwait(false))
-        .FirstOrDefault();
+    private Task<StoredEntry?> LocateAsync(EntryId entry, CancellationToken stop) =>
+        MessagePositions.LocateAsync(storage.Store, entry, stop);
 
     private bool Counts(TopicName topic, long time, IdentifiedMessage other) =>
         node.Options.Retention.AreInOneIdWindow(time, other.Time)
