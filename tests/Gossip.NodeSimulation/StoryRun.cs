@@ -38,7 +38,7 @@ internal sealed class StoryRun(World world)
         };
     }
 
-    private bool HasHealed() => !world.Accidents.IsAnyActive
+    private bool HasHealed() => !world.Accidents.IsAnyActive && !world.Triggers.IsAnyWaiting
         && world.Machines.TrueForAll(machine => machine.Serving is not null);
 
     private void Execute(Step step)
@@ -47,6 +47,10 @@ internal sealed class StoryRun(World world)
         if (step.Feature is { } name)
         {
             world.Features.Single(feature => feature.Name == name).Execute(step.Command);
+        }
+        else if (step.Command.Has("on"))
+        {
+            world.Triggers.Add(step.Command);
         }
         else
         {

@@ -24,6 +24,7 @@ internal sealed class World : IDisposable
         Health = new(this);
         Hygiene = new(this);
         Seats = new(this);
+        Triggers = new(this);
         Database = story.HasSeats ? new(this) : null;
         Machines = [.. story.Nodes.Select(name => new Machine(this, name))];
         Clients = CreateProcess(new("clients", new(PathOf("clients"))), "clients");
@@ -53,6 +54,8 @@ internal sealed class World : IDisposable
     public Hygiene Hygiene { get; }
 
     public SeatChecks Seats { get; }
+
+    public Triggers Triggers { get; }
 
     public Network Network { get; }
 

@@ -6,15 +6,18 @@ namespace Gossip.NodeSimulation;
 internal sealed class HealthWatch(World world)
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan NoticeTime = TimeSpan.FromSeconds(30);
 
     private readonly Dictionary<Instance, Reading> _readings = [];
+
+    public ProblemChecks Problems { get; } = new(world);
 
     public bool IsAnyDegraded => world.Machines.Exists(
         machine => machine.Serving is { } instance && ProblemsOf(instance).Count > 0);
 
     public bool IsReady(Instance instance) =>
         _readings.GetValueOrDefault(instance) is { NotReadyBecause: [] };
+
+    public bool IsHealthy(Instance instance) => IsReady(instance) && ProblemsOf(instance) is [];
 
     public IReadOnlyList<NodeProblem> ProblemsOf(Instance instance) =>
         _readings.GetValueOrDefault(instance)?.Problems ?? [];
@@ -25,12 +28,7 @@ internal sealed class HealthWatch(World world)
         {
             var reasons = await instance.Node.CheckAsync(instance.Stopping);
             _readings[instance] = new(reasons, instance.Node.Status().Problems);
-            foreach (var problem in ProblemsOf(instance))
-            {
-                CheckCause(instance, problem);
-            }
-
-            CheckAlarm(instance);
+            Problems.Check(instance, ProblemsOf(instance), IsReady(instance));
             await instance.DelayAsync(IsReady(instance) ? Interval : 1.Seconds());
         }
     });
@@ -58,43 +56,6 @@ internal sealed class HealthWatch(World world)
                     $"node.problem-stays.{problem.Code}",
                     $"{machine}: {problem.Message} {problem.Remedy}");
             }
-        }
-    }
-
-    /// <summary>A wrong clock and a clone degrade their nodes, if nothing else interferes.
-    /// </summary>
-    private void CheckAlarm(Instance instance)
-    {
-        if (world.Accidents.All is not [{ Until: null } only] || world.Now - only.From < NoticeTime
-            || !only.Involves(instance.Machine) || !instance.IsServing)
-        {
-            return;
-        }
-
-        var code = only.Kind switch
-        {
-            FaultKinds.Clock when instance.Machine.Hardware.ClockError.Duration() > 30.Seconds() =>
-                NodeProblemCodes.ClockInDoubt,
-            FaultKinds.Clone when world.Story.Sites.Count == 0 => NodeProblemCodes.KeyShared,
-            _ => null,
-        };
-        if (code is not null && ProblemsOf(instance).All(problem => problem.Code != code))
-        {
-            world.Ledger.Add(new($"node.problem-missing.{code}", $"{instance} reports nothing."));
-        }
-    }
-
-    private void CheckCause(Instance instance, NodeProblem problem)
-    {
-        var hasCause = problem.Code is NodeProblemCodes.JobFailed
-            or NodeProblemCodes.SourceFailed
-            ? world.Accidents.Include(FaultKinds.Hindrance, instance.Machine, instance.CreatedAt)
-            : world.Accidents.Include(FaultKinds.Any);
-        if (!hasCause && !world.Features.Any(feature => feature.ExpectsProblem(instance, problem)))
-        {
-            world.Ledger.Add(new(
-                $"node.problem-without-cause.{problem.Code}",
-                $"{instance}: {problem.Message} {problem.Error}"));
         }
     }
 

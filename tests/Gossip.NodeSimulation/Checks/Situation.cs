@@ -15,5 +15,6 @@ internal sealed record Situation(string Text)
         .SelectMany(type => type.GetFields(AnyStatic))
         .Where(declared => declared.FieldType == typeof(Situation))
         .Select(declared => (Situation)declared.GetValue(null)!)
-        .Concat(Fault.All.SelectMany(fault => new[] { fault.Injected, fault.Overlapped }));
+        .Concat(Fault.All.SelectMany(fault => new[] { fault.Injected, fault.Overlapped }))
+        .Concat(Enum.GetValues<Moment>().Select(Triggers.SituationOf));
 }

@@ -1,34 +1,45 @@
-using System.Text;
-using System.Text.RegularExpressions;
 using Gossip.Actors.Storage;
 using Microsoft.Data.Sqlite;
 
 namespace Gossip.NodeSimulation;
 
 /// <summary>
-/// Knows which messages have lost their last copy with a disk. This is the only check that looks
-/// into stores. It searches their rows for markers, and so needs none of the product's formats.
+/// Knows which disks have a message, and which messages have lost their last copy. Only this class
+/// looks into stores. It searches them for markers, and so needs none of the product's formats.
 /// </summary>
-internal sealed partial class StoredCopies(World world)
+internal sealed class StoredCopies(World world)
 {
     private static readonly Situation LastCopyDestroyed =
         new("disks: the last copy of a message was destroyed");
 
     private readonly Dictionary<string, TimeSpan> _destroyedAt = [];
 
-    /// <summary>Returns a text that this class finds in the data or headers of a message.</summary>
-    public static string Marker(string feature, int number) => $"~{feature}-{number}~";
-
     /// <summary>Such a message may still return from the network or from another image.</summary>
     public bool WasDestroyed(string marker, TimeSpan since = default) =>
         _destroyedAt.TryGetValue(marker, out var at) && at >= since;
 
+    /// <summary>Whether a disk has flushed a message. It may have deleted it since.</summary>
+    public bool HasHeld(Disk disk, string marker) =>
+        disk.Cache.HasFlushed(marker) || FindMarkers(disk).Contains(marker);
+
+    /// <summary>Whether enough disks other than that of an instance have held a message.</summary>
+    public bool HavePeersHeld(Instance instance, string marker, int count)
+    {
+        // The quick answer misses a marker that spans two pages, or that came with an image.
+        var others = world.Disks.Where(disk => disk != instance.Store.Disk).ToList();
+        return others.Count(disk => disk.Cache.HasFlushed(marker)) >= count
+            || others.Count(disk => HasHeld(disk, marker)) >= count;
+    }
+
+    /// <summary>Returns the markers of all messages that some disk has now.</summary>
+    public HashSet<string> FindAll() => [.. world.Disks.SelectMany(FindMarkers)];
+
     /// <summary>Replaces the content of disks or seats, and records what was lost.</summary>
     public void ReplaceDisks(string place, Action replace)
     {
-        var lost = world.Disks.SelectMany(FindMarkers).ToHashSet();
+        var lost = FindAll();
         replace();
-        lost.ExceptWith(world.Disks.SelectMany(FindMarkers));
+        lost.ExceptWith(FindAll());
         foreach (var marker in lost)
         {
             _destroyedAt[marker] = world.Now;
@@ -38,30 +49,30 @@ internal sealed partial class StoredCopies(World world)
         world.Trace.Add(place, $"has another disk; destroyed: [{string.Join(' ', lost)}]");
     }
 
-    [GeneratedRegex(@"~[a-z-]+\d+~")]
-    private static partial Regex MarkerPattern();
-
     /// <summary>Reads a copy, because opening the store itself would change its files.</summary>
-    private HashSet<string> FindMarkers(Disk disk)
+    public HashSet<string> FindMarkers(Disk disk)
     {
-        var copy = new Disk(world.PathOf("inspected"));
-        copy.Load(disk.CreateImage());
-        var file = Path.Combine(copy.Path, SqliteStore.FileName);
-        if (!File.Exists(file))
+        var original = Path.Combine(disk.Path, SqliteStore.FileName);
+        if (!File.Exists(original))
         {
             return [];
         }
 
-        using var store = new SqliteConnection($"Data Source={file};Pooling=false");
+        var copy = world.PathOf("inspected.db");
+        foreach (var suffix in new[] { "", "-wal" })
+        {
+            var file = original + suffix;
+            File.WriteAllBytes(copy + suffix, File.Exists(file) ? disk.Cache.ReadFlushed(file) : []);
+        }
+
+        using var store = new SqliteConnection($"Data Source={copy};Pooling=false");
         store.Open();
         var tables = Read<string>(
             store, "SELECT name FROM sqlite_schema WHERE name IN ('entries', 'tail')");
 
         // A record of the tail can continue in the next row.
-        var content = string.Concat(tables
-            .SelectMany(table => Read<byte[]>(store, $"SELECT * FROM {table}"))
-            .Select(Encoding.Latin1.GetString));
-        return [.. MarkerPattern().Matches(content).Select(match => match.Value)];
+        var rows = tables.SelectMany(table => Read<byte[]>(store, $"SELECT * FROM {table}"));
+        return [.. Markers.FindIn([.. rows.SelectMany(row => row)])];
     }
 
     private static List<T> Read<T>(SqliteConnection store, string query)

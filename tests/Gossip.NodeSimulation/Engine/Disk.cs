@@ -9,6 +9,8 @@ internal sealed class Disk(string directory)
 
     public string Path => directory;
 
+    public WriteCache Cache { get; } = new();
+
     /// <summary>Increases whenever the content is replaced.</summary>
     public int Generation { get; private set; }
 
@@ -45,6 +47,7 @@ internal sealed class Disk(string directory)
     {
         Generation++;
         _imageAttributes.Clear();
+        Cache.Clear();
         if (Directory.Exists(directory))
         {
             Directory.Delete(directory, recursive: true);

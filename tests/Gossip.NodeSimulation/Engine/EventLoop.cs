@@ -6,7 +6,7 @@ namespace Gossip.NodeSimulation;
 /// </summary>
 internal sealed class EventLoop
 {
-    private static readonly DateTimeOffset Origin = new(2027, 1, 1, 0, 0, 0, TimeSpan.Zero);
+    public static readonly DateTimeOffset Origin = new(2027, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
     private readonly PriorityQueue<Action, (long Ticks, long Number)> _events = new();
     private long _scheduled;

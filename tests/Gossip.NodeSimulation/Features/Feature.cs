@@ -26,6 +26,13 @@ internal abstract class Feature
     /// <summary>Whether the product offers it to instances that share a database.</summary>
     public virtual bool WorksInSeats => true;
 
+    /// <summary>The plots that matter for it. Consecutive seeds use them in turn.</summary>
+    public virtual IReadOnlyList<PlotKind> Plots =>
+        [PlotKind.None, PlotKind.Absence, PlotKind.None, PlotKind.Fork, PlotKind.StoreFailure];
+
+    /// <summary>The moments that it reports to <see cref="Triggers"/>.</summary>
+    public virtual IReadOnlyList<Moment> Moments => [];
+
     /// <summary>It is not available while the steps are planned.</summary>
     public World World { get; private set; } = null!;
 

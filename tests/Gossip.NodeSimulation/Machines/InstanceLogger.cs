@@ -24,6 +24,11 @@ internal sealed class InstanceLogger(World world, Instance instance) : ILoggerPr
 
         text = text.Replace(world.PathOf(""), "", StringComparison.Ordinal);
         world.Trace.Add(instance.Machine.Name, $"{logLevel} {eventId}", text);
+        if (MomentOf(eventId) is { } moment)
+        {
+            world.Triggers.Fire(moment, instance.Machine);
+        }
+
         if (logLevel >= LogLevel.Warning)
         {
             // One event reports all problems, so its name alone would not tell them apart.
@@ -38,4 +43,11 @@ internal sealed class InstanceLogger(World world, Instance instance) : ILoggerPr
     public void Dispose()
     {
     }
+
+    private static Moment? MomentOf(EventId logged) => logged.Name switch
+    {
+        "PeerAdded" or "DialerAdded" => Moment.Connect,
+        "LogForked" => Moment.Fork,
+        _ => null,
+    };
 }

@@ -9,7 +9,7 @@ internal enum Ending
     /// <summary>A kill after a commit, before most of its consequences.</summary>
     KillAfterWrite,
 
-    /// <summary>A kill that peers are not told of, followed by a reboot.</summary>
+    /// <summary>A kill that peers are not told of, and that loses unflushed writes.</summary>
     PowerLoss,
 }
 
@@ -84,6 +84,7 @@ internal sealed class Machine
 
         if (Instance is null)
         {
+            LoseUnflushedWritesIfOff();
             whenDown();
             return;
         }
@@ -98,9 +99,18 @@ internal sealed class Machine
         _world.Loop.Schedule(TimeSpan.Zero, StartUnlessHeld);
     }
 
+    private void LoseUnflushedWritesIfOff()
+    {
+        if (!Hardware.HasPower)
+        {
+            Disk.Cache.LosePower(new(_world.Story.Seed, $"{Name} power {Hardware.Reboots}"));
+        }
+    }
+
     private void OnExited()
     {
         Instance = null;
+        LoseUnflushedWritesIfOff();
         _world.Trace.Add(Name, "is down");
         _world.Loop.Schedule(RestartDelay, StartUnlessHeld);
         while (_whenDown.TryDequeue(out var action))

@@ -2,8 +2,8 @@ namespace Gossip.NodeSimulation;
 
 /// <summary>
 /// Collects the steps of one feature, or the faults. It favors the moments at which faults begin
-/// and end, and the nodes that they affect, because that is where things go wrong. Times are in
-/// seconds.
+/// and end, the nodes that they affect, and the scenes of the plot, because that is where things go
+/// wrong. Times are in seconds.
 /// </summary>
 internal sealed class Planner(Story story, double duration, Dice dice, string prefix)
 {
@@ -11,6 +11,9 @@ internal sealed class Planner(Story story, double duration, Dice dice, string pr
     private int _lastNumber;
 
     public Dice Dice => dice;
+
+    /// <summary>Null if all faults are random.</summary>
+    public Plot? Plot { get; init; }
 
     /// <summary>The time within which steps begin.</summary>
     public double Duration => duration;
@@ -46,6 +49,12 @@ internal sealed class Planner(Story story, double duration, Dice dice, string pr
 
     public double PickMoment()
     {
+        if (Plot is not null && dice.Chance(0.6))
+        {
+            var (from, until) = dice.Pick(Plot.Scenes);
+            return Math.Min(dice.Seconds(from, until), duration);
+        }
+
         if (Faults is not [_, ..] faults || dice.Chance(0.5))
         {
             return dice.Seconds(1, duration);
@@ -53,6 +62,11 @@ internal sealed class Planner(Story story, double duration, Dice dice, string pr
 
         var fault = dice.Pick<Step>(faults);
         var edge = fault.At + (dice.Chance(0.5) ? fault.Command.Duration("for") : TimeSpan.Zero);
+        if (edge.TotalSeconds > duration + 6)
+        {
+            return dice.Seconds(1, duration);
+        }
+
         var spread = dice.Pick(0.01, 1, 6);
         return Math.Clamp(edge.TotalSeconds + dice.Seconds(-spread, spread), 1, duration);
     }
@@ -68,6 +82,11 @@ internal sealed class Planner(Story story, double duration, Dice dice, string pr
         if (Focus is not null && nodes.Contains(Focus))
         {
             return Focus;
+        }
+
+        if (Plot is not null && nodes.Contains(Plot.Node) && dice.Chance(0.25))
+        {
+            return Plot.Node;
         }
 
         var affected = Faults.SelectMany(fault => fault.Command.List("at"))

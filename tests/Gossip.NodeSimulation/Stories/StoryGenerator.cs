@@ -27,21 +27,38 @@ internal sealed record StoryGenerator(IReadOnlyList<string> Features, IReadOnlyL
         var dice = new Dice(seed, "story");
         var features = ChooseFeatures(new(seed, "features"));
         var hasSites = features.Exists(feature => feature.IsForSites);
-        var duration = dice.Pick(60, 90, 120);
+        var loads = features.FindAll(feature => feature is not DeploymentFeature);
+
+        // Consecutive seeds take turns, so that a few seeds of one feature have all of its plots.
+        var plots = loads.Count == 0 ? [PlotKind.None] : dice.Pick<Feature>(loads).Plots;
+        var kind = plots[(int)((ulong)seed % (ulong)plots.Count)];
+        var members = hasSites
+            ? dice.Pick(1, 2)
+            : Math.Max(dice.Pick(2, 2, 3, 3, 3, 4, 5), Plot.CountMembersFor(kind));
         var story = new Story
         {
             Seed = seed,
-            Members = MemberNames[..(hasSites ? dice.Pick(1, 2) : dice.Pick(2, 2, 3, 3, 3, 4, 5))],
+            Members = MemberNames[..members],
             Sites = hasSites ? SiteNames[..dice.Next(1, 4)] : [],
             Features = [.. features.OfType<DeploymentFeature>().Select(f => Command.Parse(f.Name))],
         };
-        story = AddFaults(new(story, duration, new(seed, "faults"), ""), dice.Chance(0.4));
-        foreach (var feature in features.Where(feature => feature is not DeploymentFeature))
+        var plot = ChoosePlot(kind, story);
+        var duration = plot?.LoadEnd ?? (plot is null ? dice.Pick(60, 90, 120) : 75);
+        story = story with { Steps = plot?.Faults ?? [] };
+        if (plot is null || dice.Chance(0.3))
+        {
+            var faults = new Planner(story, duration, new(seed, "faults"), "") { Plot = plot };
+            AddFaults(faults, isHarsh: plot is null && dice.Chance(0.4));
+            AddAimedFaults(faults, [.. loads.SelectMany(feature => feature.Moments)]);
+            story = faults.Result;
+        }
+
+        foreach (var feature in loads)
         {
             var own = new Dice(seed, feature.Name);
             var settings = Command.Parse($"{feature.Name} {feature.PlanSettings(own)}");
             story = story with { Features = [.. story.Features, settings] };
-            var plan = new Planner(story, duration, own, $"{feature.Name}.");
+            var plan = new Planner(story, duration, own, $"{feature.Name}.") { Plot = plot };
             feature.Plan(plan);
             story = plan.Result;
         }
@@ -68,14 +85,53 @@ internal sealed record StoryGenerator(IReadOnlyList<string> Features, IReadOnlyL
                 || (chosen.Contains(feature) && (feature.WorksInSeats || !hasSeats)));
     }
 
-    /// <summary>In a harsh story, faults outlast the node's timeouts, and overlap more.</summary>
-    private Story AddFaults(Planner plan, bool isHarsh)
+    /// <summary>Returns null if the story cannot have the faults that the plot needs.</summary>
+    private Plot? ChoosePlot(PlotKind kind, Story story)
+    {
+        if (kind == PlotKind.None || story.Nodes.Count < Plot.CountMembersFor(kind))
+        {
+            return null;
+        }
+
+        var dice = new Dice(story.Seed, "plot");
+        var plot = new Plot(kind, story, dice);
+        var allowed = ListAllowed(new(story, 0, dice, "")).Select(fault => fault.Name);
+        return plot.Faults.All(step => allowed.Contains(step.Command.Name)) ? plot : null;
+    }
+
+    /// <summary>Lists each fault as often as seeds should choose it.</summary>
+    private List<Fault> ListAllowed(Planner plan) =>
+    [
+        .. Fault.All
+            .Where(fault => Faults.Count == 0 || Faults.Contains(fault.Name))
+            .SelectMany(fault => Enumerable.Repeat(fault, fault.WeightIn(plan))),
+    ];
+
+    /// <summary>Adds faults of the story's kinds that begin at a moment of one of its features.
+    /// </summary>
+    private static void AddAimedFaults(Planner plan, IReadOnlyList<Moment> moments)
     {
         var dice = plan.Dice;
-        var allowed = Fault.All
-            .Where(fault => Faults.Count == 0 || Faults.Contains(fault.Name))
-            .SelectMany(fault => Enumerable.Repeat(fault, fault.WeightIn(plan)));
-        var kinds = dice.PickSeveral(allowed, dice.Pick(1, 2, 2, 3, 3, 4, 6));
+        plan.Focus = null;
+        var models = plan.Faults.Where(step => !step.Command.Has("on"));
+        foreach (var model in dice.PickSeveral(models, dice.Pick(0, 1, 2)))
+        {
+            var fault = Fault.Get(model.Command.Name);
+            var moment = Triggers.NameOf(dice.Pick<Moment>([Moment.Connect, .. moments]));
+            var aim = $"on={moment} after={dice.Pick(0, 0, 0.002, 0.01, 0.1)}";
+            var length = dice.Seconds(0, dice.Pick(5, 30));
+            var at = plan.PickMoment();
+            plan.Add(at, $"{fault.Name} {fault.Plan(plan)} {aim} for={length:0.###}");
+        }
+    }
+
+    /// <summary>In a harsh story, faults outlast the node's timeouts, and overlap more.</summary>
+    private void AddFaults(Planner plan, bool isHarsh)
+    {
+        var dice = plan.Dice;
+        var allowed = ListAllowed(plan);
+        var variety = plan.Plot is null ? dice.Pick(1, 2, 2, 3, 3, 4, 6) : 1;
+        var kinds = dice.PickSeveral(allowed, variety);
         var isCalm = kinds.Length == 0 || (Faults.Count == 0 && dice.Chance(0.08));
         var count = isCalm ? 0 : kinds.Length + dice.Next(5);
         for (var i = 0; i < count; i++)
@@ -96,8 +152,6 @@ internal sealed record StoryGenerator(IReadOnlyList<string> Features, IReadOnlyL
                 AddOverlapping(plan, dice.Pick<Fault>(everyday), other);
             }
         }
-
-        return plan.Result;
     }
 
     /// <summary>Adds a fault on the node of another one, either within it or around it.</summary>

@@ -19,6 +19,10 @@ internal static partial class Vocabulary
         .Distinct()
         .ToLookup(pair => pair.Name, pair => pair.Item2));
 
+    /// <summary>Every fault takes these, although seeds combine only some of them.</summary>
+    private static readonly string[] TriggerShapes =
+        [.. Enum.GetValues<Moment>().Select(moment => $"on={Triggers.NameOf(moment)}"), "after=N"];
+
     /// <exception cref="FormatException">Names the step that is wrong.</exception>
     public static Story Check(Story story)
     {
@@ -28,6 +32,11 @@ internal static partial class Vocabulary
             if (shapes.Count == 0)
             {
                 throw command.Unknown();
+            }
+
+            if (Fault.All.Any(fault => fault.Name == command.Name))
+            {
+                shapes = [.. shapes.Union(TriggerShapes)];
             }
 
             if (command.Arguments.FirstOrDefault(a => !shapes.Contains(ShapeOf(a))) is { } wrong)

@@ -39,6 +39,7 @@ internal static unsafe class FileHooks
         var library = NativeLibrary.Load("e_sqlite3", typeof(FileHooks).Assembly, null);
         var find = NativeLibrary.GetExport(library, "sqlite3_vfs_find");
         var system = ((delegate* unmanaged<byte*, nint*>)find)(null);
+        FlushHooks.Install(system);
         var get = (delegate* unmanaged<nint*, byte*, void*>)system[GetSystemCallSlot];
         var set = (delegate* unmanaged<nint*, byte*, void*, int>)system[SetSystemCallSlot];
         fixed (byte* plain = "pwrite\0"u8, large = "pwrite64\0"u8)

@@ -62,7 +62,7 @@ internal sealed class AccessFeature : Feature
 
     public override void Execute(Command step)
     {
-        var marker = StoredCopies.Marker(Name, step.Number("n"));
+        var marker = Markers.Of(Name, step.Number("n"));
         switch (step.Verb)
         {
             case "invite":

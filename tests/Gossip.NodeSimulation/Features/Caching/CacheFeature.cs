@@ -28,6 +28,9 @@ internal sealed class CacheFeature : Feature
 
     public override string Name => "cache";
 
+    public override IReadOnlyList<PlotKind> Plots =>
+        [PlotKind.None, PlotKind.Outage, PlotKind.None, PlotKind.Absence, PlotKind.Outage];
+
     public bool IsShared => Settings.Has("shared");
 
     public override string PlanSettings(Dice dice) =>

@@ -33,7 +33,6 @@ internal sealed class DelayAudit(DelaysFeature delays)
         foreach (var message in delays.Caller.Messages.Values.Where(m => m.IsAcknowledged))
         {
             CheckPunctuality(message);
-            CheckCopies(message);
             World.Ledger.Count(DueOnFullDisk, World.Accidents.All.Any(
                 accident => accident.Kind == FaultKinds.FullDisk
                     && accident.Involves(message.Attempts[0].Holder.Machine)
@@ -97,16 +96,6 @@ internal sealed class DelayAudit(DelaysFeature delays)
         if (isUndisturbed && (message.ReadAt ?? World.Now) > deadline)
         {
             delays.Fail("late", $"{message} was not published by {deadline.TotalSeconds:F3}.");
-        }
-    }
-
-    /// <summary>A receipt from n peers must outlast the loss of n disks.</summary>
-    private void CheckCopies(DelayedMessage message)
-    {
-        if (World.Copies.WasDestroyed(message.Marker) && message.Attempts is [var call]
-            && call.Peers >= CountLostDisks(call.At))
-        {
-            delays.Fail("too-few-copies", $"{message} was not on {call.Peers} peers.");
         }
     }
 

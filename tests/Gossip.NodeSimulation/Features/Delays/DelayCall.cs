@@ -17,8 +17,5 @@ internal sealed class DelayCall(ScheduleHolder holder, string name)
 
     public TimeSpan? AcknowledgedAt { get; set; }
 
-    /// <summary>The number of peers that have confirmed a copy.</summary>
-    public int Peers { get; set; }
-
     public override string ToString() => $"the call at {holder} at {At.TotalSeconds:F3}";
 }

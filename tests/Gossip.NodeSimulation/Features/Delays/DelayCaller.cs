@@ -14,7 +14,7 @@ internal sealed class DelayCaller(DelaysFeature delays)
 
     public async Task ScheduleAsync(ScheduleHolder holder, Command step)
     {
-        var marker = StoredCopies.Marker(delays.Name, step.Number("n"));
+        var marker = Markers.Of(delays.Name, step.Number("n"));
         var call = new DelayCall(holder, step.Find("key") ?? step.Find("id") ?? marker);
         Messages.TryAdd(marker, new(marker, step.Duration("delay")));
         Messages[marker].Attempts.Add(call);
@@ -30,10 +30,15 @@ internal sealed class DelayCaller(DelaysFeature delays)
         await CallAsync(call, $"scheduled {marker}", async node =>
         {
             var receipt = await node.PublishAsync(DelaysFeature.Topic, marker, options);
-            call.Peers = receipt.Holders.Distinct().Count();
-            if (call.Peers < peers)
+            if (receipt.Holders.Distinct().Count() < peers)
             {
-                delays.Fail("too-few-holders", $"{marker} has {call.Peers} holders.");
+                delays.Fail("too-few-holders", $"{marker} has {receipt.Holders.Count} holders.");
+            }
+
+            // The receipt of a retry can be for a message that has been published or canceled.
+            if (Messages[marker].Attempts is [_])
+            {
+                delays.CheckReceipt(holder.Instance, marker, peers);
             }
         });
     }
@@ -41,10 +46,11 @@ internal sealed class DelayCaller(DelaysFeature delays)
     public Task CancelAsync(ScheduleHolder holder, Command step)
     {
         var name = step.Find("key") ?? step.Text("id");
-        return CallAsync(
-            new(holder, name),
-            $"canceled {name}",
-            node => node.CancelDelayedAsync(DelaysFeature.Topic, name));
+        return CallAsync(new(holder, name), $"canceled {name}", async node =>
+        {
+            await node.CancelDelayedAsync(DelaysFeature.Topic, name);
+            World.Triggers.Fire(Moment.Cancel, holder.Machine);
+        });
     }
 
     /// <summary>Lists the calls that have certainly canceled or replaced a message.</summary>

@@ -13,10 +13,33 @@ internal sealed class DelayPlan(Planner plan)
 
     public void AddSteps()
     {
-        for (var count = Dice.Next(18, 28); count > 0; count--)
+        for (var count = Dice.Next(14, 24); count > 0; count--)
         {
             AddMessage();
         }
+
+        foreach (var fault in plan.Faults.Where(fault => !fault.Command.Has("on")))
+        {
+            AddMissedCancellation(fault);
+        }
+    }
+
+    /// <summary>Another node cancels a message that is due when its node returns from a fault.
+    /// </summary>
+    private void AddMissedCancellation(Step fault)
+    {
+        var node = Dice.Pick(fault.Command.List("at"));
+        var (from, length) = (fault.At.TotalSeconds, fault.Command.Duration("for").TotalSeconds);
+        var others = plan.Members.Where(member => member != node).ToList();
+        if (!plan.Members.Contains(node) || others.Count == 0 || from < 3)
+        {
+            return;
+        }
+
+        var (at, number) = (Dice.Seconds(1, from - 1), plan.NextNumber());
+        var delay = Math.Max(0.001, from + length - at + Dice.Seconds(-1, 0.1));
+        plan.Add(at, $"schedule at={node} id=i{number} n={number} delay={delay:0.###}");
+        plan.Add(from + Dice.Seconds(0, 1), $"cancel at={Dice.Pick<string>(others)} id=i{number}");
     }
 
     private void AddMessage()

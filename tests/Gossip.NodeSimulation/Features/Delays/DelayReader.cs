@@ -83,6 +83,7 @@ internal sealed class DelayReader(DelaysFeature delays)
     {
         publication.By.Instance.Note($"published {publication.Message}");
         World.Ledger.Count(TakenOver, !publication.IsOwn);
+        World.Triggers.Fire(Moment.Due, publication.By.Machine);
         _dueTimes.Check(publication);
         _cancellations.Check(publication);
         _restraint.Check(publication);

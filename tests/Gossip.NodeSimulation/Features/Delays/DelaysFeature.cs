@@ -8,6 +8,9 @@ internal sealed class DelaysFeature : Feature
 {
     public const string Topic = "delays";
 
+    /// <summary>The topic in which nodes keep the schedules.</summary>
+    public static readonly string Schedules = $"delayed/{TopicRef.Parse(Topic).Id}";
+
     private readonly DelayReader _reader;
     private readonly DelayAudit _audit;
 
@@ -19,6 +22,11 @@ internal sealed class DelaysFeature : Feature
     }
 
     public override string Name => "delays";
+
+    public override IReadOnlyList<PlotKind> Plots =>
+        [PlotKind.None, PlotKind.Absence, PlotKind.Fork, PlotKind.Absence, PlotKind.StoreFailure];
+
+    public override IReadOnlyList<Moment> Moments => [Moment.Cancel, Moment.Due, Moment.Receipt];
 
     public DelayCaller Caller { get; }
 

@@ -1,6 +1,8 @@
+using Gossip.Actors;
+
 namespace Gossip.NodeSimulation;
 
-/// <summary>Polls what one instance says about its clock and its connections.</summary>
+/// <summary>Polls what one instance says about its clock, connections and schedules.</summary>
 internal sealed class NodeHistory(World world, Instance instance)
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
@@ -26,7 +28,9 @@ internal sealed class NodeHistory(World world, Instance instance)
             where peer.State == "connected" && !Network.IsLoopback(peer.Address)
                 && !world.Machines.Exists(machine => machine.IsSite && machine.Name == peer.Name)
             select peer.Did;
-        Samples.Add(new(world.Now, ClockBelief.Read(instance), [.. members]));
+        var lacksWrites = world.Accidents.Kinds != FaultKinds.None
+            && instance.Node.Status().Problems.Any(IsLackOfSchedules);
+        Samples.Add(new(world.Now, ClockBelief.Read(instance), [.. members], lacksWrites));
         return Samples[^1];
     }
 
@@ -39,8 +43,16 @@ internal sealed class NodeHistory(World world, Instance instance)
         clock.Status.IsInDoubt && clock.RawError.Duration() > ClockBelief.Tolerance
         && (clock.IsCorrected || InitialError.Duration() <= ClockBelief.Tolerance);
 
-    /// <summary>The clock, and the DIDs of the connected members.</summary>
-    public sealed record Sample(TimeSpan At, ClockBelief Clock, IReadOnlyList<string> Members)
+    private static bool IsLackOfSchedules(NodeProblem problem) =>
+        problem.Topic == DelaysFeature.Schedules
+        && problem.Code is NodeProblemCodes.TopicBehind or NodeProblemCodes.MessagesWithdrawn;
+
+    /// <summary>
+    /// The clock, the DIDs of the connected members, and whether the node reported that it lacks
+    /// writes to the schedules.
+    /// </summary>
+    public sealed record Sample(
+        TimeSpan At, ClockBelief Clock, IReadOnlyList<string> Members, bool LacksWrites)
     {
         public bool IsAlone => Members.Count == 0;
     }

@@ -1,6 +1,8 @@
 namespace Gossip.NodeSimulation;
 
-/// <summary>A node holds due messages back while it doubts its clock or has lost its members.
+/// <summary>
+/// A node holds due messages back while it knows that it lacks writes, doubts its clock or has lost
+/// its members.
 /// </summary>
 internal sealed class RestraintCheck(DelaysFeature delays)
 {
@@ -14,11 +16,23 @@ internal sealed class RestraintCheck(DelaysFeature delays)
 
     public void Check(DelayedPublication publication)
     {
-        // With such a disk, the node may have decided long before it published.
-        if (World.Accidents.Include(
+        // With such a disk, the node may have decided at any time since the message became due.
+        var mayHaveWaited = World.Accidents.Include(
             FaultKinds.SlowDisk | FaultKinds.StoreFailure,
             publication.By.Machine,
-            publication.At - OwnWait))
+            publication.At - OwnWait);
+        var states = mayHaveWaited
+            ? publication.By.History.Since(FindEarliestDueTime(publication.Message))
+            : publication.States;
+
+        // A node that catches up between two samples may publish at once.
+        var before = states.FindAll(state => state.At < publication.At);
+        if (before.Count > 0 && states.Take(before.Count + 1).All(state => state.LacksWrites))
+        {
+            delays.Fail("published-while-behind", $"{publication}, while it lacked writes.");
+        }
+
+        if (mayHaveWaited)
         {
             return;
         }
@@ -34,6 +48,9 @@ internal sealed class RestraintCheck(DelaysFeature delays)
             CheckWait(publication);
         }
     }
+
+    private TimeSpan FindEarliestDueTime(DelayedMessage message) =>
+        World.Accidents.Include(FaultKinds.Clock) ? message.Attempts[0].At : message.DueAt;
 
     private bool KnowsMembers(ScheduleHolder node) => delays.Holders
         .Where(node.SharesDiskWith)

@@ -1,6 +1,5 @@
 using System.Text;
 using Gossip.Actors;
-using Gossip.Actors.Protocol;
 
 namespace Gossip.NodeSimulation;
 
@@ -58,7 +57,7 @@ internal sealed class ScheduleHolder(DelaysFeature delays, Instance instance)
     /// <summary>Opening the topic first would hide a node that fails to join it.</summary>
     private async Task<ILatestValues<ReadOnlyMemory<byte>>> OpenSchedulesAsync()
     {
-        var topic = $"delayed/{TopicRef.Parse(DelaysFeature.Topic).Id}";
+        var topic = DelaysFeature.Schedules;
         while (!instance.Node.LatestTopics.Any(status => status.Topic == topic))
         {
             await instance.DelayAsync(0.5.Seconds());

@@ -121,7 +121,7 @@ internal sealed class EntitiesFeature : Feature
 
     private async Task AppendAsync(Instance instance, Command step)
     {
-        var (id, marker) = (step.Text("entity"), StoredCopies.Marker(Name, step.Number("n")));
+        var (id, marker) = (step.Text("entity"), Markers.Of(Name, step.Number("n")));
         var command = new EntityCommand(id, new Notebook.Request(marker))
         {
             CommandId = step.Has("id") ? $"id-{step.Text("n")}" : null,

@@ -66,7 +66,7 @@ internal sealed class FleetPublisher(FleetFeature fleet)
 
     private FleetMessage Add(Instance instance, int number, FleetChannel channel, string? site)
     {
-        var (machine, marker) = (instance.Machine, StoredCopies.Marker(fleet.Name, number));
+        var (machine, marker) = (instance.Machine, Markers.Of(fleet.Name, number));
         site = machine.IsSite ? machine.Original.Name : site;
         _messages.Add(marker, new(marker, machine, channel, site));
         return _messages[marker];

@@ -28,13 +28,22 @@ internal sealed class LatestFeature : Feature
 
     public ValueSnapshots Snapshots { get; }
 
+    /// <summary>The seconds in the setting "keep-deletions", or the default.</summary>
+    public TimeSpan KeepDeletions => Settings.Has("keep-deletions")
+        ? Settings.Duration("keep-deletions")
+        : new GossipRetentionOptions().KeepDeletions;
+
+    public override IReadOnlyList<Moment> Moments => [Moment.Receipt];
+
     public static ILatestValues<string> GetValues(Instance instance) =>
         instance.Services.GetRequiredKeyedService<ILatestValues<string>>(Topic);
+
+    public override string PlanSettings(Dice dice) => dice.Pick("", "", "keep-deletions=30");
 
     public override void Plan(Planner plan)
     {
         var dice = plan.Dice;
-        var keys = dice.Pick(2, 4, 8);
+        var keys = dice.Pick(1, 2, 4);
         foreach (var at in plan.PickMoments(15, 35))
         {
             var write = $"at={plan.PickMember()} key=k{dice.Next(keys)} n={plan.NextNumber()}";
@@ -42,12 +51,21 @@ internal sealed class LatestFeature : Feature
             plan.Add(at, dice.Chance(0.25) ? $"delete {write}" : $"put {write} {expiry}");
         }
 
+        // The versions that callers give are few, so that many are equal or older.
+        foreach (var at in plan.PickMoments(4, 8))
+        {
+            var version = ((int)at / 20) + dice.Next(2);
+            var write = $"put at={plan.PickMember()} key=given version={version}";
+            plan.Add(at, $"{write} n={plan.NextNumber()}");
+            plan.Add(at + dice.Seconds(0, 1), $"{write} n={plan.NextNumber()}");
+        }
+
         foreach (var at in plan.PickMoments(5, 15))
         {
             plan.Add(at, $"get at={plan.PickMember()}");
         }
 
-        foreach (var at in plan.PickMoments(0, dice.Pick(0, 3, 6)))
+        foreach (var at in plan.PickMoments(0, dice.Pick(0, 4, 8)))
         {
             plan.Add(at, $"snapshot at={plan.PickMember()}");
         }
@@ -55,7 +73,7 @@ internal sealed class LatestFeature : Feature
 
     public override void AddServices(
         Instance instance, GossipBuilder gossip, IServiceCollection services) =>
-        gossip.AddLatest<string>(Topic);
+        gossip.AddLatest<string>(Topic, new() { KeepDeletions = KeepDeletions });
 
     public override void OnStarted(Instance instance)
     {

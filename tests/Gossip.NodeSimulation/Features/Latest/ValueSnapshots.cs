@@ -3,11 +3,9 @@ namespace Gossip.NodeSimulation;
 /// <summary>Forces snapshots, and knows which writes the manual allows them to drop.</summary>
 internal sealed class ValueSnapshots(LatestFeature latest)
 {
-    private static readonly TimeSpan KeepDeletions = TimeSpan.FromDays(1);
-
     private static readonly Situation Alone = new("latest: a node without peers wrote a snapshot");
 
-    /// <summary>The clock of the node at each attempt.</summary>
+    /// <summary>The clock of the node at the start and the end of each attempt.</summary>
     private readonly List<ClockBelief> _attempts = [];
 
     private bool _hasAskedAllNodes;
@@ -19,6 +17,7 @@ internal sealed class ValueSnapshots(LatestFeature latest)
         _attempts.Add(ClockBelief.Read(instance));
         _hasAcceptedGap |= acceptGap;
         await values.SnapshotAsync(acceptGap, instance.Stopping);
+        _attempts.Add(ClockBelief.Read(instance));
         instance.Note("wrote a snapshot");
         latest.World.Ledger.Count(Alone, instance.Node.ConnectedPeersOf(values.Topic).Count == 0);
     }
@@ -58,8 +57,7 @@ internal sealed class ValueSnapshots(LatestFeature latest)
         return mayBeInGap || mayBeWithdrawn || (!hasReturned && rivals.Exists(MayBeForgotten));
     }
 
-    /// <summary>In a run of minutes, only a wrong clock makes a deletion old enough.</summary>
     private bool MayBeForgotten(ValueWrite write) =>
-        (write.IsDeletion || write.TimeToLive is not null) && _attempts.Exists(
-            clock => !clock.Status.IsInDoubt && clock.Time - write.EarliestTime > KeepDeletions);
+        (write.IsDeletion || write.TimeToLive is not null) && _attempts.Exists(clock =>
+            !clock.Status.IsInDoubt && clock.Time - write.EarliestTime > latest.KeepDeletions);
 }

@@ -19,7 +19,7 @@ internal sealed class ValueWrite(string marker, Command step, Instance instance,
 
     public Instance Instance => instance;
 
-    /// <summary>The write that was winning at the node when the call began.</summary>
+    /// <summary>The write that was winning at the node, if this one must replace it.</summary>
     public ValueWrite? Seen => seen;
 
     /// <summary>The node's clock when the call began and, if it did, when it ended.</summary>
@@ -31,8 +31,14 @@ internal sealed class ValueWrite(string marker, Command step, Instance instance,
 
     public bool IsAcknowledged { get; set; }
 
-    /// <summary>Null until a reader has seen the write.</summary>
-    public DateTimeOffset? Version { get; set; }
+    public bool HasGivenVersion { get; } = step.Has("version");
+
+    /// <summary>Null until a reader has seen the write, unless the caller gives it.</summary>
+    public DateTimeOffset? Version { get; set; } = FindGivenVersion(step);
+
+    /// <summary>The argument "version" counts seconds from a time in the recent past.</summary>
+    public static DateTimeOffset? FindGivenVersion(Command step) =>
+        step.Has("version") ? EventLoop.Origin - 10.Seconds() + step.Duration("version") : null;
 
     /// <summary>Whether a node that has this write must not show the other one, or none.</summary>
     public bool WinsOver(ValueWrite? other) =>

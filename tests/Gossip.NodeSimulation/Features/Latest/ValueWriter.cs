@@ -9,6 +9,8 @@ internal sealed class ValueWriter(LatestFeature latest)
     private static readonly Situation Raised =
         new("latest: a write had seen a version that was ahead of its clock");
 
+    private static readonly Situation Tie = new("latest: a node wrote one version twice");
+
     public List<ValueWrite> Writes { get; } = [];
 
     public List<string> Keys => [.. Writes.Select(write => write.Key).Distinct()];
@@ -16,8 +18,8 @@ internal sealed class ValueWriter(LatestFeature latest)
     public async Task WriteAsync(Instance instance, Command step)
     {
         var before = await latest.Reader.ReadAsync(instance, step.Text("key"));
-        var marker = StoredCopies.Marker(latest.Name, step.Number("n"));
-        var write = new ValueWrite(marker, step, instance, before.Winner);
+        var marker = Markers.Of(latest.Name, step.Number("n"));
+        var write = new ValueWrite(marker, step, instance, FindReplaced(instance, step, before));
         Writes.Add(write);
         try
         {
@@ -30,11 +32,15 @@ internal sealed class ValueWriter(LatestFeature latest)
 
         write.IsAcknowledged = true;
         instance.Note($"wrote {write}");
+        latest.CheckReceipt(instance, marker);
         await latest.Reader.ReadBackAsync(write);
-        CheckVersion(write);
+        if (!write.HasGivenVersion)
+        {
+            CheckVersion(write);
+        }
     }
 
-    private static Task<PublishReceipt> SendAsync(ValueWrite write)
+    private static Task SendAsync(ValueWrite write)
     {
         var values = LatestFeature.GetValues(write.Instance);
         var options = new PublishOptions
@@ -42,9 +48,33 @@ internal sealed class ValueWriter(LatestFeature latest)
             Headers = new Dictionary<string, string> { [ValueWrite.Header] = write.Marker },
             TimeToLive = write.TimeToLive,
         };
+        if (write.HasGivenVersion)
+        {
+            var version = LatestWrite.VersionAt(write.Version!.Value);
+            var put = LatestWrite.Put(write.Key, write.Marker) with { Version = version };
+            return values.WriteAsync([put], options);
+        }
+
         return write.IsDeletion
             ? values.DeleteAsync(write.Key, options)
             : values.PutAsync(write.Key, write.Marker, options);
+    }
+
+    /// <summary>
+    /// Of two writes with the same given version, the later one of a log wins. An instance keeps
+    /// its log unless its clock jumps or a disk is lost.
+    /// </summary>
+    private ValueWrite? FindReplaced(Instance instance, Command step, ValueState state)
+    {
+        if (ValueWrite.FindGivenVersion(step) is not { } version)
+        {
+            return state.Winner;
+        }
+
+        var isTie = state.Winner?.Version == version && state.Winner.Instance == instance
+            && !latest.World.Accidents.Include(FaultKinds.Clock | FaultKinds.DiskLoss);
+        latest.World.Ledger.Count(Tie, isTie);
+        return isTie ? state.Winner : null;
     }
 
     /// <summary>

@@ -1,6 +1,8 @@
+using Gossip.Actors;
+
 namespace Gossip.NodeSimulation;
 
-/// <summary>A memory topic, with its default limits.</summary>
+/// <summary>A memory topic that keeps messages for the seconds in "keep", or for a minute.</summary>
 internal sealed class MemoryFeature : TopicFeature
 {
     private const FaultKinds Restart = FaultKinds.Stop | FaultKinds.Kill | FaultKinds.DiskLoss;
@@ -11,9 +13,25 @@ internal sealed class MemoryFeature : TopicFeature
 
     public override bool IsDurable => false;
 
+    public override IReadOnlyList<PlotKind> Plots =>
+        [PlotKind.None, PlotKind.Outage, PlotKind.None, PlotKind.Absence, PlotKind.None];
+
     /// <summary>A restart can end the only copy of a message, and a reader's position.</summary>
     public override IEnumerable<SentMessage> Owed => base.Owed.Where(
         message => !World.Accidents.Include(Restart, since: message.Attempts[0].At));
 
-    protected override TimeSpan? Keep => TimeSpan.FromMinutes(1);
+    public override TimeSpan? Keep =>
+        Settings.Has("keep") ? Settings.Duration("keep") : TimeSpan.FromMinutes(1);
+
+    public override string PlanSettings(Dice dice) => dice.Pick("", "keep=15");
+
+    public override GossipOptions Configure(Machine machine, GossipOptions options)
+    {
+        TopicLimits[] limits = Settings.Has("keep") ? [new(Topic) { Keep = Keep }] : [];
+        var retention = options.Retention;
+        return base.Configure(machine, options) with
+        {
+            Retention = retention with { Topics = [.. retention.Topics, .. limits] },
+        };
+    }
 }

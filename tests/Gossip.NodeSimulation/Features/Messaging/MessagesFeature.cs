@@ -18,6 +18,13 @@ internal sealed class MessagesFeature : TopicFeature
 
     public override string Name => "messages";
 
+    public override IReadOnlyList<PlotKind> Plots =>
+    [
+        PlotKind.None, PlotKind.Rollback, PlotKind.StoreFailure, PlotKind.None,
+        PlotKind.InterruptedFork, PlotKind.None, PlotKind.Rollback, PlotKind.StoreFailure,
+        PlotKind.Absence, PlotKind.Fork,
+    ];
+
     /// <summary>
     /// Readers are owed what all nodes store. A message that a node lacks is reported once, as
     /// lost, instead of once for each kind of reader.
@@ -30,9 +37,20 @@ internal sealed class MessagesFeature : TopicFeature
         .Distinct()
         .Where(message => !MayExpire(message));
 
+    /// <summary>The manual wants dead letters to be managed on one node.</summary>
+    public override void Plan(Planner plan)
+    {
+        base.Plan(plan);
+        foreach (var at in plan.PickMoments(1, 4))
+        {
+            plan.Add(at + 10, $"retry-letters at={plan.Members[0]}");
+        }
+    }
+
     public override void OnStarted(Instance instance)
     {
         base.OnStarted(instance);
+        instance.Start(new CurrencyWatch(this, instance).RunAsync);
         _group.Start(instance);
         if (World.Accidents.Include(Arrival, instance.Machine, instance.CreatedAt))
         {
@@ -45,7 +63,16 @@ internal sealed class MessagesFeature : TopicFeature
         }
     }
 
-    public override void OnHealed() => Publisher.CheckDestroyed();
+    public override void Execute(Command step)
+    {
+        if (step.Verb == "retry-letters")
+        {
+            StartAt(step, _group.RetryDeadLettersAsync);
+            return;
+        }
+
+        base.Execute(step);
+    }
 
     public override async Task AuditAsync(Instance instance)
     {
@@ -74,7 +101,7 @@ internal sealed class MessagesFeature : TopicFeature
         ' ',
         plan.Maybe(0.5, $"partition={plan.Dice.Pick("x", "y")}"),
         plan.Maybe(0.3, $"work={plan.Dice.Pick(0.05, 2)}"),
-        plan.Maybe(0.15, $"fails={plan.Dice.Pick(1, 1, 99)}"));
+        plan.Maybe(0.2, $"fails={plan.Dice.Pick(1, 1, 3, 4, 99)}"));
 
     /// <summary>
     /// An instance has what the vacant seats had when it started. Later ones follow within a lease.

@@ -2,35 +2,59 @@ using Gossip.Actors;
 
 namespace Gossip.NodeSimulation;
 
-/// <summary>A topic whose messages are deleted while some nodes and readers are away.</summary>
+/// <summary>
+/// A topic whose messages are deleted while some nodes and readers are away. They are deleted for
+/// their age, or with the setting "bytes" for a quota.
+/// </summary>
 internal sealed class RetentionFeature : TopicFeature
 {
-    private static readonly Situation Deleted = new("retention: a node deleted old messages");
+    // The defaults are longer than a story.
+    public static readonly TimeSpan SweepInterval = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan AgeMax = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan Grace = TimeSpan.FromSeconds(8);
+
+    private readonly DeletionWatch _deletions;
+
+    public RetentionFeature() => _deletions = new(this);
 
     public override string Name => "retention";
 
-    protected override TimeSpan? Keep => TimeSpan.FromSeconds(20);
+    public override IReadOnlyList<PlotKind> Plots =>
+        [PlotKind.None, PlotKind.Outage, PlotKind.None, PlotKind.Absence, PlotKind.Outage];
 
-    public override GossipOptions Configure(Machine machine, GossipOptions options) =>
-        base.Configure(machine, options) with
+    /// <summary>Null if messages are deleted for their age.</summary>
+    public long? Quota => Settings.Has("bytes") ? Settings.Number("bytes") : null;
+
+    public override TimeSpan? Keep => Quota is null ? AgeMax : Grace;
+
+    public override string PlanSettings(Dice dice) => dice.Pick("", "", "bytes=1500", "bytes=4000");
+
+    public override GossipOptions Configure(Machine machine, GossipOptions options)
+    {
+        TopicLimits limits =
+            Quota is null ? new(Topic) { Keep = AgeMax } : new(Topic) { BytesMax = Quota };
+        return base.Configure(machine, options) with
         {
-            // The defaults are longer than a story.
             Retention = options.Retention with
             {
-                Topics = [.. options.Retention.Topics, new(Topic) { Keep = Keep }],
-                SweepInterval = TimeSpan.FromSeconds(5),
+                Topics = [.. options.Retention.Topics, limits],
+                SweepInterval = SweepInterval,
+                Grace = Grace,
             },
         };
-
-    /// <summary>Each log is trimmed by itself, so a new reader can find a gap.</summary>
-    public override bool ExpectsWarning(string name, string text) =>
-        text.StartsWith($"A reader of topic '{Topic}' missed", StringComparison.Ordinal);
-
-    public override async Task AuditAsync(Instance instance)
-    {
-        var before = Owed.ToList();
-        var stored = await ReadAllAsync(instance);
-        World.Ledger.Count(Deleted, World.Accidents.All is [] && !before.All(stored.Contains));
-        await base.AuditAsync(instance);
     }
+
+    public override void OnStarted(Instance instance)
+    {
+        base.OnStarted(instance);
+        instance.KeepRunning("watch of deletions", () => _deletions.RunAsync(instance));
+    }
+
+    public override IEnumerable<Finding> FindUnmet() =>
+        base.FindUnmet().Concat(_deletions.FindUnmet());
+
+    /// <summary>Each log is trimmed by itself, and keeps its last entry beyond a quota.</summary>
+    public override bool ExpectsWarning(string name, string text) =>
+        text.StartsWith($"A reader of topic '{Topic}' missed", StringComparison.Ordinal)
+        || text.StartsWith($"Topic '{Topic}' exceeds its quota", StringComparison.Ordinal);
 }

@@ -64,6 +64,12 @@ internal sealed class Subscriptions(TopicFeature topic)
             var message = topic.Identify(delivery);
             message.ReadFrom.Add(instance.Store);
             topic.Publisher.AddCause(instance, message);
+            if (delivery.Headers.ContainsKey("gossip-original")
+                && delivery.Author == $"{instance.Node.Did}")
+            {
+                topic.World.Triggers.Fire(Moment.Republish, instance.Machine);
+            }
+
             if (!inbox.Add(delivery))
             {
                 topic.CheckRepeat(message, $"The subscription at {instance}");

@@ -28,6 +28,8 @@ internal abstract class TopicFeature : Feature
 
     public virtual bool IsDurable => true;
 
+    public override IReadOnlyList<Moment> Moments => IsDurable ? [Moment.Receipt] : [];
+
     public bool KeepsAll => Keep is null;
 
     public TopicPublisher Publisher { get; }
@@ -38,7 +40,7 @@ internal abstract class TopicFeature : Feature
             call.Receipt is not null && !World.Copies.WasDestroyed(message.Marker, call.At)));
 
     /// <summary>The age at which messages may be deleted; null if they stay.</summary>
-    protected virtual TimeSpan? Keep => null;
+    public virtual TimeSpan? Keep => null;
 
     public override void Plan(Planner plan)
     {
@@ -180,7 +182,7 @@ internal abstract class TopicFeature : Feature
     {
         var (dice, node) = (plan.Dice, plan.PickMember());
         var kind = dice.Pick("", "", "", "id", "id", "key", $"ttl={dice.Pick(5, 30, LongLife)}");
-        var acks = plan.Maybe(0.3, $"acks={dice.Pick(1, 1, 2)}");
+        var acks = plan.Maybe(0.4, $"acks={dice.Pick(1, 1, 2)}");
         var message = $"n={plan.NextNumber()} {kind} {acks} {PlanHandling(plan)}";
         plan.Add(at, $"publish at={node} {message}");
         if (kind is "id" or "key" && dice.Chance(0.6))

@@ -27,7 +27,7 @@ internal sealed class TopicPublisher(TopicFeature topic)
 
     public async Task<SentMessage> PublishAsync(Instance instance, Command step)
     {
-        var marker = StoredCopies.Marker(topic.Name, step.Number("n"));
+        var marker = Markers.Of(topic.Name, step.Number("n"));
         _messages.TryAdd(marker, new(marker, step, [.. _known.GetValueOrDefault(instance, [])]));
         var message = _messages[marker];
         var peers = Math.Min(step.Number("acks"), World.Story.Members.Count - 1);
@@ -59,20 +59,6 @@ internal sealed class TopicPublisher(TopicFeature topic)
         where !attempt.HasReturned && attempt.Instance.IsServing
         select topic.Describe("publish-hangs", $"{attempt.Instance} still publishes {message}.");
 
-    /// <summary>A receipt from n peers must outlast the loss of n disks.</summary>
-    public void CheckDestroyed()
-    {
-        foreach (var message in _messages.Values.Where(m => World.Copies.WasDestroyed(m.Marker)))
-        {
-            if (message is { WasRetried: false, Acknowledged: { } call }
-                && call.Peers >= World.Machines.Count(
-                    machine => World.Accidents.Include(FaultKinds.DiskLoss, machine, call.At)))
-            {
-                topic.Fail("too-few-copies", $"{message} was not on {call.Peers} peers.");
-            }
-        }
-    }
-
     private static PublishOptions OptionsOf(Command step, int peers) => new()
     {
         Acks = peers == 0 ? Acks.Local : Acks.Peers(peers),
@@ -90,6 +76,12 @@ internal sealed class TopicPublisher(TopicFeature topic)
         if (receipt.Holders.Distinct().Count() < attempt.Peers)
         {
             topic.Fail("too-few-holders", $"{message} has {receipt.Holders.Count} holders.");
+        }
+
+        // A node remembers the id of a message that retention has deleted before it arrived.
+        if (topic.IsDurable && (!message.WasRetried || topic.KeepsAll))
+        {
+            topic.CheckReceipt(instance, message.Marker, attempt.Peers);
         }
 
         if (topic.IsDurable && receipt.Id != message.Acknowledged!.Receipt!.Id
@@ -115,6 +107,10 @@ internal sealed class TopicPublisher(TopicFeature topic)
     {
         var (instance, since) = (attempt.Instance, attempt.At - Accidents.Aftermath);
         World.Ledger.Count(Refused, instance.Machine.Disk.IsFull);
+        if (topic.IsDurable && error.Code.StartsWith("store-", StringComparison.Ordinal))
+        {
+            World.Health.Problems.RecordRefusal(instance);
+        }
 
         // After a lost disk, peers may be unable to deliver until an operator acts.
         var hasCause = error is AcknowledgementException

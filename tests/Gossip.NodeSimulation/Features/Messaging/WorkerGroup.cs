@@ -1,4 +1,5 @@
 using System.Text;
+using Gossip.Actors;
 
 namespace Gossip.NodeSimulation;
 
@@ -19,10 +20,19 @@ internal sealed class WorkerGroup(TopicFeature topic)
     private static readonly Situation Twice = new("groups: a message was handled twice");
     private static readonly Situation DeadLetter = new("groups: a message became a dead letter");
 
+    private static readonly Situation Retried = new("groups: a dead letter was retried");
+
     private readonly Dictionary<SentMessage, int> _failures = [];
+    private readonly Dictionary<SentMessage, int> _runs = [];
     private readonly List<SentMessage> _running = [];
     private readonly HashSet<SentMessage> _handled = [];
-    private readonly HashSet<string> _deadLetters = [];
+    private readonly Dictionary<Machine, List<SentMessage>> _deadLetters = [];
+
+    /// <summary>The messages that anybody has tried to send back.</summary>
+    private readonly HashSet<SentMessage> _sentBack = [];
+
+    /// <summary>How often each message had run before its last successful retry.</summary>
+    private readonly Dictionary<SentMessage, int> _runsBeforeRetry = [];
 
     private Accidents Accidents => topic.World.Accidents;
 
@@ -44,24 +54,67 @@ internal sealed class WorkerGroup(TopicFeature topic)
 
     public async Task AuditAsync(Instance instance)
     {
-        await foreach (var letter in instance.Node.Groups.ReadDeadLettersAsync(topic.Topic, Group))
+        var letters = await ListDeadLettersAsync(instance);
+        _deadLetters[instance.Machine] = letters.ConvertAll(Identify);
+    }
+
+    /// <summary>It fails while the node has not joined the group, or lacks a message.</summary>
+    public Task RetryDeadLettersAsync(Instance instance) => Calls.TryAsync(async () =>
+    {
+        foreach (var letter in await ListDeadLettersAsync(instance))
         {
-            var marker = Encoding.UTF8.GetString(letter.Copy.Value.Span);
-            topic.World.Ledger.Count(DeadLetter, _deadLetters.Add(marker));
-            if (IsUndisturbed && !IsGivenUp(topic.Publisher.Messages[marker]))
+            var message = Identify(letter);
+            var runs = _runs.GetValueOrDefault(message);
+            _sentBack.Add(message);
+            await instance.Node.Groups.RetryDeadLetterAsync(topic.Topic, Group, letter.Id);
+            instance.Note($"sent {message} back");
+            topic.World.Ledger.Count(Retried);
+            _runsBeforeRetry[message] = runs;
+        }
+    });
+
+    public IEnumerable<Finding> FindUnmet()
+    {
+        // The only copy of a dead letter or of its retry can be lost with a disk.
+        var hasLostDisk = Accidents.Include(FaultKinds.DiskLoss);
+        var listed = _deadLetters.Values.SelectMany(letters => letters).ToHashSet();
+        foreach (var message in topic.Owed.Where(message => !_handled.Contains(message)))
+        {
+            if (!listed.Contains(message) && !(IsGivenUp(message) && hasLostDisk))
             {
-                topic.Fail("group-gave-up-early", $"{marker} is a dead letter: {letter.Error}");
+                yield return topic.Describe(
+                    "group-skipped", $"{message} is neither handled nor a dead letter.");
             }
+
+            if (!hasLostDisk && _runsBeforeRetry.TryGetValue(message, out var runs)
+                && _runs.GetValueOrDefault(message) == runs)
+            {
+                yield return topic.Describe("retry-ignored", $"{message} has not run again.");
+            }
+        }
+
+        var reopened = listed.Where(message => _handled.Contains(message) && !message.WasRetried);
+        foreach (var message in IsUndisturbed ? reopened : [])
+        {
+            yield return topic.Describe("letter-stays", $"{message} is handled, but still listed.");
         }
     }
 
-    public IEnumerable<Finding> FindUnmet() =>
-        from message in topic.Owed
-        where !_handled.Contains(message) && !_deadLetters.Contains(message.Marker)
+    private async Task<List<GroupDeadLetter>> ListDeadLettersAsync(Instance instance)
+    {
+        var letters =
+            await instance.Node.Groups.ReadDeadLettersAsync(topic.Topic, Group).ToListAsync();
+        topic.World.Ledger.Count(DeadLetter, letters.Count > 0);
+        if (IsUndisturbed && letters.Find(letter => !IsGivenUp(Identify(letter))) is { } early)
+        {
+            topic.Fail("group-gave-up-early", $"{Identify(early)} is a dead letter: {early.Error}");
+        }
 
-        // The only copy of a dead letter can be lost with a disk.
-        where !(IsGivenUp(message) && Accidents.Include(FaultKinds.DiskLoss))
-        select topic.Describe("group-skipped", $"{message} is neither handled nor a dead letter.");
+        return letters;
+    }
+
+    private SentMessage Identify(GroupDeadLetter letter) =>
+        topic.Publisher.Messages[Encoding.UTF8.GetString(letter.Copy.Value.Span)];
 
     private bool IsGivenUp(SentMessage message) =>
         _failures.GetValueOrDefault(message) >= AttemptsMax;
@@ -69,6 +122,7 @@ internal sealed class WorkerGroup(TopicFeature topic)
     private async Task HandleAsync(Instance instance, SentMessage message)
     {
         topic.World.Ledger.Count(Twice, _handled.Contains(message));
+        _runs[message] = _runs.GetValueOrDefault(message) + 1;
         if (IsUndisturbed && !message.WasRetried)
         {
             CheckTurn(instance, message);
@@ -98,8 +152,11 @@ internal sealed class WorkerGroup(TopicFeature topic)
 
         var unfinished = message.Causes.Where(cause =>
             !_handled.Contains(cause) && !IsGivenUp(cause) && !cause.Step.Has("ttl"));
-        if (message.Step.Find("partition") is { } key && _running.Concat(unfinished)
-            .FirstOrDefault(other => other.Step.Find("partition") == key) is { } earlier)
+
+        // A dead letter that is sent back has no place in the order of its key.
+        var rivals = _running.Concat(unfinished).Except(_sentBack);
+        if (!_sentBack.Contains(message) && message.Step.Find("partition") is { } key
+            && rivals.FirstOrDefault(other => other.Step.Find("partition") == key) is { } earlier)
         {
             topic.Fail("group-order", $"{instance} handles {message} before {earlier} is done.");
         }

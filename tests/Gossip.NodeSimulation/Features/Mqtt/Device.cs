@@ -4,10 +4,13 @@ using MQTTnet.Protocol;
 namespace Gossip.NodeSimulation.Mqtt;
 
 /// <summary>
-/// A client with a persistent session. It subscribes to all names whenever it finds no session.
+/// A client with a persistent session. It subscribes to all names whenever it finds no session. The
+/// workers among the devices share one subscription.
 /// </summary>
 internal sealed class Device
 {
+    public const int FirstWorker = 100;
+
     private readonly MqttFeature _mqtt;
     private readonly Exchanges _exchanges;
     private bool _isSubscribed;
@@ -17,13 +20,18 @@ internal sealed class Device
         (_mqtt, Number) = (mqtt, number);
         Session = new(mqtt, this);
         Inbox = new(mqtt, this);
-        _exchanges = new(mqtt.World, Inbox.Add);
+        _exchanges = new(mqtt, Inbox.Add);
     }
 
     public int Number { get; }
 
+    public bool IsWorker => Number >= FirstWorker;
+
+    /// <summary>With passwords, the first worker may not read one of the names.</summary>
+    public bool IsLimited => Number == FirstWorker && _mqtt.HasPasswords;
+
     /// <summary>An additional filter, by which the subscription can be found on a disk.</summary>
-    public string Marker => StoredCopies.Marker("mqtt-session", Number);
+    public string Marker => Markers.Of("mqtt-session", Number);
 
     public SessionCheck Session { get; }
 
@@ -39,9 +47,15 @@ internal sealed class Device
     public Visit Connect(Machine machine, Command step)
     {
         Current?.End(Departure.Silent);
+        if (Visits is [.., { EndedBy: Departure.Silent }])
+        {
+            _mqtt.World.Triggers.Fire(Moment.Takeover, machine);
+        }
+
         var visit = new Visit(_mqtt, $"{this}", machine, step)
         {
             IsPersistent = true,
+            User = IsLimited ? Passwords.LimitedUser : Passwords.User,
             Will = step.Has("will") ? _mqtt.AddMessage(this, step) : null,
         };
         Visits.Add(visit);
@@ -76,7 +90,7 @@ internal sealed class Device
                 var qos = Number % 2 == 0
                     ? MqttQualityOfServiceLevel.ExactlyOnce
                     : MqttQualityOfServiceLevel.AtLeastOnce;
-                visit.Subscribe(qos, "plant/#", Marker);
+                visit.Subscribe(qos, IsWorker ? "$share/workers/plant/#" : "plant/#", Marker);
             }
         }
         else if (packet is MqttSubAckPacket)

@@ -6,6 +6,8 @@ namespace Gossip.NodeSimulation.Mqtt;
 /// <summary>Checks the messages that one device gets, across all of its connections.</summary>
 internal sealed class DeviceInbox(MqttFeature mqtt, Device device)
 {
+    private static readonly Situation Shared = new("mqtt: a shared subscription got a message");
+
     private readonly HashSet<DeviceMessage> _received = [];
     private readonly HashSet<DeviceMessage> _receivedAsValue = [];
 
@@ -16,7 +18,7 @@ internal sealed class DeviceInbox(MqttFeature mqtt, Device device)
         from message in mqtt.Messages
         where message.SentAt > device.Session.SubscribedSince && message.StoredAt >= message.SentAt
         where !message.IsWill || !World.WasDisturbed(message.SentAt!.Value, message.StoredAt)
-        where !_received.Contains(message) && !_receivedAsValue.Contains(message)
+        where !HasArrived(message) && MayRead(message)
         where !World.Copies.WasDestroyed(message.Marker) && !device.Session.WasDestroyed
         select message;
 
@@ -28,6 +30,12 @@ internal sealed class DeviceInbox(MqttFeature mqtt, Device device)
         }
 
         visit.Note(packet.Retain ? $"got the value {message}" : $"got {message}");
+        if (device.IsWorker)
+        {
+            AddShared(visit, message);
+            return;
+        }
+
         var isNew = (packet.Retain ? _receivedAsValue : _received).Add(message);
         if (packet.Retain || World.Accidents.Include(~FaultKinds.Clock))
         {
@@ -47,7 +55,36 @@ internal sealed class DeviceInbox(MqttFeature mqtt, Device device)
 
     public IEnumerable<Finding> FindUnmet() =>
         from message in Missing
-        select mqtt.Describe("session.lost", $"{device} never got {message}.");
+        select device.IsWorker
+            ? mqtt.Describe("shared.lost", $"Neither {device} nor another worker got {message}.")
+            : mqtt.Describe("session.lost", $"{device} never got {message}.");
+
+    private bool HasArrived(DeviceMessage message) => device.IsWorker
+        ? mqtt.SharedDeliveries.ContainsKey(message)
+        : _received.Contains(message) || _receivedAsValue.Contains(message);
+
+    private bool MayRead(DeviceMessage message) =>
+        !device.IsLimited || message.Name != Passwords.HiddenName;
+
+    /// <summary>A message goes to another worker if its worker leaves before it acknowledges.
+    /// </summary>
+    private void AddShared(Visit visit, DeviceMessage message)
+    {
+        World.Ledger.Count(Shared);
+        if (!MayRead(message))
+        {
+            mqtt.Fail("forbidden", $"{visit} got {message}, which it may not read.");
+        }
+
+        if (mqtt.SharedDeliveries.TryGetValue(message, out var first)
+            && !(first.Visit.EndedAt < first.At + Disturbances.Replication)
+            && !message.WasRepeated && !World.Accidents.Include(~FaultKinds.Clock))
+        {
+            mqtt.Fail("shared-twice", $"{visit} got {message} after {first.Visit}.");
+        }
+
+        mqtt.SharedDeliveries[message] = (visit, World.Now);
+    }
 
     private DeviceMessage? FindOvertaken(DeviceMessage message) => Missing.FirstOrDefault(
         other => other.Author == message.Author && other.SentAt < message.SentAt

@@ -8,7 +8,7 @@ internal sealed class DeviceMessage(Device author, Command step)
     public Device Author => author;
 
     /// <summary>The whole payload.</summary>
-    public string Marker { get; } = StoredCopies.Marker("mqtt", step.Number("n"));
+    public string Marker { get; } = Markers.Of("mqtt", step.Number("n"));
 
     public ushort PacketId => (ushort)step.Number("n");
 
@@ -30,6 +30,9 @@ internal sealed class DeviceMessage(Device author, Command step)
 
     /// <summary>When it was first sent. For a will, this is when its connection broke.</summary>
     public TimeSpan? SentAt { get; set; }
+
+    /// <summary>Whether its device has sent it in more than one connection.</summary>
+    public bool WasRepeated { get; set; }
 
     /// <summary>When it was acknowledged. For a will, this is when it was first seen.</summary>
     public TimeSpan? StoredAt { get; set; }

@@ -5,7 +5,7 @@ using MQTTnet.Protocol;
 namespace Gossip.NodeSimulation.Mqtt;
 
 /// <summary>A device's half of its session: the unfinished exchanges of QoS 1 and 2.</summary>
-internal sealed class Exchanges(World world, Action<Visit, MqttPublishPacket> deliver)
+internal sealed class Exchanges(MqttFeature mqtt, Action<Visit, MqttPublishPacket> deliver)
 {
     public const ushort OversizedId = ushort.MaxValue - 1;
 
@@ -77,8 +77,15 @@ internal sealed class Exchanges(World world, Action<Visit, MqttPublishPacket> de
     private DeviceMessage MarkStored(Visit visit, ushort id)
     {
         var message = _outbound.Single(message => message.PacketId == id);
-        message.StoredAt = world.Now;
+        message.StoredAt = mqtt.World.Now;
         visit.Note($"published {message}");
+
+        // A repeat can be acknowledged from the session alone, by a node without the message.
+        if (visit.Instance is { } node && !message.WasRepeated)
+        {
+            mqtt.CheckReceipt(node, message.Marker, mqtt.PromisedPeers);
+        }
+
         return message;
     }
 
@@ -91,8 +98,9 @@ internal sealed class Exchanges(World world, Action<Visit, MqttPublishPacket> de
         }
 
         var isRepeat = message.SentAt is not null;
-        world.Ledger.Count(Repeated, isRepeat);
-        message.SentAt ??= world.Now;
+        mqtt.World.Ledger.Count(Repeated, isRepeat);
+        message.WasRepeated = isRepeat;
+        message.SentAt ??= mqtt.World.Now;
         if (message.FollowsOversized)
         {
             visit.Send(new MqttPublishPacket

@@ -26,6 +26,8 @@ internal sealed class MqttFeature : Feature
 
     public override string Name => "mqtt";
 
+    public override IReadOnlyList<Moment> Moments => [Moment.Takeover, Moment.Receipt];
+
     public IEnumerable<Device> Devices => _devices.Values;
 
     public IEnumerable<DeviceMessage> Messages => _messages.Values;
@@ -34,10 +36,19 @@ internal sealed class MqttFeature : Feature
 
     public bool HasPasswords => Settings.Has("passwords");
 
+    /// <summary>The messages that the workers have got, and the last connection that got each.
+    /// </summary>
+    public Dictionary<DeviceMessage, (Visit Visit, TimeSpan At)> SharedDeliveries { get; } = [];
+
+    /// <summary>The number of peers that must have a message when it is acknowledged.</summary>
+    public int PromisedPeers => Acks == MqttAcks.Always ? 1 : 0;
+
     /// <summary>When all nodes were first healthy after the faults; null until then.</summary>
     public TimeSpan? RecoveredAt { get; private set; }
 
     private string PasswordFile => World.PathOf("mqtt.passwords");
+
+    private string AclFile => World.PathOf("mqtt.acl");
 
     /// <summary>A single member would wait forever for a second copy.</summary>
     private MqttAcks Acks => Settings.Find("acks") is { } acks && World.Story.Members.Count > 1
@@ -45,11 +56,15 @@ internal sealed class MqttFeature : Feature
         : MqttAcks.Available;
 
     public override string PlanSettings(Dice dice) =>
-        $"{dice.Pick("", "", "", "acks=local", "acks=always")} {dice.Pick("", "", "passwords")}";
+        $"{dice.Pick("", "", "", "acks=local", "acks=always")} {dice.Pick("", "passwords")}";
 
     public override void Plan(Planner plan) => new MqttPlan(plan).AddSteps();
 
-    public override void Prepare() => Passwords.WriteFile(PasswordFile);
+    public override void Prepare()
+    {
+        Passwords.WriteFile(PasswordFile);
+        Passwords.WriteAclFile(AclFile);
+    }
 
     /// <summary>A hub admits other nodes than members, which must not get these topics.</summary>
     public override GossipOptions Configure(Machine machine, GossipOptions options)
@@ -68,6 +83,7 @@ internal sealed class MqttFeature : Feature
             Acks = Acks,
             MaxPayloadBytes = PayloadBytesMax,
             PasswordFile = HasPasswords ? PasswordFile : null,
+            AclFile = HasPasswords ? AclFile : null,
             CreateEndpoints = serve => new SimulatedEndpoints(World.Network, instance, serve),
 
             // The default would cause a warning where the real limit on open files is low.

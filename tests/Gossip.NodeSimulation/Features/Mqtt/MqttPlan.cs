@@ -28,7 +28,17 @@ internal sealed class MqttPlan(Planner plan)
             plan.Add(at, $"{publish} {habits[index % habits.Length]}");
         }
 
-        foreach (var (index, fault) in plan.Result.Steps.Where(s => s.Feature is null).Index())
+        foreach (var at in plan.PickMoments(1, 3))
+        {
+            AddTakeover(at);
+        }
+
+        foreach (var worker in Enumerable.Range(Device.FirstWorker, Dice.Pick(0, 2, 2, 3)))
+        {
+            AddWorker(worker);
+        }
+
+        foreach (var (index, fault) in plan.Faults.Index())
         {
             AddSleeper(_devices + index + 1, fault);
         }
@@ -47,6 +57,28 @@ internal sealed class MqttPlan(Planner plan)
             var visit = $"visit device={device} for={Dice.Pick(0.5, 3, 3)}";
             plan.Add(Dice.Seconds(1.5, 3), $"{visit} {PickNode()}");
             plan.Add(fault.At.TotalSeconds + delay, $"{visit} at={node}");
+        }
+    }
+
+    /// <summary>A device vanishes, is sent a message, and connects again.</summary>
+    private void AddTakeover(double at)
+    {
+        var device = PickDevice();
+        var sender = (device % _devices) + 1;
+        plan.Add(at, $"visit device={device} {PickNode()} for=0.5 end=silent");
+        plan.Add(at + 0.6, $"publish device={sender} {PickNode()} {PickMessage("name")}");
+        plan.Add(at + Dice.Seconds(0.6, 3), $"visit device={device} {PickNode()} for=3");
+    }
+
+    /// <summary>Adds a member of the shared subscription, which is connected most of the time.
+    /// </summary>
+    private void AddWorker(int device)
+    {
+        foreach (var at in plan.PickMoments(0, 3).Prepend(Dice.Seconds(1.5, 3)))
+        {
+            var length = Math.Min(Dice.Seconds(1, 60), plan.Duration + 1 - at);
+            var end = Dice.Pick("", "end=broken", "end=silent keep-alive=6");
+            plan.Add(at, $"visit device={device} {PickNode()} for={length:0.###} {end}");
         }
     }
 

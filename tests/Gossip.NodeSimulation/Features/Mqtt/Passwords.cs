@@ -4,10 +4,15 @@ using Gossip.Actors.Storage;
 
 namespace Gossip.NodeSimulation.Mqtt;
 
-/// <summary>Writes a password file in the cheapest of Mosquitto's formats.</summary>
+/// <summary>Writes an ACL file, and a password file in the cheapest of Mosquitto's formats.
+/// </summary>
 internal static class Passwords
 {
     public const string User = "plant";
+    public const string LimitedUser = "limited";
+
+    /// <summary>The name that the limited user may not read.</summary>
+    public const string HiddenName = "plant/0";
 
     public static byte[] Password => Encoding.UTF8.GetBytes("simulated");
 
@@ -15,7 +20,20 @@ internal static class Passwords
     {
         var salt = new byte[12];
         var hash = SHA512.HashData([.. Password, .. salt]);
-        var line = $"{User}:$6${Convert.ToBase64String(salt)}${Convert.ToBase64String(hash)}\n";
-        PrivateFile.Write(path, line, replaces: true);
+        var password = $"$6${Convert.ToBase64String(salt)}${Convert.ToBase64String(hash)}";
+        PrivateFile.Write(path, $"{User}:{password}\n{LimitedUser}:{password}\n", replaces: true);
+    }
+
+    public static void WriteAclFile(string path)
+    {
+        var rules = $"""
+            user {User}
+            topic readwrite #
+            user {LimitedUser}
+            topic deny {HiddenName}
+            topic readwrite #
+
+            """;
+        PrivateFile.Write(path, rules, replaces: true);
     }
 }

@@ -38,6 +38,8 @@ internal sealed class Visit(MqttFeature mqtt, string client, Machine machine, Co
 
     public bool IsPersistent { get; init; }
 
+    public string User { get; init; } = Passwords.User;
+
     public DeviceMessage? Will { get; init; }
 
     public TimeSpan BeganAt { get; } = mqtt.World.Now;
@@ -143,7 +145,7 @@ internal sealed class Visit(MqttFeature mqtt, string client, Machine machine, Co
         CleanSession = !IsPersistent,
         SessionExpiryInterval = IsPersistent ? (uint)SessionExpiry.TotalSeconds : 0,
         KeepAlivePeriod = (ushort)_keepAlive,
-        Username = mqtt.HasPasswords ? Passwords.User : null,
+        Username = mqtt.HasPasswords ? User : null,
         Password = mqtt.HasPasswords ? Passwords.Password : null,
         WillFlag = Will is not null,
         WillTopic = Will?.Name,

@@ -4,6 +4,9 @@ namespace Gossip.NodeSimulation.Mqtt;
 /// </summary>
 internal sealed class WillCheck(MqttFeature mqtt)
 {
+    private const FaultKinds Absence = FaultKinds.Pause | FaultKinds.Suspend | FaultKinds.Stop
+        | FaultKinds.Kill | FaultKinds.FullDisk;
+
     private static readonly Situation Orphaned =
         new("mqtt: a will was published after the node of its client had crashed");
 
@@ -38,7 +41,7 @@ internal sealed class WillCheck(MqttFeature mqtt)
             && !instance.Stopping.IsCancellationRequested);
 
         // Nodes that miss the heartbeats or the end of a connection take it for broken.
-        if (World.WasDisturbed(visit.BeganAt, visit.EndedAt ?? World.Now))
+        if (MayLookBroken(visit, visit.BeganAt, visit.EndedAt ?? World.Now))
         {
             return;
         }
@@ -51,12 +54,20 @@ internal sealed class WillCheck(MqttFeature mqtt)
         // The notice that the node has closed the connection may still be under way.
         World.Loop.Schedule(Disturbances.Replication, () =>
         {
-            if (visit.IsOpen && !World.WasDisturbed(World.Now))
+            if (visit.IsOpen && !MayLookBroken(visit, World.Now, World.Now))
             {
                 mqtt.Fail("will-while-connected", $"The will {visit.Will} of {visit} is false.");
             }
         });
     }
+
+    /// <summary>
+    /// A node that was absent compares with the others before it publishes a will. Its absence
+    /// therefore explains no will of a connection to another node.
+    /// </summary>
+    private bool MayLookBroken(Visit visit, TimeSpan from, TimeSpan until) =>
+        World.WasDisturbed(from, until) && World.Accidents.All.Any(
+            accident => !Absence.HasFlag(accident.Kind) || accident.Involves(visit.Machine));
 
     /// <summary>
     /// After an incomplete handover, the connection that is earlier by the nodes' clocks ends

@@ -125,7 +125,7 @@ internal sealed class OutboxFeature : Feature
             DelayKey = step.Find("timer"),
         };
         var numbers = step.List("n").Select(int.Parse);
-        var markers = numbers.Select(number => StoredCopies.Marker(Name, number)).ToList();
+        var markers = numbers.Select(number => Markers.Of(Name, number)).ToList();
         markers.ForEach(marker => database.Publish(Topic, marker, options));
         return markers;
     }

@@ -24,6 +24,9 @@ internal sealed class SignalRFeature : Feature
 
     public override string Name => "signalr";
 
+    public override IReadOnlyList<PlotKind> Plots =>
+        [PlotKind.None, PlotKind.Outage, PlotKind.None, PlotKind.Absence, PlotKind.Outage];
+
     public override void Plan(Planner plan)
     {
         var dice = plan.Dice;

@@ -132,7 +132,7 @@ internal sealed class ActorsFeature : Feature
         return _histories[instance.Store];
     }
 
-    private string MarkerOf(Command step) => StoredCopies.Marker(Name, step.Number("n"));
+    private string MarkerOf(Command step) => Markers.Of(Name, step.Number("n"));
 
     private async Task PublishAsync(Instance instance, Command step)
     {
