@@ -28,7 +28,10 @@ internal abstract class Feature
 
     /// <summary>The plots that matter for it. Consecutive seeds use them in turn.</summary>
     public virtual IReadOnlyList<PlotKind> Plots =>
-        [PlotKind.None, PlotKind.Absence, PlotKind.None, PlotKind.Fork, PlotKind.StoreFailure];
+    [
+        PlotKind.None, PlotKind.Absence, PlotKind.None, PlotKind.Fork, PlotKind.StoreFailure,
+        PlotKind.None, PlotKind.Absence, PlotKind.None, PlotKind.Fork, PlotKind.Crash,
+    ];
 
     /// <summary>The moments that it reports to <see cref="Triggers"/>.</summary>
     public virtual IReadOnlyList<Moment> Moments => [];

@@ -49,7 +49,7 @@ internal sealed class Planner(Story story, double duration, Dice dice, string pr
 
     public double PickMoment()
     {
-        if (Plot is not null && dice.Chance(0.6))
+        if (Plot is not null && dice.Chance(0.5))
         {
             var (from, until) = dice.Pick(Plot.Scenes);
             return Math.Min(dice.Seconds(from, until), duration);
@@ -75,6 +75,20 @@ internal sealed class Planner(Story story, double duration, Dice dice, string pr
     public double[] PickMoments(int min, int max) =>
         [.. Enumerable.Range(0, dice.Next(min, max + 1)).Select(_ => PickMoment()).Order()];
 
+    /// <summary>
+    /// Returns a random number of moments with their members, in order. The node of the plot has
+    /// two further ones in each scene.
+    /// </summary>
+    public (double At, string Node)[] PickCalls(int min, int max)
+    {
+        var random = PickMoments(min, max).Select(at => (At: at, Node: PickMember()));
+        var cued =
+            from scene in Plot?.Scenes ?? []
+            from _ in Enumerable.Range(0, 2)
+            select (At: dice.Seconds(scene.From, scene.Until), Plot!.Node);
+        return [.. random.Concat(cued).OrderBy(call => call.At)];
+    }
+
     public string PickMember() => PickFrom(Members);
 
     public string PickFrom(IReadOnlyList<string> nodes)
@@ -82,11 +96,6 @@ internal sealed class Planner(Story story, double duration, Dice dice, string pr
         if (Focus is not null && nodes.Contains(Focus))
         {
             return Focus;
-        }
-
-        if (Plot is not null && nodes.Contains(Plot.Node) && dice.Chance(0.25))
-        {
-            return Plot.Node;
         }
 
         var affected = Faults.SelectMany(fault => fault.Command.List("at"))

@@ -22,6 +22,7 @@ internal sealed class Plot
         Action plan = kind switch
         {
             PlotKind.Absence => PlanAbsences,
+            PlotKind.Crash => PlanCrash,
             PlotKind.Outage => PlanOutage,
             PlotKind.StoreFailure => () => PlanStoreFailure(story.HasSeats),
             PlotKind.Rollback => () => PlanRollback(story),
@@ -32,7 +33,7 @@ internal sealed class Plot
         plan();
     }
 
-    /// <summary>The member that the faults are about, and that gets most of the load.</summary>
+    /// <summary>The member that the faults are about.</summary>
     public string Node { get; }
 
     public IReadOnlyList<Step> Faults => _faults;
@@ -57,13 +58,23 @@ internal sealed class Plot
         AddWithLoad(next, $"{_dice.Pick("pause", "stop", "kill")} at={Node}", _dice.Seconds(8, 45));
     }
 
-    /// <summary>Later load would often repair what the outage has left behind.</summary>
+    /// <summary>
+    /// The second scene follows the nodes' reaction to a minute of silence. Later load would often
+    /// repair what the outage has left behind.
+    /// </summary>
     private void PlanOutage()
     {
         var partition = $"partition at={Node} from={Others} {_dice.Pick("", "reset")}";
-        Add(_start, partition, _dice.Seconds(95, 110));
-        _scenes.Add((_start, _start + 20));
-        LoadEnd = _start + 25;
+        Add(_start, partition, _dice.Seconds(145, 155));
+        _scenes.AddRange((_start, _start + 20), (_start + 65, _start + 75));
+        LoadEnd = _start + 75;
+    }
+
+    private void PlanCrash()
+    {
+        AddWithLoad(_start, $"partition at={Node} from={Others} {_dice.Pick("", "reset")}", 10);
+        Add(_start + 9.9, $"kill at={Node} {_dice.Pick("", "power")}", _dice.Seconds(0, 10));
+        LoadEnd = _start + _dice.Pick(9.9, 9.9, 40);
     }
 
     private void PlanStoreFailure(bool hasSeats) => AddWithLoad(
@@ -97,8 +108,8 @@ internal sealed class Plot
     {
         PlanFork();
         Add(_start + 34, $"partition at={Node} from={Others} reset on=fork", 8);
-        Add(_start + 40, $"delay at={Node} by={_dice.Pick(0.3, 1, 1)}", 25);
-        var loss = $"replace at={Node} {_dice.Pick("", "keep-key")} on=republish after=0.01";
+        Add(_start + 40, $"delay at={Node} by=0.3", 25);
+        var loss = $"replace at={Node} {_dice.Pick("", "keep-key")} on=republish after=0.35";
         Add(_start + 43, loss, _dice.Seconds(1, 10));
     }
 

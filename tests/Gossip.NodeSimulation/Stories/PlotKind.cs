@@ -9,6 +9,9 @@ internal enum PlotKind
     /// <summary>A node is paused, asleep or down for some seconds, and has to catch up.</summary>
     Absence,
 
+    /// <summary>A node is cut off, and crashes before it can send what it has written.</summary>
+    Crash,
+
     /// <summary>A node is cut off for longer than others keep what it has missed.</summary>
     Outage,
 

@@ -45,7 +45,7 @@ internal sealed record StoryGenerator(IReadOnlyList<string> Features, IReadOnlyL
         var plot = ChoosePlot(kind, story);
         var duration = plot?.LoadEnd ?? (plot is null ? dice.Pick(60, 90, 120) : 75);
         story = story with { Steps = plot?.Faults ?? [] };
-        if (plot is null || dice.Chance(0.3))
+        if (plot is null || dice.Chance(0.2))
         {
             var faults = new Planner(story, duration, new(seed, "faults"), "") { Plot = plot };
             AddFaults(faults, isHarsh: plot is null && dice.Chance(0.4));
@@ -133,7 +133,7 @@ internal sealed record StoryGenerator(IReadOnlyList<string> Features, IReadOnlyL
         var variety = plan.Plot is null ? dice.Pick(1, 2, 2, 3, 3, 4, 6) : 1;
         var kinds = dice.PickSeveral(allowed, variety);
         var isCalm = kinds.Length == 0 || (Faults.Count == 0 && dice.Chance(0.08));
-        var count = isCalm ? 0 : kinds.Length + dice.Next(5);
+        var count = isCalm ? 0 : kinds.Length + dice.Next(plan.Plot is null ? 5 : 2);
         for (var i = 0; i < count; i++)
         {
             var (one, other) = (plan.PickMoment(), plan.PickMoment());

@@ -37,9 +37,9 @@ internal sealed class AccessFeature : Feature
     public override void Plan(Planner plan)
     {
         PlanRights(plan);
-        foreach (var at in plan.PickMoments(15, 30))
+        foreach (var (at, author) in plan.PickCalls(15, 30))
         {
-            var (author, number) = (plan.PickMember(), plan.NextNumber());
+            var number = plan.NextNumber();
             plan.Add(at, $"publish at={author} n={number}");
             if (plan.Dice.Chance(0.25))
             {

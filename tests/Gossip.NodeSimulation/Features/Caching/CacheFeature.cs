@@ -29,7 +29,7 @@ internal sealed class CacheFeature : Feature
     public override string Name => "cache";
 
     public override IReadOnlyList<PlotKind> Plots =>
-        [PlotKind.None, PlotKind.Outage, PlotKind.None, PlotKind.Absence, PlotKind.Outage];
+        [PlotKind.None, PlotKind.Outage, PlotKind.None, PlotKind.Absence, PlotKind.Crash];
 
     public bool IsShared => Settings.Has("shared");
 
@@ -52,6 +52,15 @@ internal sealed class CacheFeature : Feature
             {
                 plan.Add(moment + dice.Seconds(0, spread), $"{step} at={plan.PickMember()}");
             }
+        }
+
+        // The node of the plot changes what another instance has just loaded.
+        foreach (var (at, node) in plan.PickCalls(0, 0))
+        {
+            var key = dice.Pick(Keys);
+            var reader = dice.Pick(plan.Members.Except([node]).DefaultIfEmpty(node).ToList());
+            plan.Add(at - 0.5, $"load key={key} at={reader}");
+            plan.Add(at, $"{dice.Pick("set", "remove")} key={key} at={node}");
         }
     }
 

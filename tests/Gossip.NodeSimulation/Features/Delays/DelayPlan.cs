@@ -18,6 +18,12 @@ internal sealed class DelayPlan(Planner plan)
             AddMessage();
         }
 
+        foreach (var (at, node) in plan.PickCalls(0, 0))
+        {
+            var message = $"n={plan.NextNumber()} {PickOptions(Dice.Seconds(1, 50))}";
+            plan.Add(at, $"schedule at={node} key=k{Dice.Next(5)} {message}");
+        }
+
         foreach (var fault in plan.Faults.Where(fault => !fault.Command.Has("on")))
         {
             AddMissedCancellation(fault);

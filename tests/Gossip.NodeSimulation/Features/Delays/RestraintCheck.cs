@@ -9,6 +9,9 @@ internal sealed class RestraintCheck(DelaysFeature delays)
     private static readonly TimeSpan OwnWait = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan TakeOverWait = TimeSpan.FromMinutes(1);
 
+    /// <summary>A node need not notice a pause of three seconds.</summary>
+    private static readonly TimeSpan NoticedPause = TimeSpan.FromSeconds(5);
+
     private static readonly Situation Waited =
         new("delays: a node published after it had waited for its members");
 
@@ -42,12 +45,25 @@ internal sealed class RestraintCheck(DelaysFeature delays)
             delays.Fail("taken-over-in-doubt", $"{publication}, while it doubted its clock.");
         }
 
-        if (publication.States.All(state => state.IsAlone) && KnowsMembers(publication.By)
-            && !AreOtherSeatsVacant(publication))
+        // What a node knew of its connections before a pause is out of date.
+        var resumedAt = FindResumption(publication);
+        var current = publication.States.SkipLast(1).Where(state => state.At > resumedAt);
+        if (current.Append(publication.States[^1]).All(state => state.IsAlone)
+            && KnowsMembers(publication.By) && !AreOtherSeatsVacant(publication))
         {
-            CheckWait(publication);
+            CheckWait(publication, resumedAt);
         }
     }
+
+    /// <summary>Returns the end of the last long pause that began before the message was due.
+    /// </summary>
+    private TimeSpan FindResumption(DelayedPublication publication) => World.Accidents.All
+        .Where(accident => accident.Kind is FaultKinds.Pause or FaultKinds.Suspend
+            && accident.Involves(publication.By.Machine)
+            && accident.From > publication.By.Instance.CreatedAt
+            && accident.From < FindEarliestDueTime(publication.Message)
+            && accident.Until - accident.From > NoticedPause && accident.Until <= publication.At)
+        .Max(accident => accident.Until) ?? TimeSpan.MinValue;
 
     private TimeSpan FindEarliestDueTime(DelayedMessage message) =>
         World.Accidents.Include(FaultKinds.Clock) ? message.Attempts[0].At : message.DueAt;
@@ -60,7 +76,7 @@ internal sealed class RestraintCheck(DelaysFeature delays)
     private bool AreOtherSeatsVacant(DelayedPublication publication) => World.Database is not null
         && !World.Seats.HasOtherOccupant(publication.By.Instance, publication.At - OwnWait);
 
-    private void CheckWait(DelayedPublication publication)
+    private void CheckWait(DelayedPublication publication, TimeSpan resumedAt)
     {
         var node = publication.By;
         var contactAt = node.History.Samples.FindLast(sample => !sample.IsAlone)?.At
@@ -73,7 +89,7 @@ internal sealed class RestraintCheck(DelaysFeature delays)
         }
 
         World.Ledger.Count(Waited);
-        var waited = World.Now - contactAt;
+        var waited = World.Now - (resumedAt > contactAt ? resumedAt : contactAt);
         if (waited < (publication.IsOwn ? OwnWait : TakeOverWait))
         {
             delays.Fail(

@@ -31,11 +31,11 @@ internal sealed class EntitiesFeature : Feature
     public override void Plan(Planner plan)
     {
         var dice = plan.Dice;
-        foreach (var at in plan.PickMoments(12, 30))
+        foreach (var (at, node) in plan.PickCalls(12, 30))
         {
             var hasId = dice.Chance(0.4);
             var command = $"entity={dice.Pick(Ids)} n={plan.NextNumber()} {(hasId ? "id" : "")}";
-            plan.Add(at, $"append at={plan.PickMember()} {command}");
+            plan.Add(at, $"append at={node} {command}");
             if (hasId)
             {
                 var retryAt = at + dice.Seconds(0, dice.Pick(0.005, 2, 20));

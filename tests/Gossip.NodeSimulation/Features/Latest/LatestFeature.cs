@@ -44,9 +44,9 @@ internal sealed class LatestFeature : Feature
     {
         var dice = plan.Dice;
         var keys = dice.Pick(1, 2, 4);
-        foreach (var at in plan.PickMoments(15, 35))
+        foreach (var (at, node) in plan.PickCalls(15, 35))
         {
-            var write = $"at={plan.PickMember()} key=k{dice.Next(keys)} n={plan.NextNumber()}";
+            var write = $"at={node} key=k{dice.Next(keys)} n={plan.NextNumber()}";
             var expiry = plan.Maybe(0.4, $"ttl={dice.Pick(3, 20, 3_600)}");
             plan.Add(at, dice.Chance(0.25) ? $"delete {write}" : $"put {write} {expiry}");
         }

@@ -14,7 +14,7 @@ internal sealed class MemoryFeature : TopicFeature
     public override bool IsDurable => false;
 
     public override IReadOnlyList<PlotKind> Plots =>
-        [PlotKind.None, PlotKind.Outage, PlotKind.None, PlotKind.Absence, PlotKind.None];
+        [PlotKind.None, PlotKind.Outage, PlotKind.None, PlotKind.Absence, PlotKind.Crash];
 
     /// <summary>A restart can end the only copy of a message, and a reader's position.</summary>
     public override IEnumerable<SentMessage> Owed => base.Owed.Where(

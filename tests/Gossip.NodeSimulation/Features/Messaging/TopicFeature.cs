@@ -44,9 +44,9 @@ internal abstract class TopicFeature : Feature
 
     public override void Plan(Planner plan)
     {
-        foreach (var at in plan.PickMoments(15, 40))
+        foreach (var (at, node) in plan.PickCalls(15, 40))
         {
-            PlanPublish(plan, at);
+            PlanPublish(plan, at, node);
         }
 
         foreach (var at in plan.PickMoments(2, 10))
@@ -178,9 +178,9 @@ internal abstract class TopicFeature : Feature
         && message.Step.Has("key") && (!IsDurable || message.WasRetriedByKeyElsewhere
             || World.Accidents.Include(FaultKinds.DiskLoss));
 
-    private void PlanPublish(Planner plan, double at)
+    private void PlanPublish(Planner plan, double at, string node)
     {
-        var (dice, node) = (plan.Dice, plan.PickMember());
+        var dice = plan.Dice;
         var kind = dice.Pick("", "", "", "id", "id", "key", $"ttl={dice.Pick(5, 30, LongLife)}");
         var acks = plan.Maybe(0.4, $"acks={dice.Pick(1, 1, 2)}");
         var message = $"n={plan.NextNumber()} {kind} {acks} {PlanHandling(plan)}";

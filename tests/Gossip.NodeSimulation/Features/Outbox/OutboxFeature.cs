@@ -24,10 +24,10 @@ internal sealed class OutboxFeature : Feature
 
     public override void Plan(Planner plan)
     {
-        foreach (var at in plan.PickMoments(20, 35))
+        foreach (var (at, node) in plan.PickCalls(20, 35))
         {
             var change = PlanChange(plan);
-            plan.Add(at, $"{change} at={plan.PickMember()} {plan.Maybe(0.15, "rollback")}");
+            plan.Add(at, $"{change} at={node} {plan.Maybe(0.15, "rollback")}");
         }
     }
 

@@ -34,9 +34,9 @@ internal sealed class RemovalFeature : Feature
 
     public override void Plan(Planner plan)
     {
-        foreach (var at in plan.PickMoments(12, 25))
+        foreach (var (at, node) in plan.PickCalls(12, 25))
         {
-            plan.Add(at, $"publish at={plan.PickMember()} n={plan.NextNumber()}");
+            plan.Add(at, $"publish at={node} n={plan.NextNumber()}");
         }
 
         foreach (var at in plan.PickMoments(2, 6))

@@ -32,11 +32,11 @@ internal sealed class ActorsFeature : Feature
 
     public override void Plan(Planner plan)
     {
-        foreach (var at in plan.PickMoments(12, 25))
+        foreach (var (at, node) in plan.PickCalls(12, 25))
         {
             var work = plan.Maybe(0.2, $"work={plan.Dice.Pick(0.05, 2)}");
             var fails = plan.Maybe(0.08, $"fails={plan.Dice.Pick(1, 1, 3)}");
-            plan.Add(at, $"publish at={plan.PickMember()} n={plan.NextNumber()} {work} {fails}");
+            plan.Add(at, $"publish at={node} n={plan.NextNumber()} {work} {fails}");
         }
 
         foreach (var at in plan.PickMoments(6, 14))
