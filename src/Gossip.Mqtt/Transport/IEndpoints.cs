@@ -9,7 +9,5 @@ internal interface IEndpoints : IAsyncDisposable
 
     /// <summary>Closes the ports, but not the connections. Any thread can call it, also again.
     /// </summary>
-    void StopAccepting()
-    {
-    }
+    void StopAccepting();
 }

@@ -36,7 +36,7 @@ internal sealed class ProblemChecks(World world)
             CheckCause(instance, problem);
         }
 
-        foreach (var code in instance.IsServing ? ListRequired(instance) : [])
+        foreach (var code in instance.IsServing && isReady ? ListRequired(instance) : [])
         {
             world.Ledger.Count(Expected);
             if (problems.All(problem => problem.Code != code))

@@ -26,12 +26,9 @@ internal abstract class Feature
     /// <summary>Whether the product offers it to instances that share a database.</summary>
     public virtual bool WorksInSeats => true;
 
-    /// <summary>The plots that matter for it. Consecutive seeds use them in turn.</summary>
+    /// <summary>The five plots that matter most for it.</summary>
     public virtual IReadOnlyList<PlotKind> Plots =>
-    [
-        PlotKind.None, PlotKind.Absence, PlotKind.None, PlotKind.Fork, PlotKind.StoreFailure,
-        PlotKind.None, PlotKind.Absence, PlotKind.None, PlotKind.Fork, PlotKind.Crash,
-    ];
+        [PlotKind.Absences, PlotKind.Outage, PlotKind.Failures, PlotKind.WrongClock, PlotKind.Fork];
 
     /// <summary>The moments that it reports to <see cref="Triggers"/>.</summary>
     public virtual IReadOnlyList<Moment> Moments => [];

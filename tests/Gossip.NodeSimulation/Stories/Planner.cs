@@ -15,6 +15,9 @@ internal sealed class Planner(Story story, double duration, Dice dice, string pr
     /// <summary>Null if all faults are random.</summary>
     public Plot? Plot { get; init; }
 
+    /// <summary>Multiplies the load. A story with few features can afford more of each.</summary>
+    public int Density { get; init; } = 1;
+
     /// <summary>The time within which steps begin.</summary>
     public double Duration => duration;
 
@@ -72,8 +75,11 @@ internal sealed class Planner(Story story, double duration, Dice dice, string pr
     }
 
     /// <summary>Returns a random number of moments, in order.</summary>
-    public double[] PickMoments(int min, int max) =>
-        [.. Enumerable.Range(0, dice.Next(min, max + 1)).Select(_ => PickMoment()).Order()];
+    public double[] PickMoments(int min, int max)
+    {
+        var count = dice.Next(min, max + 1) * Density;
+        return [.. Enumerable.Range(0, count).Select(_ => PickMoment()).Order()];
+    }
 
     /// <summary>
     /// Returns a random number of moments with their members, in order. The node of the plot has

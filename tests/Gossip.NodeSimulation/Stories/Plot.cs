@@ -17,18 +17,16 @@ internal sealed class Plot
         _dice = dice;
         Node = dice.Pick(story.Members);
         _others = [.. story.Nodes.Where(name => name != Node)];
-        _start = dice.Seconds(10, 20);
+        _start = dice.Seconds(12, 20);
         _scenes.Add((3, _start));
         Action plan = kind switch
         {
-            PlotKind.Absence => PlanAbsences,
-            PlotKind.Crash => PlanCrash,
+            PlotKind.Absences => PlanAbsences,
             PlotKind.Outage => PlanOutage,
-            PlotKind.StoreFailure => () => PlanStoreFailure(story.HasSeats),
+            PlotKind.Failures => () => PlanFailures(story.HasSeats),
+            PlotKind.WrongClock => PlanWrongClock,
             PlotKind.Rollback => () => PlanRollback(story),
-            PlotKind.Fork => PlanFork,
-            PlotKind.InterruptedFork => PlanInterruptedFork,
-            _ => throw new ArgumentOutOfRangeException(nameof(kind)),
+            _ => story.HasSeats ? PlanTurnover : PlanFork,
         };
         plan();
     }
@@ -40,45 +38,60 @@ internal sealed class Plot
 
     public IReadOnlyList<(double From, double Until)> Scenes => _scenes;
 
-    /// <summary>The time after which no load may begin; null if any time will do.</summary>
-    public double? LoadEnd { get; private set; }
+    /// <summary>Later load would often repair what the faults have left behind.</summary>
+    public double LoadEnd => _scenes.Max(scene => scene.Until);
 
     private string Others => string.Join(',', _others);
 
     /// <summary>A fork needs the author, a peer with its newest entries, and one without.</summary>
-    public static int CountMembersFor(PlotKind kind) =>
-        kind is PlotKind.Fork or PlotKind.InterruptedFork ? 3 : 2;
+    public static int CountMembersFor(PlotKind? kind) => kind == PlotKind.Fork ? 3 : 2;
 
-    /// <summary>A short absence keeps the node's connections, and a long one ends them.</summary>
+    /// <summary>A short pause keeps the node's connections, and a long absence ends them.</summary>
     private void PlanAbsences()
     {
-        var length = _dice.Seconds(7, 12);
-        AddWithLoad(_start, $"{_dice.Pick("pause", "suspend")} at={Node}", length);
-        var next = _start + length + _dice.Seconds(10, 20);
-        AddWithLoad(next, $"{_dice.Pick("pause", "stop", "kill")} at={Node}", _dice.Seconds(8, 45));
+        var at = AddWithLoad(_start, ChooseIsolation(), _dice.Seconds(25, 40));
+        var pause = $"{_dice.Pick("pause", "suspend")} at={Node}";
+        at = AddWithLoad(at + 10, pause, _dice.Seconds(7, 12));
+        var absence = $"{_dice.Pick("pause", "stop", "kill")} at={Node}";
+        at = AddWithLoad(at + 10, absence, _dice.Seconds(8, 35));
+        _scenes.Add((at, at + 5));
     }
 
-    /// <summary>
-    /// The second scene follows the nodes' reaction to a minute of silence. Later load would often
-    /// repair what the outage has left behind.
-    /// </summary>
+    /// <summary>The second scene follows the nodes' reaction to a minute of silence.</summary>
     private void PlanOutage()
     {
-        var partition = $"partition at={Node} from={Others} {_dice.Pick("", "reset")}";
-        Add(_start, partition, _dice.Seconds(145, 155));
+        Add(_start, ChooseIsolation(), _dice.Seconds(145, 155));
         _scenes.AddRange((_start, _start + 20), (_start + 65, _start + 75));
-        LoadEnd = _start + 75;
     }
 
-    private void PlanCrash()
+    private void PlanFailures(bool hasSeats)
     {
-        AddWithLoad(_start, $"partition at={Node} from={Others} {_dice.Pick("", "reset")}", 10);
-        Add(_start + 9.9, $"kill at={Node} {_dice.Pick("", "power")}", _dice.Seconds(0, 10));
-        LoadEnd = _start + _dice.Pick(9.9, 9.9, 40);
+        var failure = $"{(hasSeats ? "database-cut" : "full-disk")} at={Node}";
+        var at = AddWithLoad(_start, failure, _dice.Seconds(30, 45));
+        _scenes.Add((at, at + 15));
+        at = AddWithLoad(at + 15, ChooseIsolation(), 10);
+        Add(at - 0.1, $"kill at={Node} {_dice.Pick("", "power")}", _dice.Seconds(0, 10));
     }
 
-    private void PlanStoreFailure(bool hasSeats) => AddWithLoad(
-        _start, $"{(hasSeats ? "database-cut" : "full-disk")} at={Node}", _dice.Seconds(35, 50));
+    private void PlanWrongClock()
+    {
+        var at = AddWithLoad(_start, $"clock at={Node} by=-{_dice.Pick(5, 20, 7_200)}", 25);
+        Add(at + 20, $"{_dice.Pick("stop", "kill")} at={Node}", _dice.Seconds(0, 5));
+        at = AddWithLoad(at + 10, $"clock at={Node} by={_dice.Pick(20, 7_200, 2_592_000)}", 25);
+        _scenes.Add((at, at + 10));
+    }
+
+    /// <summary>Each further instance writes while it is cut off, and leaves its seat vacant.
+    /// </summary>
+    private void PlanTurnover()
+    {
+        foreach (var at in new[] { _start, _start + 35 })
+        {
+            var end = AddWithLoad(at, $"scale-up at={Node} {_dice.Pick("kill", "power")}", 15);
+            Add(at + 3, ChooseIsolation(), 13);
+            Add(end - 0.5, $"kill at={Node}", 2);
+        }
+    }
 
     private void PlanRollback(Story story)
     {
@@ -98,25 +111,37 @@ internal sealed class Plot
         Add(_start + 1, $"image at={Node}", 10);
         Add(_start + 9, $"partition at={Node} from={current} reset", 28);
         _scenes.AddRange((_start + 1, _start + 9), (_start + 14, _start + 33));
+        if (_dice.Chance(0.5))
+        {
+            PlanLossOfAuthor();
+        }
+        else
+        {
+            _scenes.Add((_start + 35, _start + 45));
+        }
     }
 
     /// <summary>
     /// The author republishes its own branch while it is alone. When it is back, its push of the
     /// other branch overtakes those entries on a slow link.
     /// </summary>
-    private void PlanInterruptedFork()
+    private void PlanLossOfAuthor()
     {
-        PlanFork();
         Add(_start + 34, $"partition at={Node} from={Others} reset on=fork", 8);
         Add(_start + 40, $"delay at={Node} by=0.3", 25);
         var loss = $"replace at={Node} {_dice.Pick("", "keep-key")} on=republish after=0.35";
         Add(_start + 43, loss, _dice.Seconds(1, 10));
     }
 
-    private void AddWithLoad(double at, string fault, double length)
+    private string ChooseIsolation() =>
+        $"partition at={Node} from={Others} {_dice.Pick("", "reset")}";
+
+    /// <summary>Returns the end of the fault.</summary>
+    private double AddWithLoad(double at, string fault, double length)
     {
         Add(at, fault, length);
         _scenes.Add((at, at + length));
+        return at + length;
     }
 
     private void Add(double at, string fault, double length) =>

@@ -10,6 +10,12 @@ internal sealed record StoryGenerator(IReadOnlyList<string> Features, IReadOnlyL
 {
     public const string NoFaults = "none";
 
+    /// <summary>
+    /// Seeds take turns: five have the plots of a feature, and four have none. In the first turn,
+    /// no random faults disturb the plots, so that a short run reaches all of their states.
+    /// </summary>
+    private const int PlotCycle = 9;
+
     private static readonly string[] MemberNames = ["A", "B", "C", "D", "E"];
     private static readonly string[] SiteNames = ["S", "T", "U"];
 
@@ -28,10 +34,7 @@ internal sealed record StoryGenerator(IReadOnlyList<string> Features, IReadOnlyL
         var features = ChooseFeatures(new(seed, "features"));
         var hasSites = features.Exists(feature => feature.IsForSites);
         var loads = features.FindAll(feature => feature is not DeploymentFeature);
-
-        // Consecutive seeds take turns, so that a few seeds of one feature have all of its plots.
-        var plots = loads.Count == 0 ? [PlotKind.None] : dice.Pick<Feature>(loads).Plots;
-        var kind = plots[(int)((ulong)seed % (ulong)plots.Count)];
+        var kind = ChoosePlotKind(seed, loads, dice);
         var members = hasSites
             ? dice.Pick(1, 2)
             : Math.Max(dice.Pick(2, 2, 3, 3, 3, 4, 5), Plot.CountMembersFor(kind));
@@ -43,9 +46,9 @@ internal sealed record StoryGenerator(IReadOnlyList<string> Features, IReadOnlyL
             Features = [.. features.OfType<DeploymentFeature>().Select(f => Command.Parse(f.Name))],
         };
         var plot = ChoosePlot(kind, story);
-        var duration = plot?.LoadEnd ?? (plot is null ? dice.Pick(60, 90, 120) : 75);
+        var duration = plot?.LoadEnd ?? dice.Pick(60, 90, 120);
         story = story with { Steps = plot?.Faults ?? [] };
-        if (plot is null || dice.Chance(0.2))
+        if (plot is null || (seed > PlotCycle && dice.Chance(0.4)))
         {
             var faults = new Planner(story, duration, new(seed, "faults"), "") { Plot = plot };
             AddFaults(faults, isHarsh: plot is null && dice.Chance(0.4));
@@ -58,7 +61,11 @@ internal sealed record StoryGenerator(IReadOnlyList<string> Features, IReadOnlyL
             var own = new Dice(seed, feature.Name);
             var settings = Command.Parse($"{feature.Name} {feature.PlanSettings(own)}");
             story = story with { Features = [.. story.Features, settings] };
-            var plan = new Planner(story, duration, own, $"{feature.Name}.") { Plot = plot };
+            var plan = new Planner(story, duration, own, $"{feature.Name}.")
+            {
+                Plot = plot,
+                Density = Math.Max(1, 4 - loads.Count),
+            };
             feature.Plan(plan);
             story = plan.Result;
         }
@@ -85,16 +92,24 @@ internal sealed record StoryGenerator(IReadOnlyList<string> Features, IReadOnlyL
                 || (chosen.Contains(feature) && (feature.WorksInSeats || !hasSeats)));
     }
 
-    /// <summary>Returns null if the story cannot have the faults that the plot needs.</summary>
-    private Plot? ChoosePlot(PlotKind kind, Story story)
+    /// <summary>Returns null for a story whose faults are all random.</summary>
+    private static PlotKind? ChoosePlotKind(long seed, List<Feature> loads, Dice dice)
     {
-        if (kind == PlotKind.None || story.Nodes.Count < Plot.CountMembersFor(kind))
+        var plots = loads.Count == 0 ? [] : dice.Pick<Feature>(loads).Plots;
+        var turn = (int)((ulong)(seed - 1) % PlotCycle);
+        return turn < plots.Count ? plots[turn] : null;
+    }
+
+    /// <summary>Returns null if the story cannot have the faults that the plot needs.</summary>
+    private Plot? ChoosePlot(PlotKind? kind, Story story)
+    {
+        if (kind is null || story.Nodes.Count < Plot.CountMembersFor(kind))
         {
             return null;
         }
 
         var dice = new Dice(story.Seed, "plot");
-        var plot = new Plot(kind, story, dice);
+        var plot = new Plot(kind.Value, story, dice);
         var allowed = ListAllowed(new(story, 0, dice, "")).Select(fault => fault.Name);
         return plot.Faults.All(step => allowed.Contains(step.Command.Name)) ? plot : null;
     }

@@ -28,9 +28,6 @@ internal sealed class CacheFeature : Feature
 
     public override string Name => "cache";
 
-    public override IReadOnlyList<PlotKind> Plots =>
-        [PlotKind.None, PlotKind.Outage, PlotKind.None, PlotKind.Absence, PlotKind.Crash];
-
     public bool IsShared => Settings.Has("shared");
 
     public override string PlanSettings(Dice dice) =>

@@ -13,7 +13,7 @@ internal sealed class DelayPlan(Planner plan)
 
     public void AddSteps()
     {
-        for (var count = Dice.Next(14, 24); count > 0; count--)
+        for (var count = Dice.Next(14, 24) * plan.Density; count > 0; count--)
         {
             AddMessage();
         }
@@ -50,7 +50,7 @@ internal sealed class DelayPlan(Planner plan)
 
     private void AddMessage()
     {
-        var moments = plan.PickMoments(3, 3);
+        double[] moments = [.. Enumerable.Range(0, 3).Select(_ => plan.PickMoment()).Order()];
         var (changeAt, dueAt) = (moments[1], moments[2]);
 
         // A real system already has schedules when its first fault begins.

@@ -23,9 +23,6 @@ internal sealed class DelaysFeature : Feature
 
     public override string Name => "delays";
 
-    public override IReadOnlyList<PlotKind> Plots =>
-        [PlotKind.None, PlotKind.Absence, PlotKind.Fork, PlotKind.Absence, PlotKind.StoreFailure];
-
     public override IReadOnlyList<Moment> Moments => [Moment.Cancel, Moment.Due, Moment.Receipt];
 
     public DelayCaller Caller { get; }

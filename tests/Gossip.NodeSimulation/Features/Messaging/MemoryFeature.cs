@@ -13,9 +13,6 @@ internal sealed class MemoryFeature : TopicFeature
 
     public override bool IsDurable => false;
 
-    public override IReadOnlyList<PlotKind> Plots =>
-        [PlotKind.None, PlotKind.Outage, PlotKind.None, PlotKind.Absence, PlotKind.Crash];
-
     /// <summary>A restart can end the only copy of a message, and a reader's position.</summary>
     public override IEnumerable<SentMessage> Owed => base.Owed.Where(
         message => !World.Accidents.Include(Restart, since: message.Attempts[0].At));

@@ -20,9 +20,7 @@ internal sealed class MessagesFeature : TopicFeature
 
     public override IReadOnlyList<PlotKind> Plots =>
     [
-        PlotKind.None, PlotKind.Rollback, PlotKind.StoreFailure, PlotKind.None,
-        PlotKind.InterruptedFork, PlotKind.None, PlotKind.Rollback, PlotKind.StoreFailure,
-        PlotKind.Absence, PlotKind.Fork,
+        PlotKind.Absences, PlotKind.Rollback, PlotKind.Failures, PlotKind.WrongClock, PlotKind.Fork,
     ];
 
     /// <summary>

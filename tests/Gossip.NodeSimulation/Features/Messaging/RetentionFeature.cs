@@ -19,9 +19,6 @@ internal sealed class RetentionFeature : TopicFeature
 
     public override string Name => "retention";
 
-    public override IReadOnlyList<PlotKind> Plots =>
-        [PlotKind.None, PlotKind.Outage, PlotKind.None, PlotKind.Absence, PlotKind.Outage];
-
     /// <summary>Null if messages are deleted for their age.</summary>
     public long? Quota => Settings.Has("bytes") ? Settings.Number("bytes") : null;
 

@@ -22,9 +22,11 @@ internal sealed class SimulatedEndpoints(
         return Task.FromResult<string[]>([$"mqtt://{address}"]);
     }
 
+    public void StopAccepting() => network.StopListening(AddressOf(instance.Machine));
+
     public async ValueTask DisposeAsync()
     {
-        network.StopListening(AddressOf(instance.Machine));
+        StopAccepting();
         try
         {
             await Task.WhenAll(_connections.Select(connection => connection.Served))

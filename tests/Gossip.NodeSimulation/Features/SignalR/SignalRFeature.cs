@@ -24,9 +24,6 @@ internal sealed class SignalRFeature : Feature
 
     public override string Name => "signalr";
 
-    public override IReadOnlyList<PlotKind> Plots =>
-        [PlotKind.None, PlotKind.Outage, PlotKind.None, PlotKind.Absence, PlotKind.Crash];
-
     public override void Plan(Planner plan)
     {
         var dice = plan.Dice;
