@@ -173,6 +173,10 @@ public sealed class ShutdownTests
 
         public Task<string[]> StartAsync(CancellationToken stop) => Task.FromResult<string[]>([]);
 
+        public void StopAccepting()
+        {
+        }
+
         public ValueTask DisposeAsync() => new(Closed.Task);
     }
 }
