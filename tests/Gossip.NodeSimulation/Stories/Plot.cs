@@ -81,16 +81,17 @@ internal sealed class Plot
         _scenes.Add((at, at + 10));
     }
 
-    /// <summary>Each further instance writes while it is cut off, and leaves its seat vacant.
-    /// </summary>
+    /// <summary>A seat becomes vacant twice, each time with the only copy of some writes.</summary>
     private void PlanTurnover()
     {
-        foreach (var at in new[] { _start, _start + 35 })
+        foreach (var at in new[] { _start, _start + 45 })
         {
-            var end = AddWithLoad(at, $"scale-up at={Node} {_dice.Pick("kill", "power")}", 15);
-            Add(at + 3, ChooseIsolation(), 13);
-            Add(end - 0.5, $"kill at={Node}", 2);
+            var end = AddWithLoad(at, ChooseIsolation(), 8);
+            Add(end - 0.1, $"kill at={Node}", 25);
+            _scenes.Add((end, end + 25));
         }
+
+        Add(_start + 75, $"scale-up at={Node} {_dice.Pick("", "kill", "power")}", 10);
     }
 
     private void PlanRollback(Story story)

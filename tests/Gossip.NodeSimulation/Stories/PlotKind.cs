@@ -23,7 +23,7 @@ internal enum PlotKind
 
     /// <summary>
     /// A node returns to an image, and an outdated peer confirms its log. Sometimes the node then
-    /// loses its disk while it republishes. Seats cannot fork, so there instances come and go.
+    /// loses its disk while it republishes. Seats cannot fork, so there a seat becomes vacant.
     /// </summary>
     Fork,
 }

@@ -5,12 +5,15 @@ namespace Gossip.NodeSimulation;
 
 /// <summary>
 /// Reads the entries of each node between its sweeps. Each deletion must be allowed when it
-/// happens, and each entry that is due must be deleted in the end.
+/// happens, and each entry that is due must be deleted soon.
 /// </summary>
 internal sealed class DeletionWatch(RetentionFeature retention)
 {
     /// <summary>After these faults, a fork can withdraw entries, which then look deleted.</summary>
     private const FaultKinds Withdrawal = FaultKinds.DiskLoss & ~FaultKinds.Replacement;
+
+    /// <summary>The time in which a node certainly sweeps.</summary>
+    private static readonly TimeSpan Margin = RetentionFeature.SweepInterval * 2;
 
     private static readonly Situation ForAge = new("retention: a node deleted old messages");
     private static readonly Situation ForQuota = new("retention: a node deleted for its quota");
@@ -21,30 +24,26 @@ internal sealed class DeletionWatch(RetentionFeature retention)
 
     private World World => retention.World;
 
+    private bool HadWrongClock => World.Accidents.Include(FaultKinds.Clock);
+
     public async Task RunAsync(Instance instance)
     {
         while (instance.IsServing)
         {
             var before = _held.GetValueOrDefault(instance.Store, []);
             var after = await ReadAsync(instance, before);
+            _held[instance.Store] = after;
+            List<Held> deleted = [.. before.Except(after)];
             if (instance.IsServing && !World.Accidents.Include(Withdrawal))
             {
-                Check(instance, [.. before.Except(after)], after);
+                deleted.ForEach(entry => CheckDeleted(instance, entry));
+                CheckRemaining(instance, after);
+                await CheckQuotaAsync(instance, deleted);
             }
 
-            _held[instance.Store] = after;
             await instance.DelayAsync(RetentionFeature.SweepInterval);
         }
     }
-
-    /// <summary>A clock that jumps back makes entries younger.</summary>
-    public IEnumerable<Finding> FindUnmet() =>
-        from instance in retention.Machines.Select(machine => machine.Serving).OfType<Instance>()
-        where !World.Accidents.Include(FaultKinds.Clock)
-        let held = _held.GetValueOrDefault(instance.Store, [])
-        from entry in ListDue(held, RetentionFeature.SweepInterval * 3)
-        where !entry.IsOwn || (World.Accidents.All is [] && World.Story.Members.Count > 1)
-        select retention.Describe("never-deleted", $"{instance} still has {entry}.");
 
     private async Task<List<Held>> ReadAsync(Instance instance, List<Held> known)
     {
@@ -59,34 +58,16 @@ internal sealed class DeletionWatch(RetentionFeature retention)
         ];
     }
 
-    private void Check(Instance instance, List<Held> deleted, List<Held> remaining)
-    {
-        World.Ledger.Count(retention.Quota is null ? ForAge : ForQuota, deleted.Count > 0);
-        World.Ledger.Count(Spared, ListDue(remaining, RetentionFeature.SweepInterval * 2).Any(
-            entry => entry.IsOwn && World.Accidents.Include(
-                FaultKinds.Partition, instance.Machine, World.Now)));
-        foreach (var entry in deleted)
-        {
-            CheckEntry(instance, entry);
-        }
+    private TimeSpan AgeOf(string marker) =>
+        World.Now - retention.Publisher.Messages[marker].Attempts[0].At;
 
-        // Entries that wait for others count toward the quota too, but cannot be read.
-        if (deleted.Count > 0 && instance.Node.Status().Problems.IsEmpty
-            && remaining.Sum(held => held.Bytes) + deleted.Max(held => held.Bytes) < retention.Quota
-            && !World.Accidents.Disturb(~FaultKinds.Clock, World.Now, World.Now))
-        {
-            retention.Fail("deleted-within-quota", $"{instance} had room for {deleted[^1]}.");
-        }
-    }
-
-    private void CheckEntry(Instance instance, Held entry)
+    private void CheckDeleted(Instance instance, Held entry)
     {
         foreach (var marker in entry.Markers)
         {
-            var age = World.Now - retention.Publisher.Messages[marker].Attempts[0].At;
-            if (age < retention.Keep && !World.Accidents.Include(FaultKinds.Clock))
+            if (AgeOf(marker) < retention.Keep && !World.Accidents.Include(FaultKinds.Clock))
             {
-                retention.Fail("deleted-early", $"{instance} deleted {marker} at the age {age}.");
+                retention.Fail("deleted-early", $"{instance} deleted {marker} at {AgeOf(marker)}.");
             }
 
             if (entry.IsOwn && !World.Copies.HavePeersHeld(instance, marker, 1))
@@ -96,14 +77,59 @@ internal sealed class DeletionWatch(RetentionFeature retention)
         }
     }
 
+    /// <summary>Without the last deletion for its quota, a topic must have been too large.
+    /// </summary>
+    private async Task CheckQuotaAsync(Instance instance, List<Held> deleted)
+    {
+        var isOld = deleted.ToLookup(entry => AgeOf(entry.Markers[0]) >= retention.AgeMax);
+        World.Ledger.Count(ForAge, isOld[true].Any());
+        World.Ledger.Count(ForQuota, isOld[false].Any());
+        if (!isOld[false].Any() || (retention.AgeMax is not null && HadWrongClock))
+        {
+            return;
+        }
+
+        var topics = await instance.Node.TopicsAsync(instance.Stopping);
+        var stored = topics.Single(topic => topic.Name.Value == retention.Topic).Statistics.Bytes;
+        var needed = isOld[true].Sum(held => held.Bytes) + isOld[false].Max(held => held.Bytes);
+        if (stored + needed < retention.Quota && !WasHindered(instance))
+        {
+            retention.Fail("deleted-within-quota", $"{instance} had room for {deleted[^1]}.");
+        }
+    }
+
+    /// <summary>A node keeps its own entries until it knows that a peer has had them.</summary>
+    private void CheckRemaining(Instance instance, List<Held> remaining)
+    {
+        var due = ListDue(remaining).ToList();
+        World.Ledger.Count(Spared, due.Exists(entry => entry.IsOwn));
+        var hasPeers = World.Accidents.All is [] && World.Story.Members.Count > 1;
+        if (due.Find(entry => !entry.IsOwn || hasPeers) is { } kept
+            && !HadWrongClock && !WasHindered(instance))
+        {
+            retention.Fail("not-deleted", $"{instance} still has {kept}.");
+        }
+    }
+
+    private bool WasHindered(Instance instance) => World.Now - instance.CreatedAt < Margin
+        || World.Accidents.Include(
+            FaultKinds.Hindrance, instance.Machine, World.Now - Accidents.Aftermath);
+
     /// <summary>The last entry of each log stays, and does not fully count toward a quota.
     /// </summary>
-    private IEnumerable<Held> ListDue(List<Held> held, TimeSpan margin)
+    private IEnumerable<Held> ListDue(List<Held> held)
     {
-        var deletable = held.FindAll(entry => held.Exists(
-            later => later.Dot.Log == entry.Dot.Log && later.Dot.Seq > entry.Dot.Seq));
-        var old = deletable.FindAll(entry => World.Now - entry.SeenAt > retention.Keep + margin);
-        return old.Sum(entry => entry.Bytes) <= retention.Quota ? [] : old;
+        var deletable = held.FindAll(entry => held.Exists(later => later.Dot.Log == entry.Dot.Log
+            && later.Dot.Seq > entry.Dot.Seq && World.Now - later.SeenAt > Margin));
+        var pastGrace = FindOlder(RetentionFeature.Grace);
+        return pastGrace.Sum(entry => entry.Bytes) > retention.Quota
+            ? pastGrace
+            : FindOlder(retention.AgeMax);
+
+        // An entry that arrives late waits for its own age, and holds up the later ones of its log.
+        List<Held> FindOlder(TimeSpan? age) => deletable.FindAll(entry => held
+            .Where(other => other.Dot.Log == entry.Dot.Log && other.Dot.Seq <= entry.Dot.Seq)
+            .All(other => World.Now - other.SeenAt > age + Margin));
     }
 
     private sealed record Held(Dot Dot, string[] Markers, long Bytes, bool IsOwn, TimeSpan SeenAt)

@@ -8,6 +8,10 @@ internal sealed class MessagesFeature : TopicFeature
     /// <summary>The faults that start a node which has not run on that machine before.</summary>
     private const FaultKinds Arrival = FaultKinds.Replacement | FaultKinds.ScaleUp;
 
+    /// <summary>The manual's "few seconds", with room for several instances that take turns.
+    /// </summary>
+    private static readonly TimeSpan ReadingTime = TimeSpan.FromSeconds(15);
+
     private static readonly Situation VacantSeatChecked =
         new("seats: an instance had the messages of a vacant seat");
 
@@ -42,13 +46,25 @@ internal sealed class MessagesFeature : TopicFeature
         foreach (var at in plan.PickMoments(1, 4))
         {
             plan.Add(at + 10, $"retry-letters at={plan.Members[0]}");
+            plan.Add(at, $"select at={plan.PickMember()} choice={plan.Dice.Next(100)}");
+        }
+
+        // Handlers are running, or are about to give up, when a fault begins.
+        foreach (var fault in plan.Dice.PickSeveral(plan.Faults, plan.Density))
+        {
+            for (var count = 0; count < 2 * plan.Density; count++)
+            {
+                var at = Math.Max(1, fault.At.TotalSeconds - plan.Dice.Seconds(1, 5));
+                var handling = plan.Dice.Pick("work=4", "fails=99 work=0.5", "fails=99 work=0.5");
+                plan.Add(at, $"publish at={plan.PickMember()} n={plan.NextNumber()} {handling}");
+            }
         }
     }
 
     public override void OnStarted(Instance instance)
     {
         base.OnStarted(instance);
-        instance.Start(new CurrencyWatch(this, instance).RunAsync);
+        instance.Start(new CurrencyWatch(this, _group, instance).RunAsync);
         _group.Start(instance);
         if (World.Accidents.Include(Arrival, instance.Machine, instance.CreatedAt))
         {
@@ -63,13 +79,19 @@ internal sealed class MessagesFeature : TopicFeature
 
     public override void Execute(Command step)
     {
-        if (step.Verb == "retry-letters")
+        switch (step.Verb)
         {
-            StartAt(step, _group.RetryDeadLettersAsync);
-            return;
+            case "retry-letters":
+                StartAt(step, _group.RetryDeadLettersAsync);
+                break;
+            case "select":
+                StartAt(step, instance => Calls.TryAsync(
+                    () => new SelectionCheck(this, instance).RunAsync(step.Number("choice"))));
+                break;
+            default:
+                base.Execute(step);
+                break;
         }
-
-        base.Execute(step);
     }
 
     public override async Task AuditAsync(Instance instance)
@@ -102,11 +124,11 @@ internal sealed class MessagesFeature : TopicFeature
         plan.Maybe(0.2, $"fails={plan.Dice.Pick(1, 1, 3, 4, 99)}"));
 
     /// <summary>
-    /// An instance has what the vacant seats had when it started. Later ones follow within a lease.
+    /// An instance has what the vacant seats had when it started. Later ones follow soon.
     /// </summary>
     private async Task WatchVacantSeatsAsync(Instance instance)
     {
-        for (var time = World.Now - instance.CreatedAt; ; time = Accidents.Aftermath)
+        for (var time = World.Now - instance.CreatedAt; ; time = ReadingTime)
         {
             var owed = base.Owed.Where(message => message.Acknowledged!.Instance.Store
                 is { IsCurrent: true } store && World.Seats.LooksVacant(store.Disk, time)).ToList();
@@ -123,7 +145,7 @@ internal sealed class MessagesFeature : TopicFeature
                 Fail("vacant-seat-unread", $"{instance} lacks {lacking}.");
             }
 
-            await Task.Delay(10.Seconds(), instance.Process.Clock, instance.Stopping);
+            await Task.Delay(5.Seconds(), instance.Process.Clock, instance.Stopping);
         }
     }
 

@@ -4,14 +4,13 @@ namespace Gossip.NodeSimulation;
 
 /// <summary>
 /// A topic whose messages are deleted while some nodes and readers are away. They are deleted for
-/// their age, or with the setting "bytes" for a quota.
+/// their age, unless the topic has "no-age", and for the quota in "bytes".
 /// </summary>
 internal sealed class RetentionFeature : TopicFeature
 {
     // The defaults are longer than a story.
     public static readonly TimeSpan SweepInterval = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan AgeMax = TimeSpan.FromSeconds(20);
-    private static readonly TimeSpan Grace = TimeSpan.FromSeconds(8);
+    public static readonly TimeSpan Grace = TimeSpan.FromSeconds(8);
 
     private readonly DeletionWatch _deletions;
 
@@ -19,17 +18,18 @@ internal sealed class RetentionFeature : TopicFeature
 
     public override string Name => "retention";
 
-    /// <summary>Null if messages are deleted for their age.</summary>
+    public TimeSpan? AgeMax => Settings.Has("no-age") && Quota is not null ? null : 20.Seconds();
+
     public long? Quota => Settings.Has("bytes") ? Settings.Number("bytes") : null;
 
     public override TimeSpan? Keep => Quota is null ? AgeMax : Grace;
 
-    public override string PlanSettings(Dice dice) => dice.Pick("", "", "bytes=1500", "bytes=4000");
+    public override string PlanSettings(Dice dice) =>
+        dice.Pick("", "bytes=2000", "bytes=4000", "bytes=4000 no-age");
 
     public override GossipOptions Configure(Machine machine, GossipOptions options)
     {
-        TopicLimits limits =
-            Quota is null ? new(Topic) { Keep = AgeMax } : new(Topic) { BytesMax = Quota };
+        var limits = new TopicLimits(Topic) { Keep = AgeMax, BytesMax = Quota };
         return base.Configure(machine, options) with
         {
             Retention = options.Retention with
@@ -46,9 +46,6 @@ internal sealed class RetentionFeature : TopicFeature
         base.OnStarted(instance);
         instance.KeepRunning("watch of deletions", () => _deletions.RunAsync(instance));
     }
-
-    public override IEnumerable<Finding> FindUnmet() =>
-        base.FindUnmet().Concat(_deletions.FindUnmet());
 
     /// <summary>Each log is trimmed by itself, and keeps its last entry beyond a quota.</summary>
     public override bool ExpectsWarning(string name, string text) =>

@@ -14,6 +14,8 @@ internal sealed class SentMessage(string marker, Command step, IReadOnlyList<Sen
 
     public Command Step => step;
 
+    public string? Subject => step.Find("partition") is { } key ? $"part.{key}" : null;
+
     public IReadOnlyList<SentMessage> Causes => causes;
 
     public List<Attempt> Attempts { get; } = [];

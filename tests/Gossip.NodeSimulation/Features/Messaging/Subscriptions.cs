@@ -3,12 +3,9 @@ namespace Gossip.NodeSimulation;
 /// <summary>On every node, a subscription with a name and one without.</summary>
 internal sealed class Subscriptions(TopicFeature topic)
 {
-    private static readonly Situation Redelivered =
-        new("messages: a named subscription got an unacknowledged message again");
-
     private readonly Dictionary<Disk, Inbox> _named = [];
     private readonly Dictionary<Disk, Inbox> _unnamed = [];
-    private readonly HashSet<(StoreId, string Id)> _acknowledged = [];
+    private readonly Dictionary<StoreId, NamedSubscription> _progress = [];
 
     /// <summary>The subscriptions in a vacant seat get nothing.</summary>
     private IEnumerable<Instance> Readers =>
@@ -17,9 +14,13 @@ internal sealed class Subscriptions(TopicFeature topic)
     public void Start(Instance instance)
     {
         _named.TryAdd(instance.Store.Disk, new(topic, $"The named subscription at {instance}"));
-        instance.KeepRunningReliably("named subscription", () => ReadWithNameAsync(instance));
+        _progress.TryAdd(instance.Store, new(topic, _named[instance.Store.Disk]));
+        var named = _progress[instance.Store];
+        instance.KeepRunningReliably("named subscription", () => named.ReadAsync(instance));
         instance.KeepRunningReliably("subscription", () => ReadWithoutNameAsync(instance));
     }
+
+    public void Reopen(Instance instance) => _progress[instance.Store].Reopen();
 
     public IEnumerable<Finding> FindUnmet() =>
         Readers.Select(instance => _named[instance.Store.Disk])
@@ -31,26 +32,6 @@ internal sealed class Subscriptions(TopicFeature topic)
         from instance in Readers
         where !_named[instance.Store.Disk].Contains(message)
         select instance.Machine;
-
-    private async Task ReadWithNameAsync(Instance instance)
-    {
-        await foreach (var delivery in instance.Node.SubscribeAsync<string>(
-            topic.Topic, new() { Name = "reader" }, instance.Stopping))
-        {
-            var missed = delivery.MissedEntries > 0 ? $", missed {delivery.MissedEntries}" : "";
-            instance.Note($"read {delivery.Value}{missed}");
-            var isNew = _named[instance.Store.Disk].Add(delivery);
-            topic.World.Ledger.Count(Redelivered, !isNew);
-            var progress = (instance.Store, delivery.Id);
-            if (_acknowledged.Contains(progress) && topic.IsDurable && !delivery.IsLate)
-            {
-                topic.Fail("acknowledged-again", $"{instance} read {delivery.Value} again.");
-            }
-
-            await delivery.AcknowledgeAsync(instance.Stopping);
-            _acknowledged.Add(progress);
-        }
-    }
 
     private async Task ReadWithoutNameAsync(Instance instance)
     {

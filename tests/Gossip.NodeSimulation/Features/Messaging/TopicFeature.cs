@@ -44,14 +44,19 @@ internal abstract class TopicFeature : Feature
 
     public override void Plan(Planner plan)
     {
-        foreach (var (at, node) in plan.PickCalls(15, 40))
+        foreach (var (at, node) in plan.PickCalls(12, 28))
         {
-            PlanPublish(plan, at, node);
+            // Concurrent publishes share an entry.
+            for (var count = plan.Dice.Pick(1, 1, 1, 1, 1, 3); count > 0; count--)
+            {
+                PlanPublish(plan, at, node);
+            }
         }
 
-        foreach (var at in plan.PickMoments(2, 10))
+        foreach (var at in plan.PickMoments(3, 12))
         {
-            plan.Add(at, $"{plan.Dice.Pick("move-cursor", "read")} at={plan.PickMember()}");
+            var verb = plan.Dice.Pick("move-cursor", "read", "reopen");
+            plan.Add(at, $"{verb} at={plan.PickMember()}");
         }
     }
 
@@ -69,6 +74,7 @@ internal abstract class TopicFeature : Feature
         "publish" => instance => Publisher.PublishAsync(instance, step),
         "read" => async instance => instance.CheckCause(
             "read", await Calls.TryAsync(() => CheckOwnMessagesAsync(instance))),
+        "reopen" => async instance => _subscriptions.Reopen(instance),
         "move-cursor" => async instance => _cursor.MoveTo(instance),
         _ => throw step.Unknown(),
     });
@@ -118,6 +124,11 @@ internal abstract class TopicFeature : Feature
         if (Publisher.Messages.Values.Count(m => m.IdempotencyKey == message.IdempotencyKey) > 1)
         {
             Fail("idempotency-key-shared", $"Another message has the key of {message}.");
+        }
+
+        if (delivery.Subject != message.Subject)
+        {
+            Fail("subject-changed", $"{message} has the subject '{delivery.Subject}'.");
         }
 
         // A paused reader gets what the node had selected before the pause.
@@ -183,7 +194,8 @@ internal abstract class TopicFeature : Feature
         var dice = plan.Dice;
         var kind = dice.Pick("", "", "", "id", "id", "key", $"ttl={dice.Pick(5, 30, LongLife)}");
         var acks = plan.Maybe(0.4, $"acks={dice.Pick(1, 1, 2)}");
-        var message = $"n={plan.NextNumber()} {kind} {acks} {PlanHandling(plan)}";
+        var handling = $"{plan.Maybe(0.4, "no-ack")} {PlanHandling(plan)}";
+        var message = $"n={plan.NextNumber()} {kind} {acks} {handling}";
         plan.Add(at, $"publish at={node} {message}");
         if (kind is "id" or "key" && dice.Chance(0.6))
         {
@@ -205,6 +217,14 @@ internal abstract class TopicFeature : Feature
             || World.Accidents.Include(FaultKinds.DiskLoss))
         {
             return;
+        }
+
+        // A memory topic can keep a message for an eighth longer than its limit.
+        if (!IsDurable && !World.Accidents.Include(FaultKinds.Clock | FaultKinds.Slowdown)
+            && own.Find(message => inbox.Contains(message)
+                && World.Now - message.Attempts[0].At > (Keep * 9 / 8) + 1.Seconds()) is { } old)
+        {
+            Fail("kept-too-long", $"{instance} still delivers its {old}.");
         }
 
         foreach (var message in own.Where(message => !inbox.Contains(message)))

@@ -37,13 +37,14 @@ internal sealed class TopicPublisher(TopicFeature topic)
             RetriedElsewhere, message.Attempts[0].Instance.Machine != instance.Machine);
 
         var error = await Calls.TryAsync(async () => attempt.Receipt =
-            await instance.Node.PublishAsync(topic.Topic, marker, OptionsOf(step, peers)));
+            await instance.Node.PublishAsync(topic.Topic, marker, OptionsOf(message, peers)));
         attempt.HasReturned = true;
         instance.Note($"published {message}: {error.Result()}");
         if (error is null)
         {
             AddCause(instance, message);
             CheckReceipt(message, attempt);
+            await CheckConflictAsync(instance, message);
         }
         else
         {
@@ -59,14 +60,37 @@ internal sealed class TopicPublisher(TopicFeature topic)
         where !attempt.HasReturned && attempt.Instance.IsServing
         select topic.Describe("publish-hangs", $"{attempt.Instance} still publishes {message}.");
 
-    private static PublishOptions OptionsOf(Command step, int peers) => new()
+    private static PublishOptions OptionsOf(SentMessage message, int peers)
     {
-        Acks = peers == 0 ? Acks.Local : Acks.Peers(peers),
-        MessageId = step.Has("id") ? $"id-{step.Text("n")}" : null,
-        Key = step.Has("key") ? new PublishKey($"key-{step.Text("n")}") : null,
-        PartitionKey = step.Find("partition"),
-        TimeToLive = step.Has("ttl") ? step.Duration("ttl") : null,
-    };
+        var step = message.Step;
+        return new()
+        {
+            Acks = peers == 0 ? Acks.Local : Acks.Peers(peers),
+            MessageId = step.Has("id") ? $"id-{step.Text("n")}" : null,
+            Key = step.Has("key") ? new PublishKey($"key-{step.Text("n")}") : null,
+            PartitionKey = step.Find("partition"),
+            Subject = message.Subject,
+            TimeToLive = step.Has("ttl") ? step.Duration("ttl") : null,
+        };
+    }
+
+    /// <summary>A node that remembers an id or a key refuses it for other content.</summary>
+    private async Task CheckConflictAsync(Instance instance, SentMessage message)
+    {
+        var options = OptionsOf(message, peers: 0) with { Subject = "other" };
+        if ((options.MessageId is null && options.Key is null) || !topic.KeepsAll
+            || World.Accidents.Include(FaultKinds.Clock | FaultKinds.DiskLoss))
+        {
+            return;
+        }
+
+        var error = await Calls.TryAsync(
+            () => instance.Node.PublishAsync(topic.Topic, message.Marker, options));
+        if (error is null)
+        {
+            topic.Fail("conflict-accepted", $"{instance} accepted other content for {message}.");
+        }
+    }
 
     private void CheckReceipt(SentMessage message, SentMessage.Attempt attempt)
     {

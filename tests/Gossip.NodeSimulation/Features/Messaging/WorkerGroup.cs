@@ -13,6 +13,7 @@ internal sealed class WorkerGroup(TopicFeature topic)
     public const int AttemptsMax = 3;
 
     private const string Group = "workers";
+    private const int ConcurrencyMax = 3;
 
     /// <summary>The time that a restarted node gets to learn the group's progress.</summary>
     private static readonly TimeSpan Handover = TimeSpan.FromSeconds(10);
@@ -24,7 +25,7 @@ internal sealed class WorkerGroup(TopicFeature topic)
 
     private readonly Dictionary<SentMessage, int> _failures = [];
     private readonly Dictionary<SentMessage, int> _runs = [];
-    private readonly List<SentMessage> _running = [];
+    private readonly List<(SentMessage Message, Instance At)> _running = [];
     private readonly HashSet<SentMessage> _handled = [];
     private readonly Dictionary<Machine, List<SentMessage>> _deadLetters = [];
 
@@ -50,7 +51,10 @@ internal sealed class WorkerGroup(TopicFeature topic)
     public void Start(Instance instance) => instance.KeepRunningReliably("worker", () =>
         instance.Node.Groups.JoinAsync<string>(
             topic.Topic, Group, (delivery, _) => HandleAsync(instance, topic.Identify(delivery)),
-            new() { MaxAttempts = AttemptsMax, MaxConcurrency = 3 }, instance.Stopping));
+            new() { MaxAttempts = AttemptsMax, MaxConcurrency = ConcurrencyMax },
+            instance.Stopping));
+
+    public bool HasRun(SentMessage message) => _runs.ContainsKey(message);
 
     public async Task AuditAsync(Instance instance)
     {
@@ -128,9 +132,9 @@ internal sealed class WorkerGroup(TopicFeature topic)
             CheckTurn(instance, message);
         }
 
-        _running.Add(message);
+        _running.Add((message, instance));
         await instance.DelayAsync(message.Step.Duration("work"));
-        _running.Remove(message);
+        _running.Remove((message, instance));
         var failures = _failures.GetValueOrDefault(message);
         if (failures < message.Step.Number("fails"))
         {
@@ -145,16 +149,27 @@ internal sealed class WorkerGroup(TopicFeature topic)
 
     private void CheckTurn(Instance instance, SentMessage message)
     {
-        if (_handled.Contains(message) || _running.Contains(message))
+        var running = _running.Where(run => !run.At.Process.HasExited).Select(run => run.Message);
+        if (_handled.Contains(message) || running.Contains(message))
         {
             topic.Fail("group-repeated", $"{instance} handles {message} a second time.");
+        }
+
+        if (_running.Count(run => run.At == instance) >= ConcurrencyMax)
+        {
+            topic.Fail("group-too-concurrent", $"{instance} has no room for {message}.");
+        }
+
+        if (IsGivenUp(message) && !_sentBack.Contains(message) && Accidents.All is [])
+        {
+            topic.Fail("group-too-many-attempts", $"{instance} tries {message} once more.");
         }
 
         var unfinished = message.Causes.Where(cause =>
             !_handled.Contains(cause) && !IsGivenUp(cause) && !cause.Step.Has("ttl"));
 
         // A dead letter that is sent back has no place in the order of its key.
-        var rivals = _running.Concat(unfinished).Except(_sentBack);
+        var rivals = running.Concat(unfinished).Except(_sentBack);
         if (!_sentBack.Contains(message) && message.Step.Find("partition") is { } key
             && rivals.FirstOrDefault(other => other.Step.Find("partition") == key) is { } earlier)
         {

@@ -14,6 +14,7 @@ internal sealed class RemovalFeature : Feature
     private readonly HashSet<string> _acknowledged = [];
     private readonly Dictionary<Machine, (StoreId Store, HashSet<string> Markers)> _delivered = [];
     private readonly Removals _removals;
+    private int _readers;
 
     public RemovalFeature() => _removals = new(this);
 
@@ -39,15 +40,15 @@ internal sealed class RemovalFeature : Feature
             plan.Add(at, $"publish at={node} n={plan.NextNumber()}");
         }
 
-        foreach (var at in plan.PickMoments(2, 6))
+        foreach (var (at, node) in plan.PickCalls(2, 6).Where(_ => plan.Dice.Chance(0.6)))
         {
-            var (verb, node) = (plan.Dice.Pick("purge", "leave"), plan.PickMember());
-            plan.Add(at, $"{verb} at={node}");
+            var verb = plan.Dice.Pick("purge", "leave");
+            plan.Add(at, $"{verb} at={node} {plan.Dice.Pick("", "", "read-all", "read-some")}");
             plan.Add(at + plan.Dice.Seconds(0, plan.Dice.Pick(0.01, 10)), $"join at={node}");
         }
     }
 
-    /// <summary>A restart must not join a topic that the node has left.</summary>
+    /// <summary>A node that has left the topic stays away, also after a restart.</summary>
     public override void OnStarted(Instance instance)
     {
         if (!_removals.MayHaveLeft(instance.Store))
@@ -60,8 +61,7 @@ internal sealed class RemovalFeature : Feature
     {
         "publish" => instance => PublishAsync(instance, Markers.Of(Name, step.Number("n"))),
         "join" => instance => Calls.TryAsync(() => JoinAndReadAsync(instance)),
-        "purge" => _removals.PurgeAsync,
-        "leave" => _removals.LeaveAsync,
+        "purge" or "leave" => instance => Calls.TryAsync(() => RemoveAsync(instance, step)),
         _ => throw step.Unknown(),
     });
 
@@ -92,6 +92,36 @@ internal sealed class RemovalFeature : Feature
         var delivered = await ReadAsync(instance);
         _removals.CheckPurged(instance, delivered);
         return delivered;
+    }
+
+    /// <summary>
+    /// With "read-some", a named subscription leaves the last message unacknowledged, so that the
+    /// removal needs force. Afterwards, it is deleted.
+    /// </summary>
+    private async Task RemoveAsync(Instance instance, Command step)
+    {
+        Func<Task> remove = step.Verb == "purge"
+            ? () => _removals.PurgeAsync(instance)
+            : () => _removals.LeaveAsync(instance);
+        if (!step.Has("read-all") && !step.Has("read-some"))
+        {
+            await remove();
+            return;
+        }
+
+        var name = $"reader-{++_readers}";
+        var messages = await instance.Node
+            .SubscribeAsync<string>(Topic, new() { Name = name, StopAtEnd = true })
+            .ToListAsync(instance.Stopping);
+        var acknowledged = step.Has("read-all") ? messages : messages.SkipLast(1);
+        await (acknowledged.LastOrDefault()?.AcknowledgeAsync() ?? Task.CompletedTask);
+        if (await Calls.TryAsync(remove) is null && step.Has("read-some") && messages.Count > 0
+            && !World.Accidents.Include(FaultKinds.DiskLoss))
+        {
+            Fail("unread-deleted", $"{instance} has deleted {messages[^1].Value} without force.");
+        }
+
+        await instance.Node.UnsubscribeAsync(new(Topic), name);
     }
 
     private async Task PublishAsync(Instance instance, string marker)

@@ -34,7 +34,7 @@ internal sealed class Removals(RemovalFeature feature)
         .TakeWhile(attempt => !attempt.HasLeft || World.Accidents.Include(FaultKinds.DiskLoss))
         .Any(attempt => attempt.IsPurge && attempt.Held.Contains(marker));
 
-    public Task PurgeAsync(Instance instance) => Calls.TryAsync(async () =>
+    public async Task PurgeAsync(Instance instance)
     {
         var delivered = await RemovalFeature.ReadAsync(instance);
         var attempt = new Attempt(instance.Store, isPurge: true);
@@ -46,16 +46,16 @@ internal sealed class Removals(RemovalFeature feature)
             _purged[instance.Store].UnionWith(delivered);
             CheckPurged(instance, await RemovalFeature.ReadAsync(instance));
         }
-    });
+    }
 
-    public Task LeaveAsync(Instance instance) => Calls.TryAsync(async () =>
+    public async Task LeaveAsync(Instance instance)
     {
         _purged.Remove(instance.Store);
         var attempt = new Attempt(instance.Store, isPurge: false);
         await RemoveAsync(instance, attempt, () => instance.Node.LeaveTopicAsync(feature.Name));
         World.Ledger.Count(Left, attempt.Held.Count > 0);
         attempt.HasLeft = true;
-    });
+    }
 
     /// <summary>A fork makes a node fetch deleted entries again, and brings their copies.</summary>
     public void CheckPurged(Instance instance, HashSet<string> delivered)
@@ -92,9 +92,12 @@ internal sealed class Removals(RemovalFeature feature)
         }
 
         before.ExceptWith(World.Copies.FindAll());
-        if (feature.Published.Find(before.Contains) is { } marker && !MayBeMisled(attempt, began))
+        var destroyed = feature.Published.Where(before.Contains).Where(attempt.Held.Contains);
+        var mayBeMisled = MayBeMisled(attempt, began);
+        if (destroyed.FirstOrDefault(
+            marker => !mayBeMisled || !World.Copies.HavePeersHeld(instance, marker, 1)) is { } last)
         {
-            feature.Fail("only-copy-deleted", $"{instance} has deleted the last copy of {marker}.");
+            feature.Fail("only-copy-deleted", $"{instance} has deleted the last copy of {last}.");
         }
 
         void RecordHeld()
