@@ -6,7 +6,9 @@ namespace Gossip.NodeSimulation;
 /// A reader that moves between nodes. It saves its cursor together with its results, in a database
 /// that no fault affects, so each message must take effect exactly once.
 /// </summary>
-internal sealed class CursorReader(TopicFeature topic)
+/// <param name="topic">The topic that it reads.</param>
+/// <param name="stopsAtEnd">Whether it only catches up now and then, instead of following.</param>
+internal sealed class CursorReader(TopicFeature topic, bool stopsAtEnd)
 {
     private static readonly Situation AfterDiskLoss =
         new("messages: a cursor was resumed on a node that had lost data");
@@ -45,15 +47,16 @@ internal sealed class CursorReader(TopicFeature topic)
 
     private async Task ReadAsync(Instance instance, int move)
     {
-        await foreach (var delivery in instance.Node.SubscribeAsync<string>(
-            topic.Topic, new() { Start = StartAt.After(_cursor) }, instance.Stopping))
+        SubscribeOptions options = new() { Start = StartAt.After(_cursor), StopAtEnd = stopsAtEnd };
+        await foreach (var delivery in
+            instance.Node.SubscribeAsync<string>(topic.Topic, options, instance.Stopping))
         {
             if (move != _moves)
             {
                 return;
             }
 
-            instance.Note($"cursor passed {delivery.Value}");
+            instance.Note($"{(stopsAtEnd ? "occasional " : "")}cursor passed {delivery.Value}");
             _cursor = delivery.Cursor;
             _mayMisjudgeTimes |= (instance.Store.Generation > 0 && HadWrongClock)
                 || topic.World.Clocks.IsAhead(delivery.Time + instance.Node.Clock.Uncertainty);

@@ -43,9 +43,13 @@ internal sealed class MessagesFeature : TopicFeature
     public override void Plan(Planner plan)
     {
         base.Plan(plan);
-        foreach (var at in plan.PickMoments(1, 4))
+        for (var at = plan.PickMoment(); at < plan.Duration; at += plan.Dice.Seconds(5, 60))
         {
             plan.Add(at + 10, $"retry-letters at={plan.Members[0]}");
+        }
+
+        foreach (var at in plan.PickMoments(1, 4))
+        {
             plan.Add(at, $"select at={plan.PickMember()} choice={plan.Dice.Next(100)}");
         }
 
@@ -54,8 +58,8 @@ internal sealed class MessagesFeature : TopicFeature
         {
             for (var count = 0; count < 2 * plan.Density; count++)
             {
-                var at = Math.Max(1, fault.At.TotalSeconds - plan.Dice.Seconds(1, 5));
-                var handling = plan.Dice.Pick("work=4", "fails=99 work=0.5", "fails=99 work=0.5");
+                var at = Math.Max(1, fault.At.TotalSeconds - plan.Dice.Seconds(3.5, 4.5));
+                var handling = plan.Dice.Pick("work=5", "fails=99 work=0.5", "fails=99 work=0.5");
                 plan.Add(at, $"publish at={plan.PickMember()} n={plan.NextNumber()} {handling}");
             }
         }

@@ -14,6 +14,7 @@ internal abstract class TopicFeature : Feature
 
     private readonly Subscriptions _subscriptions;
     private readonly CursorReader _cursor;
+    private readonly CursorReader _occasionalCursor;
     private readonly Dictionary<Machine, SentMessage> _probes = [];
     private int _lastProbe = FirstProbe;
 
@@ -21,7 +22,8 @@ internal abstract class TopicFeature : Feature
     {
         Publisher = new(this);
         _subscriptions = new(this);
-        _cursor = new(this);
+        _cursor = new(this, stopsAtEnd: false);
+        _occasionalCursor = new(this, stopsAtEnd: true);
     }
 
     public virtual string Topic => Name;
@@ -58,6 +60,12 @@ internal abstract class TopicFeature : Feature
             var verb = plan.Dice.Pick("move-cursor", "read", "reopen");
             plan.Add(at, $"{verb} at={plan.PickMember()}");
         }
+
+        var ends = plan.Plot?.Scenes.Select(scene => scene.Until - 0.5);
+        foreach (var at in ends ?? plan.PickMoments(0, 3))
+        {
+            plan.Add(at, $"catch-up at={plan.PickMember()}");
+        }
     }
 
     public override GossipOptions Configure(Machine machine, GossipOptions options) =>
@@ -74,6 +82,7 @@ internal abstract class TopicFeature : Feature
         "publish" => instance => Publisher.PublishAsync(instance, step),
         "read" => async instance => instance.CheckCause(
             "read", await Calls.TryAsync(() => CheckOwnMessagesAsync(instance))),
+        "catch-up" => async instance => _occasionalCursor.MoveTo(instance),
         "reopen" => async instance => _subscriptions.Reopen(instance),
         "move-cursor" => async instance => _cursor.MoveTo(instance),
         _ => throw step.Unknown(),
@@ -89,6 +98,14 @@ internal abstract class TopicFeature : Feature
             var probe = await Publisher.PublishAsync(instance, step);
             _probes[instance.Machine] = probe;
             await CausalityCheck.RunAsync(this, instance, probe);
+        }
+
+        if (instance.Machine == Machines.First())
+        {
+            // The probes of the other nodes usually arrive meanwhile, which saves another audit.
+            await instance.DelayAsync(0.2.Seconds());
+            _occasionalCursor.MoveTo(instance);
+            await instance.DelayAsync(0.2.Seconds());
         }
     }
 
@@ -106,7 +123,7 @@ internal abstract class TopicFeature : Feature
         return
         [
             .. undelivered, .. refusing, .. Publisher.FindHanging(), .. _subscriptions.FindUnmet(),
-            .. _cursor.FindUnmet(),
+            .. _cursor.FindUnmet(), .. _occasionalCursor.FindUnmet(),
         ];
     }
 

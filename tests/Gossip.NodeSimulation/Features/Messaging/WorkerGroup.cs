@@ -35,6 +35,12 @@ internal sealed class WorkerGroup(TopicFeature topic)
     /// <summary>How often each message had run before its last successful retry.</summary>
     private readonly Dictionary<SentMessage, int> _runsBeforeRetry = [];
 
+    private TimeSpan? _retriedAt;
+
+    /// <summary>Messages can run twice if a retry follows another before the workers report.
+    /// </summary>
+    private bool _hasRetriedInHaste;
+
     private Accidents Accidents => topic.World.Accidents;
 
     /// <summary>Whether nothing has happened but wrong clocks and a rolling restart.</summary>
@@ -43,7 +49,7 @@ internal sealed class WorkerGroup(TopicFeature topic)
         get
         {
             var stops = Accidents.All.Where(accident => accident.Kind == FaultKinds.Stop).ToList();
-            return !Accidents.Include(~(FaultKinds.Stop | FaultKinds.Clock))
+            return !_hasRetriedInHaste && !Accidents.Include(~(FaultKinds.Stop | FaultKinds.Clock))
                 && stops.Zip(stops.Skip(1)).All(s => s.First.Until + Handover < s.Second.From);
         }
     }
@@ -62,18 +68,21 @@ internal sealed class WorkerGroup(TopicFeature topic)
         _deadLetters[instance.Machine] = letters.ConvertAll(Identify);
     }
 
-    /// <summary>It fails while the node has not joined the group, or lacks a message.</summary>
+    /// <summary>It fails while the node has not joined the group.</summary>
     public Task RetryDeadLettersAsync(Instance instance) => Calls.TryAsync(async () =>
     {
-        foreach (var letter in await ListDeadLettersAsync(instance))
+        var listed = (await ListDeadLettersAsync(instance)).ConvertAll(Identify);
+        var runs = listed.Distinct().ToDictionary(message => message, _runs.GetValueOrDefault);
+        _hasRetriedInHaste |= topic.World.Now - _retriedAt < Handover;
+        _retriedAt = topic.World.Now;
+        _sentBack.UnionWith(_failures.Keys.Where(IsGivenUp));
+        var result = await instance.Node.Groups.RetryDeadLettersAsync(topic.Topic, Group);
+        _sentBack.UnionWith(_failures.Keys.Where(IsGivenUp));
+        instance.Note($"sent {result.SentBack} dead letters back");
+        topic.World.Ledger.Count(Retried, result.SentBack > 0);
+        foreach (var (message, count) in result.Unavailable == 0 ? runs : [])
         {
-            var message = Identify(letter);
-            var runs = _runs.GetValueOrDefault(message);
-            _sentBack.Add(message);
-            await instance.Node.Groups.RetryDeadLetterAsync(topic.Topic, Group, letter.Id);
-            instance.Note($"sent {message} back");
-            topic.World.Ledger.Count(Retried);
-            _runsBeforeRetry[message] = runs;
+            _runsBeforeRetry[message] = count;
         }
     });
 
@@ -160,7 +169,7 @@ internal sealed class WorkerGroup(TopicFeature topic)
             topic.Fail("group-too-concurrent", $"{instance} has no room for {message}.");
         }
 
-        if (IsGivenUp(message) && !_sentBack.Contains(message) && Accidents.All is [])
+        if (IsGivenUp(message) && _retriedAt is null && Accidents.All is [])
         {
             topic.Fail("group-too-many-attempts", $"{instance} tries {message} once more.");
         }

@@ -1,5 +1,5 @@
 using System.Text;
-using Gossip.Actors;
+using Gossip.Actors.Protocol;
 
 namespace Gossip.NodeSimulation;
 
@@ -110,15 +110,17 @@ internal sealed class RemovalFeature : Feature
         }
 
         var name = $"reader-{++_readers}";
-        var messages = await instance.Node
-            .SubscribeAsync<string>(Topic, new() { Name = name, StopAtEnd = true })
-            .ToListAsync(instance.Stopping);
-        var acknowledged = step.Has("read-all") ? messages : messages.SkipLast(1);
-        await (acknowledged.LastOrDefault()?.AcknowledgeAsync() ?? Task.CompletedTask);
-        if (await Calls.TryAsync(remove) is null && step.Has("read-some") && messages.Count > 0
+        var subscription = await instance.Node.SubscribeAsync(new TopicName(Topic), name);
+        var entries = await instance.Node.ReadAsync(new(Topic), 0, 1000, instance.Stopping);
+        if (entries.SkipLast(step.Has("read-some") ? 1 : 0).LastOrDefault() is { } last)
+        {
+            await subscription.AcknowledgeAsync(last.Position);
+        }
+
+        if (await Calls.TryAsync(remove) is null && step.Has("read-some") && !entries.IsEmpty
             && !World.Accidents.Include(FaultKinds.DiskLoss))
         {
-            Fail("unread-deleted", $"{instance} has deleted {messages[^1].Value} without force.");
+            Fail("unread-deleted", $"{instance} has deleted an unread message without force.");
         }
 
         await instance.Node.UnsubscribeAsync(new(Topic), name);
