@@ -20,6 +20,8 @@ public sealed class FaultTests(SharedWorker worker)
     [InlineData("replace at=A keep-key for=1", "it is empty although", "NodeStopped")]
     [InlineData("backup at=A for=5", "StoreMoved", "NodeStopped")]
     [InlineData("image at=A,B cold for=5", @"destroyed: \[~messages-1~\]", "StoreMoved")]
+    [InlineData("kill at=A on=receipt after=1 for=1", @"6\.\d+ A +is down", @"5\.\d+ A +is down")]
+    [InlineData("kill at=A on=fork for=1", "~: ok", "A +is down")]
     [InlineData("clone at=A for=8", @"A +(has started as \S+)[\s\S]*A2 +\1", "A +is down")]
     public void A_fault_has_its_effect(string fault, string expected, string unexpected)
     {
@@ -45,6 +47,23 @@ public sealed class FaultTests(SharedWorker worker)
         Assert.Matches(expected, trace);
         Assert.DoesNotMatch(unexpected, trace);
         Assert.Empty(outcome.Findings);
+    }
+
+    [Fact]
+    public void A_loss_of_power_undoes_only_the_writes_that_were_not_flushed()
+    {
+        var (cache, path) = (new WriteCache(), Path.GetTempFileName());
+        cache.Add(path, new(Offset: 0, FormerBytes: [], FormerLength: 0, ["~a-1~"]));
+        cache.Flush(path);
+        cache.Add(path, new(Offset: 2, FormerBytes: [3], FormerLength: 3, ["~a-2~"]));
+        File.WriteAllBytes(path, [1, 2, 8, 9]);
+
+        cache.LosePower(new(seed: 1, "power"));
+
+        var content = File.ReadAllBytes(path);
+        File.Delete(path);
+        Assert.Equal([1, 2, 3], content);
+        Assert.Equal((true, false), (cache.HasFlushed("~a-1~"), cache.HasFlushed("~a-2~")));
     }
 
     [Fact]

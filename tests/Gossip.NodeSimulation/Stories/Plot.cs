@@ -94,13 +94,22 @@ internal sealed class Plot
         Add(_start + 75, $"scale-up at={Node} {_dice.Pick("", "kill", "power")}", 10);
     }
 
+    /// <summary>
+    /// Nodes continue their logs only from images of a clean stop. They return at different times,
+    /// so they must not meet until all have.
+    /// </summary>
     private void PlanRollback(Story story)
     {
-        var fault = story.HasSeats
-            ? $"database-restore at={Node}"
-            : $"image at={string.Join(',', story.Nodes)} {_dice.Pick("", "cold")}";
-        AddWithLoad(_start, fault, 12);
-        _scenes.Add((_start + 15, _start + 40));
+        var all = string.Join(',', story.Nodes);
+        var fault = story.HasSeats ? $"database-restore at={Node}" : $"image at={all} cold";
+        var end = AddWithLoad(_start, fault, 14);
+        foreach (var node in story.HasSeats ? [] : story.Nodes.Skip(1))
+        {
+            var others = string.Join(',', story.Nodes.TakeWhile(other => other != node));
+            Add(end - 0.2, $"partition at={node} from={others} reset", 4);
+        }
+
+        _scenes.Add((end + 8, end + 30));
     }
 
     /// <summary>The branches meet 35 seconds after the start.</summary>

@@ -226,16 +226,20 @@ public sealed class TopicFitnessTests
     }
 
     [Fact]
-    public void A_gap_is_a_problem_only_while_it_is_not_being_filled()
+    public void A_gap_is_a_problem_only_when_it_is_neither_filled_nor_given_up()
     {
         _fitness = Create(hasCaughtUp: true);
         var log = new LogId(Some.Author(1), 1, InvitationId.None);
         Assert.False(Judge(0, GapFrom(1)).IsProblem);
         Assert.False(Judge(10, GapFrom(5)).IsProblem);
-        Assert.Equal(FitnessCause.Blocked, Judge(20, GapFrom(5)).Cause);
+        Assert.False(Judge(20, GapFrom(5)).IsProblem);
+        Assert.Equal(FitnessCause.Blocked, Judge(22, GapFrom(5)).Cause);
 
-        TopicObservation GapFrom(long seq) =>
-            Alone with { Blocked = [new(new(log, 9), new(log, 8)) { GapStart = seq }] };
+        TopicObservation GapFrom(long seq) => Alone with
+        {
+            Blocked = [new(new(log, 9), new(log, 8)) { GapStart = seq }],
+            GapSearchTime = TimeSpan.FromSeconds(2),
+        };
     }
 
     [Fact]

@@ -140,10 +140,14 @@ internal sealed class TopicFitness(bool hasCaughtUp, TimeSpan timeout, TimeSpan 
     private FitnessCause FindDelay(TopicObservation seen, TimeSpan now)
     {
         var longAgo = now - BehindAfter;
-        return _deliveringSince <= longAgo || seen.Members.Any(m => m.LacksSince <= longAgo)
-            ? FitnessCause.Lagging
-            : _blockedSince?.Values.Min() <= longAgo ? FitnessCause.Blocked
-            : _standstill.Duration >= BehindAfter ? FitnessCause.Lagging
+        var isLagging = _deliveringSince <= longAgo || _standstill.Duration >= BehindAfter
+            || seen.Members.Any(m => m.LacksSince <= longAgo);
+
+        // A gap that retention has left is given up after a search, without an operator.
+        var isBlocked = _blockedSince?.Any(wait =>
+            wait.Value <= longAgo - (wait.Key.GapStart > 0 ? seen.GapSearchTime : default)) == true;
+        return isLagging ? FitnessCause.Lagging
+            : isBlocked ? FitnessCause.Blocked
             : FitnessCause.None;
     }
 

@@ -92,7 +92,7 @@ internal sealed class DeletionWatch(RetentionFeature retention)
         var topics = await instance.Node.TopicsAsync(instance.Stopping);
         var stored = topics.Single(topic => topic.Name.Value == retention.Topic).Statistics.Bytes;
         var needed = isOld[true].Sum(held => held.Bytes) + isOld[false].Max(held => held.Bytes);
-        if (stored + needed < retention.Quota && !WasHindered(instance))
+        if (stored + needed < retention.Quota && !WasHindered(instance, Margin))
         {
             retention.Fail("deleted-within-quota", $"{instance} had room for {deleted[^1]}.");
         }
@@ -105,15 +105,19 @@ internal sealed class DeletionWatch(RetentionFeature retention)
         World.Ledger.Count(Spared, due.Exists(entry => entry.IsOwn));
         var hasPeers = World.Accidents.All is [] && World.Story.Members.Count > 1;
         if (due.Find(entry => !entry.IsOwn || hasPeers) is { } kept
-            && !HadWrongClock && !WasHindered(instance))
+            && !HadWrongClock && !MayDistrustClock(instance))
         {
             retention.Fail("not-deleted", $"{instance} still has {kept}.");
         }
     }
 
-    private bool WasHindered(Instance instance) => World.Now - instance.CreatedAt < Margin
-        || World.Accidents.Include(
-            FaultKinds.Hindrance, instance.Machine, World.Now - Accidents.Aftermath);
+    /// <summary>After a restart or a pause, a clock must run evenly for a minute.</summary>
+    private bool MayDistrustClock(Instance instance) =>
+        WasHindered(instance, 60.Seconds() + Margin);
+
+    private bool WasHindered(Instance instance, TimeSpan period) =>
+        (instance.CreatedAt > TimeSpan.Zero && World.Now - instance.CreatedAt < period)
+        || World.Accidents.Include(FaultKinds.Hindrance, instance.Machine, World.Now - period);
 
     /// <summary>The last entry of each log stays, and does not fully count toward a quota.
     /// </summary>
