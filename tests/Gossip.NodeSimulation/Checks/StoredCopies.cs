@@ -62,7 +62,8 @@ internal sealed class StoredCopies(World world)
         foreach (var suffix in new[] { "", "-wal" })
         {
             var file = original + suffix;
-            File.WriteAllBytes(copy + suffix, File.Exists(file) ? disk.Cache.ReadFlushed(file) : []);
+            var content = File.Exists(file) ? disk.Cache.ReadFlushed(file) : [];
+            File.WriteAllBytes(copy + suffix, content);
         }
 
         using var store = new SqliteConnection($"Data Source={copy};Pooling=false");

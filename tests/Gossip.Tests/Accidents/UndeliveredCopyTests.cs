@@ -32,7 +32,8 @@ public sealed class UndeliveredCopyTests : IAsyncLifetime
         await Cluster.UntilAsync(
             async () => await CountWithdrawnAsync() == 1, () => "nothing is withdrawn");
 
-        var message = WithdrawnCopy.Of(original.Payloads[0], new(original.Id, 0), HostilePeer.Topic);
+        var message =
+            WithdrawnCopy.Of(original.Payloads[0], new(original.Id, 0), HostilePeer.Topic);
         _missing = next.Write(1, EntryId.None, "first", DateNow);
         _copy = next.Write(2, _missing.Id, EntryFormat.EncodePayloads([message]), DateNow);
         await _author.PushAsync(_copy);

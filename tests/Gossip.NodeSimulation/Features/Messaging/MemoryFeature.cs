@@ -2,7 +2,8 @@ using Gossip.Actors;
 
 namespace Gossip.NodeSimulation;
 
-/// <summary>A memory topic that keeps messages for the seconds in "keep", or for a minute.</summary>
+/// <summary>A memory topic that keeps messages for the seconds in "keep", or for a minute.
+/// </summary>
 internal sealed class MemoryFeature : TopicFeature
 {
     private const FaultKinds Restart = FaultKinds.Stop | FaultKinds.Kill | FaultKinds.DiskLoss;
