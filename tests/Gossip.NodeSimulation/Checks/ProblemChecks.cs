@@ -36,7 +36,9 @@ internal sealed class ProblemChecks(World world)
             CheckCause(instance, problem);
         }
 
-        foreach (var code in instance.IsServing && isReady ? ListRequired(instance) : [])
+        // An instance without its database is not ready, which says enough.
+        var mustReport = instance.IsServing && (isReady || world.Database is null);
+        foreach (var code in mustReport ? ListRequired(instance) : [])
         {
             world.Ledger.Count(Expected);
             if (problems.All(problem => problem.Code != code))

@@ -112,15 +112,19 @@ internal sealed class Plot
         _scenes.Add((end + 8, end + 30));
     }
 
-    /// <summary>The branches meet 35 seconds after the start.</summary>
+    /// <summary>
+    /// The node stays down until its image is back, and then meets only the outdated peer. The
+    /// branches meet 35 seconds after the start.
+    /// </summary>
     private void PlanFork()
     {
         var (outdated, current) = (_others[0], string.Join(',', _others[1..]));
-        Add(_start, $"partition at={outdated} from={Node} reset", 10.5);
+        Add(_start, $"partition at={outdated} from={Node} reset", 16);
         Add(_start, $"partition at={outdated} from={current} reset", 35);
-        Add(_start + 1, $"image at={Node}", 10);
-        Add(_start + 9, $"partition at={Node} from={current} reset", 28);
-        _scenes.AddRange((_start + 1, _start + 9), (_start + 14, _start + 33));
+        Add(_start + 1, $"image at={Node} cold", 10);
+        Add(_start + 10, $"partition at={Node} from={current} reset", 27);
+        Add(_start + 10.5, $"kill at={Node}", 5.6);
+        _scenes.AddRange((_start + 5, _start + 10), (_start + 18, _start + 33));
         if (_dice.Chance(0.5))
         {
             PlanLossOfAuthor();
@@ -132,15 +136,17 @@ internal sealed class Plot
     }
 
     /// <summary>
-    /// The author republishes its own branch while it is alone. When it is back, its push of the
-    /// other branch overtakes those entries on a slow link.
+    /// The author republishes its own branch while it is alone. When it is back, its pushes can
+    /// overtake those entries on a slow link.
     /// </summary>
     private void PlanLossOfAuthor()
     {
         Add(_start + 34, $"partition at={Node} from={Others} reset on=fork", 8);
         Add(_start + 40, $"delay at={Node} by=0.3", 25);
-        var loss = $"replace at={Node} {_dice.Pick("", "keep-key")} on=republish after=0.35";
+        var moment = _dice.Pick("republish after=0.35", $"connect after={_dice.Seconds(1, 1.8)}");
+        var loss = $"replace at={Node} {_dice.Pick("", "keep-key")} on={moment}";
         Add(_start + 43, loss, _dice.Seconds(1, 10));
+        _scenes.Add((_start + 45.5, _start + 47));
     }
 
     private string ChooseIsolation() =>

@@ -23,7 +23,8 @@ internal sealed class CurrencyWatch(TopicFeature topic, WorkerGroup group, Insta
     {
         while (instance.IsServing)
         {
-            if (World.Health.IsHealthy(instance) && !IsExcused()
+            _unhealthyAt = World.Health.IsHealthy(instance) ? _unhealthyAt : World.Now;
+            if (World.Now - _unhealthyAt > NoticeTime && !IsExcused()
                 && topic.Publisher.Messages.Values.FirstOrDefault(IsOverdue) is { } message)
             {
                 topic.Fail("healthy-but-behind", $"{instance} lacks {message} without a problem.");
@@ -36,7 +37,6 @@ internal sealed class CurrencyWatch(TopicFeature topic, WorkerGroup group, Insta
 
     private void CheckHandling()
     {
-        _unhealthyAt = World.Health.IsHealthy(instance) ? _unhealthyAt : World.Now;
         var since = World.Now - HandlingTime;
         var own = topic.Publisher.Messages.Values.Where(message =>
             message.Acknowledged is { } call && call.Instance == instance && call.At < since);
@@ -50,7 +50,6 @@ internal sealed class CurrencyWatch(TopicFeature topic, WorkerGroup group, Insta
 
     /// <summary>A store that fails excuses nothing, because the node must report that.</summary>
     private bool IsExcused() => World.Accidents.Include(FaultKinds.DiskLoss)
-        || World.Now - instance.CreatedAt < NoticeTime
         || WasDisturbed(instance.Machine, ~(FaultKinds.Clock | FaultKinds.StoreFailure));
 
     private bool IsOverdue(SentMessage message) =>
