@@ -80,7 +80,7 @@ internal sealed partial class ListenerParts : IConnectionFactory
         _silentWorkers = new(context, Roster.FindRun);
         _relay = new(context, ClientsTopic)
         {
-            Absent = new AbsentMembers(context, Directory, access, steps, _silentWorkers),
+            Absent = new AbsentMembers(context, Directory, Clients, access, steps, _silentWorkers),
             IsEnabled = access.HasAclFile,
             MessagesTopic = topic.Values.Topic,
         };

@@ -29,11 +29,24 @@ internal sealed class ListenerProblems(
 
     /// <summary>Leaves out the failing jobs, which the node lists itself.</summary>
     public IEnumerable<NodeProblem> FindAll() => FindFailures().Concat(FindLimits())
+        .Concat(FindSharedWaits())
         .Concat(access.FindProblems())
         .Select(problem => problem with { Topic = topic.Values.Topic });
 
     private IEnumerable<NodeProblem> FindFailures() =>
         context.Reports.Failures.Select(failure => DescribeFailure(failure.Work, failure.Error));
+
+    private IEnumerable<NodeProblem> FindSharedWaits() =>
+        from wait in context.Reports.ListSharedWaits()
+        select new NodeProblem(
+            MqttProblemCodes.SharedWaiting,
+            $"The shared subscription '{wait.Filter}' keeps messages for {wait.Awaited}, because "
+            + "no connected member may read them. This can stop its other messages, and cause the "
+            + "problem group-stuck although no handler fails.",
+            wait.Remedy)
+        {
+            Subject = $"{wait.Filter} for {wait.Awaited}",
+        };
 
     private IEnumerable<NodeProblem> FindLimits()
     {

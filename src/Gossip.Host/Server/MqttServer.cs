@@ -49,6 +49,7 @@ internal sealed class MqttServer(MqttListener listener, MqttAuthentication authe
             Tls = tls,
             Listen = [.. mqtt.Listen.Select(at => DecideAnonymous(at, mqtt, api.Tokens != null))],
             IsToken = authentication.IsToken,
+            HasTokens = authentication.HasTokens,
             Authenticate = (client, _) => new(authentication.Authenticate(client.Password.Span)),
         };
         try

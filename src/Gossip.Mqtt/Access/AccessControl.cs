@@ -46,19 +46,27 @@ internal sealed class AccessControl
 
     public bool HasAclFile => _files.Addresses.Values.Any(rules => rules.Acl is not null);
 
+    /// <summary>The ACL files do not apply to a client to which the callback gives a name.
+    /// </summary>
+    private bool CallbackNamesClients =>
+        Options.Authenticate is not null && Options.HasTokens?.Invoke() != false;
+
     /// <summary>A connection without a socket counts as one to the first address.</summary>
     public Admission Begin(ClientLink link) => new(
         this, _files.Addresses[link.Address ?? ListenAddress.TryParse(Options.Listen[0])!], link);
 
-    /// <summary>
-    /// Whether the ACL files could let an absent client read a name. They do not apply to a client
-    /// that only the callback admits.
-    /// </summary>
+    /// <summary>Whether an absent client could return and read a name.</summary>
     public bool CouldRead(ClientKey client, string name)
     {
         var admitting = _files.Addresses.Values.Where(rules => rules.CanAdmit(client)).ToList();
-        return admitting is [] || admitting.Exists(rules => rules.CouldRead(client, name));
+        return admitting is []
+            ? CallbackNamesClients
+            : admitting.Exists(rules => rules.CouldRead(client, name));
     }
+
+    /// <summary>Whether any client that this listener would admit could read a name.</summary>
+    public bool CouldAnyoneRead(string name) => CallbackNamesClients
+        || _files.Addresses.Values.Any(rules => rules.CouldAnyoneRead(name));
 
     public void Watch(Admission admission) => _admitted.TryAdd(admission, true);
 

@@ -19,11 +19,16 @@ internal sealed class AclFile
     /// <summary>The rules of the users who have connected.</summary>
     private readonly ConcurrentDictionary<string, Lazy<Own>> _used = new(StringComparer.Ordinal);
 
+    /// <summary>The rules for reading of all users. Few listeners ever need to parse them all.
+    /// </summary>
+    private readonly Lazy<AclRule[][]> _readers;
+
     private AclFile(FileContent file)
     {
         _text = new(file);
         (_users, Warnings) = _text.Index(CheckAndCollect);
         _anonymous = ToOwn([.. ReadTopics(_text.ReadLinesFrom(0))]);
+        _readers = new(ListReaders);
     }
 
     [Flags]
@@ -37,7 +42,8 @@ internal sealed class AclFile
     public IReadOnlyList<string> Warnings { get; }
 
     /// <summary>Whether a user name can give a client any right.</summary>
-    public bool HasUsers => !_users.IsEmpty || _patterns.Exists(line => HasUser(line.Filter));
+    public bool HasUsers => !_users.IsEmpty
+        || _patterns.Exists(line => AclPattern.HasUser(line.Filter));
 
     /// <exception cref="AccessFileException">A line is invalid.</exception>
     public static AclFile Parse(FileContent file) => new(file);
@@ -52,12 +58,24 @@ internal sealed class AclFile
         // A wildcard in a name would widen a pattern, so no pattern applies to such a client.
         Line[] patterns = $"{user}{clientId}".AsSpan().ContainsAny('+', '#')
             ? []
-            : [.. _patterns.Where(line => user is not null || !HasUser(line.Filter))
-                .Select(line => line with { Filter = Fill(line.Filter, user, clientId) })];
+            : [.. _patterns.Where(line => user is not null || !AclPattern.HasUser(line.Filter))
+                .Select(line =>
+                    line with { Filter = AclPattern.Fill(line.Filter, user, clientId) })];
         var own = user is null ? _anonymous : FindOwn(user);
         return new(
             new(own.Publish, Select(patterns, Permission.Write)),
             new(own.Subscribe, Select(patterns, Permission.Read)));
+    }
+
+    /// <summary>Whether some user name and client id may give the right to read a name.</summary>
+    public bool CouldAnyoneRead(string name)
+    {
+        // A denial with a placeholder does not apply to every client.
+        var patterns = _patterns
+            .Where(line => line.Permission != Permission.Deny || !AclPattern.Varies(line.Filter))
+            .Select(line => line with { Filter = AclPattern.FillFrom(line.Filter, name) });
+        return new AclRights([], Select(patterns, Permission.Read)).Allows(name)
+            || _readers.Value.Any(own => new AclRights(own, []).Allows(name));
     }
 
     private static Own ToOwn(List<Line> lines) => new(
@@ -72,13 +90,6 @@ internal sealed class AclFile
            orderby isAllowed
            select new AclRule(line.Filter, isAllowed),
     ];
-
-    private static bool HasUser(string pattern) => pattern.Contains("%u", StringComparison.Ordinal);
-
-    /// <summary>A value that looks like a placeholder is not replaced again.</summary>
-    private static string Fill(string pattern, string? user, string clientId) => string.Join(
-        user,
-        pattern.Split("%u").Select(part => part.Replace("%c", clientId, StringComparison.Ordinal)));
 
     private static (string Word, string Remainder) SplitWord(string text) =>
         text.Split(' ', 2) is [var word, var rest]
@@ -111,6 +122,13 @@ internal sealed class AclFile
         .TakeWhile(line => line.Word is not "user")
         .Where(line => line.Word is "topic")
         .Select(line => ReadRule(line.Remainder));
+
+    private AclRule[][] ListReaders()
+    {
+        var users = _text.ReadLinesFrom(0).Select(SplitWord).Where(line => line.Word is "user");
+        var owns = users.Select(line => FindOwn(line.Remainder)).Append(_anonymous);
+        return [.. owns.Select(own => own.Subscribe).Where(rules => rules.Length > 0)];
+    }
 
     /// <summary>An unknown name is not remembered, because clients can invent any number.</summary>
     private Own FindOwn(string user)

@@ -25,10 +25,12 @@ internal sealed record AddressRules(AddressAccess Options)
         // A session does not have the unverified user name, which can be that of any user.
         if (Acl?.Current is not { } file || (Options.TrustsUserNames && file.HasUsers))
         {
-            return true;
+            return CouldAnyoneRead(name);
         }
 
         var user = client.Name is "" ? null : client.Name;
         return file.RightsOf(user, client.Id).Subscribe.Allows(name);
     }
+
+    public bool CouldAnyoneRead(string name) => Acl?.Current.CouldAnyoneRead(name) != false;
 }

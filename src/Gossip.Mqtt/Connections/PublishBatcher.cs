@@ -32,7 +32,7 @@ internal sealed class PublishBatcher(
     /// <summary>Completes when all messages so far are answered, or have failed.</summary>
     public Task Idle { get; private set; } = Task.CompletedTask;
 
-    /// <summary>The messages behind the write that is in flight, or that has failed.</summary>
+    /// <summary>After <see cref="CloseAsync"/>, the messages behind a write that failed.</summary>
     public IEnumerable<PendingWrite> Unwritten => _waiting?.Writes ?? [];
 
     private int ExchangesMax =>
@@ -250,36 +250,43 @@ internal sealed class PublishBatcher(
 
     /// <summary>
     /// A client repeats a refused value, but not a newer one with QoS 0, so the older one would win
-    /// in the end. That one is therefore passed on without being retained, which needs no room.
+    /// in the end. If the newer one fits, the older one is passed on without being retained.
     /// </summary>
     private async Task WriteReplacedAsync(Batch batch)
     {
-        var refused =
-            batch.Writes.FindAll(write => write is { Refusal: not null, CanNeverFit: false });
-        if (session.Terms.Format.IsVersion5 || refused is [])
+        if (session.Terms.Format.IsVersion5)
         {
             return;
         }
 
-        var replaced = FindReplaced(batch).Intersect(refused).ToList();
-        replaced.ForEach(write => write.DropKey());
-        var names = replaced.Select(write => write.Message.Name).ToHashSet();
-        var retried = refused.FindAll(write => names.Contains(write.Message.Name));
-        retried.ForEach(write => write.Refusal = null);
-        await writer.WriteAsync(retried, abort).ConfigureAwait(false);
+        var refused = batch.Writes
+            .Where(write => IsRetained(write) && write is { Refusal: not null, CanNeverFit: false })
+            .GroupBy(write => write.Message.Name);
+        foreach (var values in refused)
+        {
+            await WriteReplacedAsync([.. values]).ConfigureAwait(false);
+        }
     }
 
-    /// <summary>Returns the repeatable values that a later one with QoS 0 replaces.</summary>
-    private List<PendingWrite> FindReplaced(Batch batch)
+    /// <summary>Takes the refused values of one name, in their order.</summary>
+    private async Task WriteReplacedAsync(PendingWrite[] refused)
     {
-        using var scope = session.Gate.EnterScope();
-        return
-        [
-            .. batch.Writes.Concat(Unwritten).Where(IsRetained)
-                .GroupBy(write => write.Message.Name)
-                .SelectMany(values => values.Reverse().SkipWhile(write => write.Answer is not null))
-                .Where(write => write.Answer is not null),
-        ];
+        var values = refused.SkipWhile(write => write.Answer is null).ToArray();
+        var last = Array.FindLastIndex(values, write => write.Answer is null);
+
+        // A value that was refused in an earlier batch is repeated anyway.
+        if (last < 0 || values[0].Earlier?.TemporaryRefusal is not null)
+        {
+            return;
+        }
+
+        await writer.WriteReplacedAsync(values[..last], values[last], abort).ConfigureAwait(false);
+        if (values[last].Refusal is null)
+        {
+            var later = values[(last + 1)..];
+            Array.ForEach(later, write => write.Refusal = null);
+            await writer.WriteAsync(later, abort).ConfigureAwait(false);
+        }
     }
 
     private Batch? BeginNext()

@@ -218,6 +218,12 @@ public sealed record MqttOptions
     /// </summary>
     internal Func<ReadOnlyMemory<byte>, bool>? IsToken { get; init; }
 
+    /// <summary>
+    /// Says whether <see cref="Authenticate"/> can give a client a name, because the command sets
+    /// that callback even without tokens. If it is null, any callback can.
+    /// </summary>
+    internal Func<bool>? HasTokens { get; init; }
+
     /// <summary>Replaces Kestrel. It is given the function that serves a connection.</summary>
     internal Func<Func<ClientLink, Task>, IEndpoints>? CreateEndpoints { get; init; }
 

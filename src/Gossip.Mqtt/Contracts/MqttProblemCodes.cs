@@ -8,4 +8,5 @@ internal static class MqttProblemCodes
     public const string Full = "mqtt-full";
     public const string NoPeer = "mqtt-no-peer";
     public const string NoSessions = "mqtt-no-sessions";
+    public const string SharedWaiting = "mqtt-shared-waiting";
 }

@@ -1,6 +1,5 @@
 using Gossip.Mqtt.Context;
 using Gossip.Mqtt.Messages;
-using Gossip.Mqtt.Topics;
 using Gossip.Mqtt.Wire;
 
 namespace Gossip.Mqtt.Delivery;
@@ -54,14 +53,6 @@ internal sealed class SharedMembers(ListenerContext context)
     {
         using var scope = _gate.EnterScope();
         return FindReader(name) is not null;
-    }
-
-    /// <summary>Whether a client is a member here, and may not read a name.</summary>
-    public bool Bars(ClientKey client, string name)
-    {
-        using var scope = _gate.EnterScope();
-        return _members.Values.Any(
-            member => member.Session.Terms.Client == client && !member.MayRead(name));
     }
 
     public void NoteSettled(ActiveSession session)

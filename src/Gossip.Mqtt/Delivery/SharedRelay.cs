@@ -5,6 +5,8 @@ using System.Text.Json.Serialization;
 using Gossip.Actors;
 using Gossip.Mqtt.Context;
 using Gossip.Mqtt.Messages;
+using Gossip.Mqtt.Telemetry;
+using Gossip.Mqtt.Topics;
 
 namespace Gossip.Mqtt.Delivery;
 
@@ -24,6 +26,9 @@ internal sealed class SharedRelay(ListenerContext context, string topic)
     private const string Returned = "returned";
     private const string Unreadable = "unreadable";
     private const string Unreachable = "unreachable";
+
+    /// <summary>It is never sent, but stands for the lack of an answer.</summary>
+    private const string Silent = "silent";
 
     /// <summary>An offer only waits for a client, so as many run as a responder allows.</summary>
     private const int OffersAtOnce = 4096;
@@ -81,17 +86,20 @@ internal sealed class SharedRelay(ListenerContext context, string topic)
             return outcome;
         }
 
-        if (Absent?.AreKnown() == false
-            || Absent?.MustWait(filter, message, members, IsAsked) == true)
-        {
-            await DelayRetryAsync(stop).ConfigureAwait(false);
-            return false;
-        }
+        var areKnown = Absent?.AreKnown() != false;
+        var reader = Absent?.FindReader(filter, message, IsAsked);
 
         // A worker without members is leaving, and a reader can have arrived during the offers.
         if (members.Count == 0 || members.HasReaderOf(message.Name)
             || !ListWorkers().All(worker => IsAsked(worker.Node)))
         {
+            return false;
+        }
+
+        ReportAbsent(filter, message, reader);
+        if (reader is not null || !areKnown)
+        {
+            await DelayRetryAsync(stop).ConfigureAwait(false);
             return false;
         }
 
@@ -103,7 +111,15 @@ internal sealed class SharedRelay(ListenerContext context, string topic)
         IReadOnlyList<GroupWorkerStatus> ListWorkers()
         {
             var listed = context.Node.Groups.Find(groupTopic, group)?.Workers ?? [];
-            return Absent is null || message.Qos == 0 ? listed : Absent.AddSilent(listed, group);
+            if (Absent is null || message.Qos == 0)
+            {
+                return listed;
+            }
+
+            var workers = Absent.AddSilent(listed, group, message.Name);
+            var unjoined = Absent.ListNodesOfReaders(filter, message)
+                .Select(node => new GroupWorkerStatus(node + WorkerSuffix, node, "", Buckets: 0));
+            return [.. workers.UnionBy(unjoined, worker => worker.Node)];
         }
     }
 
@@ -118,20 +134,37 @@ internal sealed class SharedRelay(ListenerContext context, string topic)
         var others = workers.Where(
             worker => worker.Node != _self && worker.Name == worker.Node + WorkerSuffix);
         var hasAskedAll = true;
+        List<string> silent = [];
         foreach (var worker in others)
         {
             var offer = Offer.Of(filter, id, message);
             var answer =
                 await AskAsync(worker.Node, offer, message.Payload, stop).ConfigureAwait(false);
-            if (answer is not (Unreadable or Unreachable))
+            if (answer is not (Unreadable or Unreachable or Silent))
             {
                 return answer == Handled;
             }
 
             hasAskedAll &= answer == Unreadable;
+            if (answer == Silent)
+            {
+                silent.Add(worker.Node);
+            }
         }
 
-        return hasAskedAll ? null : false;
+        if (hasAskedAll)
+        {
+            return null;
+        }
+
+        foreach (var node in silent)
+        {
+            context.Reports.ReportSharedWaiting(SharedWait.ForNode(filter, node), message.Name);
+        }
+
+        // This node's bucket is held up also if another node has found the absent client.
+        ReportAbsent(filter, message, Absent?.FindReader(filter, message, isAsked: _ => true));
+        return false;
     }
 
     private static bool IsTooLarge(GossipException error) =>
@@ -160,9 +193,7 @@ internal sealed class SharedRelay(ListenerContext context, string topic)
     {
         var offer = JsonSerializer.Deserialize<Offer>(request.Headers[OfferHeader])!;
         var answer = await TakeAsync(offer, request.Value, findMembers).ConfigureAwait(false);
-        var (message, members) = (offer.ToPublication(default), findMembers(offer.Filter));
-        var mustWait = answer == Unreadable
-            && Absent?.MustWait(offer.Filter, message, members, isAsked: _ => true) == true;
+        var mustWait = answer == Unreadable && MustWait(offer);
         if (mustWait || answer == Unreachable)
         {
             // The caller keeps the message, and asks the other nodes meanwhile.
@@ -171,6 +202,25 @@ internal sealed class SharedRelay(ListenerContext context, string topic)
         }
 
         return answer;
+    }
+
+    /// <summary>The caller relies on this node to judge the clients that were connected here.
+    /// </summary>
+    private bool MustWait(Offer offer)
+    {
+        var message = offer.ToPublication(default);
+        var areKnown = message.Qos == 0 || Absent?.AreKnown() != false;
+        var reader = Absent?.FindReader(offer.Filter, message, isAsked: _ => true);
+        ReportAbsent(offer.Filter, message, reader);
+        return reader is not null || !areKnown;
+    }
+
+    private void ReportAbsent(string filter, Publication message, ClientKey? reader)
+    {
+        if (reader is not null)
+        {
+            context.Reports.ReportSharedWaiting(SharedWait.ForClient(filter, reader), message.Name);
+        }
     }
 
     private async Task<string> TakeAsync(
@@ -245,7 +295,8 @@ internal sealed class SharedRelay(ListenerContext context, string topic)
 
     private async Task<string> HandleFailureAsync(GossipException error, CancellationToken stop)
     {
-        if (error.Code is not (GossipErrorCodes.Stopped or GossipErrorCodes.ResponderStopped))
+        if (error.Code is not (GossipErrorCodes.Stopped or GossipErrorCodes.ResponderStopped
+            or GossipErrorCodes.NoResponder))
         {
             context.Reports.ReportFailure(Work, error);
         }
@@ -257,7 +308,7 @@ internal sealed class SharedRelay(ListenerContext context, string topic)
         }
 
         await DelayRetryAsync(stop).ConfigureAwait(false);
-        return error.Code == GossipErrorCodes.NoResponder ? Unreachable : Returned;
+        return error.Code == GossipErrorCodes.NoResponder ? Silent : Returned;
     }
 
     private async Task DelayRetryAsync(CancellationToken stop) =>

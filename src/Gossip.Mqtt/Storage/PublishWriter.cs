@@ -33,6 +33,27 @@ internal sealed class PublishWriter(ListenerTopic topic, RetainedQuota quota, Me
     }
 
     /// <summary>
+    /// Stores refused values without their key, in one call with the refused value that replaces
+    /// them. If there is no room for that one, all stay refused.
+    /// </summary>
+    public async Task WriteReplacedAsync(
+        PendingWrite[] replaced, PendingWrite successor, CancellationToken stop)
+    {
+        Array.ForEach(replaced, write => write.DropKey());
+        (successor.Earlier, successor.Refusal) = (null, null);
+        using var reservation = await quota.AdmitAsync([successor], stop).ConfigureAwait(false);
+        await WriteFittingAsync([successor], TryWriteAllAsync, stop).ConfigureAwait(false);
+        if (successor.Refusal is null)
+        {
+            Array.ForEach(replaced, write => write.Refusal = null);
+            quota.ChargeDeletions([successor]);
+        }
+
+        Task<string?> TryWriteAllAsync(PendingWrite[] last, CancellationToken token) =>
+            TryWriteAsync([.. replaced, .. last], token);
+    }
+
+    /// <summary>
     /// The node refuses a call as a whole before it stores anything, so halving the call finds the
     /// messages that do not fit.
     /// </summary>

@@ -15,6 +15,11 @@ internal sealed class ListenerReports(ILogger logger, TimeProvider time)
     /// <summary>How long a failure is listed that no retry follows, and so no recovery.</summary>
     private static readonly TimeSpan FailureAge = TimeSpan.FromSeconds(15);
 
+    /// <summary>A waiting message is tried again each second, and later for each silent node.
+    /// </summary>
+    private static readonly TimeSpan WaitAge = TimeSpan.FromSeconds(15);
+
+    private readonly ConcurrentDictionary<SharedWait, long> _waits = new();
     private readonly ConcurrentDictionary<string, long> _refusals = new();
     private readonly ConcurrentDictionary<string, long> _warnedAt = new();
     private readonly ConcurrentDictionary<string, (long At, Exception Error)> _failures = new();
@@ -107,12 +112,24 @@ internal sealed class ListenerReports(ILogger logger, TimeProvider time)
     }
 
     /// <summary>Each message is tried again every second, so the repeats are not logged.</summary>
-    public void ReportSharedWaiting(string filter, string name, object client)
+    public void ReportSharedWaiting(SharedWait wait, string name)
     {
+        _waits[wait] = time.GetTimestamp();
         if (MayWarn(nameof(ReportSharedWaiting)))
         {
-            logger.SharedWaiting(MqttLog.Printable(filter), MqttLog.Printable(name), client);
+            logger.SharedWaiting(wait.Filter, MqttLog.Printable(name), wait.Awaited, wait.Remedy);
         }
+    }
+
+    /// <summary>Returns the waits that were reported lately, and forgets the others.</summary>
+    public List<SharedWait> ListSharedWaits()
+    {
+        foreach (var ended in _waits.Where(wait => time.GetElapsedTime(wait.Value) >= WaitAge))
+        {
+            _waits.TryRemove(ended);
+        }
+
+        return [.. _waits.Keys];
     }
 
     /// <summary>Logs the first message whose subject is not that of an MQTT name.</summary>

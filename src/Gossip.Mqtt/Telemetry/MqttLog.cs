@@ -107,11 +107,10 @@ internal static partial class MqttLog
         this ILogger logger, LogLevel level, string filter, string name);
 
     [LoggerMessage(1046, LogLevel.Warning,
-        "The shared subscription '{filter}' keeps a message to '{name}' for the absent MQTT client "
-        + "{client}, because no connected member may read it. This can hold up its other messages. "
-        + "If the client does not return, delete its session.")]
+        "The shared subscription '{filter}' keeps a message to '{name}' for {awaited}, because no "
+        + "connected member may read it. This can stop its other messages. {remedy}")]
     public static partial void SharedWaiting(
-        this ILogger logger, string filter, string name, object client);
+        this ILogger logger, string filter, string name, string awaited, string remedy);
 
     [LoggerMessage(1043, LogLevel.Warning,
         "The memory topic of this MQTT listener is {own}, but that of the listener at {node} is "

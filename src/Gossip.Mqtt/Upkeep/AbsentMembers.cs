@@ -4,40 +4,52 @@ using Gossip.Mqtt.Context;
 using Gossip.Mqtt.Delivery;
 using Gossip.Mqtt.Messages;
 using Gossip.Mqtt.Sessions;
+using Gossip.Mqtt.Topics;
 
 namespace Gossip.Mqtt.Upkeep;
 
 /// <summary>Keeps a shared message whose only readers are out of reach. Thread-safe.</summary>
 internal sealed class AbsentMembers(
-    ListenerContext context, SessionDirectory directory, AccessControl access,
-    IrreversibleSteps steps, SilentWorkers silent) : IAbsentMembers
+    ListenerContext context, SessionDirectory directory, ClientRegistry clients,
+    AccessControl access, IrreversibleSteps steps, SilentWorkers silent) : IAbsentMembers
 {
+    private readonly string _self = context.Node.Did.ToString();
+
     public bool AreKnown() => directory.IsLoaded && steps.AreAllowed();
 
-    public List<GroupWorkerStatus> AddSilent(
-        IReadOnlyList<GroupWorkerStatus> listed, string group) => silent.AddTo(listed, group);
-
-    public bool MustWait(
-        string filter, Publication message, SharedMembers? members, Func<string, bool> isAsked)
+    public IReadOnlyList<GroupWorkerStatus> AddSilent(
+        IReadOnlyList<GroupWorkerStatus> listed, string group, string name)
     {
-        // Nothing with QoS 0 is kept for an absent client.
-        if (message.Qos == 0 || directory.Sharing.FirstOrDefault(IsReader) is not { } reader)
-        {
-            return false;
-        }
-
-        context.Reports.ReportSharedWaiting(filter, message.Name, reader.Client);
-        return true;
-
-        // A record stays open for a moment after its client has left, so only the node that has
-        // the connection can tell whether the client has been asked.
-        bool IsReader(SessionRecord record) =>
-            record.Subscriptions.Any(own => own.Filter == filter && own.Qos > 0)
-            && !IsAskedElsewhere(record)
-            && members?.Bars(record.Client, message.Name) != true
-            && access.CouldRead(record.Client, message.Name);
-
-        bool IsAskedElsewhere(SessionRecord record) => record.Listener != context.Id
-            && record is { DisconnectedAt: null, Author: { } node } && isAsked(node);
+        var all = silent.AddTo(listed, group);
+        return all.Count > listed.Count && access.CouldAnyoneRead(name) ? all : listed;
     }
+
+    public IEnumerable<string> ListNodesOfReaders(string filter, Publication message) =>
+        ListReaders(filter, message).Select(FindOtherNode).OfType<string>();
+
+    // A record stays open for a moment after its client has left, so only the node that has the
+    // connection can tell whether the client has been asked.
+    public ClientKey? FindReader(string filter, Publication message, Func<string, bool> isAsked) =>
+        ListReaders(filter, message)
+            .FirstOrDefault(record => FindOtherNode(record) is not { } node || !isAsked(node))
+            ?.Client;
+
+    /// <summary>Nothing with QoS 0 is kept for an absent client.</summary>
+    private IEnumerable<SessionRecord> ListReaders(string filter, Publication message) =>
+        message.Qos == 0
+            ? []
+            : directory.Sharing.Where(record =>
+                record.Subscriptions.Any(own => own.Filter == filter && own.Qos > 0)
+                && CouldRead(record, filter, message.Name));
+
+    /// <summary>A client that resumes with fewer rights keeps a subscription without joining it.
+    /// </summary>
+    private bool CouldRead(SessionRecord record, string filter, string name) =>
+        clients.Find(record.Client)?.Session is { } session && !record.Supersedes(session.Record)
+            ? session.Terms.MaySubscribe(filter) && session.Terms.Reading.Allows(name)
+            : access.CouldRead(record.Client, name);
+
+    /// <summary>Returns the node that has a record's connection, unless that is this one.</summary>
+    private string? FindOtherNode(SessionRecord record) =>
+        record.DisconnectedAt is null && record.Author != _self ? record.Author : null;
 }

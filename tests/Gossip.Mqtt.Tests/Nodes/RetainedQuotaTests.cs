@@ -164,6 +164,25 @@ public sealed class RetainedQuotaTests
         Assert.Equal("new"u8.ToArray(), (await values.GetAsync("b"))!.Value.ToArray());
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_value_stays_refused_if_its_successor_with_QoS_0_has_no_room_either(
+        bool hasShares)
+    {
+        await using var brokers = await StartAsync(hasShares ? Named : Brokers.Defaults);
+        var subscriber = await brokers.SubscriberAsync(0, "other", "b");
+        var client = await brokers.ConnectAsync(0, "greedy-2", isVersion5: false);
+        var greedy = await brokers.ConnectAsync(0, "greedy");
+        await FillAsync(greedy);
+
+        await client.SendAsync(Retained("b", "old", id: 1), Retained("b", "new", id: 0, qos: 0));
+
+        Assert.Null(await client.ReadAsync());
+        await greedy.PublishAsync("b", "next");
+        await subscriber.ExpectTextsAsync("next");
+    }
+
     [Fact]
     public async Task A_new_name_on_a_full_node_is_not_repeated_after_its_deletion_with_QoS_0()
     {

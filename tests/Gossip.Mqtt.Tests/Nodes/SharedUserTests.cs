@@ -1,7 +1,9 @@
 using System.Text;
 using Gossip.Actors;
+using Gossip.Mqtt.Access;
 using Gossip.Mqtt.Delivery;
 using Gossip.Mqtt.Messages;
+using Gossip.Mqtt.Upkeep;
 using Gossip.Tests;
 using MQTTnet.Packets;
 
@@ -99,13 +101,7 @@ public sealed class SharedUserTests : IAsyncLifetime
     [InlineData(3600)]
     public async Task No_message_is_lost_while_the_node_of_the_only_reader_is_silent(uint expiry)
     {
-        foreach (var node in new[] { 0, 1 })
-        {
-            var options = CreateOptions() with { NodeTimeout = TimeSpan.FromSeconds(3) };
-            await _brokers[node].DisposeAsync();
-            await _brokers.StartListenerAsync(node, options);
-        }
-
+        await RestartAsync(CreateOptions() with { NodeTimeout = TimeSpan.FromSeconds(3) });
         var low = await ConnectAsync(0, "low");
         var admin = await ConnectAsync(1, "admin", expiry: expiry);
         await low.SubscribeAsync(Backend);
@@ -119,6 +115,12 @@ public sealed class SharedUserTests : IAsyncLifetime
             && directory.Find(new("admin", "id")) is not { IsOpen: true });
 
         await PublishPastAsync(low);
+        await ExpectWaitAsync($"{_brokers.Cluster[1].Node.Did}", "gossip peers remove");
+
+        // No client of the silent node can be allowed to read this name.
+        await PublishAsync("orders/unread");
+        await ExpectDroppedAsync();
+        Assert.Equal(1, _brokers[0].Status().SharedMessagesDropped);
         await _brokers.HealAsync();
 
         await ExpectAllAsync(admin);
@@ -140,6 +142,7 @@ public sealed class SharedUserTests : IAsyncLifetime
             () => _brokers[0].Parts.Directory.Find(new("admin", "id")) is { IsOpen: false });
 
         await PublishPastAsync(low);
+        await ExpectWaitAsync("admin/id", "delete-session");
         if (restarts)
         {
             await _brokers[0].DisposeAsync();
@@ -166,6 +169,104 @@ public sealed class SharedUserTests : IAsyncLifetime
         await Brokers.UntilAsync(
             () => _brokers[0].Status().SharedMessagesDropped
                 + _brokers[1].Status().SharedMessagesDropped >= 2);
+    }
+
+    [Theory]
+    [InlineData(false, null, false)]
+    [InlineData(true, false, false)]
+    [InlineData(true, true, true)]
+    [InlineData(true, null, true)]
+    public async Task Only_a_callback_or_a_token_can_bring_back_a_removed_user(
+        bool hasCallback, bool? hasTokens, bool waits)
+    {
+        var options = CreateOptions() with
+        {
+            Authenticate = hasCallback ? (_, _) => new((MqttAccess?)null) : null,
+            HasTokens = hasTokens is { } value ? () => value : null,
+        };
+        await RestartAsync(options);
+        var admin = await ConnectAsync(0, "admin");
+        await admin.SubscribeAsync(Backend);
+        await admin.DisconnectAsync();
+        var withoutAdmin = _files.Write("fewer", AccessRig.LineOf("low"));
+        await RestartAsync(options with { PasswordFile = withoutAdmin });
+        await (await ConnectAsync(0, "low")).SubscribeAsync(Backend);
+
+        await PublishAsync("orders/new");
+
+        await (waits ? ExpectWaitAsync("admin/id", "delete-session") : ExpectDroppedAsync());
+        Assert.Equal(waits, _brokers[0].Parts.Access.CouldAnyoneRead("orders/unread"));
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public async Task A_client_that_resumes_without_the_right_to_join_is_not_waited_for(int node)
+    {
+        var rights = MqttRights.All;
+        var options = CreateOptions() with
+        {
+            Authenticate = (_, _) => new(new MqttAccess("token") { Subscribe = rights }),
+        };
+        await RestartAsync(options);
+        var wide = await ConnectAsync(node, "token");
+        await wide.SubscribeAsync(Backend);
+        await wide.DisconnectAsync();
+        await (await ConnectAsync(0, "low")).SubscribeAsync(Backend);
+        await _brokers.Cluster.WaitForConvergenceAsync();
+
+        // A new listener does not remember the worker that the other node had.
+        await RestartAsync(options);
+        rights = new() { Allow = ["orders/new"] };
+        Assert.True((await ConnectAsync(node, "token")).ConnAck.IsSessionPresent);
+        await ConnectAsync(0, "low");
+        await PublishAsync("orders/new");
+
+        await ExpectDroppedAsync();
+    }
+
+    [Fact]
+    public async Task A_worker_that_has_lost_its_last_member_reports_no_wait()
+    {
+        var admin = await ConnectAsync(0, "admin");
+        await admin.SubscribeAsync(Backend);
+        await admin.DisconnectAsync();
+        var parts = _brokers[0].Parts;
+        await Brokers.UntilAsync(() => parts.Directory.IsLoaded
+            && parts.Directory.Find(new("admin", "id")) is { IsOpen: false });
+        var absent = new AbsentMembers(
+            parts.Context, parts.Directory, parts.Clients, parts.Access, parts.Steps,
+            new(parts.Context, _ => null));
+        var relay = new SharedRelay(parts.Context, "mqtt.clients") { Absent = absent };
+        var message = new Publication("orders/new", default, new Dictionary<string, string>());
+        Assert.NotNull(absent.FindReader(Backend, message, _ => true));
+
+        var isHandled =
+            await relay.PassAsync("mqtt", Backend, "1", message, new(parts.Context), default);
+
+        Assert.False(isHandled);
+        Assert.Empty(parts.Context.Reports.ListSharedWaits());
+    }
+
+    [Theory]
+    [InlineData("user a\ntopic read #\ntopic deny s/#\nuser b\ntopic write #", "s/1", false)]
+    [InlineData("user a\ntopic read #\nuser b\nuser a\ntopic deny s/#", "s/1", false)]
+    [InlineData("user a\ntopic deny s/#\nuser b\ntopic read s/+", "s/1", true)]
+    [InlineData("topic s/1", "s/1", true)]
+    [InlineData("pattern read #\npattern deny s/#", "s/1", false)]
+    [InlineData("pattern read #\npattern deny s/%u", "s/1", true)]
+    [InlineData("pattern read d/%u/#", "s/1", false)]
+    [InlineData("pattern read d/%u/#", "d/1", true)]
+    [InlineData("pattern read d/%c/in", "d/1/out", false)]
+    [InlineData("pattern read d/%c/in", "d/1/2/in", true)]
+    [InlineData("pattern read %c/#", "$d", true)]
+    public void An_ACL_file_shows_whether_anyone_could_read_a_name(
+        string lines, string name, bool expected)
+    {
+        var options = Brokers.Defaults with { AclFile = _files.Write("other", lines) };
+        var access = new AccessControl(options, TimeProvider.System, _files.Logs);
+
+        Assert.Equal(expected, access.CouldAnyoneRead(name));
     }
 
     [Fact]
@@ -259,6 +360,31 @@ public sealed class SharedUserTests : IAsyncLifetime
             await low.ExpectTextsAsync(texts);
         }
     }
+
+    private async Task RestartAsync(MqttOptions options)
+    {
+        foreach (var node in new[] { 0, 1 })
+        {
+            await _brokers[node].DisposeAsync();
+            await _brokers.StartListenerAsync(node, options);
+        }
+    }
+
+    private async Task PublishAsync(string name)
+    {
+        var options = MqttNames.ToPublishOptions(name);
+        await _brokers.Cluster[0].Node.PublishAsync("mqtt", "text", options);
+    }
+
+    private Task ExpectDroppedAsync() =>
+        Brokers.UntilAsync(() => _brokers[0].Status().SharedMessagesDropped > 0);
+
+    private Task ExpectWaitAsync(string awaited, string remedy) => Brokers.UntilAsync(() =>
+        _brokers.Cluster[0].Node.Status().Problems.Any(problem =>
+            problem.Code == MqttProblemCodes.SharedWaiting
+            && problem.Message.Contains(Backend, StringComparison.Ordinal)
+            && problem.Message.Contains(awaited, StringComparison.Ordinal)
+            && problem.Remedy.Contains(remedy, StringComparison.Ordinal)));
 
     private MqttOptions CreateOptions() => Brokers.Defaults with
     {

@@ -33,6 +33,8 @@ internal sealed class MqttAuthentication : IDisposable
     public static bool Admits(AccessToken token, MqttSettings settings) =>
         token.Mqtt is not null && token.Topics?.Contains(settings.Topic) != false;
 
+    public bool HasTokens() => _registry?.Has(token => Admits(token, _settings)) == true;
+
     public bool IsToken(ReadOnlyMemory<byte> password) =>
         Authenticate(password.Span) is { Name.Length: > 0 };
 

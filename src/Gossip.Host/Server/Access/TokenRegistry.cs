@@ -65,6 +65,11 @@ internal sealed partial class TokenRegistry
 
     public AccessToken? FindByKey(string key) => _tokens.GetValueOrDefault(key);
 
+    /// <summary>Also counts the tokens that are refused only while their file is unusable.
+    /// </summary>
+    public bool Has(Func<AccessToken, bool> condition) =>
+        _tokens.Values.Concat(_watched.Current.Values).Any(condition);
+
     /// <summary>
     /// Lets a token work right after its creation. For unknown keys, it reads the file at most once
     /// a second. It only adds tokens, because a copy may be in progress.
