@@ -20,6 +20,7 @@ internal sealed class CacheFeature : Feature
     private static readonly TimeSpan FactoryTime = TimeSpan.FromMilliseconds(1);
     private static readonly string[] Keys = ["a1", "a2", "b1", "b2"];
 
+    private readonly SortedSet<string> _usedKeys = new(Keys, StringComparer.Ordinal);
     private readonly SharedCache _shared = new();
     private readonly CacheHistory _history;
     private readonly Dictionary<(Machine Reader, string Key), Finding?> _lastReads = [];
@@ -27,6 +28,13 @@ internal sealed class CacheFeature : Feature
     public CacheFeature() => _history = new(this);
 
     public override string Name => "cache";
+
+    /// <summary>
+    /// The third seed has three members. An outage needs them to hide a change from an instance
+    /// that still has a peer, and so does not drop its entries every minute.
+    /// </summary>
+    public override IReadOnlyList<PlotKind> Plots =>
+        [PlotKind.Absences, PlotKind.Failures, PlotKind.Outage, PlotKind.WrongClock, PlotKind.Fork];
 
     public bool IsShared => Settings.Has("shared");
 
@@ -37,12 +45,15 @@ internal sealed class CacheFeature : Feature
     public override void Plan(Planner plan)
     {
         var dice = plan.Dice;
+
+        // A clear repairs every stale entry, so most stories have none.
+        var clears = dice.Pick(0, 0, 0.15);
         foreach (var moment in plan.PickMoments(10, 24))
         {
             var (key, spread) = (dice.Pick(Keys), dice.Pick(0.005, 1, 5));
             string[] steps =
             [
-                PlanRemoval(plan, key), $"{dice.Pick("set", "load")} key={key}",
+                PlanRemoval(plan, key, clears), $"{dice.Pick("set", "load")} key={key}",
                 $"load key={key}", "read",
             ];
             foreach (var step in dice.PickSeveral(steps, dice.Next(1, 5)))
@@ -59,6 +70,8 @@ internal sealed class CacheFeature : Feature
             plan.Add(at - 0.5, $"load key={key} at={reader}");
             plan.Add(at, $"{dice.Pick("set", "remove")} key={key} at={node}");
         }
+
+        new WitnessPlan(plan).AddSteps();
     }
 
     public override void AddServices(
@@ -105,11 +118,12 @@ internal sealed class CacheFeature : Feature
         .Select(read => read.Value)
         .OfType<Finding>();
 
-    private static string PlanRemoval(Planner plan, string key) => plan.Dice.Chance(0.15)
-        ? $"clear {plan.Maybe(0.5, "fail-safe")}"
-        : plan.Dice.Pick(
-            $"{plan.Dice.Pick("remove", "expire")} key={key}",
-            $"remove-tag tag={CacheChange.TagOf(key)}");
+    private static string PlanRemoval(Planner plan, string key, double clears) =>
+        plan.Dice.Chance(clears)
+            ? $"clear {plan.Maybe(0.5, "fail-safe")}"
+            : plan.Dice.Pick(
+                $"{plan.Dice.Pick("remove", "expire")} key={key}",
+                $"remove-tag tag={CacheChange.TagOf(key)}");
 
     private static IFusionCache CacheOf(Instance instance) =>
         instance.Services.GetRequiredService<IFusionCache>();
@@ -144,6 +158,7 @@ internal sealed class CacheFeature : Feature
     private async Task LoadAsync(Instance instance, Command step)
     {
         var key = step.Text("key");
+        _usedKeys.Add(key);
         CacheChange? write = null;
         var value = await CacheOf(instance).GetOrSetAsync<int>(
             key, (_, _) => ComputeAsync(), tags: TagsOf(step));
@@ -161,7 +176,7 @@ internal sealed class CacheFeature : Feature
 
     private async Task ReadAllAsync(Instance instance)
     {
-        foreach (var key in Keys)
+        foreach (var key in _usedKeys.ToList())
         {
             var found = await CacheOf(instance).TryGetAsync<int>(key);
             RecordRead(instance, key, found.HasValue ? found.Value : null);

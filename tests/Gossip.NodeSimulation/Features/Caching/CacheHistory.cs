@@ -3,6 +3,12 @@ namespace Gossip.NodeSimulation.Caching;
 /// <summary>All changes of the cache, by which each hit and each miss is judged.</summary>
 internal sealed class CacheHistory(CacheFeature feature)
 {
+    /// <summary>The manual's minute, and the time in which an instance notices its end.</summary>
+    public static readonly TimeSpan StalenessMax = TimeSpan.FromSeconds(65);
+
+    /// <summary>No instance drops its entries after a silence that is this short.</summary>
+    private static readonly TimeSpan HarmlessSilence = TimeSpan.FromSeconds(55);
+
     private static readonly TimeSpan DeliveryTime = TimeSpan.FromSeconds(3);
 
     private static readonly Situation OldValue =
@@ -38,6 +44,11 @@ internal sealed class CacheHistory(CacheFeature feature)
         if (newer.Find(change => MustHaveArrived(change, reader)) is { } ignored)
         {
             feature.Fail("change-ignored", $"{text} {ignored}.");
+        }
+
+        if (newer.Find(change => MustHaveDropped(change, reader)) is { } missed)
+        {
+            feature.Fail("stale-too-long", $"{text} {missed}, which is over a minute old.");
         }
 
         return newer.FindLast(change => !MayHaveLeftNoTrace(change)) is { } last
@@ -78,12 +89,44 @@ internal sealed class CacheHistory(CacheFeature feature)
         if (changes.FindLast(change => change.IsWrite && change.Author == reader) is { } write
             && write.Ended < World.Now
             && changes.TrueForAll(change => change == write || change.IsComputed
-                || (!change.IsRemovalOfTag && change.Ended + DeliveryTime < write.Began))
-            && !World.Accidents.Include(~FaultKinds.Stop)
-            && (!World.Accidents.Include(FaultKinds.Stop, reader.Machine) || HasWitnesses(reader)))
+                || (!change.IsRemovalOfTag && change.Ended + DeliveryTime < write.Began
+                    && !World.Accidents.Disturb(~FaultKinds.Stop, change.Began, write.Began)))
+            && !MayHaveDropped(reader))
         {
             feature.Fail("evicted-without-cause", $"{reader} lacks the value of {write}.");
         }
+    }
+
+    private bool MayHaveDropped(Instance reader)
+    {
+        var accidents = World.Accidents;
+        var wereAllBrief = accidents.All.All(accident =>
+            accident.Kind is FaultKinds.Partition or FaultKinds.Pause
+            && accident.From > DeliveryTime && World.Now - accident.From < HarmlessSilence);
+        return !wereAllBrief && (accidents.Include(~FaultKinds.Stop)
+            || (accidents.Include(FaultKinds.Stop, reader.Machine) && !HasWitnesses(reader)));
+    }
+
+    /// <summary>
+    /// An instance drops its entries a minute after it has last heard another, and every minute
+    /// while it reaches none. The end of a fault can bring old heartbeats, which restart that wait.
+    /// </summary>
+    private bool MustHaveDropped(CacheChange change, Instance reader)
+    {
+        var (accidents, since) = (World.Accidents, World.Now - StalenessMax);
+        if (change.Began > since || accidents.All.Any(accident => accident.Until > since)
+            || accidents.Include(FaultKinds.Delay, since: since))
+        {
+            return false;
+        }
+
+        var metAt = new[] { reader.CreatedAt, change.Author.CreatedAt }.Max() + DeliveryTime;
+        var haveMet = metAt < change.Began
+            && !accidents.Disturb(~FaultKinds.Clock, metAt - DeliveryTime, metAt);
+        var heardAt = change.Began - HarmlessSilence;
+        var isAlone = accidents.All is [{ Kind: FaultKinds.Partition } cut]
+            && cut.Machines[0] == reader.Machine && !World.Machines.Except(cut.Machines).Any();
+        return haveMet && (isAlone || !accidents.Disturb(~FaultKinds.Clock, heardAt, heardAt));
     }
 
     /// <summary>Whether the others were running when an instance restarted, and ever since.

@@ -17,6 +17,7 @@ internal sealed class MqttFeature : Feature
     private readonly Dictionary<string, DeviceMessage> _messages = [];
     private readonly RetainedCheck _retained;
     private readonly WillCheck _wills;
+    private readonly TaskCompletionSource _recovered = new();
 
     public MqttFeature()
     {
@@ -45,6 +46,9 @@ internal sealed class MqttFeature : Feature
 
     /// <summary>When all nodes were first healthy after the faults; null until then.</summary>
     public TimeSpan? RecoveredAt { get; private set; }
+
+    /// <summary>Completes at <see cref="RecoveredAt"/>, in the process of the clients.</summary>
+    public Task Recovered => _recovered.Task;
 
     private string PasswordFile => World.PathOf("mqtt.passwords");
 
@@ -94,7 +98,7 @@ internal sealed class MqttFeature : Feature
 
     public override void Execute(Command step)
     {
-        var machine = World.Balance(step.Text("at"));
+        var machine = World.Balance(step.List("at")[0]);
         var departure = Enum.Parse<Departure>(step.Find("end") ?? "clean", ignoreCase: true);
         World.Clients.Start(step.Verb switch
         {
@@ -102,6 +106,7 @@ internal sealed class MqttFeature : Feature
                 GetDevice(step).Connect(machine, step).EndAfter(step.Duration("for"), departure),
             "publish" => async () => GetDevice(step).Publish(machine, step),
             "read" => () => _retained.ReadAsync(machine, step),
+            "drill" => new Drill(this, step).RunAsync,
             _ => throw step.Unknown(),
         });
     }
@@ -116,6 +121,7 @@ internal sealed class MqttFeature : Feature
         if (RecoveredAt is not null)
         {
             World.Clients.Post(ReconnectDevices);
+            World.Clients.Post(() => _recovered.TrySetResult());
             World.Clients.Start(() => _retained.ReadAsync(instance.Machine, new("read", [])));
             await instance.DelayAsync(RetainedCheck.ReadingTime + Disturbances.Replication);
         }
@@ -124,10 +130,18 @@ internal sealed class MqttFeature : Feature
     public override IEnumerable<Finding> FindUnmet() =>
         RecoveredAt is null ? [] : Devices.SelectMany(FindUnmet).Concat(_retained.FindUnmet());
 
-    /// <summary>Devices vanish, send too much, and give up a CONNECT for another one.</summary>
-    public override bool ExpectsWarning(string name, string text) => name == "Refused"
-        && (text.Contains("(keep-alive-timeout)") || text.Contains("(session-taken-over)")
-            || text.Contains("the client has given up") || text.Contains("(packet-too-large)"));
+    /// <summary>
+    /// Devices vanish, send too much and give up a CONNECT, and drills break rules. A message that
+    /// the limited worker may not read waits for an absent one.
+    /// </summary>
+    public override bool ExpectsWarning(string name, string text) => name switch
+    {
+        "Refused" => text.Contains("(keep-alive-timeout)") || text.Contains("(session-taken-over)")
+            || text.Contains("the client has given up") || text.Contains("(packet-too-large)")
+            || text.Contains(Drill.Prefix),
+        "SharedWaiting" => text.Contains($"'{Passwords.HiddenName}'"),
+        _ => false,
+    };
 
     public DeviceMessage AddMessage(Device author, Command step)
     {

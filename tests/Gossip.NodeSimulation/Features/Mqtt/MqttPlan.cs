@@ -42,6 +42,14 @@ internal sealed class MqttPlan(Planner plan)
         {
             AddSleeper(_devices + index + 1, fault);
         }
+
+        // Drills begin early, so that they end before the first fault of a plot.
+        foreach (var (name, _) in Dice.PickSeveral(Drills.All, (3 * plan.Density) - 1))
+        {
+            var nodes = string.Join(',', Enumerable.Range(0, 5).Select(_ => plan.PickMember()));
+            var drill = $"drill name={name} at={nodes} n={plan.NextNumber()}";
+            plan.Add(Dice.Seconds(3, 3.5), $"{drill} {plan.Maybe(0.5, "v5")}");
+        }
     }
 
     /// <summary>

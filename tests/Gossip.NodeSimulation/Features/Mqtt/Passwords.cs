@@ -31,6 +31,7 @@ internal static class Passwords
             topic readwrite #
             user {LimitedUser}
             topic deny {HiddenName}
+            topic deny {Drill.Prefix}/+/secret
             topic readwrite #
 
             """;

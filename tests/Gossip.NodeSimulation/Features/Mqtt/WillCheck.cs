@@ -7,6 +7,9 @@ internal sealed class WillCheck(MqttFeature mqtt)
     private const FaultKinds Absence = FaultKinds.Pause | FaultKinds.Suspend | FaultKinds.Stop
         | FaultKinds.Kill | FaultKinds.FullDisk;
 
+    /// <summary>The default of the node timeout, less the age of the last heartbeat.</summary>
+    private static readonly TimeSpan SilenceMin = TimeSpan.FromSeconds(25);
+
     private static readonly Situation Orphaned =
         new("mqtt: a will was published after the node of its client had crashed");
 
@@ -63,11 +66,15 @@ internal sealed class WillCheck(MqttFeature mqtt)
 
     /// <summary>
     /// A node that was absent compares with the others before it publishes a will. Its absence
-    /// therefore explains no will of a connection to another node.
+    /// therefore explains no will of a connection to another node. A partition explains none before
+    /// the node timeout if the connection is older and still open.
     /// </summary>
     private bool MayLookBroken(Visit visit, TimeSpan from, TimeSpan until) =>
         World.WasDisturbed(from, until) && World.Accidents.All.Any(
-            accident => !Absence.HasFlag(accident.Kind) || accident.Involves(visit.Machine));
+            accident => !Absence.HasFlag(accident.Kind) || accident.Involves(visit.Machine))
+        && !(visit.IsOpen && World.Accidents.All.All(accident =>
+            accident.Kind == FaultKinds.Partition && World.Now - accident.From < SilenceMin
+            && visit.AcceptedAt + Disturbances.Replication < accident.From));
 
     /// <summary>
     /// After an incomplete handover, the connection that is earlier by the nodes' clocks ends

@@ -9,6 +9,8 @@ internal sealed class PlannedResponder(
 {
     public const string FailureText = "The responder fails on purpose.";
 
+    private int _running;
+
     public async Task<string> RespondAsync(
         Message<string> request, CancellationToken cancellationToken)
     {
@@ -16,8 +18,27 @@ internal sealed class PlannedResponder(
         instance.Note($"starts {sent}");
         feature.Checks.CheckStart(sent, instance);
         feature.Checks.CheckResource(sent, instance, resource);
+        feature.Checks.CheckContent(sent, instance, request);
         sent.Responder = instance;
-        await Task.Delay(sent.HandlingTime, instance.Process.Clock, cancellationToken);
+        if (++_running > feature.Concurrency)
+        {
+            feature.Fail("too-many-at-once", $"{instance} runs {_running} requests.");
+        }
+
+        try
+        {
+            await Task.Delay(sent.HandlingTime, instance.Process.Clock, cancellationToken);
+        }
+        catch (OperationCanceledException)
+        {
+            feature.Checks.CheckCancellation(sent, instance);
+            throw;
+        }
+        finally
+        {
+            _running--;
+        }
+
         feature.Checks.CheckFinish(sent, instance);
         feature.Checks.CheckResource(sent, instance, resource);
         return sent.PlannedResult switch

@@ -6,6 +6,7 @@ namespace Gossip.NodeSimulation.Requests;
 internal sealed class RequestChecks(RequestsFeature feature)
 {
     public const FaultKinds Freeze = FaultKinds.Pause | FaultKinds.Suspend;
+    public const string Header = "question";
 
     private static readonly TimeSpan TimerTolerance = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan TravelTime = TimeSpan.FromSeconds(0.7);
@@ -27,13 +28,38 @@ internal sealed class RequestChecks(RequestsFeature feature)
         }
 
         // The timeout of a caller does not count the time for which its machine sleeps.
-        var isLate = request.Result is not (null or GossipErrorCodes.Stopped)
+        var isLate = request.Result
+                is not (null or GossipErrorCodes.Stopped or SentRequest.Canceled)
             || (Now > request.Deadline && !Affects(FaultKinds.Suspend, request.Caller, request));
         var haveBothClocksFailed = Affects(FaultKinds.Suspend, responder, request)
             && Affects(FaultKinds.Clock, responder, request);
         if (isLate && !haveBothClocksFailed)
         {
             feature.Fail("started-late", $"{responder} has started {request} after its end.");
+        }
+    }
+
+    public void CheckContent(SentRequest request, Instance responder, Message<string> message)
+    {
+        if (!feature.MayAnswer(responder.Machine, request) || message.Subject != request.Subject
+            || message.Headers.GetValueOrDefault(Header) != request.Text)
+        {
+            feature.Fail("wrong-request", $"{responder} got {request} with other terms.");
+        }
+
+        var left = message.ExpiresAt - responder.Process.Clock.GetUtcNow();
+        if (IsCalm(request) && !((Now + left - request.Deadline)?.Duration() < TravelTime))
+        {
+            feature.Fail("wrong-deadline", $"{responder} is given {left} for {request}.");
+        }
+    }
+
+    /// <summary>Only the deadline and a shutdown cancel a handler, and its caller cannot.</summary>
+    public void CheckCancellation(SentRequest request, Instance responder)
+    {
+        if (Now + TravelTime < request.Deadline && IsCalm(request))
+        {
+            feature.Fail("canceled-early", $"{responder} has canceled {request} too early.");
         }
     }
 
@@ -68,16 +94,59 @@ internal sealed class RequestChecks(RequestsFeature feature)
             feature.Fail("ended-late", text);
         }
 
-        if (request.Result != request.PlannedResult && HasEnoughTime(request)
-            && !IsDisturbed(request))
+        if (request.Result != request.PlannedResult && request.Result != SentRequest.Canceled
+            && HasEnoughTime(request) && (!IsDisturbed(request) || CanAvoidFault(request)))
         {
             feature.Fail("failed-without-cause", text);
         }
+
+        if (!HasTakenItsTime(request))
+        {
+            feature.Fail("wrong-duration", $"{text} It took {Now - request.SentAt}.");
+        }
     }
+
+    private bool HasTakenItsTime(SentRequest request)
+    {
+        var taken = Now - request.SentAt;
+        var search = new[] { request.ResponderWait, request.Timeout }.Min();
+        var hasPeers = feature.World.Story.Members.Count > 1 && request.SentAt > ReadingAgeMax;
+        return request.Result switch
+        {
+            GossipErrorCodes.NoResponder => taken + TimerTolerance >= search
+                && (taken < search + TravelTime || !hasPeers || !IsCalm(request)),
+            GossipErrorCodes.RequestTimeout =>
+                taken + TravelTime >= request.Timeout || !IsCalm(request),
+            _ => !(taken > request.Patience + TravelTime) || !IsCalm(request),
+        };
+    }
+
+    /// <summary>
+    /// Whether the only fault keeps one machine away from all others, and has lasted long enough
+    /// for the caller to choose a responder on its own side.
+    /// </summary>
+    private bool CanAvoidFault(SentRequest request)
+    {
+        const FaultKinds absence = Freeze | FaultKinds.Kill | FaultKinds.Stop;
+        if (Accidents.All is not [{ Until: null, Machines: [var away, ..] } fault]
+            || fault.From < ReadingAgeMax
+            || request.SentAt < fault.From + ReadingAgeMax + TravelTime)
+        {
+            return false;
+        }
+
+        var isApart = absence.HasFlag(fault.Kind) ? request.Caller.Machine != away
+            : fault.Kind == FaultKinds.Partition && feature.World.Machines.All(fault.Involves);
+        return isApart && feature.Machines.Any(machine => feature.MayAnswer(machine, request)
+            && (machine == away) == (request.Caller.Machine == away));
+    }
+
+    private bool IsCalm(SentRequest request) =>
+        !Accidents.Disturb(FaultKinds.Any, request.SentAt, Now);
 
     private bool IsTruthful(SentRequest request, string answer) => request.Result switch
     {
-        GossipErrorCodes.RequestTimeout => true,
+        GossipErrorCodes.RequestTimeout or SentRequest.Canceled => true,
         GossipErrorCodes.NoResponder or GossipErrorCodes.ResponderBusy => request.Responder is null,
         GossipErrorCodes.ResponderStopped => request.Responder is not { IsServing: true },
         GossipErrorCodes.Stopped => !request.Caller.IsServing,
@@ -111,7 +180,7 @@ internal sealed class RequestChecks(RequestsFeature feature)
         return hasClockJumped
             || Accidents.Disturb(~(FaultKinds.Clock | FaultKinds.Stop), request.SentAt, Now)
             || WasStopped(request.Caller.Machine)
-            || feature.Machines.Where(feature.HasResponder).All(WasStopped)
+            || feature.Machines.Where(each => feature.MayAnswer(each, request)).All(WasStopped)
             || (request.HandlingTime >= ShutdownGrace && request.Responder is { IsServing: false });
 
         bool WasStopped(Machine machine) =>

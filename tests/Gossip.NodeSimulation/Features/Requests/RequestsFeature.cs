@@ -8,6 +8,7 @@ namespace Gossip.NodeSimulation.Requests;
 /// Requests from all members to slow and failing responders. The setting "responders" limits these
 /// to the first members, and "concurrency" makes requests wait for each other. With "service",
 /// a hosted service takes that many seconds to start and to stop, and sends a request meanwhile.
+/// With "selective", a responder accepts no other subject than the name of its member.
 /// </summary>
 internal sealed class RequestsFeature : Feature
 {
@@ -36,23 +37,41 @@ internal sealed class RequestsFeature : Feature
         ? Settings.Number("concurrency")
         : new ResponderOptions().MaxConcurrency;
 
+    private bool IsSelective => Settings.Has("selective");
+
     public bool HasResponder(Machine machine) => !Settings.Has("responders")
         || World.Machines.IndexOf(machine.Original) < Settings.Number("responders");
 
+    public bool MayAnswer(Machine machine, SentRequest request) =>
+        HasResponder(machine) && (!IsSelective || Accepts(machine, request.Subject));
+
     public override string PlanSettings(Dice dice) =>
         $"{dice.Pick("", "responders=1", "responders=2")} {dice.Pick("", "concurrency=1")} "
-        + dice.Pick("", "", "service=1");
+        + $"{dice.Pick("", "", "service=1")} {dice.Pick("", "selective")}";
 
     public override void Plan(Planner plan)
     {
         var dice = plan.Dice;
-        foreach (var at in plan.PickMoments(20, 50))
+        foreach (var (at, node) in plan.PickCalls(20, 50))
         {
             var takes = plan.Maybe(0.4, $"takes={dice.Pick(0.1, 1, 2, 4, 12)}");
             var timeout = plan.Maybe(0.4, $"timeout={dice.Pick(1, 3, 30)}");
             var error = plan.Maybe(
                 0.2, $"error={dice.Pick("refused", GossipErrorCodes.ResponderFailed)}");
-            plan.Add(at, $"ask at={plan.PickMember()} {takes} {timeout} {error}");
+            var subject = plan.Maybe(0.25, $"subject={plan.PickMember()}");
+            var habit = plan.Maybe(0.25, dice.Pick("wait=1", "wait=5", "cancel=0.5"));
+            plan.Add(at, $"ask at={node} {takes} {timeout} {error} {subject} {habit}");
+        }
+
+        // Requests are running, waiting and under way when a fault begins.
+        foreach (var fault in plan.Faults)
+        {
+            foreach (var lead in new[] { 0.9, 0.6, 0.3, 0.1, 0.001 })
+            {
+                var terms = $"takes={dice.Pick(0.1, 1, 2)} timeout={dice.Pick(3, 30)}";
+                var at = Math.Max(1, fault.At.TotalSeconds - lead);
+                plan.Add(at, $"ask at={plan.PickMember()} {terms}");
+            }
         }
     }
 
@@ -65,8 +84,11 @@ internal sealed class RequestsFeature : Feature
                 instance, Settings.Duration("service"), () => AskFromServiceAsync(instance));
             services.AddHostedService(_ => resource);
             services.AddSingleton(new PlannedResponder(this, instance, resource));
-            gossip.WithResponder<PlannedResponder, string, string>(
-                Topic, new() { MaxConcurrency = Concurrency });
+            gossip.WithResponder<PlannedResponder, string, string>(Topic, new()
+            {
+                MaxConcurrency = Concurrency,
+                AcceptsSubject = IsSelective ? subject => Accepts(instance.Machine, subject) : null,
+            });
         }
     }
 
@@ -95,19 +117,47 @@ internal sealed class RequestsFeature : Feature
     public override bool ExpectsWarning(string name, string text) =>
         text.Contains(PlannedResponder.FailureText, StringComparison.Ordinal);
 
+    private static bool Accepts(Machine machine, string? subject) =>
+        subject is null || subject == machine.Original.Name;
+
+    /// <summary>Returns the code of the result, and the reply or the message of the error.
+    /// </summary>
+    private static async Task<(string Code, string Answer)> CallAsync(SentRequest request)
+    {
+        var requester = request.Caller.Services.GetRequiredService<IGossipRequester>();
+        var options = new GossipRequestOptions
+        {
+            Timeout = request.Timeout,
+            ResponderWait = request.ResponderWait,
+            Subject = request.Subject,
+            Headers = new Dictionary<string, string> { [RequestChecks.Header] = request.Text },
+        };
+        using var patience = new CancellationTokenSource(
+            request.Patience ?? Timeout.InfiniteTimeSpan, request.Caller.Process.Clock);
+        try
+        {
+            var reply = await requester.RequestAsync<string, string>(
+                Topic, request.Text, options, patience.Token);
+            return (SentRequest.Replied, reply);
+        }
+        catch (GossipException e)
+        {
+            return (e.Code, e.Message);
+        }
+        catch (OperationCanceledException e) when (patience.IsCancellationRequested)
+        {
+            return (SentRequest.Canceled, e.Message);
+        }
+    }
+
     private async Task<SentRequest> AskAsync(Instance instance, Command step)
     {
         var request = new SentRequest(Requests.Count + 1, step, instance, World.Now);
         Requests.Add(request);
         instance.Note($"sends {request.Text}");
-        var requester = instance.Services.GetRequiredService<IGossipRequester>();
-        var options = new GossipRequestOptions { Timeout = request.Timeout };
-        var reply = "";
-        var error = await Calls.TryAsync(async () =>
-            reply = await requester.RequestAsync<string, string>(Topic, request.Text, options));
-        request.Result = error?.Code ?? SentRequest.Replied;
+        (request.Result, var answer) = await CallAsync(request);
         instance.Note($"{request.Text}: {request.Result}");
-        Checks.CheckResult(request, error?.Message ?? reply);
+        Checks.CheckResult(request, answer);
         CountSituations(request);
         return request;
     }

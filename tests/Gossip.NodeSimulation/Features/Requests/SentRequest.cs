@@ -4,6 +4,7 @@ namespace Gossip.NodeSimulation.Requests;
 internal sealed class SentRequest(int number, Command step, Instance caller, TimeSpan sentAt)
 {
     public const string Replied = "ok";
+    public const string Canceled = "canceled";
 
     public string Text { get; } = $"request {number}";
 
@@ -14,6 +15,14 @@ internal sealed class SentRequest(int number, Command step, Instance caller, Tim
     public TimeSpan Timeout => step.Has("timeout") ? step.Duration("timeout") : 10.Seconds();
 
     public TimeSpan Deadline => sentAt + Timeout;
+
+    public TimeSpan ResponderWait => step.Has("wait") ? step.Duration("wait") : 2.Seconds();
+
+    /// <summary>The name of the only member that accepts it, if responders are selective.</summary>
+    public string? Subject => step.Find("subject");
+
+    /// <summary>The time after which the caller cancels; null if it does not.</summary>
+    public TimeSpan? Patience => step.Has("cancel") ? step.Duration("cancel") : null;
 
     public TimeSpan HandlingTime => step.Duration("takes");
 

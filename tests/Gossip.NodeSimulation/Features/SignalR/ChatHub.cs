@@ -9,5 +9,8 @@ internal sealed class ChatHub : Hub
     public const string Receive = "receive";
     public const string Identify = "identify";
 
+    /// <summary>A client answers it with an error.</summary>
+    public const string Refuse = "refuse";
+
     public override Task OnConnectedAsync() => Clients.Caller.SendAsync(Welcome);
 }

@@ -21,6 +21,9 @@ internal sealed class Connection(string id, string user, Instance instance, Time
 
     public List<(Broadcast Message, TimeSpan At)> Received { get; } = [];
 
+    public bool IsOpenSince(TimeSpan time) =>
+        WelcomedAt < time && ClosedAt is null && !Client.HasLeft;
+
     /// <summary>Whether it was certainly in a group throughout a period.</summary>
     public bool StayedIn(string group, TimeSpan from, TimeSpan until) =>
         FindCalls("join", group).Any(join => join.SucceededAt < from

@@ -21,7 +21,14 @@ internal sealed class DeliveryChecks(Feature feature)
     {
         var text = $"{connection} got {message}";
         World.Ledger.Count(CaughtUp, World.Now - message.SentAt > DeliveryTime);
-        if (connection.Received.Exists(earlier => earlier.Message == message))
+
+        // As with any backplane, a client gets a copy for each of its groups in a list.
+        var joins = message.Groups.Distinct()
+            .Select(group => connection.FindJoins(group, message.SentAt).FirstOrDefault()?.At)
+            .Where(at => at is not null)
+            .ToList();
+        var copies = connection.Received.Count(earlier => earlier.Message == message);
+        if (copies >= Math.Max(1, joins.Count))
         {
             feature.Fail("duplicate", $"{text} twice.");
         }
@@ -30,9 +37,8 @@ internal sealed class DeliveryChecks(Feature feature)
             feature.Fail("out-of-order", $"{text} after a later one.");
         }
 
-        var joinedAt = message.Group is { } group
-            ? connection.FindJoins(group, message.SentAt).FirstOrDefault()?.At
-            : connection.OpenedAt;
+        CheckDelay(connection, message);
+        var joinedAt = message.Groups is [] ? connection.OpenedAt : joins.Min();
         if (message.Excludes(connection))
         {
             feature.Fail("wrong-recipient", $"{text}, which is for others.");
@@ -46,7 +52,7 @@ internal sealed class DeliveryChecks(Feature feature)
         {
             feature.Fail("too-old", $"{text}, sent {age} before it joined.");
         }
-        else if (message is { Group: not null, IsAcknowledged: true } && message.SentAt < joinedAt
+        else if (message is { Groups: [_, ..], IsAcknowledged: true } && message.SentAt < joinedAt
             && !World.Accidents.Disturb(~FaultKinds.Clock, message.SentAt, World.Now)
             && connection.Received.Exists(earlier => earlier.Message.Sender == message.Sender))
         {
@@ -62,6 +68,26 @@ internal sealed class DeliveryChecks(Feature feature)
             && !World.Clocks.MayLookLikeFreeze)
         {
             feature.Fail("closed-early", $"{connection} was closed before anything could expire.");
+        }
+
+        // These faults leave no doubt about the age of a lost message.
+        const FaultKinds plain = FaultKinds.Partition | FaultKinds.Pause | FaultKinds.Stop;
+        var age = World.Now - connection.OpenedAt;
+        if (age < Keep - DeliveryTime && !World.Accidents.Include(~plain))
+        {
+            feature.Fail("closed-young", $"{connection} was too young to have missed a message.");
+        }
+    }
+
+    /// <summary>Call it a moment after the hub has closed the connection.</summary>
+    public void CheckReport(Connection connection)
+    {
+        var instance = connection.Instance;
+        if (instance.IsServing && World.Now - connection.ClosedAt < DeliveryTime
+            && !World.Accidents.Include(FaultKinds.Clock)
+            && instance.Node.Status().Problems.All(each => each.Code != "signalr-messages-lost"))
+        {
+            feature.Fail("loss-unreported", $"{connection} was closed without a problem.");
         }
     }
 
@@ -93,7 +119,21 @@ internal sealed class DeliveryChecks(Feature feature)
 
         bool ListenedUntil(TimeSpan time) =>
             (connection.ClosedAt is null || connection.ClosedAt > time)
-            && (message.Group is null || connection.StayedIn(message.Group, message.SentAt, time));
+            && (message.Groups is [] || message.Groups.Any(
+                group => connection.StayedIn(group, message.SentAt, time)));
+    }
+
+    /// <summary>An instance serves its own clients whatever happens to the others.</summary>
+    private void CheckDelay(Connection connection, Broadcast message)
+    {
+        var causes = message.Sender == connection.Instance
+            ? FaultKinds.Hindrance
+            : ~FaultKinds.Clock;
+        var dueAt = message.SentAt + DeliveryTime;
+        if (World.Now > dueAt && !World.Accidents.Disturb(causes, message.SentAt, dueAt))
+        {
+            feature.Fail("late", $"{connection} got {message} after {World.Now - message.SentAt}.");
+        }
     }
 
     /// <summary>

@@ -7,30 +7,42 @@ namespace Gossip.NodeSimulation.SignalR;
 /// <summary>Makes the application's calls to the hub, and checks their results.</summary>
 internal sealed class HubCaller(Feature feature)
 {
+    /// <summary>The instance timeout, and the time in which an instance notices its end.</summary>
+    private static readonly TimeSpan CallTimeMax = TimeSpan.FromSeconds(35);
+
+    /// <summary>A join of a local connection waits for a second.</summary>
+    private static readonly TimeSpan LocalCallTimeMax = TimeSpan.FromSeconds(1.5);
+
     private static readonly Situation Unreachable =
         new("signalr: a call could not reach an open connection");
+
+    /// <summary>It exceeds a message of the topic, so it travels in parts.</summary>
+    public static string Padding { get; } = string.Join(' ', Enumerable.Range(0, 50_000));
 
     /// <summary>The number of a message is its index.</summary>
     public List<Broadcast> Broadcasts { get; } = [];
 
     private World World => feature.World;
 
-    public async Task SendAsync(Instance instance, Command step, Connection? connection = null)
+    public async Task SendAsync(Instance instance, Command step, IReadOnlyList<Connection> named)
     {
         var message = new Broadcast(Broadcasts.Count, instance, World.Now)
         {
-            Connection = connection,
-            User = step.Find("user"),
-            Group = step.Find("group"),
+            Connections = step.Has("except") ? [] : named,
+            Excepted = step.Has("except") ? named : [],
+            Users = step.Has("user") && !step.Has("except") ? step.List("user") : [],
+            Groups = step.Has("group") ? step.List("group") : [],
         };
         Broadcasts.Add(message);
         var audience = message.SelectAudience(HubOf(instance).Clients);
-        var error = await Calls.TryAsync(() => audience.SendAsync(ChatHub.Receive, message.Number));
+        var padding = step.Has("large") ? Padding : "";
+        var error = await Calls.TryAsync(
+            () => audience.SendAsync(ChatHub.Receive, message.Number, padding));
         message.IsAcknowledged = error is null;
         instance.Note($"sent {message}: {error.Result()}");
         if (error is not null)
         {
-            CheckFailure(step, message.SentAt, error);
+            CheckFailure(step, message.SentAt, error, ~FaultKinds.Clock);
         }
     }
 
@@ -38,6 +50,8 @@ internal sealed class HubCaller(Feature feature)
     {
         var call = new ConnectionCall(step, instance, World.Now);
         connection.Calls.Add(call);
+        var isLocal = instance == connection.Instance && connection.IsOpenSince(call.At);
+        var isGone = connection.ClosedAt + LocalCallTimeMax < call.At;
         try
         {
             await StartCall(HubOf(instance), step, connection.Id);
@@ -48,19 +62,24 @@ internal sealed class HubCaller(Feature feature)
                     || MayBeForgotten(connection.Instance, call.At));
             call.SucceededAt = mayBeUnknown ? null : World.Now;
             instance.Note($"{step.Verb} of {connection}: ok");
+            if (isGone && step.Verb != "leave")
+            {
+                feature.Fail("closed-but-found", $"'{step}' has succeeded for {connection}.");
+            }
         }
         catch (Exception e) when (e is IOException or HubException or GossipException)
         {
             instance.Note($"{step.Verb} of {connection}: {e.Message}");
-            if (connection.WelcomedAt < call.At
-                && connection is { ClosedAt: null, Client.HasLeft: false })
+            World.Ledger.Count(Unreachable, connection.IsOpenSince(call.At));
+            if (connection.IsOpenSince(call.At) || (isGone && step.Verb == "leave"
+                && World.Accidents.All.Count == 0))
             {
-                World.Ledger.Count(Unreachable);
-                CheckFailure(step, call.At, e);
+                CheckFailure(step, call.At, e, isLocal ? FaultKinds.None : ~FaultKinds.Clock);
             }
         }
 
         call.HasEnded = true;
+        CheckDuration(call, isLocal);
     }
 
     private static IHubContext<ChatHub> HubOf(Instance instance) =>
@@ -80,23 +99,43 @@ internal sealed class HubCaller(Feature feature)
     {
         "join" => hub.Groups.AddToGroupAsync(id, step.Text("group")),
         "leave" => hub.Groups.RemoveFromGroupAsync(id, step.Text("group")),
-        "invoke" => InvokeAsync(hub, id),
+        "invoke" => InvokeAsync(hub, id, step.Has("refused")),
         _ => throw step.Unknown(),
     };
 
-    private async Task InvokeAsync(IHubContext<ChatHub> hub, string id)
+    private async Task InvokeAsync(IHubContext<ChatHub> hub, string id, bool isRefused)
     {
-        var answer = await hub.Clients.Client(id)
-            .InvokeAsync<string>(ChatHub.Identify, CancellationToken.None);
-        if (answer != id)
+        var method = isRefused ? ChatHub.Refuse : ChatHub.Identify;
+        try
         {
-            feature.Fail("wrong-result", $"An invocation of {id} has the result of {answer}.");
+            var answer = await hub.Clients.Client(id)
+                .InvokeAsync<string>(method, CancellationToken.None);
+            if (answer != id || isRefused)
+            {
+                feature.Fail("wrong-result", $"'{method}' at {id} has the result '{answer}'.");
+            }
+        }
+        catch (HubException e) when (isRefused && e.Message == id)
+        {
+            // The caller has got the client's own error.
         }
     }
 
-    private void CheckFailure(Command step, TimeSpan began, Exception error)
+    /// <summary>A call waits for the start of the backplane, which needs the disk.</summary>
+    private void CheckDuration(ConnectionCall call, bool isLocal)
     {
-        if (!World.Accidents.Disturb(~FaultKinds.Clock, began, World.Now))
+        var duration = World.Now - call.At;
+        if (duration > (isLocal ? LocalCallTimeMax : CallTimeMax)
+            && (isLocal || call.Step.Verb != "invoke")
+            && !World.Accidents.Include(FaultKinds.Hindrance, call.Caller.Machine, call.At))
+        {
+            feature.Fail("ended-late", $"'{call.Step}' has taken {duration}.");
+        }
+    }
+
+    private void CheckFailure(Command step, TimeSpan began, Exception error, FaultKinds causes)
+    {
+        if (!World.Accidents.Disturb(causes, began, World.Now))
         {
             feature.Fail("failed-without-cause", $"'{step}' has failed: {error.Message}");
         }

@@ -51,7 +51,7 @@ internal sealed class HubClient(string id, string user) : IInvocationBinder
     }
 
     public IReadOnlyList<Type> GetParameterTypes(string methodName) =>
-        methodName == ChatHub.Receive ? [typeof(int)] : [];
+        methodName == ChatHub.Receive ? [typeof(int), typeof(string)] : [];
 
     public Type GetReturnType(string invocationId) => throw new NotSupportedException();
 
@@ -85,7 +85,10 @@ internal sealed class HubClient(string id, string user) : IInvocationBinder
     {
         if (invocation.InvocationId is { } call && !HasLeft)
         {
-            _protocol.WriteMessage(CompletionMessage.WithResult(call, id), _toHub.Writer);
+            var answer = invocation.Target == ChatHub.Refuse
+                ? CompletionMessage.WithError(call, id)
+                : CompletionMessage.WithResult(call, id);
+            _protocol.WriteMessage(answer, _toHub.Writer);
             await _toHub.Writer.FlushAsync();
         }
     }

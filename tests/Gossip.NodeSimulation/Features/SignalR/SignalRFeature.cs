@@ -6,11 +6,12 @@ namespace Gossip.NodeSimulation.SignalR;
 
 /// <summary>
 /// A hub with the backplane. Each user keeps a connection to each instance, which a step names as
-/// in "user=ann on=B". A new connection joins the group "red".
+/// in "user=ann on=B". With "former", it means the last one that was closed. A new connection
+/// joins the group "red".
 /// </summary>
 internal sealed class SignalRFeature : Feature
 {
-    private static readonly string[] Users = ["ann", "bob"];
+    public static readonly string[] Users = ["ann", "bob"];
 
     private readonly List<Connection> _connections = [];
     private readonly HubCaller _caller;
@@ -24,28 +25,7 @@ internal sealed class SignalRFeature : Feature
 
     public override string Name => "signalr";
 
-    public override void Plan(Planner plan)
-    {
-        var dice = plan.Dice;
-        foreach (var at in plan.PickMoments(30, 60))
-        {
-            var (node, user) = ($"at={plan.PickMember()}", $"user={dice.Pick(Users)}");
-            var home = plan.PickMember();
-            var connection = $"{user} on={home}";
-            var group = $"group={dice.Pick("red", "red", "blue")}";
-            plan.Add(at, dice.Chance(0.6)
-                ? $"send {node} {dice.Pick("", group, group, user, connection)}"
-                : dice.Pick(
-                    $"join {node} {connection} {group}", $"leave {node} {connection} {group}",
-                    $"invoke {node} {connection}", $"reconnect {connection}"));
-            if (dice.Chance(0.1))
-            {
-                // The message is still on its way when the client joins.
-                plan.Add(at, $"send {node} group=blue");
-                plan.Add(at + 0.001, $"join at={home} {connection} group=blue");
-            }
-        }
-    }
+    public override void Plan(Planner plan) => new SignalRPlan(plan).AddSteps();
 
     public override void AddServices(
         Instance instance, GossipBuilder gossip, IServiceCollection services) =>
@@ -61,15 +41,15 @@ internal sealed class SignalRFeature : Feature
 
     public override void Execute(Command step)
     {
-        switch (step.Verb, FindConnection(step))
+        switch (step.Verb, FindConnections(step))
         {
-            case ("send", var connection):
-                StartAt(step, instance => _caller.SendAsync(instance, step, connection));
+            case ("send", var named):
+                StartAt(step, instance => _caller.SendAsync(instance, step, named));
                 break;
-            case ("reconnect", { } connection):
+            case ("reconnect", [var connection]):
                 connection.Instance.Process.Post(connection.Client.Close);
                 break;
-            case (_, { } connection):
+            case (_, [var connection]):
                 StartAt(step, instance => _caller.CallAsync(instance, step, connection));
                 break;
         }
@@ -80,7 +60,7 @@ internal sealed class SignalRFeature : Feature
     {
         foreach (var instance in Machines.Select(machine => machine.Serving).OfType<Instance>())
         {
-            instance.Start(() => _caller.SendAsync(instance, Command.Parse("send")));
+            instance.Start(() => _caller.SendAsync(instance, Command.Parse("send"), []));
         }
     }
 
@@ -102,12 +82,16 @@ internal sealed class SignalRFeature : Feature
         return losses.OfType<Finding>().Concat(openCalls).Concat(unwelcomed);
     }
 
-    private Connection? FindConnection(Command step)
-    {
-        var machine = step.Has("on") ? World.Balance(step.Text("on")) : null;
-        return _connections.FindLast(connection =>
-            connection.Instance.Machine == machine && connection.User == step.Text("user"));
-    }
+    private List<Connection> FindConnections(Command step) =>
+    [
+        .. from name in step.Has("on") ? step.List("on") : []
+           let machine = World.Balance(name)
+           let found = _connections.FindLast(connection => connection.Instance.Machine == machine
+               && connection.User == step.Text("user")
+               && (connection.ClosedAt is not null || !step.Has("former")))
+           where found is not null
+           select found,
+    ];
 
     private async Task KeepConnectedAsync(Instance instance, string user)
     {
@@ -120,20 +104,30 @@ internal sealed class SignalRFeature : Feature
             await connection.Client.RunAsync(instance, call => Handle(connection, call));
             connection.ClosedAt = World.Now;
             instance.Note($"{connection} is closed");
-            if (!connection.Client.HasLeft)
+            var isDismissed = !connection.Client.HasLeft;
+            if (isDismissed)
             {
                 _checks.CheckClosingByHub(connection);
             }
 
             await instance.DelayAsync(1.Seconds());
+            if (isDismissed)
+            {
+                _checks.CheckReport(connection);
+            }
         }
     }
 
     private void Handle(Connection connection, InvocationMessage call)
     {
         var instance = connection.Instance;
-        if (call is { Target: ChatHub.Receive, Arguments: [int number] })
+        if (call is { Target: ChatHub.Receive, Arguments: [int number, string padding] })
         {
+            if (padding.Length > 0 && padding != HubCaller.Padding)
+            {
+                Fail("damaged", $"{connection} got broadcast {number} with other content.");
+            }
+
             var message = _caller.Broadcasts[number];
             instance.Note($"{connection} got {message}");
             _checks.CheckArrival(connection, message);
