@@ -75,8 +75,11 @@ internal sealed class TopicRows(DbOutbox outbox, string topic)
             }
         }
 
+        // A row that waits for peers can precede the failed row, which must not overtake it.
         var unblocked = due.Where(row => row.Failures > 0 || row.KeyHash == null
-            || !failedKeys.Contains(row.KeyHash ?? 0));
+            || !failedKeys.Contains(row.KeyHash ?? 0)
+            || (row.LastError != null && !all.Any(
+                other => other.Failures > 0 && other.KeyHash == row.KeyHash && other.Id < row.Id)));
         if (await ReadUnacknowledgedAsync(db, unblocked, stop).ConfigureAwait(false)
             is { Rows.Count: > 0 } repeated)
         {
