@@ -16,13 +16,12 @@ internal sealed class DelayCaller(DelaysFeature delays)
     {
         var marker = Markers.Of(delays.Name, step.Number("n"));
         var call = new DelayCall(holder, step.Find("key") ?? step.Find("id") ?? marker);
-        Messages.TryAdd(marker, new(marker, step.Duration("delay")));
+        Messages.TryAdd(marker, new(marker, step));
         Messages[marker].Attempts.Add(call);
 
         var peers = Math.Min(step.Number("acks"), World.Story.Members.Count - 1);
-        var options = new PublishOptions
+        var options = DeferredLabels.Create(marker, step) with
         {
-            Delay = step.Duration("delay"),
             DelayKey = step.Find("key"),
             MessageId = step.Find("id"),
             Acks = peers == 0 ? Acks.Local : Acks.Peers(peers),
@@ -46,9 +45,15 @@ internal sealed class DelayCaller(DelaysFeature delays)
     public Task CancelAsync(ScheduleHolder holder, Command step)
     {
         var name = step.Find("key") ?? step.Text("id");
-        return CallAsync(new(holder, name), $"canceled {name}", async node =>
+        var call = new DelayCall(holder, name);
+        return CallAsync(call, $"canceled {name}", async node =>
         {
-            await node.CancelDelayedAsync(DelaysFeature.Topic, name);
+            var wasWaiting = await node.CancelDelayedAsync(DelaysFeature.Topic, name);
+            if (wasWaiting ? HadEnded(call) : WasWaiting(call))
+            {
+                delays.Fail("wrong-cancel-result", $"The node answered {call} with {wasWaiting}.");
+            }
+
             World.Triggers.Fire(Moment.Cancel, holder.Machine);
         });
     }
@@ -75,6 +80,14 @@ internal sealed class DelayCaller(DelaysFeature delays)
     private bool WinsOver(DelayCall later, DelayCall earlier) => earlier.AcknowledgedAt < later.At
         && (later.Holder.SharesDiskWith(earlier.Holder)
             || _calls.Where(call => call.Name == later.Name).All(HadRightClock));
+
+    private bool WasWaiting(DelayCall call) => call.Seen is { } message
+        && World.Now < message.DueAt && FindRivals(message).All(rival => rival == call)
+        && !World.Accidents.Include(FaultKinds.Clock | FaultKinds.DiskLoss);
+
+    private bool HadEnded(DelayCall call) => !World.Accidents.Include(FaultKinds.DiskLoss)
+        && Messages.Values.Where(one => one.Name == call.Name).All(one => one.Attempts is [_]
+            && one.Removals.Exists(end => end.Holder == call.Holder && end.At < call.At));
 
     private bool HadRightClock(DelayCall call) => call.Holder.History.Since(call.At)
         .TakeWhile(sample => sample.At <= (call.AcknowledgedAt ?? World.Now))

@@ -24,15 +24,17 @@ internal sealed class DelayPlan(Planner plan)
             plan.Add(at, $"schedule at={node} key=k{Dice.Next(5)} {message}");
         }
 
-        foreach (var fault in plan.Faults.Where(fault => !fault.Command.Has("on")))
+        // Only a due time very close to the end of a fault beats the comparison with members.
+        var faults = plan.Faults.FindAll(fault => !fault.Command.Has("on"));
+        foreach (var (earliest, latest) in new[] { (-1.0, 0.1), (-0.05, 0.0), (0.0, 0.02) })
         {
-            AddMissedCancellation(fault);
+            faults.ForEach(fault => AddMissedCancellation(fault, earliest, latest));
         }
     }
 
     /// <summary>Another node cancels a message that is due when its node returns from a fault.
     /// </summary>
-    private void AddMissedCancellation(Step fault)
+    private void AddMissedCancellation(Step fault, double earliest, double latest)
     {
         var node = Dice.Pick(fault.Command.List("at"));
         var (from, length) = (fault.At.TotalSeconds, fault.Command.Duration("for").TotalSeconds);
@@ -43,7 +45,7 @@ internal sealed class DelayPlan(Planner plan)
         }
 
         var (at, number) = (Dice.Seconds(1, from - 1), plan.NextNumber());
-        var delay = Math.Max(0.001, from + length - at + Dice.Seconds(-1, 0.1));
+        var delay = Math.Max(0.001, from + length - at + Dice.Seconds(earliest, latest));
         plan.Add(at, $"schedule at={node} id=i{number} n={number} delay={delay:0.###}");
         plan.Add(from + Dice.Seconds(0, 1), $"cancel at={Dice.Pick<string>(others)} id=i{number}");
     }
@@ -82,7 +84,8 @@ internal sealed class DelayPlan(Planner plan)
         var delay = Dice.Chance(0.65)
             ? Math.Max(0.001, untilMoment)
             : Dice.Pick(Dice.Seconds(0.001, 10), Hour, Hour, TenDays);
-        return $"delay={delay:0.###} {plan.Maybe(0.3, $"acks={Dice.Pick(1, 1, 2)}")}";
+        var options = plan.Maybe(0.3, $"acks={Dice.Pick(1, 1, 2)} expires partition=x");
+        return $"delay={delay:0.###} {options}";
     }
 
     private void AddAtAnyMember(double at, string verb, string arguments) =>

@@ -49,6 +49,13 @@ internal sealed class DelayReader(DelaysFeature delays)
     {
         var message = delays.Caller.Messages[delivery.Value];
         message.ReadAt ??= World.Now;
+        var lastCallEnd = message.Attempts.Max(call => call.AcknowledgedAt ?? World.Now);
+        delays.CheckLabels(delivery, message.Marker, message.Step.Find("partition"));
+        delays.CheckExpiry(delivery, message.Step, message.DueAt, lastCallEnd + message.Delay);
+        if (message.Step.Find("id") is { } id && delivery.MessageId != id)
+        {
+            delays.Fail("id-changed", $"{message} has the id '{delivery.MessageId}'.");
+        }
 
         // A node hides a second copy only if it knows both authors as members, which it can forget.
         var mayLackAuthor = World.Accidents.Include(FaultKinds.DiskLoss)

@@ -1,18 +1,20 @@
 namespace Gossip.NodeSimulation;
 
 /// <summary>What its callers and readers know about a delayed message.</summary>
-internal sealed class DelayedMessage(string marker, TimeSpan delay)
+internal sealed class DelayedMessage(string marker, Command step)
 {
     public string Marker => marker;
 
-    public TimeSpan Delay => delay;
+    public Command Step => step;
+
+    public TimeSpan Delay { get; } = step.Duration("delay");
 
     public List<DelayCall> Attempts { get; } = [];
 
     public string Name => Attempts[0].Name;
 
     /// <summary>The earliest due time by a correct clock.</summary>
-    public TimeSpan DueAt => Attempts[0].At + delay;
+    public TimeSpan DueAt => Attempts[0].At + Delay;
 
     public bool IsAcknowledged => Attempts.Exists(call => call.AcknowledgedAt is not null);
 

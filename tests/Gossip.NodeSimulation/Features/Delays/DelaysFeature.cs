@@ -39,7 +39,7 @@ internal sealed class DelaysFeature : Feature
     {
         var holder = new ScheduleHolder(this, instance);
         Holders.Add(holder);
-        instance.Start(holder.History.RecordAsync);
+        instance.Start(() => holder.History.RecordAsync(new OverdueWatch(this, holder).Check));
         instance.KeepRunning("list of schedules", holder.WatchAsync);
         instance.KeepRunning("reader of delayed messages", () => _reader.FollowAsync(holder));
     }

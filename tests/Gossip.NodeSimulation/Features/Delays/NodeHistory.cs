@@ -12,11 +12,14 @@ internal sealed class NodeHistory(World world, Instance instance)
     /// <summary>The error of the clock at the start, which the node cannot see as a jump.</summary>
     public TimeSpan InitialError { get; } = instance.Machine.Hardware.ClockError;
 
-    public async Task RecordAsync()
+    public async Task RecordAsync(Action<Sample, Sample> compare)
     {
+        Sample? before = null;
         while (instance.IsServing)
         {
-            AddSample();
+            var sample = AddSample();
+            compare(before ?? sample, sample);
+            before = sample;
             await instance.DelayAsync(Interval);
         }
     }

@@ -6,9 +6,6 @@ namespace Gossip.NodeSimulation;
 /// </summary>
 internal sealed class RestraintCheck(DelaysFeature delays)
 {
-    private static readonly TimeSpan OwnWait = TimeSpan.FromSeconds(15);
-    private static readonly TimeSpan TakeOverWait = TimeSpan.FromMinutes(1);
-
     /// <summary>A node need not notice a pause of three seconds.</summary>
     private static readonly TimeSpan NoticedPause = TimeSpan.FromSeconds(5);
 
@@ -23,7 +20,7 @@ internal sealed class RestraintCheck(DelaysFeature delays)
         var mayHaveWaited = World.Accidents.Include(
             FaultKinds.SlowDisk | FaultKinds.StoreFailure,
             publication.By.Machine,
-            publication.At - OwnWait);
+            publication.At - DueWaits.Own);
         var states = mayHaveWaited
             ? publication.By.History.Since(FindEarliestDueTime(publication.Message))
             : publication.States;
@@ -74,7 +71,7 @@ internal sealed class RestraintCheck(DelaysFeature delays)
 
     /// <summary>Nobody waits for a vacant seat once it is read.</summary>
     private bool AreOtherSeatsVacant(DelayedPublication publication) => World.Database is not null
-        && !World.Seats.HasOtherOccupant(publication.By.Instance, publication.At - OwnWait);
+        && !World.Seats.HasOtherOccupant(publication.By.Instance, publication.At - DueWaits.Own);
 
     private void CheckWait(DelayedPublication publication, TimeSpan resumedAt)
     {
@@ -90,7 +87,7 @@ internal sealed class RestraintCheck(DelaysFeature delays)
 
         World.Ledger.Count(Waited);
         var waited = World.Now - (resumedAt > contactAt ? resumedAt : contactAt);
-        if (waited < (publication.IsOwn ? OwnWait : TakeOverWait))
+        if (waited < (publication.IsOwn ? DueWaits.Own : DueWaits.TakeOver))
         {
             delays.Fail(
                 "no-wait-alone", $"{publication}, after at most {waited.TotalSeconds:F3} s alone.");
@@ -99,5 +96,5 @@ internal sealed class RestraintCheck(DelaysFeature delays)
 
     private static bool HasShutDownSince(ScheduleHolder holder, TimeSpan time) =>
         holder.Instance.Stopping.IsCancellationRequested
-        && !(holder.Instance.ExitedAt < time - OwnWait);
+        && !(holder.Instance.ExitedAt < time - DueWaits.Own);
 }

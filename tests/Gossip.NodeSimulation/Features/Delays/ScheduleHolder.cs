@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text;
 using Gossip.Actors;
 
@@ -10,8 +11,6 @@ internal sealed class ScheduleHolder(DelaysFeature delays, Instance instance)
     private static readonly Situation Relisted =
         new("delays: a node listed a removed schedule again");
 
-    private readonly Dictionary<DelayedMessage, (long Version, string Author)> _listed = [];
-
     public Instance Instance => instance;
 
     public Machine Machine => instance.Machine;
@@ -23,6 +22,9 @@ internal sealed class ScheduleHolder(DelaysFeature delays, Instance instance)
     /// <summary>The messages by their delay keys or ids.</summary>
     public Dictionary<string, DelayedMessage> Waiting { get; } = [];
 
+    /// <summary>The last schedule of each message that the node has listed.</summary>
+    public Dictionary<DelayedMessage, Listing> Listed { get; } = [];
+
     public override string ToString() => $"{instance}";
 
     public bool SharesDiskWith(ScheduleHolder other) => other.Instance.Store == instance.Store;
@@ -30,7 +32,7 @@ internal sealed class ScheduleHolder(DelaysFeature delays, Instance instance)
     /// <summary>A node also becomes the author if it republishes a withdrawn schedule.</summary>
     public bool IsAuthorOf(DelayedMessage message) =>
         message.Attempts.Exists(call => call.Holder.Did == Did)
-        || _listed.GetValueOrDefault(message).Author == Did;
+        || Listed.GetValueOrDefault(message)?.Author == Did;
 
     public async Task WatchAsync()
     {
@@ -46,7 +48,7 @@ internal sealed class ScheduleHolder(DelaysFeature delays, Instance instance)
 
             // A schedule that is only withdrawn leaves no higher version behind.
             if (former is not null
-                && await schedules.GetVersionAsync(name) > _listed[former].Version)
+                && await schedules.GetVersionAsync(name) > Listed[former].Version)
             {
                 former.Removals.Add((this, delays.World.Now));
                 instance.Note($"no longer lists {former}");
@@ -70,7 +72,9 @@ internal sealed class ScheduleHolder(DelaysFeature delays, Instance instance)
     {
         var message = delays.Caller.Messages[Encoding.UTF8.GetString(schedule.Value.Span)];
         Waiting[schedule.Key] = message;
-        _listed[message] = (schedule.Version, schedule.Author);
+        var due = long.Parse(schedule.Headers["gossip-due"], CultureInfo.InvariantCulture);
+        var dueAt = DateTimeOffset.FromUnixTimeMilliseconds(due) - EventLoop.Origin;
+        Listed[message] = new(schedule.Version, schedule.Author, dueAt, delays.World.Now);
         if (message.Removals.Exists(
             removal => SharesDiskWith(removal.Holder) && message.Attempts is [_]))
         {
@@ -79,4 +83,6 @@ internal sealed class ScheduleHolder(DelaysFeature delays, Instance instance)
             instance.Note($"lists {message} again");
         }
     }
+
+    public sealed record Listing(long Version, string Author, TimeSpan DueAt, TimeSpan At);
 }

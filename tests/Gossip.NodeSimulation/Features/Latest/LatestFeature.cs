@@ -9,6 +9,8 @@ internal sealed class LatestFeature : Feature
 {
     private const string Topic = "latest";
 
+    private static readonly string[] KeyNames = ["a/x", "a", "ab/x", "a/x/y", "b/y"];
+
     private readonly Dictionary<Machine, ValueWatcher> _watchers = [];
     private readonly ValueAudit _audit;
 
@@ -38,17 +40,27 @@ internal sealed class LatestFeature : Feature
     public static ILatestValues<string> GetValues(Instance instance) =>
         instance.Services.GetRequiredKeyedService<ILatestValues<string>>(Topic);
 
-    public override string PlanSettings(Dice dice) => dice.Pick("", "", "keep-deletions=30");
+    public override string PlanSettings(Dice dice) => dice.Pick("", "keep-deletions=30");
 
     public override void Plan(Planner plan)
     {
         var dice = plan.Dice;
-        var keys = dice.Pick(1, 2, 4);
+        var keys = KeyNames[..dice.Pick(2, 3, 5)];
         foreach (var (at, node) in plan.PickCalls(15, 35))
         {
-            var write = $"at={node} key=k{dice.Next(keys)} n={plan.NextNumber()}";
+            var batch = plan.Maybe(0.25, $"batch={plan.NextNumber()}");
+            var write = $"at={node} key={dice.Pick(keys)} n={plan.NextNumber()} {batch}";
             var expiry = plan.Maybe(0.4, $"ttl={dice.Pick(3, 20, 3_600)}");
             plan.Add(at, dice.Chance(0.25) ? $"delete {write}" : $"put {write} {expiry}");
+        }
+
+        // A version that is ahead of all clocks makes the next writes raise theirs.
+        foreach (var at in plan.PickMoments(2, 3))
+        {
+            var (put, version) = ("put key=a/ahead", (int)at + 20);
+            var batch = plan.Maybe(0.5, $"batch={plan.NextNumber()} batch-version={version + 1}");
+            plan.Add(at, $"{put} at={plan.PickMember()} version={version} n={plan.NextNumber()}");
+            plan.Add(at + 1, $"{put} at={plan.PickMember()} {batch} n={plan.NextNumber()}");
         }
 
         // The versions that callers give are few, so that many are equal or older.
@@ -65,7 +77,7 @@ internal sealed class LatestFeature : Feature
             plan.Add(at, $"get at={plan.PickMember()}");
         }
 
-        foreach (var at in plan.PickMoments(0, dice.Pick(0, 4, 8)))
+        foreach (var at in plan.PickMoments(1, dice.Pick(1, 4, 8)))
         {
             plan.Add(at, $"snapshot at={plan.PickMember()}");
         }
@@ -103,8 +115,12 @@ internal sealed class LatestFeature : Feature
             _ => null,
         };
 
-    private Task GetAllAsync(Instance instance, Command step) =>
-        Task.WhenAll(Writer.Keys.Select(_watchers[instance.Machine].CompareAsync));
+    private async Task GetAllAsync(Instance instance, Command step)
+    {
+        var watcher = _watchers[instance.Machine];
+        await new ValueQueries(this, instance).CompareAsync();
+        await Task.WhenAll(Writer.Keys.Select(watcher.CompareAsync));
+    }
 
     /// <summary>Every node answers reads and accepts writes, even during a partition.</summary>
     private async Task CallAsync(

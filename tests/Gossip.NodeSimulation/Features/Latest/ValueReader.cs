@@ -36,19 +36,24 @@ internal sealed class ValueReader(LatestFeature latest)
         return state;
     }
 
-    public async Task ReadBackAsync(ValueWrite write)
+    public async Task<ValueState> ReadBackAsync(ValueWrite write)
     {
         var state = await ReadAsync(write.Instance, write.Key);
         if (Contradicts(state, write))
         {
             latest.Fail("own-write-missing", $"{write.Instance} has {state} after its {write}.");
         }
+
+        return state;
     }
 
     /// <summary>A fork withdraws writes until they are published again.</summary>
-    private bool Contradicts(ValueState state, ValueWrite known) => known.WinsOver(state.Winner)
-        && !latest.World.Accidents.Include(FaultKinds.Fork, known.Instance.Machine)
-        && !latest.Snapshots.MayHaveDropped(known, state);
+    public bool MayHaveVanished(ValueWrite known, ValueState state) =>
+        latest.World.Accidents.Include(FaultKinds.Fork, known.Instance.Machine)
+        || latest.Snapshots.MayHaveDropped(known, state);
+
+    private bool Contradicts(ValueState state, ValueWrite known) =>
+        known.WinsOver(state.Winner) && !MayHaveVanished(known, state);
 
     /// <summary>The state takes two calls, between which a write can arrive.</summary>
     private async Task<ValueState> ReadConsistentlyAsync(Instance instance, string key)

@@ -54,10 +54,13 @@ internal sealed class ValueSnapshots(LatestFeature latest)
 
         // Even after its deletion is forgotten, a deleted value never returns.
         var hasReturned = state.Value is not null && state.Winner == write.Seen;
-        return mayBeInGap || mayBeWithdrawn || (!hasReturned && rivals.Exists(MayBeForgotten));
+        var mayBeVoid = rivals.Exists(
+            other => !(write.Version > other.Version) && MayBeForgotten(other));
+        return mayBeInGap || mayBeWithdrawn || (!hasReturned && mayBeVoid);
     }
 
     private bool MayBeForgotten(ValueWrite write) =>
         (write.IsDeletion || write.TimeToLive is not null) && _attempts.Exists(clock =>
-            !clock.Status.IsInDoubt && clock.Time - write.EarliestTime > latest.KeepDeletions);
+            !clock.Status.IsInDoubt && clock.Time - write.EarliestTime
+                > latest.KeepDeletions + (write.TimeToLive ?? TimeSpan.Zero));
 }

@@ -11,6 +11,8 @@ internal sealed class ValueWrite(string marker, Command step, Instance instance,
 
     public string Marker => marker;
 
+    public Dictionary<string, string> Headers => new() { [Header] = marker };
+
     public string Key { get; } = step.Text("key");
 
     public bool IsDeletion { get; } = step.Verb == "delete";
@@ -21,6 +23,9 @@ internal sealed class ValueWrite(string marker, Command step, Instance instance,
 
     /// <summary>The write that was winning at the node, if this one must replace it.</summary>
     public ValueWrite? Seen => seen;
+
+    /// <summary>The write of the same key that comes before it in its batch.</summary>
+    public ValueWrite? Preceding { get; set; }
 
     /// <summary>The node's clock when the call began and, if it did, when it ended.</summary>
     public List<ClockBelief> Clocks { get; } = [ClockBelief.Read(instance)];
@@ -42,7 +47,8 @@ internal sealed class ValueWrite(string marker, Command step, Instance instance,
 
     /// <summary>Whether a node that has this write must not show the other one, or none.</summary>
     public bool WinsOver(ValueWrite? other) =>
-        other is null || other == seen || (Version ?? EarliestTime) > other.Version;
+        other is null || other == seen || other == Preceding
+        || (Version ?? EarliestTime) > other.Version;
 
     public override string ToString() => marker;
 }

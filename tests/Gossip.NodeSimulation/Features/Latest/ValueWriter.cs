@@ -18,46 +18,88 @@ internal sealed class ValueWriter(LatestFeature latest)
     public async Task WriteAsync(Instance instance, Command step)
     {
         var before = await latest.Reader.ReadAsync(instance, step.Text("key"));
-        var marker = Markers.Of(latest.Name, step.Number("n"));
-        var write = new ValueWrite(marker, step, instance, FindReplaced(instance, step, before));
-        Writes.Add(write);
+        var first = step.Has("batch") ? AddWrite(instance, CreateFirstStep(step), before) : null;
+        var write = AddWrite(instance, step, before);
+        write.Preceding = first;
+        PublishReceipt receipt;
         try
         {
-            await SendAsync(write);
+            receipt = await SendAsync(write);
         }
         finally
         {
+            first?.Clocks.Add(ClockBelief.Read(instance));
             write.Clocks.Add(ClockBelief.Read(instance));
         }
 
         write.IsAcknowledged = true;
         instance.Note($"wrote {write}");
-        latest.CheckReceipt(instance, marker);
-        await latest.Reader.ReadBackAsync(write);
+        latest.CheckReceipt(instance, write.Marker);
+        var after = await latest.Reader.ReadBackAsync(write);
+        CheckSuperseded(write, receipt, before, after);
         if (!write.HasGivenVersion)
         {
             CheckVersion(write);
         }
     }
 
-    private static Task SendAsync(ValueWrite write)
+    /// <summary>The argument "batch" has the number of a put that comes first in the same call.
+    /// </summary>
+    private static Command CreateFirstStep(Command step)
+    {
+        var version = step.Find("batch-version") is { } given ? $"version={given}" : "";
+        return Command.Parse($"put key={step.Text("key")} n={step.Text("batch")} {version}");
+    }
+
+    private static async Task<PublishReceipt> SendAsync(ValueWrite write)
     {
         var values = LatestFeature.GetValues(write.Instance);
-        var options = new PublishOptions
+        if (write.HasGivenVersion || write.Preceding is not null)
         {
-            Headers = new Dictionary<string, string> { [ValueWrite.Header] = write.Marker },
-            TimeToLive = write.TimeToLive,
-        };
-        if (write.HasGivenVersion)
-        {
-            var version = LatestWrite.VersionAt(write.Version!.Value);
-            var put = LatestWrite.Put(write.Key, write.Marker) with { Version = version };
-            return values.WriteAsync([put], options);
+            var batch = new[] { write.Preceding, write }.OfType<ValueWrite>();
+            return (await values.WriteAsync(batch.Select(Convert)))[^1];
         }
 
+        var options = new PublishOptions { Headers = write.Headers, TimeToLive = write.TimeToLive };
         return write.IsDeletion
-            ? values.DeleteAsync(write.Key, options)
-            : values.PutAsync(write.Key, write.Marker, options);
+            ? await values.DeleteAsync(write.Key, options)
+            : await values.PutAsync(write.Key, write.Marker, options);
+    }
+
+    private static LatestWrite Convert(ValueWrite write)
+    {
+        var message = OutgoingMessage.Of(write.Marker) with
+        {
+            Headers = write.Headers,
+            TimeToLive = write.TimeToLive,
+        };
+        var version = write.HasGivenVersion ? write.Version : null;
+        return write.IsDeletion
+            ? LatestWrite.Delete(write.Key, message)
+            : LatestWrite.Put(write.Key, message) with
+            {
+                Version = version is { } time ? LatestWrite.VersionAt(time) : null,
+            };
+    }
+
+    private ValueWrite AddWrite(Instance instance, Command step, ValueState before)
+    {
+        var marker = Markers.Of(latest.Name, step.Number("n"));
+        Writes.Add(new(marker, step, instance, FindReplaced(instance, step, before)));
+        return Writes[^1];
+    }
+
+    private void CheckSuperseded(
+        ValueWrite write, PublishReceipt receipt, ValueState before, ValueState after)
+    {
+        var isWrong = receipt.IsSuperseded
+            ? !write.HasGivenVersion || after.Winner == write
+            : write.HasGivenVersion && before.Winner?.Version > write.Version;
+        if (isWrong && !latest.World.Accidents.Include(FaultKinds.Fork)
+            && !latest.Snapshots.MayHaveDropped(before.Winner ?? write, after))
+        {
+            latest.Fail("wrong-superseded", $"{write} has IsSuperseded = {receipt.IsSuperseded}.");
+        }
     }
 
     /// <summary>
@@ -85,7 +127,14 @@ internal sealed class ValueWriter(LatestFeature latest)
     {
         latest.World.Ledger.Count(Outvoted, write.Clocks[0].IsCorrected);
         latest.World.Ledger.Count(Raised, write.Seen?.Version > write.LatestTime);
-        var highest = Writes.Where(other => other.Key == write.Key).Max(other => other.LatestTime);
+        if (write.Seen is { } seen && write.Version <= seen.Version
+            && !latest.Reader.MayHaveVanished(seen, new(null, null)))
+        {
+            latest.Fail("version-not-raised", $"{write} has no higher version than {seen}.");
+        }
+
+        var highest = Writes.Where(other => other.Key == write.Key).Max(
+            other => other.HasGivenVersion ? other.Version + 0.001.Seconds() : other.LatestTime);
         if (write.Version < write.EarliestTime || write.Version > highest)
         {
             latest.Fail(

@@ -12,29 +12,51 @@ namespace Gossip.NodeSimulation;
 internal sealed class OutboxFeature : Feature
 {
     private const string Topic = "outbox";
+    private const string RowFailed = "outbox-row-failed";
 
-    private readonly OutboxRows _rows;
     private readonly Dictionary<Machine, List<OutboxRow>> _stored = [];
 
-    public OutboxFeature() => _rows = new(this);
+    public OutboxFeature() => Rows = new(this);
 
     public override string Name => "outbox";
 
-    public override string PlanSettings(Dice dice) => dice.Pick("", "", "acks");
+    public override IReadOnlyList<Moment> Moments => [Moment.Receipt];
+
+    public OutboxRows Rows { get; }
+
+    public List<Instance> Instances { get; } = [];
+
+    public DbOutboxOptions Options => new()
+    {
+        Acks = AcksOf(Settings),
+        HandoverTimeout = Settings.Has("handover") ? Settings.Duration("handover") : 60.Seconds(),
+    };
+
+    private bool HasJammed => Rows.All.Any(row => row.Step.Has("jam"));
+
+    public Acks AcksOf(Command command) =>
+        command.Has("acks") && World.Story.Members.Count > 1 ? Acks.Peers(1) : Acks.Local;
+
+    public override string PlanSettings(Dice dice) => dice.Pick("", "handover=20", "acks");
 
     public override void Plan(Planner plan)
     {
         foreach (var (at, node) in plan.PickCalls(20, 35))
         {
-            var change = PlanChange(plan);
-            plan.Add(at, $"{change} at={node} {plan.Maybe(0.15, "rollback")}");
+            var change = PlanChange(plan, at);
+            var end = plan.Dice.Chance(0.15) ? "rollback" : plan.Maybe(0.3, "implicit");
+            plan.Add(at, $"{change} at={node} {end}");
         }
     }
 
     public override void Prepare() => SharedDatabase.Create(World);
 
     /// <summary>The simulation has one thread, so no reader can be in a writer's way.</summary>
-    public override bool ExpectsWarning(string name, string text) => name == "WriteAheadLogMissing";
+    public override bool ExpectsWarning(string name, string text) => name == "WriteAheadLogMissing"
+        || (name is "RowsFailed" or RowFailed && HasJammed);
+
+    public override bool ExpectsProblem(Instance instance, NodeProblem problem) =>
+        problem.Code == RowFailed && HasJammed;
 
     public override GossipOptions Configure(Machine machine, GossipOptions options) =>
         options with { Topics = [.. options.Topics, TopicRef.Parse(Topic)] };
@@ -42,14 +64,14 @@ internal sealed class OutboxFeature : Feature
     public override void AddServices(
         Instance instance, GossipBuilder gossip, IServiceCollection services)
     {
-        _rows.WatchClockAfterStart(instance);
-        var waitsForPeer = Settings.Has("acks") && World.Story.Members.Count > 1;
-        services.AddDbContext<SharedDatabase>(builder => SharedDatabase.Configure(builder, World));
-        services.AddGossipOutbox<SharedDatabase>(
-            new() { Acks = waitsForPeer ? Acks.Peers(1) : Acks.Local });
+        Instances.Add(instance);
+        Rows.WatchClockAfterStart(instance);
+        services.AddDbContext<SharedDatabase>(builder => SharedDatabase.Configure(
+            builder.AddInterceptors(new RowDeletionWatch(this, instance)), World));
+        services.AddGossipOutbox<SharedDatabase>(Options);
         services.AddLogging(logging => logging
             .AddFilter("Microsoft.EntityFrameworkCore", LogLevel.Warning)
-            .AddProvider(new HandoverWatch(_rows.RecordHandoverTimeout)));
+            .AddProvider(new HandoverWatch(this, instance)));
     }
 
     public override void OnStarted(Instance instance) =>
@@ -67,47 +89,61 @@ internal sealed class OutboxFeature : Feature
         await foreach (var delivery in instance.Node.SubscribeAsync<string>(
             Topic, new() { StopAtEnd = true }, instance.Stopping))
         {
-            _rows.RecordDelivery(instance, delivery, received);
+            Rows.RecordDelivery(instance, delivery, received);
         }
 
         _stored[instance.Machine] = received;
     }
 
     public override IEnumerable<Finding> FindUnmet() =>
-        _stored.SelectMany(node => _rows.FindMissing(node.Key, node.Value));
+        _stored.SelectMany(node => Rows.FindMissing(node.Key, node.Value))
+            .Concat(Rows.FindUndeleted());
 
-    private static string PlanChange(Planner plan)
+    private static string PlanChange(Planner plan, double at)
     {
         var dice = plan.Dice;
+        var numbers = Enumerable.Range(0, dice.Pick(1, 1, 3)).Select(_ => plan.NextNumber());
+        var extra = dice.Pick("", "", "acks", "expires", "fail");
         if (dice.Chance(0.6))
         {
-            var numbers = Enumerable.Range(0, dice.Pick(1, 1, 3)).Select(_ => plan.NextNumber());
             var partition = plan.Maybe(0.8, $"partition={dice.Pick("x", "y")}");
-            return $"publish n={string.Join(',', numbers)} {partition}";
+            var jam = plan.Maybe(0.06, $"jam={dice.Pick(2, 6)}");
+            return $"publish n={string.Join(',', numbers)} {partition} {extra} {jam}";
         }
 
-        var timer = $"timer={dice.Pick("s", "t")}";
-        var delay = $"delay={dice.Pick(3, 20, 40, 3_600)}";
+        var (number, timer) = (plan.NextNumber(), $"timer={dice.Pick("s", "t")}");
+        var name = dice.Pick(timer, timer, $"id=i{number}", "partition=x");
+        if (name == $"id=i{number}")
+        {
+            plan.Add(at + dice.Seconds(0, 5), $"cancel timer=i{number} at={plan.PickMember()}");
+        }
+
         return dice.Chance(0.2)
             ? $"cancel {timer}"
-            : $"publish n={plan.NextNumber()} {delay} {plan.Maybe(0.5, timer)}";
+            : $"publish n={number} delay={dice.Pick(3, 20, 40, 3_600)} {name} {extra}";
     }
 
     private async Task RunTransactionAsync(Instance instance, Command step)
     {
         await using var scope = instance.Services.CreateAsyncScope();
         var database = scope.ServiceProvider.GetRequiredService<SharedDatabase>();
-        await using var transaction = await database.Database.BeginTransactionAsync();
+        await using var transaction =
+            step.Has("implicit") ? null : await database.Database.BeginTransactionAsync();
         var markers = AddRows(database, step);
         await database.SaveChangesAsync();
         if (step.Has("rollback"))
         {
-            await transaction.RollbackAsync();
+            await transaction!.RollbackAsync();
             return;
         }
 
-        await transaction.CommitAsync();
-        _rows.RecordCommit(instance, step, markers);
+        if (step.Has("jam"))
+        {
+            database.Jam(World, markers[markers.Count / 2], step.Duration("jam"));
+        }
+
+        await (transaction?.CommitAsync() ?? Task.CompletedTask);
+        Rows.RecordCommit(instance, step, markers);
     }
 
     private List<string> AddRows(SharedDatabase database, Command step)
@@ -118,17 +154,19 @@ internal sealed class OutboxFeature : Feature
             return [];
         }
 
-        var options = new PublishOptions
-        {
-            PartitionKey = step.Find("partition"),
-            Delay = step.Has("delay") ? step.Duration("delay") : null,
-            DelayKey = step.Find("timer"),
-        };
         var numbers = step.List("n").Select(int.Parse);
         var markers = numbers.Select(number => Markers.Of(Name, number)).ToList();
-        markers.ForEach(marker => database.Publish(Topic, marker, options));
+        markers.ForEach(marker => database.Publish(Topic, marker, CreateOptions(step, marker)));
         return markers;
     }
+
+    private PublishOptions CreateOptions(Command step, string marker) =>
+        DeferredLabels.Create(marker, step) with
+        {
+            DelayKey = step.Find("timer"),
+            MessageId = step.Find("id"),
+            Acks = AcksOf(step),
+        };
 
     /// <summary>All members get all messages, so only the inbox prevents repeated work.</summary>
     private async Task HandleMessagesAsync(Instance instance)
@@ -138,11 +176,39 @@ internal sealed class OutboxFeature : Feature
             Topic, new(), instance.Stopping))
         {
             instance.Note($"read {delivery.Value}");
-            _rows.RecordDelivery(instance, delivery, received);
-            await using var scope = instance.Services.CreateAsyncScope();
-            var database = scope.ServiceProvider.GetRequiredService<SharedDatabase>();
-            await database.HandleOnceAsync(
-                "reader", delivery, () => _rows.RecordHandled(delivery.Value));
+            if (Rows.RecordDelivery(instance, delivery, received) is { } row)
+            {
+                await HandleAsync(instance, delivery, row);
+            }
+        }
+    }
+
+    /// <summary>With "fail", a first attempt publishes a message and throws.</summary>
+    private async Task HandleAsync(Instance instance, Message<string> message, OutboxRow row)
+    {
+        await using var scope = instance.Services.CreateAsyncScope();
+        var database = scope.ServiceProvider.GetRequiredService<SharedDatabase>();
+        if (row.Step.Has("fail"))
+        {
+            Task attempt = database.HandleOnceAsync("reader", message, () =>
+            {
+                database.Publish(Topic, "a saved message of a failed handler");
+                database.SaveChanges();
+                database.Publish(Topic, "an unsaved message of a failed handler");
+                throw new TimeoutException();
+            });
+            await attempt.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        var hasRun = false;
+        var result = await database.HandleOnceAsync("reader", message, () =>
+        {
+            hasRun = true;
+            Rows.RecordHandled(row);
+        });
+        if (result != hasRun || !row.WasHandled)
+        {
+            Fail("inbox-result", $"The inbox has skipped {row}, or wrongly returned {result}.");
         }
     }
 }

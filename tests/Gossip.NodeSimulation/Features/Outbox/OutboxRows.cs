@@ -24,9 +24,11 @@ internal sealed class OutboxRows(OutboxFeature feature)
         new("outbox: a clock was wrong while a delayed row waited");
 
     private readonly Dictionary<string, OutboxRow> _rows = [];
-    private bool _hasGivenUpOrder;
+    private TimeSpan? _gaveUpOrderAt;
     private bool _hasBelievedWrongClock;
     private bool _mayHaveLostRecords;
+
+    public IEnumerable<OutboxRow> All => _rows.Values;
 
     private World World => feature.World;
 
@@ -59,14 +61,14 @@ internal sealed class OutboxRows(OutboxFeature feature)
 
     public void RecordHandoverTimeout()
     {
-        _hasGivenUpOrder = true;
+        _gaveUpOrderAt = World.Now;
         World.Ledger.Count(GaveUp);
     }
 
     public void RecordCommit(Instance instance, Command step, IEnumerable<string> markers)
     {
         if (step.Find("timer") is { } timer
-            && _rows.Values.LastOrDefault(row => row.Step.Find("timer") == timer) is { } replaced)
+            && _rows.Values.LastOrDefault(row => row.Name == timer) is { } replaced)
         {
             replaced.CanceledAt ??= World.Now;
             World.Ledger.Count(Canceled, World.Now < replaced.DueAt);
@@ -75,12 +77,14 @@ internal sealed class OutboxRows(OutboxFeature feature)
         var error = instance.Machine.Hardware.ClockError + instance.Node.Clock.Correction;
         foreach (var marker in markers)
         {
-            _rows.Add(marker, new(marker, step, _rows.Count, World.Now, error));
+            var row = new OutboxRow(marker, step, _rows.Count, World.Now, error);
+            _rows.Add(marker, row);
+            WatchProgress(instance, row);
         }
     }
 
     /// <summary>Checks a message, and adds it to those that one reader has received.</summary>
-    public void RecordDelivery(
+    public OutboxRow? RecordDelivery(
         Instance instance, Message<string> delivery, List<OutboxRow> received)
     {
         var marker = delivery.Value;
@@ -90,6 +94,8 @@ internal sealed class OutboxRows(OutboxFeature feature)
         }
         else if (!received.Contains(row))
         {
+            feature.CheckLabels(delivery, marker, row.Step.Find("partition"));
+            feature.CheckExpiry(delivery, row.Step, row.DueAt, row.DueAt);
             CheckTime(row);
             CheckOrder(instance, row, received);
             received.Add(row);
@@ -100,15 +106,12 @@ internal sealed class OutboxRows(OutboxFeature feature)
         {
             feature.Fail("duplicate", $"A reader at {instance} got {row} twice.");
         }
+
+        return row;
     }
 
-    public void RecordHandled(string marker)
+    public void RecordHandled(OutboxRow row)
     {
-        if (_rows.GetValueOrDefault(marker) is not { } row)
-        {
-            return;
-        }
-
         if (row.WasHandled && !_mayHaveLostRecords && !World.Clocks.MayHaveAgreed)
         {
             feature.Fail("handled-twice", $"The inbox did not recognize {row}.");
@@ -120,16 +123,53 @@ internal sealed class OutboxRows(OutboxFeature feature)
     public IEnumerable<Finding> FindMissing(Machine machine, List<OutboxRow> received) =>
         from row in _rows.Values
         where !received.Contains(row) && row.CanceledAt is null
-        where row.DueAt - row.SavedAt <= AwaitedDelayMax && !World.Copies.WasDestroyed(row.Marker)
+        where IsAwaited(row) && !World.Copies.WasDestroyed(row.Marker)
         select feature.Describe(
             row.WasHandled ? "lost" : row.IsDelayed ? "overdue" : "unpublished",
             $"{machine} does not deliver {row}.");
 
+    public IEnumerable<Finding> FindUndeleted() =>
+        from row in _rows.Values
+        where row.DeletedAt is null && (IsAwaited(row) || row.CanceledAt is not null)
+        select feature.Describe("row-stays", $"The table still has {row}.");
+
+    private static bool IsAwaited(OutboxRow row) => row.DueAt - row.SavedAt <= AwaitedDelayMax;
+
+    /// <summary>
+    /// A commit wakes the relay, and a poll finds a due row. After a fault, an instance that works
+    /// waits no longer than for a lease, a handover and a catch-up.
+    /// </summary>
+    private void WatchProgress(Instance instance, OutboxRow row)
+    {
+        var (accidents, options) = (World.Accidents, feature.Options);
+        var poll = row.IsDelayed ? options.PollInterval : TimeSpan.Zero;
+        Expect(poll + 0.5.Seconds(), () => accidents.Kinds != FaultKinds.None);
+        Expect(
+            options.LeaseDuration + options.HandoverTimeout + (2 * DueWaits.Own),
+            () => !instance.IsServing || accidents.FindLastChange() > row.DueAt
+                || accidents.Include(FaultKinds.Hindrance | FaultKinds.Delay, since: row.DueAt)
+                || accidents.Include(FaultKinds.Clock | FaultKinds.DiskLoss));
+
+        void Expect(TimeSpan lag, Func<bool> isExcused) =>
+            World.Loop.Schedule(row.Step.Duration("delay") + lag, () =>
+            {
+                var isJammed = All.Any(other => other.Step.Has("jam") && other.Place <= row.Place
+                    && (other == row || other.MustPrecede(row))
+                    && !(other.DeletedAt < row.SavedAt));
+                if (row is { CanceledAt: null, DeletedAt: null }
+                    && row.Dates.Count == 0 && !isJammed && !World.IsFinished && !isExcused())
+                {
+                    feature.Fail("late", $"{row} was not published within {lag}.");
+                }
+            });
+    }
+
     private void CheckOrder(Instance instance, OutboxRow row, List<OutboxRow> received)
     {
         // The copy of a withdrawn message comes after later messages.
-        if (received.Find(row.MustPrecede) is { } later && !_hasGivenUpOrder
-            && !World.Accidents.Include(FaultKinds.Fork))
+        var excuses = FaultKinds.Fork | (row.IsDelayed ? FaultKinds.Clock : FaultKinds.None);
+        if (received.Find(row.MustPrecede) is { } later && !(_gaveUpOrderAt >= row.SavedAt)
+            && !World.Accidents.Include(excuses))
         {
             feature.Fail("order", $"A reader at {instance} got {later} before {row}.");
         }

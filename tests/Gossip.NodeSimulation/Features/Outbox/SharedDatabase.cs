@@ -22,15 +22,34 @@ internal sealed class SharedDatabase(DbContextOptions<SharedDatabase> options) :
 
     public static void Create(World world)
     {
-        var builder = new DbContextOptionsBuilder<SharedDatabase>();
-        Configure(builder, world);
-        using var database = new SharedDatabase(builder.Options);
+        using var database = Open(world);
         database.Database.EnsureCreated();
 
         // Without a pool, each poll would create and delete the write-ahead log.
         database.Database.ExecuteSqlRaw("PRAGMA journal_mode = DELETE");
     }
 
+    /// <summary>Makes a row unreadable for a time, as one of a newer release would be.</summary>
+    public void Jam(World world, string marker, TimeSpan time)
+    {
+        Database.ExecuteSql(
+            $"UPDATE GossipOutbox SET Headers = '!' || Headers WHERE instr(Headers, {marker})");
+        world.Loop.Schedule(time, () =>
+        {
+            using var database = Open(world);
+            database.Database.ExecuteSql($"""
+                UPDATE GossipOutbox SET Headers = substr(Headers, 2) WHERE instr(Headers, {marker})
+                """);
+        });
+    }
+
     protected override void OnModelCreating(ModelBuilder modelBuilder) =>
         modelBuilder.AddGossipTables();
+
+    private static SharedDatabase Open(World world)
+    {
+        var builder = new DbContextOptionsBuilder<SharedDatabase>();
+        Configure(builder, world);
+        return new(builder.Options);
+    }
 }

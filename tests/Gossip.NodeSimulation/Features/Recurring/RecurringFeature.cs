@@ -6,33 +6,33 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Gossip.NodeSimulation;
 
 /// <summary>
-/// A message that recurs every few seconds, and a group that handles it. After the step "change",
-/// the instances that start have another expression, as in a rolling deployment.
+/// Two messages that recur every few seconds, and a group that handles them. All members declare
+/// "tick". After the step "change", the instances that start have another expression for it, as in
+/// a rolling deployment. Only the node of the step "declare" has "solo", and so misses occurrences.
 /// </summary>
 internal sealed class RecurringFeature : Feature
 {
     private const string Topic = "recurring";
+    private const int SoloPeriod = 3;
 
-    private readonly OccurrenceChecks _checks;
+    private readonly OccurrenceChecks _tick;
+    private readonly OccurrenceChecks _solo;
     private int _period = 10;
+    private Command? _soloStep;
 
-    public RecurringFeature() => _checks = new(this);
+    public RecurringFeature() => (_tick, _solo) = (new(this, "tick"), new(this, "solo"));
 
     public override string Name => "recurring";
 
-    public int MaxMissed => Settings.Has("missed") ? Settings.Number("missed") : 1;
+    public TimeSpan HealedAt { get; private set; }
 
-    /// <summary>Each instance, with the seconds between the occurrences that it declares.</summary>
-    public List<(Instance Instance, int Period)> Declarations { get; } = [];
-
-    /// <summary>When each instance had finished its start.</summary>
-    public Dictionary<Instance, TimeSpan> StartedAt { get; } = [];
-
-    public override string PlanSettings(Dice dice) => dice.Pick("", "missed=0", "missed=50");
+    public override string PlanSettings(Dice dice) => dice.Pick("", "missed=0", "missed=3");
 
     public override void Plan(Planner plan)
     {
-        if (plan.Dice.Chance(0.3))
+        var node = plan.Plot?.Node ?? plan.PickMember();
+        plan.Add(plan.Dice.Seconds(1, 3), $"declare at={node} missed={plan.Dice.Pick(0, 1, 2, 2)}");
+        if (plan.Dice.Chance(0.4))
         {
             plan.Add(plan.PickMoment(), "change period=15");
         }
@@ -41,15 +41,24 @@ internal sealed class RecurringFeature : Feature
     public override void AddServices(
         Instance instance, GossipBuilder gossip, IServiceCollection services)
     {
-        Declarations.Add((instance, _period));
-        gossip.WithRecurringMessage(
-            "tick", $"*/{_period} * * * * *", Topic, at => $"{at:O}",
-            new() { MaxMissed = MaxMissed });
+        Declare(_tick, _period, Settings.Has("missed") ? Settings.Number("missed") : 1);
+        if (_soloStep?.Text("at") == instance.Machine.Name)
+        {
+            Declare(_solo, SoloPeriod, _soloStep.Number("missed"));
+        }
+
+        void Declare(OccurrenceChecks message, int period, int maxMissed)
+        {
+            message.Declarations.Add(new(instance, period, maxMissed));
+            gossip.WithRecurringMessage(
+                message.Name, Every(period), Topic, Format, CreateOptions(message, maxMissed));
+        }
     }
 
     public override void OnStarted(Instance instance)
     {
-        StartedAt[instance] = World.Now;
+        _tick.RecordAcceptance(instance);
+        _solo.RecordAcceptance(instance);
         instance.KeepRunning("reader of recurring messages", () => FollowAsync(instance));
         instance.KeepRunning(
             "worker for recurring messages",
@@ -58,17 +67,28 @@ internal sealed class RecurringFeature : Feature
         Task HandleAsync(Message<string> message, CancellationToken stop)
         {
             instance.Note($"handled {message.MessageId}");
-            _checks.CheckHandling(OccurrenceOf(message));
+            ChecksOf(message).CheckHandling(OccurrenceOf(message));
             return Task.CompletedTask;
         }
     }
 
-    public override void Execute(Command step) =>
-        _period = step.Verb == "change" ? step.Number("period") : throw step.Unknown();
+    public override void Execute(Command step)
+    {
+        if (step.Verb != "declare")
+        {
+            _period = step.Verb == "change" ? step.Number("period") : throw step.Unknown();
+            return;
+        }
 
-    public override void OnHealed() => _checks.HealedAt = World.Now;
+        _soloStep = step;
+        var instance = World.GetMachine(step.Text("at")).Serving;
+        instance?.Start(async () => instance.CheckCause(
+            "declaration", await Calls.TryAsync(() => DeclareAsync(instance, step))));
+    }
 
-    public override IEnumerable<Finding> FindUnmet() => _checks.FindUnmet();
+    public override void OnHealed() => HealedAt = World.Now;
+
+    public override IEnumerable<Finding> FindUnmet() => _tick.FindUnmet().Concat(_solo.FindUnmet());
 
     /// <summary>The remedy for a record from the future ends with the id of that record.</summary>
     public override Task? StartRemedy(Instance instance, NodeProblem problem) =>
@@ -77,18 +97,40 @@ internal sealed class RecurringFeature : Feature
             ? instance.Node.CancelDelayedAsync(Topic, id)
             : null;
 
-    /// <summary>Returns the time of the story that a message names.</summary>
-    private TimeSpan OccurrenceOf(Message<string> message) =>
-        ToStoryTime(DateTimeOffset.Parse(message.Value, CultureInfo.InvariantCulture));
+    private static string Every(int period) => $"*/{period} * * * * *";
 
-    private TimeSpan ToStoryTime(DateTimeOffset time) => time - World.Loop.TrueTime + World.Now;
+    private static string Format(DateTimeOffset at) => $"{at:O}";
+
+    private static RecurringMessageOptions CreateOptions(OccurrenceChecks message, int missed) =>
+        new()
+        {
+            MaxMissed = missed,
+            Subject = message.Name,
+            Headers = new Dictionary<string, string> { [DeferredLabels.Header] = message.Name },
+        };
+
+    /// <summary>Returns the time of the story that a message names.</summary>
+    private static TimeSpan OccurrenceOf(Message<string> message) =>
+        DateTimeOffset.Parse(message.Value, CultureInfo.InvariantCulture) - EventLoop.Origin;
+
+    private OccurrenceChecks ChecksOf(Message<string> message) =>
+        message.Subject == _solo.Name ? _solo : _tick;
+
+    private async Task DeclareAsync(Instance instance, Command step)
+    {
+        var missed = step.Number("missed");
+        _solo.Declarations.Add(new(instance, SoloPeriod, missed));
+        await instance.Node.DeclareRecurringMessageAsync(
+            _solo.Name, Every(SoloPeriod), Topic, Format, CreateOptions(_solo, missed));
+        _solo.RecordAcceptance(instance);
+    }
 
     private async Task FollowAsync(Instance instance)
     {
         await foreach (var message in
             instance.Node.SubscribeAsync<string>(Topic, new(), instance.Stopping))
         {
-            _checks.CheckPublication(OccurrenceOf(message), message.IdempotencyKey);
+            ChecksOf(message).CheckPublication(instance, OccurrenceOf(message), message);
         }
     }
 }
