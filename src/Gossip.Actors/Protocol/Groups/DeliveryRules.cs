@@ -53,6 +53,15 @@ internal sealed class DeliveryRules(
     }
 
     /// <summary>
+    /// Whether a message was republished, and has an id with which its caller may have retried it.
+    /// Before a fork was known, that retry may have been passed for progress in the other branch.
+    /// </summary>
+    private static bool MayFollowPassedRetry(BucketQueue.Item item) =>
+        item.Entry!.Originals?[item.Index] is not { IsUnique: true }
+        && WithdrawnCopy.IsCopyWithCallersId(
+            item.Entry.Payloads[item.Index], item.Entry.Entry.SignedHeader.Topic);
+
+    /// <summary>
     /// A message is passed only once its copy is finished. If it were passed earlier and the worker
     /// crashed, the next worker would take it for the handled one, and pass the other too.
     /// </summary>
@@ -61,12 +70,14 @@ internal sealed class DeliveryRules(
         var (entry, epoch, bucket) = (item.Entry!, item.Bucket.Epoch, item.Range.Buckets);
         var copies = entry.Copies![item.Index];
         var isSentBack = epoch.Reopened.Contains(entry.Log, entry.SlotOf(item.Index), bucket);
+        var needsProof = MayFollowPassedRetry(item);
         foreach (var (log, slot, _, _) in copies.Select(copy => copy.Range))
         {
             // A copy that was not sent back with a dead letter had only been passed.
             if ((!isSentBack || epoch.Reopened.Contains(log, slot, bucket))
                 && (progress.Contains(log, slot, bucket)
-                    || finished.Contains(epoch, log, slot, bucket)))
+                    || finished.Contains(epoch, log, slot, bucket))
+                && (!needsProof || handled.Contains(log, slot)))
             {
                 return Verdict.Pass;
             }

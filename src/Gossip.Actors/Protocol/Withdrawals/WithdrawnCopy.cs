@@ -33,6 +33,11 @@ internal static class WithdrawnCopy
     public static bool IsCopy(Payload message, TopicId topic) =>
         OriginalIdOf(message, topic) is not null;
 
+    /// <summary>Whether a message is a copy whose original had a message id.</summary>
+    public static bool IsCopyWithCallersId(Payload message, TopicId topic) =>
+        IsCopy(message, topic) && message.HeaderOf(Payload.MessageIdHeader) is { } id
+        && !id.StartsWith(IdPrefix, StringComparison.Ordinal);
+
     /// <summary>Returns the id of the message that was withdrawn; null if this is no copy.
     /// </summary>
     public static MessageReference? OriginalIdOf(Payload message, TopicId topic) =>

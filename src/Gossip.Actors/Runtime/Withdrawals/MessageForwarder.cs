@@ -54,7 +54,8 @@ internal sealed class MessageForwarder(
                     return;
                 }
 
-                var found = await copies.FindUncopiedAsync(page.Select(read => read.Entry), stop)
+                var entries = page.Select(read => read.Entry);
+                var found = await copies.FindUncopiedAsync(entries, isOfFork: _ => false, stop)
                     .ConfigureAwait(false);
                 await copies.PublishAsync(found.SelectMany(entry => entry.Messages), stop)
                     .ConfigureAwait(false);

@@ -113,7 +113,8 @@ internal sealed class TopicWithdrawals(
             }
         }
 
-        var found = await _entries.FindUncopiedAsync(kept, stop).ConfigureAwait(false);
+        var found = await _entries.FindUncopiedAsync(kept, isOfFork: _ => true, stop)
+            .ConfigureAwait(false);
         await _entries.PublishAsync(found.SelectMany(entry => entry.Messages).Where(IsSafe), stop)
             .ConfigureAwait(false);
     }
@@ -171,7 +172,7 @@ internal sealed class TopicWithdrawals(
             var key = LogKey.Of(log.Log);
             var slots = WithdrawnLog.SlotsOf(
                 log.Seqs.Where(seq => string.CompareOrdinal(PlaceOf(key, seq), after) > 0));
-            if (await _entries.ReadPagesAsync(log.Log, slots, stop).FirstOrDefaultAsync(stop)
+            if (await _entries.ReadPagesAsync(log, slots, stop).FirstOrDefaultAsync(stop)
                 .ConfigureAwait(false) is { } page)
             {
                 return (
@@ -251,7 +252,7 @@ internal sealed class TopicWithdrawals(
         WithdrawnLog log, IntervalSet slots, bool isComplete, CancellationToken stop)
     {
         await foreach (var page in
-            _entries.ReadPagesAsync(log.Log, slots, stop).ConfigureAwait(false))
+            _entries.ReadPagesAsync(log, slots, stop).ConfigureAwait(false))
         {
             await RecordAsync(log, page, stop).ConfigureAwait(false);
             if (!isComplete && page.TrueForAll(found => found.Messages.Count > 0))
@@ -280,7 +281,7 @@ internal sealed class TopicWithdrawals(
     {
         var published = 0L;
         await foreach (var page in
-            _entries.ReadPagesAsync(log.Log, slots, stop).ConfigureAwait(false))
+            _entries.ReadPagesAsync(log, slots, stop).ConfigureAwait(false))
         {
             var selected = page.SelectMany(found => found.Messages.FindAll(selects)).ToHashSet();
             var inOrder = page.SelectMany(found => found.Messages).Where(selected.Contains);
@@ -306,7 +307,7 @@ internal sealed class TopicWithdrawals(
             return;
         }
 
-        var page = await _entries.ReadPagesAsync(log.Log, slots, stop).FirstOrDefaultAsync(stop)
+        var page = await _entries.ReadPagesAsync(log, slots, stop).FirstOrDefaultAsync(stop)
             .ConfigureAwait(false);
         log.LastReturn = (slots[0].First, isRepeated ? attempts + 1 : 0, host.Now.Elapsed);
         if (page is not null)

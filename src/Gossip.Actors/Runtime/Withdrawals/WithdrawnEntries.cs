@@ -20,24 +20,27 @@ internal sealed class WithdrawnEntries(
     private readonly IMessageIdStore? _ids = StoreFeatures.Of(store).MessageIds;
 
     public async IAsyncEnumerable<List<Found>> ReadPagesAsync(
-        LogId log, IntervalSet slots, [EnumeratorCancellation] CancellationToken stop)
+        WithdrawnLog log, IntervalSet slots, [EnumeratorCancellation] CancellationToken stop)
     {
         while (!slots.IsEmpty)
         {
-            var page = await store.ReadAsync(topic.Id, log, slots[0], PageEntries, PageBytes, stop)
+            var page = await store
+                .ReadAsync(topic.Id, log.Log, slots[0], PageEntries, PageBytes, stop)
                 .ConfigureAwait(false);
             var last = page.IsEmpty ? slots[0].Last : page[^1].Header.Seq;
             slots = slots.Except(IntervalSet.UpTo(last));
             if (!page.IsEmpty)
             {
-                yield return await FindUncopiedAsync(page, stop).ConfigureAwait(false);
+                yield return await FindUncopiedAsync(page, IsOfFork, stop).ConfigureAwait(false);
             }
         }
+
+        bool IsOfFork(Entry entry) => log.CauseOf(entry.Header.Seq) == WithdrawalCause.Fork;
     }
 
     /// <summary>Returns each entry with those of its messages that have no copy.</summary>
     public async Task<List<Found>> FindUncopiedAsync(
-        IEnumerable<Entry> entries, CancellationToken stop)
+        IEnumerable<Entry> entries, Predicate<Entry> isOfFork, CancellationToken stop)
     {
         var found = new List<Found>();
         foreach (var entry in entries)
@@ -46,7 +49,13 @@ internal sealed class WithdrawnEntries(
                 .Select(item => Describe(item.Id, item.Message)).ToList();
             if (_ids is not null && messages.Count > 0)
             {
-                var copied = await FindCopiedAsync(entry, messages, stop).ConfigureAwait(false);
+                var copies = await FindCopiesAsync(entry, messages, stop).ConfigureAwait(false);
+                if (isOfFork(entry) && IdentifiedMessage.MayBeIn(entry))
+                {
+                    copies = await WithoutRetriesAsync(copies, stop).ConfigureAwait(false);
+                }
+
+                var copied = copies.Select(copy => (copy.IdHash, copy.Content)).ToHashSet();
                 messages.RemoveAll(message => copied.Contains(message.Identity));
             }
 
@@ -88,7 +97,7 @@ internal sealed class WithdrawnEntries(
     /// earlier use of that id. It counts only once it is delivered, because the entries before it
     /// may never arrive.
     /// </summary>
-    private async Task<HashSet<(UInt128, UInt128)>> FindCopiedAsync(
+    private async Task<List<IdentifiedMessage>> FindCopiesAsync(
         Entry entry, List<Uncopied> messages, CancellationToken stop)
     {
         var wanted = messages.Select(message => message.Identity).ToHashSet();
@@ -96,14 +105,36 @@ internal sealed class WithdrawnEntries(
         UInt128[] hashes = [.. wanted.Select(identity => identity.IdHash).Distinct()];
         var found = await _ids!.FindIdsAsync(topic.Id, hashes, IsCopy, stop).ConfigureAwait(false);
         await MessagePositions.AddAsync(store, found, stop).ConfigureAwait(false);
-        var delivered = found.SelectMany(copies => copies).Where(copy => !copy.IsUndelivered);
-        return [.. delivered.Select(copy => (copy.IdHash, copy.Content))];
+        return [.. found.SelectMany(copies => copies).Where(copy => !copy.IsUndelivered)];
 
         // The original is found too until its withdrawal is stored. The id of a copy that the
         // library has given is never used again, so a wrong clock does not matter there.
         bool IsCopy(IdentifiedMessage other) => other.Receipt.Entry != entry.Id
             && wanted.Contains((other.IdHash, other.Content))
             && (other.Time >= oldest || !IdentifiedMessage.MayBeIn(entry));
+    }
+
+    /// <summary>
+    /// Leaves out the messages that a caller has published with the same id. A consumer group may
+    /// have passed over those, because its progress in the other branch looked like the original's.
+    /// </summary>
+    private async Task<List<IdentifiedMessage>> WithoutRetriesAsync(
+        List<IdentifiedMessage> messages, CancellationToken stop)
+    {
+        var copies = new List<IdentifiedMessage>();
+        foreach (var inEntry in messages.GroupBy(message => message.Receipt.Dot))
+        {
+            var (log, seq) = inEntry.Key;
+            var stored = await store.ReadAsync(topic.Id, log, new(seq, seq), 1, PageBytes, stop)
+                .ConfigureAwait(false);
+
+            // What was deleted or erased must not come back.
+            var payloads = stored.IsEmpty ? [] : stored[0].Payloads;
+            copies.AddRange(inEntry.Where(message => payloads.IsEmpty
+                || WithdrawnCopy.IsCopy(payloads[message.Receipt.Index], topic.Id)));
+        }
+
+        return copies;
     }
 
     private Uncopied Describe(MessageReference id, Payload message)

@@ -11,6 +11,8 @@ internal sealed class LogBranches(
     /// <summary>A folded cursor names only the newest logs, and fewer than these.</summary>
     private const int NewestLogs = 64;
 
+    private const int PageHeaders = 256;
+
     private enum Branch
     {
         Unknown,
@@ -108,7 +110,8 @@ internal sealed class LogBranches(
         LogId log, LogAnchor anchor, IntervalSet delivered, CancellationToken stop)
     {
         var held = await ReadAnchorAsync(new(log, anchor.Seq), stop).ConfigureAwait(false);
-        if (held is { } entry && anchor.IsAt(entry))
+        if (held is { } entry && anchor.IsAt(entry)
+            && await IsChainedAsync(log, anchor.Seq, delivered, stop).ConfigureAwait(false))
         {
             return Branch.Same;
         }
@@ -128,6 +131,30 @@ internal sealed class LogBranches(
             && MayHaveReplaced(log, newest, anchor)
             ? Branch.Other
             : Branch.Unknown;
+    }
+
+    /// <summary>
+    /// Whether the store has every entry from the delivered ones up to a slot. Before it finds a
+    /// fork, a node can store the end of the other branch behind a gap.
+    /// </summary>
+    private async Task<bool> IsChainedAsync(
+        LogId log, long seq, IntervalSet delivered, CancellationToken stop)
+    {
+        for (var next = delivered.Within(1, seq).Last + 1; next <= seq;)
+        {
+            var slots = new SeqRange(next, Math.Min(seq, next + PageHeaders - 1));
+            var page = await storage
+                .AskAsync(store => store.ReadHeadersAsync(topic, log, slots, PageHeaders, stop))
+                .ConfigureAwait(false);
+            if (page.IsEmpty || page[^1].Header.Seq != next + page.Length - 1)
+            {
+                return false;
+            }
+
+            next += page.Length;
+        }
+
+        return true;
     }
 
     private bool HasSeenSlowClock()
