@@ -4,6 +4,7 @@ using Akka.Event;
 using Gossip.Actors.Entities.Checkpoints;
 using Gossip.Actors.Entities.History;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Threading;
 
 namespace Gossip.Actors.Entities.Runtime;
 
@@ -181,6 +182,9 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState>
         {
             _heldAt = _index.Position;
             _holding = _host.Log.HoldAsync(_host.Type, _index.Position);
+
+            // The next sweep repeats a hold that fails, so its exception is only observed.
+            _ = _holding.IgnoreFailureAsync();
         }
     }
 
