@@ -16,14 +16,13 @@ internal sealed class AccessFeature : Feature
         NodeProblemCodes.TopicCatchingUp, NodeProblemCodes.MessagesWithdrawn,
     ];
 
-    private readonly PrivateReaders _readers;
     private readonly Dictionary<Machine, Did> _keys = [];
 
     public AccessFeature()
     {
         Owner = new(this);
         Writers = new(this);
-        _readers = new(this);
+        Readers = new(this);
     }
 
     public override string Name => "access";
@@ -34,10 +33,12 @@ internal sealed class AccessFeature : Feature
 
     public PrivateWriters Writers { get; }
 
+    public PrivateReaders Readers { get; }
+
     public override void Plan(Planner plan)
     {
         PlanRights(plan);
-        foreach (var (at, author) in plan.PickCalls(15, 30))
+        foreach (var (at, author) in plan.PickCalls(10, 20))
         {
             var number = plan.NextNumber();
             plan.Add(at, $"publish at={author} n={number}");
@@ -78,7 +79,7 @@ internal sealed class AccessFeature : Feature
                 UseTopic(step, instance => Writers.EraseAsync(instance, marker));
                 break;
             case "read":
-                UseTopic(step, _readers.ReadAllAsync);
+                UseTopic(step, Readers.ReadAllAsync);
                 break;
             default:
                 throw step.Unknown();
@@ -89,7 +90,7 @@ internal sealed class AccessFeature : Feature
 
     public override async Task AuditAsync(Instance instance)
     {
-        await _readers.ReadAllAsync(instance);
+        await Readers.ReadAllAsync(instance);
 
         // A restored owner can learn of its earlier revocations after it has invited all.
         if (Owner.HasLostDisk && instance.Machine == Owner.Machine)
@@ -98,13 +99,13 @@ internal sealed class AccessFeature : Feature
         }
     }
 
-    public override IEnumerable<Finding> FindUnmet() => _readers.FindUnmet();
+    public override IEnumerable<Finding> FindUnmet() => Readers.FindUnmet();
 
     /// <summary>When nobody can invite a node any more, it has to give up what it cannot use.
     /// </summary>
     public override Task? StartRemedy(Instance instance, NodeProblem problem) => problem.Code switch
     {
-        _ when !IsAboutTopic(problem) || _readers.HasOwner || !Owner.HasLostDisk => null,
+        _ when !IsAboutTopic(problem) || Readers.HasOwner || !Owner.HasLostDisk => null,
         NodeProblemCodes.TopicNoPolicy or NodeProblemCodes.TopicNotInvited =>
             instance.Node.LeaveTopicAsync(problem.Topic!, force: true),
         NodeProblemCodes.MessagesWithdrawn => instance.Node.Withdrawn.DiscardAsync(problem.Topic!),
@@ -130,10 +131,21 @@ internal sealed class AccessFeature : Feature
             plan.Add(plan.Dice.Seconds(1, 5), $"invite at={member}");
         }
 
-        foreach (var at in others.Count > 0 ? plan.PickMoments(2, 8) : [])
+        foreach (var at in others.Count > 0 ? plan.PickMoments(1, 4) : [])
         {
-            var change = plan.Dice.Pick("revoke", "revoke", "invite", "invite", "invite read-only");
-            plan.Add(at, $"{change} at={plan.PickFrom(others)}");
+            // The node gets its right back, so that the next revocation has messages to cut.
+            var (member, pause) = (plan.PickFrom(others), plan.Dice.Pick(0.1, 8, 25));
+            plan.Add(at, $"{plan.Dice.Pick("revoke", "revoke", "invite read-only")} at={member}");
+            foreach (var offset in new[] { -0.5, 0, 0.05, 4, pause + 4 })
+            {
+                var author = plan.Dice.Pick(member, member, plan.Members[0]);
+                plan.Add(at + offset, $"publish at={author} n={plan.NextNumber()}");
+            }
+
+            if (plan.Dice.Chance(0.85))
+            {
+                plan.Add(at + pause, $"invite at={member}");
+            }
         }
     }
 
@@ -163,6 +175,6 @@ internal sealed class AccessFeature : Feature
         }
 
         await instance.Node.JoinAsync(Owner.Topic);
-        instance.KeepRunning("private reader", () => _readers.FollowAsync(instance));
+        instance.KeepRunning("private reader", () => Readers.FollowAsync(instance));
     }
 }

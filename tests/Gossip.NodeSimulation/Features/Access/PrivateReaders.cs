@@ -7,10 +7,8 @@ namespace Gossip.NodeSimulation;
 /// </summary>
 internal sealed class PrivateReaders(AccessFeature access)
 {
-    /// <summary>Within this time, a revocation reaches all nodes that no fault affects.</summary>
-    private static readonly TimeSpan SpreadTime = TimeSpan.FromSeconds(3);
-
     private readonly Dictionary<Machine, Reading> _readings = [];
+    private readonly HashSet<PrivateMessage> _heldByOwner = [];
 
     /// <summary>Whether the owner's key and its policy were in use at the last reading.</summary>
     public bool HasOwner =>
@@ -29,14 +27,20 @@ internal sealed class PrivateReaders(AccessFeature access)
         }
     }
 
-    public async Task ReadAllAsync(Instance instance)
+    /// <summary>Records what the owner has received, which a revocation must keep.</summary>
+    public async Task RecordHeldAsync(Instance owner, Did author) =>
+        _heldByOwner.UnionWith((await ReadAllAsync(owner)).Where(held => held.Author == author));
+
+    /// <summary>Returns the messages of which the node delivers the original.</summary>
+    public async Task<List<PrivateMessage>> ReadAllAsync(Instance instance)
     {
         if (await access.ReadPolicyAsync(instance) is not { } policy)
         {
             _readings.Remove(instance.Machine);
-            return;
+            return [];
         }
 
+        List<PrivateMessage> held = instance.Machine == Owner.Machine ? [.. _heldByOwner] : [];
         var deliveries = await instance.Node
             .SubscribeAsync<string>(Owner.Topic.Name.Value, new() { StopAtEnd = true })
             .ToListAsync(instance.Stopping);
@@ -48,6 +52,15 @@ internal sealed class PrivateReaders(AccessFeature access)
         {
             CheckRevocations(reading);
         }
+
+        var originals = access.Writers.Messages.Values.Where(reading.HasOriginal).ToList();
+        if (held.Except(originals).FirstOrDefault(m => !access.Writers.MayBeErased(m)) is { } gone
+            && !Owner.HasLostDisk && !World.Accidents.Include(FaultKinds.Fork))
+        {
+            access.Fail("held-withdrawn", $"The owner no longer delivers {gone}.");
+        }
+
+        return originals;
     }
 
     public IEnumerable<Finding> FindUnmet()
@@ -100,11 +113,18 @@ internal sealed class PrivateReaders(AccessFeature access)
             access.Fail("uninvited-read", $"{instance} read {message} without an invitation.");
         }
 
-        if (reader.RevokedAt is { } revokedAt && revokedAt + SpreadTime < message.SentAt
-            && !Owner.HasLostDisk
-            && !World.Accidents.Include(~FaultKinds.Clock, since: revokedAt - Accidents.Aftermath))
+        // If the owner is the only other node, none can be unaware of the revocation.
+        var isOnlySource = World.Machines.Count(access.RunsOn) == 2 && message.Author == Owner.Key;
+        if (Owner.HasSpread(reader.RevokedAt, message.SentAt)
+            || (isOnlySource && !Owner.HasLostDisk && reader.RevokedAt < message.SentAt))
         {
             access.Fail("revoked-read", $"{instance} read {message} after its revocation.");
+        }
+
+        if (message.IsIllegal && instance.Machine == Owner.Machine && !IsCopy(delivery)
+            && !Owner.HasLostDisk)
+        {
+            access.Fail("illegal-delivered", $"{instance} got {message} of a non-writer.");
         }
 
         if (!Owner.RightsOf(Did.Parse(delivery.Author)).WasWriter)

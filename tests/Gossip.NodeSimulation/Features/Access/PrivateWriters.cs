@@ -46,20 +46,23 @@ internal sealed class PrivateWriters(AccessFeature access)
         instance.Note($"published {message}: {error.Result()}");
 
         var rights = Owner.RightsOf(message.Author);
+        var isRefused = error?.Code == GossipErrorCodes.WriteRefused;
+        message.IsIllegal = isRefused || (error is null && rights.DeniedAt < message.SentAt);
         World.Ledger.Count(error is null ? Unaware : Refused, rights.RevokedAt < message.SentAt);
         if (error is null && !rights.WasWriter)
         {
             access.Fail("uninvited-wrote", $"{instance} accepted {message} without the right.");
         }
-        else if (error is null && policy is { MayWrite: false } && rights.RevokedAt is not null
-            && await access.ReadPolicyAsync(instance) is { MayWrite: false })
+        else if (error is null && rights.DeniedAt < message.SentAt
+            && (Owner.HasSpread(rights.DeniedAt, message.SentAt) || (policy is { MayWrite: false }
+                && await access.ReadPolicyAsync(instance) is { MayWrite: false })))
         {
             access.Fail("revoked-wrote", $"{instance} accepted {message} after its revocation.");
         }
-        else if (error?.Code == GossipErrorCodes.WriteRefused && policy is { MayWrite: true }
-            && !rights.WasRevoked && !Owner.HasLostDisk)
+        else if (isRefused && policy is { MayWrite: true } && !Owner.HasLostDisk
+            && (!rights.WasRevoked || Owner.HasSpread(rights.AllowedAt, message.SentAt)))
         {
-            access.Fail("writer-refused", $"{instance} refused {message}: {error.Message}");
+            access.Fail("writer-refused", $"{instance} refused {message}: {error!.Message}");
         }
     }
 
@@ -83,6 +86,10 @@ internal sealed class PrivateWriters(AccessFeature access)
         {
             _erasures[entry].Add(key);
             World.Ledger.Count(Erased);
+            if ((await access.Readers.ReadAllAsync(instance)).Contains(message))
+            {
+                access.Fail("erasure-late", $"{instance} delivers {message} after erasing it.");
+            }
         }
         else if (error is null && !MayBeErased(message))
         {

@@ -15,4 +15,10 @@ internal sealed class Rights
     /// <summary>When its revocation was complete; null if an invitation may have followed.
     /// </summary>
     public TimeSpan? RevokedAt { get; set; }
+
+    /// <summary>Since when it has no right to write; null if it may have one.</summary>
+    public TimeSpan? DeniedAt { get; set; } = TimeSpan.Zero;
+
+    /// <summary>Since when it has the right to write; null if it may have none.</summary>
+    public TimeSpan? AllowedAt { get; set; }
 }

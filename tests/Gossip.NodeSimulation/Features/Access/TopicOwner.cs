@@ -6,6 +6,9 @@ namespace Gossip.NodeSimulation;
 /// <summary>Creates the owned topic on the first member, and changes its rights there.</summary>
 internal sealed class TopicOwner(AccessFeature access)
 {
+    /// <summary>Within this time, a change reaches all nodes that no fault affects.</summary>
+    private static readonly TimeSpan SpreadTime = TimeSpan.FromSeconds(3);
+
     private readonly Dictionary<Did, Rights> _rights = [];
 
     /// <summary>The instance on which a change is running. Concurrent ones would have no order.
@@ -26,9 +29,16 @@ internal sealed class TopicOwner(AccessFeature access)
 
     public Rights RightsOf(Did key)
     {
-        _rights.TryAdd(key, new() { WasInvited = key == Key, WasWriter = key == Key });
+        _rights.TryAdd(key, key == Key
+            ? new() { WasInvited = true, WasWriter = true, DeniedAt = null }
+            : new());
         return _rights[key];
     }
+
+    /// <summary>Whether all nodes must have learned of a change of rights before a time.</summary>
+    public bool HasSpread(TimeSpan? changedAt, TimeSpan before) => changedAt is { } at
+        && at + SpreadTime < before && !World.Accidents.Include(FaultKinds.DiskLoss)
+        && !World.Accidents.Disturb(~FaultKinds.Clock, at, at + SpreadTime);
 
     public async Task CreateTopicAsync(GossipNode node)
     {
@@ -81,21 +91,47 @@ internal sealed class TopicOwner(AccessFeature access)
         rights.WasInvited = true;
         rights.WasWriter |= writes;
         rights.RevokedAt = null;
+        rights.DeniedAt = writes ? null : rights.DeniedAt;
         var error = await Calls.TryAsync(
             () => owner.Node.Policies.InviteAsync(Topic.Name, key, new() { Writes = writes }));
         owner.Note($"invited {key}: {error.Result()}");
+        if (error is null)
+        {
+            rights.AllowedAt ??= writes ? World.Now : null;
+            await CheckPolicyAsync(owner, key, writes ? "writer" : "reader");
+        }
+
         return error;
     }
 
     private async Task RevokeAsync(Instance owner, Did key)
     {
         var rights = RightsOf(key);
+        if (rights.AllowedAt is not null)
+        {
+            await Calls.TryAsync(() => access.Readers.RecordHeldAsync(owner, key));
+        }
+
         rights.WasRevoked = rights.WasInvited;
+        rights.AllowedAt = null;
         var error = await Calls.TryAsync(() => owner.Node.Policies.RevokeAsync(Topic.Name, key));
         owner.Note($"revoked {key}: {error.Result()}");
         if (error is null)
         {
             rights.RevokedAt ??= World.Now;
+            rights.DeniedAt ??= World.Now;
+            await CheckPolicyAsync(owner, key, right: null);
         }
     }
+
+    private async Task CheckPolicyAsync(Instance owner, Did key, string? right) =>
+        await Calls.TryAsync(async () =>
+        {
+            var members = (await access.ReadPolicyAsync(owner))?.Members ?? [];
+            var listed = members.FirstOrDefault(member => member.Did == key)?.Right;
+            if (listed != right && !HasLostDisk)
+            {
+                access.Fail("wrong-right", $"{owner} lists {key} as '{listed}', not '{right}'.");
+            }
+        });
 }

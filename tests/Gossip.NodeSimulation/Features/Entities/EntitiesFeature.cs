@@ -5,76 +5,144 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Gossip.NodeSimulation;
 
-/// <summary>Two replicated entities in a public topic, which take commands on all members.
+/// <summary>
+/// Replicated entities that take commands on all members. With the setting "evict", they leave the
+/// memory soon. With "checkpoints", their topic is owned and deletes its events.
 /// </summary>
 internal sealed class EntitiesFeature : Feature
 {
-    private static readonly string[] Ids = ["x", "y"];
+    /// <summary>The others have no watcher, so that commands must load them.</summary>
+    public const string Watched = "x";
 
-    private static readonly Situation Behind =
-        new("entities: a read waited in vain for a write on another node");
+    /// <summary>Its commands can wait for a peer, which holds up the others, or delete it.
+    /// </summary>
+    public const string Rare = "z";
 
-    private readonly Dictionary<string, Write> _lastWrites = [];
+    public const string Flooded = "ticks";
+
+    private static readonly string[] Common = [Watched, "y"];
+
     private readonly Dictionary<(Machine Machine, string Id), Notebook.Page> _audited = [];
     private readonly Dictionary<(Machine Machine, string Id), Notebook.Page> _watched = [];
+    private readonly EntityCaller _caller;
 
-    public EntitiesFeature() => Events = new(this);
+    public EntitiesFeature() => (Events, Effects, _caller) = (new(this), new(this), new(this));
 
     public override string Name => "entities";
 
     public EntityEvents Events { get; }
 
+    public EntityEffects Effects { get; }
+
     public bool CountsOnce => Settings.Has("count-once");
 
-    public override string PlanSettings(Dice dice) => dice.Pick("", "count-once");
+    /// <summary>Null if the topic is public.</summary>
+    public CheckpointedTopic? Owned { get; private set; }
+
+    public bool MayBeDeleted { get; private set; }
+
+    public override string PlanSettings(Dice dice) =>
+        $"{dice.Pick("count-once", "", "", "count-once", "")} {dice.Pick("", "evict")} "
+        + dice.Pick("checkpoints", "");
 
     public override void Plan(Planner plan)
     {
         var dice = plan.Dice;
-        foreach (var (at, node) in plan.PickCalls(12, 30))
+        foreach (var (at, node) in plan.PickCalls(10, 20))
         {
-            var hasId = dice.Chance(0.4);
-            var command = $"entity={dice.Pick(Ids)} n={plan.NextNumber()} {(hasId ? "id" : "")}";
-            plan.Add(at, $"append at={node} {command}");
-            if (hasId)
+            PlanAppend(plan, at, node);
+        }
+
+        foreach (var at in plan.PickMoments(2, 4))
+        {
+            var entity = dice.Pick(Common);
+            foreach (var node in plan.Members.Concat(plan.Members))
             {
-                var retryAt = at + dice.Seconds(0, dice.Pick(0.005, 2, 20));
-                plan.Add(retryAt, $"append at={plan.PickMember()} {command}");
+                var append = $"append at={node} entity={entity} n={plan.NextNumber()}";
+                plan.Add(at + dice.Pick(0, 0, 0.001), append);
             }
+        }
+
+        foreach (var at in plan.PickMoments(2, 4))
+        {
+            var kind = dice.Pick("", "acks", at > plan.Duration / 2 ? "closes" : "acks");
+            var append = $"append at={plan.PickMember()} entity={Rare} n={plan.NextNumber()}";
+            plan.Add(at, $"{append} {kind}");
+        }
+
+        foreach (var (at, node) in dice.PickSeveral(plan.PickCalls(1, 1), 2))
+        {
+            plan.Add(at, $"flood at={node}");
+            plan.Add(at + dice.Pick(0, 3), $"flood at={plan.PickMember()}");
+        }
+
+        if (plan.Settings.Has("checkpoints"))
+        {
+            plan.Add(dice.Seconds(6, 10), $"pad at={plan.PickMember()}");
         }
 
         foreach (var at in plan.PickMoments(4, 10))
         {
-            plan.Add(at, $"read at={plan.PickMember()} entity={dice.Pick(Ids)}");
+            plan.Add(at, $"read at={plan.PickMember()} entity={dice.Pick([.. Common, Flooded])}");
         }
     }
 
-    public override GossipOptions Configure(Machine machine, GossipOptions options) =>
-        options with { Entities = options.Entities with { CountCommandsOnce = CountsOnce } };
+    /// <summary>After a lost disk, checkpoints can need an operator who gives up events.</summary>
+    public override void Prepare() => Owned =
+        Settings.Has("checkpoints") && !World.Story.HasSeats && !World.Story.LosesDisks()
+            ? new(this)
+            : null;
+
+    public override GossipOptions Configure(Machine machine, GossipOptions options)
+    {
+        options = options with
+        {
+            Entities = options.Entities with { CountCommandsOnce = CountsOnce },
+            Retention = options.Retention with { EntitySettle = 6.Seconds() },
+        };
+        return !Settings.Has("evict") ? options : options with
+        {
+            Sizes = options.Sizes with { EntitiesLiveMax = 2 },
+            Times = options.Times with { EntityIdle = 5.Seconds() },
+        };
+    }
 
     public override void AddServices(
         Instance instance, GossipBuilder gossip, IServiceCollection services)
     {
-        services.AddSingleton(this);
-        gossip.WithReplicatedEntity<Notebook>(Name);
+        if (Owned is null)
+        {
+            services.AddSingleton(this).AddSingleton(instance);
+            gossip.WithReplicatedEntity<Notebook>(Name);
+        }
     }
 
-    /// <summary>The other entity has no watcher, so that commands must load it.</summary>
     public override void OnStarted(Instance instance) =>
-        instance.KeepRunning("entity watcher", () => WatchAsync(instance, Ids[0]));
+        instance.KeepRunning("entity watcher", () => WatchAsync(instance));
 
-    public override void Execute(Command step) => StartAt(step, step.Verb switch
+    public override void Execute(Command step)
     {
-        "append" => instance => CallAsync(instance, step, AppendAsync),
-        "read" => instance => CallAsync(instance, step, ReadLastWriteAsync),
-        _ => throw step.Unknown(),
-    });
+        MayBeDeleted |= step.Has("closes");
+        StartAt(step, instance => FindNotebooks(instance) is null
+            ? Task.CompletedTask
+            : _caller.CallAsync(instance, step));
+    }
 
+    /// <summary>Only a watcher gets the state of a deleted entity.</summary>
     public override async Task AuditAsync(Instance instance)
     {
-        foreach (var id in Ids)
+        while (FindNotebooks(instance) is null)
         {
-            _audited[(instance.Machine, id)] = await ReadAsync(instance, id, after: null);
+            await instance.DelayAsync(1.Seconds());
+        }
+
+        await (Owned?.AuditAsync(instance) ?? Task.CompletedTask);
+        foreach (var id in Common.Append(Rare).Append(Flooded))
+        {
+            var known = Events.ListKnown(instance, id);
+            var pages = FindNotebooks(instance)!.WatchAsync<Notebook.Page>(id, instance.Stopping);
+            _audited[(instance.Machine, id)] = await pages.FirstAsync();
+            Events.Check(instance, id, _audited[(instance.Machine, id)], known);
         }
     }
 
@@ -82,88 +150,72 @@ internal sealed class EntitiesFeature : Feature
     [
         .. _audited.SelectMany(at => Events.FindLost(at.Key.Machine, at.Key.Id, at.Value)),
         .. _audited.SelectMany(at => Events.FindRepeated(at.Key.Machine, at.Value)),
-        .. Events.FindMissingEffects(),
+        .. _audited.Where(at => at.Key.Id == Flooded)
+            .SelectMany(at => _caller.FindMiscounted(at.Key.Machine, at.Value.Ticks)),
+        .. Effects.FindMissing(),
+        .. Owned?.FindUnmet() ?? [],
         .. FindDiverged(),
         .. FindStaleWatchers(),
     ];
 
-    private static IReplicatedEntities<Notebook> NotebooksOf(Instance instance) =>
-        instance.Services.GetRequiredService<IReplicatedEntities<Notebook>>();
+    public override bool ExpectsWarning(string name, string text) =>
+        text.Contains(EntityEffects.Failure, StringComparison.Ordinal);
+
+    public override bool ExpectsProblem(Instance instance, NodeProblem problem) =>
+        ExpectsWarning(problem.Code, $"{problem.Message} {problem.Error}");
+
+    /// <summary>Returns null while the node waits for its invitation.</summary>
+    public IReplicatedEntities<Notebook>? FindNotebooks(Instance instance) => Owned is null
+        ? instance.Services.GetRequiredService<IReplicatedEntities<Notebook>>()
+        : Owned.Find(instance);
+
+    private static void PlanAppend(Planner plan, double at, string node)
+    {
+        var dice = plan.Dice;
+        var command = $"entity={dice.Pick(Common)} n={plan.NextNumber()}";
+        if (dice.Chance(0.6))
+        {
+            var flaw = dice.Pick("invalid", "effect-fails=0.1", "effect-fails=25");
+            plan.Add(at, $"append at={node} {command} {plan.Maybe(0.2, flaw)}");
+            return;
+        }
+
+        plan.Add(at, $"append at={node} {command} id");
+        foreach (var verb in dice.PickSeveral(["append", "append", "conflict"], 2))
+        {
+            var retryAt = at + dice.Seconds(0, dice.Pick(0.005, 2, 20, 40));
+            plan.Add(retryAt, $"{verb} at={plan.PickMember()} {command} id");
+        }
+    }
 
     private IEnumerable<Finding> FindDiverged() =>
         from one in _audited
         let first = _audited.First(other => other.Key.Id == one.Key.Id)
-        where !one.Value.Lines.SequenceEqual(first.Value.Lines)
+        where !one.Value.Matches(first.Value)
         select Describe("diverged", $"{one.Key} is {one.Value}, {first.Key} is {first.Value}.");
 
     private IEnumerable<Finding> FindStaleWatchers() =>
         from read in _audited
         join watched in _watched on read.Key equals watched.Key
-        where !watched.Value.Lines.SequenceEqual(read.Value.Lines)
+        where !watched.Value.Matches(read.Value)
         select Describe("watcher-stale", $"{read.Key} is {read.Value}, not {watched.Value}.");
 
-    /// <summary>A node takes commands also when it is alone.</summary>
-    private async Task CallAsync(
-        Instance instance, Command step, Func<Instance, Command, Task> call)
+    private async Task WatchAsync(Instance instance)
     {
-        var error = await Calls.TryAsync(() => call(instance, step));
-        instance.Note($"{step}: {error.Result()}");
-        var isBehind = step.Verb == "read" && error?.Code == GossipErrorCodes.EntityBehind;
-        World.Ledger.Count(Behind, isBehind);
-        var hasCause = isBehind
-            ? World.Accidents.Include(FaultKinds.Any)
-            : World.Accidents.Include(FaultKinds.Hindrance, instance.Machine, instance.CreatedAt);
-        if (error is not null && !hasCause && instance.IsServing)
+        if (FindNotebooks(instance) is null)
         {
-            Fail($"refused.{error.Code}", $"{instance} refused '{step}': {error.Message}");
+            await Owned!.AttachAsync(instance);
+        }
+
+        var known = Events.ListKnown(instance, Watched);
+        await foreach (var page in
+            FindNotebooks(instance)!.WatchAsync<Notebook.Page>(Watched, instance.Stopping))
+        {
+            instance.Note($"entity {Watched} is {page}");
+            known.IntersectWith(Events.ListKnown(instance, Watched));
+            Events.Check(instance, Watched, page, known);
+            known.UnionWith(page.ListMarkers());
+            _watched[(instance.Machine, Watched)] = page;
         }
     }
-
-    private async Task AppendAsync(Instance instance, Command step)
-    {
-        var (id, marker) = (step.Text("entity"), Markers.Of(Name, step.Number("n")));
-        var command = new EntityCommand(id, new Notebook.Request(marker))
-        {
-            CommandId = step.Has("id") ? $"id-{step.Text("n")}" : null,
-            WithPosition = true,
-        };
-        Events.RecordAttempt(instance, id, marker);
-        var reply = await NotebooksOf(instance).AskAsync<EntityReply>(command, instance.Stopping);
-        Events.RecordReply(instance, marker, (Notebook.Page)reply.Value);
-        _lastWrites[id] = new(marker, reply.Position);
-    }
-
-    private async Task ReadLastWriteAsync(Instance instance, Command step)
-    {
-        var write = _lastWrites.GetValueOrDefault(step.Text("entity"));
-        var page = await ReadAsync(instance, step.Text("entity"), write?.Position);
-
-        // A fork can withdraw the event, or put another one at its position.
-        if (write is not null && !page.ListMarkers().Contains(write.Marker)
-            && !World.Accidents.Include(FaultKinds.Fork))
-        {
-            Fail("stale-read", $"{instance} answered {page} after {write.Marker}.");
-        }
-    }
-
-    private async Task<Notebook.Page> ReadAsync(Instance instance, string id, EventId? after)
-    {
-        var command = new EntityCommand(id, new Notebook.Request()) { After = after };
-        var page = await NotebooksOf(instance).AskAsync<Notebook.Page>(command, instance.Stopping);
-        Events.CheckOrder(instance, page);
-        return page;
-    }
-
-    private async Task WatchAsync(Instance instance, string id)
-    {
-        var pages = NotebooksOf(instance).WatchAsync<Notebook.Page>(id, instance.Stopping);
-        await foreach (var page in pages)
-        {
-            instance.Note($"entity {id} is {page}");
-            Events.CheckOrder(instance, page);
-            _watched[(instance.Machine, id)] = page;
-        }
-    }
-
-    private sealed record Write(string Marker, EventId? Position);
 }

@@ -1,6 +1,6 @@
 namespace Gossip.NodeSimulation;
 
-/// <summary>Remembers the commands that store events, and checks states against them.</summary>
+/// <summary>Remembers the commands that store lines, and checks states against them.</summary>
 internal sealed class EntityEvents(EntitiesFeature feature)
 {
     private static readonly Situation Concurrent = new("entities: concurrent events were merged");
@@ -8,88 +8,120 @@ internal sealed class EntityEvents(EntitiesFeature feature)
         new("entities: a command was retried on another node");
 
     private readonly Dictionary<string, Event> _events = [];
+    private readonly Dictionary<(StoreId Store, string Id), HashSet<string>> _shown = [];
+
+    public IEnumerable<Event> Acknowledged => _events.Values.Where(one => one.IsAcknowledged);
 
     private World World => feature.World;
 
-    public void RecordAttempt(Instance instance, string entity, string marker)
-    {
-        _events.TryAdd(marker, new(entity, marker));
-        _events[marker].Attempts.Add(instance);
-        World.Ledger.Count(RetriedElsewhere, _events[marker].Disks > 1);
-    }
+    public Event this[string marker] => _events[marker];
 
-    public void RecordReply(Instance instance, string marker, Notebook.Page reply)
+    /// <summary>Returns the lines that a node has shown, and so must keep showing.</summary>
+    public HashSet<string> ListKnown(Instance instance, string id) =>
+        World.Accidents.Include(FaultKinds.Fork | FaultKinds.DatabaseRestore)
+            ? []
+            : [.. _shown.GetValueOrDefault((instance.Store, id)) ?? []];
+
+    /// <summary>A retry stores nothing on a node that has the event.</summary>
+    public void RecordAttempt(Instance instance, string marker, Command step)
     {
-        var markers = reply.ListMarkers();
-        _events[marker].Causes ??= [.. markers.TakeWhile(other => other != marker)];
-        if (!markers.Contains(marker))
+        _events.TryAdd(marker, new(marker, step, World.Now));
+        var command = _events[marker];
+        World.Ledger.Count(RetriedElsewhere, command.Writers.Any(store => store != instance.Store));
+        if (!ListKnown(instance, command.Entity).Contains(marker))
         {
-            feature.Fail("reply-lacks-event", $"{instance} answered {marker} with {reply}.");
+            command.Writers.Add(instance.Store);
         }
     }
 
-    public void RecordEffect(string marker, string key)
-    {
-        _events[marker].EffectKey ??= key;
-        if (_events[marker].EffectKey != key)
-        {
-            feature.Fail("effect-key-changed", $"The side effect of {marker} has two keys.");
-        }
-    }
+    public void RecordDecision(string marker, Notebook.Page state) =>
+        _events.GetValueOrDefault(marker)?.Causes.Add(state.ListMarkers());
 
     /// <summary>Checks what holds even for a provisional state.</summary>
-    public void CheckOrder(Instance instance, Notebook.Page page)
+    public void Check(Instance instance, string id, Notebook.Page page, HashSet<string> known)
     {
         World.Ledger.Count(Concurrent, page.Lines.Exists(line => line.IsConcurrent));
-
-        // The copy of a withdrawn event has a new place, and a destroyed event has none.
-        if (World.Accidents.Include(FaultKinds.DiskLoss))
+        var markers = page.ListMarkers();
+        if (markers.Exists(line => _events.GetValueOrDefault(line)?.IsFor(id) != true)
+            || markers.SkipLast(1).Any(line => _events[line].Step.Has("closes"))
+            || (markers.Count > 0 && page.Ticks != markers.Count))
         {
+            feature.Fail("wrong-event", $"'{id}' at {instance} cannot be {page}.");
             return;
         }
 
-        var markers = page.ListMarkers();
-        foreach (var (index, marker) in markers.Index())
+        // A deletion that arrives late displaces the events that follow it in the order.
+        if (!page.IsClosed && !instance.HasLostSeat
+            && known.Except(markers).FirstOrDefault() is { } missing)
         {
-            if (_events[marker] is { Attempts: [_], Causes: { } causes }
-                && causes.Except(markers[..index]).FirstOrDefault() is { } cause)
-            {
-                feature.Fail("order", $"{marker} does not follow {cause} at {instance}: {page}");
-            }
+            feature.Fail("regressed", $"{instance} had {missing}, and now has {page}.");
+        }
+
+        _shown.TryAdd((instance.Store, id), []);
+        _shown[(instance.Store, id)].UnionWith(markers);
+        if (!World.Accidents.Include(FaultKinds.Fork))
+        {
+            FindRepeated(instance.Machine, page).ToList().ForEach(World.Ledger.Add);
+        }
+
+        // The copy of a withdrawn event has a new place, and a destroyed event has none.
+        if (!World.Accidents.Include(FaultKinds.DiskLoss))
+        {
+            CheckPlaces(instance, page, markers);
         }
     }
 
     /// <summary>A command counts once on each node that has accepted it, or once in all.</summary>
     public IEnumerable<Finding> FindRepeated(Machine machine, Notebook.Page page) =>
         from count in page.ListMarkers().CountBy(marker => marker)
-        where count.Value > (feature.CountsOnce ? 1 : _events[count.Key].Disks)
+        where count.Value > 1
+        where feature.CountsOnce || count.Value > _events[count.Key].Writers.Count
         select feature.Describe("counted-twice", $"{machine} repeats {count.Key}: {page}");
 
     public IEnumerable<Finding> FindLost(Machine machine, string entity, Notebook.Page page) =>
-        from stored in _events.Values
-        where stored.Entity == entity && stored.IsAcknowledged
+        from stored in Acknowledged
+        where stored.Entity == entity && !page.IsClosed
         where !page.ListMarkers().Contains(stored.Marker)
         where !World.Copies.WasDestroyed(stored.Marker)
         select feature.Describe("lost", $"'{entity}' at {machine} lacks {stored.Marker}.");
 
-    /// <summary>Pending side effects are lost with the disk of their node.</summary>
-    public IEnumerable<Finding> FindMissingEffects() =>
-        from stored in _events.Values
-        where stored is { IsAcknowledged: true, EffectKey: null }
-        where stored.Attempts.TrueForAll(at => at.Store.IsCurrent)
-        select feature.Describe("effect-missing", $"{stored.Marker} had no side effect.");
-
-    private sealed record Event(string Entity, string Marker)
+    private void CheckPlaces(Instance instance, Notebook.Page page, List<string> markers)
     {
-        public List<Instance> Attempts { get; } = [];
+        foreach (var (index, line) in page.Lines.Index())
+        {
+            if (_events[line.Marker].Causes is not [var causes])
+            {
+                continue;
+            }
 
-        /// <summary>What preceded the event in the first reply; null without a reply.</summary>
-        public List<string>? Causes { get; set; }
+            if (causes.Except(markers[..index]).FirstOrDefault() is { } cause)
+            {
+                feature.Fail("order", $"{line.Marker} precedes {cause} at {instance}: {page}");
+            }
 
-        public string? EffectKey { get; set; }
+            // The context also knows of a repeated command, which has left no line.
+            var hasRepeats = feature.CountsOnce
+                && markers.Take(index).Any(earlier => _events[earlier].Causes.Count > 1);
+            if (!hasRepeats && (line.IsConcurrent != index > causes.Count
+                || (line.Id is not null && line.LinesSeen != causes.Count)))
+            {
+                feature.Fail("context", $"The writer of {line} had {causes.Count} lines: {page}");
+            }
+        }
+    }
 
-        public bool IsAcknowledged => Causes is not null;
+    public sealed record Event(string Marker, Command Step, TimeSpan At)
+    {
+        public string Entity => Step.Text("entity");
 
-        public int Disks => Attempts.DistinctBy(at => at.Store).Count();
+        /// <summary>The nodes that may have stored it.</summary>
+        public HashSet<StoreId> Writers { get; } = [];
+
+        /// <summary>The lines of each state on which the command was decided.</summary>
+        public List<List<string>> Causes { get; } = [];
+
+        public bool IsAcknowledged { get; set; }
+
+        public bool IsFor(string id) => Entity == id && !Step.Has("invalid");
     }
 }

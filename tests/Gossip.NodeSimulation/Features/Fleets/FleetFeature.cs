@@ -5,7 +5,8 @@ namespace Gossip.NodeSimulation;
 
 /// <summary>
 /// A hub with sites. With the setting "values", each site has latest values. The last site is added
-/// only after the seconds in "late", so that a backup of the hub can lack it.
+/// only after the seconds in "late", so that a backup of the hub can lack it. With "keep",
+/// sites delete what they have sent.
 /// </summary>
 internal sealed class FleetFeature : Feature
 {
@@ -13,14 +14,16 @@ internal sealed class FleetFeature : Feature
 
     private const string ValueSet = "readings";
 
-    private readonly FleetReaders _readers;
+    private readonly UnsentCheck _unsent;
 
     public FleetFeature()
     {
         Keys = new(this);
         Operator = new(this);
         Publisher = new(this);
-        _readers = new(this);
+        Readers = new(this);
+        Values = new(this);
+        _unsent = new(this);
     }
 
     public override string Name => "fleet";
@@ -33,9 +36,16 @@ internal sealed class FleetFeature : Feature
 
     public FleetPublisher Publisher { get; }
 
+    public FleetReaders Readers { get; }
+
+    public HubValues Values { get; }
+
+    /// <summary>A site does not ask again whether the hub still has a message.</summary>
+    public bool SitesDelete => Settings.Has("keep") && !World.Story.LosesDisks();
+
     public bool HasOwnerLostDisk => World.Accidents.Include(FaultKinds.DiskLoss, Owner);
 
-    private Machine Owner => World.GetMachine(World.Story.Members[0]);
+    public Machine Owner => World.GetMachine(World.Story.Members[0]);
 
     /// <summary>Returns null if a full name is not that of a topic of this feature.</summary>
     public static FleetChannel? ChannelOf(string topic) => topic.Split('@')[0].Split('/') switch
@@ -54,11 +64,12 @@ internal sealed class FleetFeature : Feature
         hub.Node.Fleet.OpenValuesAsync<string>(ValueSet, null, hub.Stopping);
 
     public override string PlanSettings(Dice dice) =>
-        $"{dice.Pick("", "values")} {dice.Pick("", "", $"late={dice.Next(5, 50)}")}";
+        $"{dice.Pick("", "values", "values")} {dice.Pick("", "", $"late={dice.Next(5, 50)}")} "
+        + dice.Pick("", "keep=10");
 
     public override void Plan(Planner plan)
     {
-        foreach (var at in plan.PickMoments(20, 45))
+        foreach (var at in plan.PickMoments(15, 30))
         {
             var (site, hub) = (plan.PickFrom(plan.Sites), plan.PickMember());
             var own = plan.Settings.Has("values") && plan.Dice.Chance(0.3) ? "values" : "site";
@@ -71,6 +82,19 @@ internal sealed class FleetFeature : Feature
                 _ => $"at={site} to=common",
             };
             plan.Add(at, $"publish {route} n={plan.NextNumber()}");
+        }
+
+        foreach (var at in plan.PickMoments(1, 3))
+        {
+            plan.Add(at, $"read at={plan.PickFrom(plan.Nodes)}");
+        }
+
+        // The faults of a plot are about members.
+        if (plan.Plot is not null)
+        {
+            PlanAbsence(plan, "cut", plan.Dice.Seconds(5, 12), length: 30);
+            var removal = $"remove {plan.Dice.Pick("", "offline=6")}";
+            PlanAbsence(plan, removal, plan.Dice.Pick(8, plan.Duration), length: 15);
         }
     }
 
@@ -90,7 +114,13 @@ internal sealed class FleetFeature : Feature
         options = options with { Topics = [.. options.Topics, TopicRef.Parse(PublicTopic)] };
         if (machine.IsSite)
         {
-            return options with { Preset = GossipPreset.Site, JoinOffersFrom = Keys.Hub };
+            var keep = SitesDelete ? Settings.Duration("keep") : TimeSpan.Zero;
+            return options with
+            {
+                Preset = GossipPreset.Site,
+                JoinOffersFrom = Keys.Hub,
+                Retention = options.Retention with { Keep = keep },
+            };
         }
 
         options = options with { Preset = GossipPreset.Hub };
@@ -107,7 +137,7 @@ internal sealed class FleetFeature : Feature
             return;
         }
 
-        _readers.Start(instance);
+        Readers.Start(instance);
         if (machine == Owner)
         {
             Operator.WorkAt(instance);
@@ -120,15 +150,32 @@ internal sealed class FleetFeature : Feature
 
         if (!machine.IsSite && Settings.Has("values"))
         {
-            instance.KeepRunning("site values", () => OpenAllValuesAsync(instance));
+            instance.KeepRunning("site values", () => Values.WatchAsync(instance));
         }
     }
 
-    public override void Execute(Command step) => StartAt(step, step.Verb switch
+    public override void Execute(Command step)
     {
-        "publish" => instance => PublishAsync(instance, step),
-        _ => throw step.Unknown(),
-    });
+        var hub = string.Join(',', World.Story.Members);
+        switch (step.Verb)
+        {
+            case "publish":
+                StartAt(step, instance => PublishAsync(instance, step));
+                break;
+            case "read":
+                StartAt(step, ReadAsync);
+                break;
+            case "cut":
+                var partition = new Command("partition", [.. step.Arguments, $"from={hub}"]);
+                Fault.Get(partition.Name).Inject(World, partition);
+                break;
+            case "remove":
+                Fault.Get("remove-site").Inject(World, step);
+                break;
+            default:
+                throw step.Unknown();
+        }
+    }
 
     public override async Task AuditAsync(Instance instance)
     {
@@ -137,6 +184,7 @@ internal sealed class FleetFeature : Feature
             return;
         }
 
+        _unsent.Check(instance);
         if (!World.Health.FindUnmet().Any())
         {
             await Publisher.ProbeAsync(instance);
@@ -145,11 +193,14 @@ internal sealed class FleetFeature : Feature
             await instance.DelayAsync(1.Seconds());
         }
 
-        await _readers.AuditAsync(instance);
+        await Readers.AuditAsync(instance);
     }
 
     public override IEnumerable<Finding> FindUnmet() =>
-        [.. Operator.FindUnmet(), .. Publisher.FindUnmet(), .. _readers.FindUnmet()];
+    [
+        .. Operator.FindUnmet(), .. Publisher.FindUnmet(), .. Readers.FindUnmet(),
+        .. Values.FindUnmet(), .. _unsent.FindUnmet(),
+    ];
 
     public override Task? StartRemedy(Instance instance, NodeProblem problem) =>
         Operator.TryRemedy(instance, problem) ? Task.CompletedTask : null;
@@ -160,6 +211,37 @@ internal sealed class FleetFeature : Feature
     /// <summary>Sites connect before they are added, and get the problems above.</summary>
     public override bool ExpectsWarning(string name, string text) =>
         text.Contains("gossip fleet add", StringComparison.Ordinal);
+
+    /// <summary>Takes a site away, and uses each of its topics from both ends meanwhile.</summary>
+    private static void PlanAbsence(Planner plan, string verb, double at, int length)
+    {
+        var (site, hub) = (plan.Dice.Pick(plan.Sites), plan.PickMember());
+        plan.Add(at, $"{verb} at={site} for={length}");
+        string[] routes =
+        [
+            $"at={site} to=site", $"at={site} to=values", $"at={hub} to=common",
+            $"at={hub} to=site site={site}", $"at={hub} to=values site={site}",
+        ];
+        foreach (var route in routes)
+        {
+            plan.Add(at - 1, $"publish {route} n={plan.NextNumber()}");
+            plan.Add(at + 4, $"publish {route} n={plan.NextNumber()}");
+        }
+
+        foreach (var reader in plan.Members.Append(site))
+        {
+            plan.Add(at + length - 1, $"read at={reader}");
+        }
+    }
+
+    private async Task ReadAsync(Instance instance)
+    {
+        if (IsInFleet(instance))
+        {
+            _unsent.Check(instance);
+            await Calls.TryAsync(() => Readers.ReadAllAsync(instance));
+        }
+    }
 
     /// <summary>A hub has at most two keys, so its emptied clone is only a cluster member.
     /// </summary>

@@ -22,9 +22,12 @@ internal enum FleetChannel
 /// <param name="Channel">The kind of its topic.</param>
 /// <param name="Site">The site to which that topic belongs, if any.</param>
 internal sealed record FleetMessage(
-    string Marker, Machine Sender, FleetChannel Channel, string? Site)
+    string Marker, Machine Sender, FleetChannel Channel, string? Site, TimeSpan SentAt)
 {
     public bool IsAcknowledged { get; set; }
+
+    /// <summary>Whether its site published it while the hub had removed that site.</summary>
+    public bool IsIllegal { get; set; }
 
     public bool IsFor(Machine reader) =>
         !reader.IsSite || Channel == FleetChannel.Common || Site == reader.Original.Name;

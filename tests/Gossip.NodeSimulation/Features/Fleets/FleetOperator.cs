@@ -11,6 +11,10 @@ internal sealed class FleetOperator(FleetFeature fleet)
     private static readonly Situation AddedAgain =
         new("fleet: a problem made the operator add a site again");
 
+    /// <summary>Within this time, a removal reaches the nodes that are connected.</summary>
+    private static readonly TimeSpan SpreadTime = TimeSpan.FromSeconds(2);
+
+    private readonly Dictionary<string, TimeSpan> _removedAt = [];
     private readonly Queue<(string Site, bool Removes)> _commands = [];
 
     /// <summary>Has a site once for each reason to keep it out, because faults overlap.</summary>
@@ -26,6 +30,15 @@ internal sealed class FleetOperator(FleetFeature fleet)
             _commands.Enqueue((site, Removes: false));
         }
     }
+
+    /// <summary>Whether the whole hub has known of the removal of a site from a time until now.
+    /// </summary>
+    public bool IsOutSince(string site, TimeSpan time) =>
+        _removedAt.TryGetValue(site, out var at) && at + SpreadTime < time
+        && !World.Accidents.All.Any(accident => !accident.Machines[0].IsSite
+            && (FaultKinds.DiskLoss.HasFlag(accident.Kind) || (World.Story.Members.Count > 1
+                && accident.Kind != FaultKinds.Clock && accident.From <= at + SpreadTime
+                && !(accident.Until + Accidents.Aftermath < at))));
 
     /// <summary>Keeps a site from being added until <see cref="Admit"/>.</summary>
     public void Exclude(string site) => _excluded.Add(site);
@@ -89,19 +102,37 @@ internal sealed class FleetOperator(FleetFeature fleet)
         _ => false,
     };
 
+    private async Task CheckListAsync(Instance hub, string site, bool isRemoved)
+    {
+        var state = (await hub.Node.Fleet.ListAsync()).FirstOrDefault(s => s.Name == site)?.State;
+        if ((state is null || state == SiteState.Removed != isRemoved) && !fleet.HasOwnerLostDisk)
+        {
+            fleet.Fail("wrong-state", $"{hub} lists {site} as '{state}'.");
+        }
+    }
+
     private async Task RunNextCommandAsync(Instance hub)
     {
         var (site, removes) = _commands.Peek();
         var sites = hub.Node.Fleet;
         if (!removes)
         {
+            _removedAt.Remove(site);
             await sites.AddAsync(site, fleet.Keys.OfSite(site));
             hub.Note($"operator added {site}");
+            await CheckListAsync(hub, site, isRemoved: false);
         }
         else if ((await sites.ListAsync()).Any(listed => listed.Name == site))
         {
+            if (!_removedAt.ContainsKey(site))
+            {
+                await Calls.TryAsync(() => fleet.Readers.RecordHeldAsync(hub, site));
+            }
+
             await sites.RemoveAsync(site);
+            _removedAt.TryAdd(site, World.Now);
             hub.Note($"operator removed {site}");
+            await CheckListAsync(hub, site, isRemoved: true);
         }
 
         _commands.Dequeue();

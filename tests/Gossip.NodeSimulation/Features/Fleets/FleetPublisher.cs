@@ -68,7 +68,7 @@ internal sealed class FleetPublisher(FleetFeature fleet)
     {
         var (machine, marker) = (instance.Machine, Markers.Of(fleet.Name, number));
         site = machine.IsSite ? machine.Original.Name : site;
-        _messages.Add(marker, new(marker, machine, channel, site));
+        _messages.Add(marker, new(marker, machine, channel, site, World.Now));
         return _messages[marker];
     }
 
@@ -82,6 +82,7 @@ internal sealed class FleetPublisher(FleetFeature fleet)
         {
             var receipt = await SendAsync(instance, message);
             message.IsAcknowledged = true;
+            message.IsIllegal = machine.IsSite && fleet.Operator.IsOutSince(message.Site!, began);
             World.Ledger.Count(Offline, machine.IsSite && instance.IsServing
                 && instance.Node.ConnectedPeersOf(receipt.Topic).Count == 0);
         });
@@ -89,6 +90,13 @@ internal sealed class FleetPublisher(FleetFeature fleet)
         if (error is null && machine.IsSite && message.Channel == FleetChannel.Common)
         {
             fleet.Fail("site-wrote-to-all", $"{instance} accepted {message} for the common topic.");
+        }
+
+        // A connected site gets its revocation at once.
+        if (message.IsIllegal
+            && !World.Accidents.Include(~(FaultKinds.Clock | FaultKinds.SiteRemoval)))
+        {
+            fleet.Fail("removed-site-wrote", $"{instance} accepted {message} after its removal.");
         }
 
         if (error is not null && hasTopic && instance.IsServing)
@@ -103,7 +111,8 @@ internal sealed class FleetPublisher(FleetFeature fleet)
         var (machine, accidents) = (message.Sender, World.Accidents);
         var isRemoved = error.Code is GossipErrorCodes.WriteRefused or GossipErrorCodes.SiteUnknown
             && message.Site is { } site
-            && accidents.Include(FaultKinds.SiteRemoval, World.GetMachine(site));
+            && accidents.Include(FaultKinds.SiteRemoval, World.GetMachine(site))
+            && accidents.Include(FaultKinds.Any, since: began - Accidents.Aftermath);
         World.Ledger.Count(Refused, isRemoved && machine.IsSite);
         if (!isRemoved && !fleet.HasOwnerLostDisk
             && !accidents.Include(FaultKinds.DiskLoss, machine)

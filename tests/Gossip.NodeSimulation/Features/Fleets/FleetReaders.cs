@@ -13,6 +13,7 @@ internal sealed class FleetReaders(FleetFeature fleet)
     private readonly HashSet<string> _handled = [];
     private readonly HashSet<(Machine Site, string Marker)> _received = [];
     private readonly Dictionary<Machine, HashSet<string>> _stored = [];
+    private readonly HashSet<string> _heldByOwner = [];
 
     private World World => fleet.World;
 
@@ -30,10 +31,19 @@ internal sealed class FleetReaders(FleetFeature fleet)
             new(), instance.Stopping));
     }
 
+    public async Task AuditAsync(Instance instance) =>
+        _stored[instance.Machine] = await ReadAllAsync(instance);
+
+    /// <summary>Records what the hub has received from a site, which a removal must keep.
+    /// </summary>
+    public async Task RecordHeldAsync(Instance owner, string site) => _heldByOwner.UnionWith(
+        (await ReadAllAsync(owner)).Where(held => fleet.Publisher.Messages[held].Site == site));
+
     /// <summary>Reads every topic of the fleet that a node has, also one that it must not have.
     /// </summary>
-    public async Task AuditAsync(Instance instance)
+    public async Task<HashSet<string>> ReadAllAsync(Instance instance)
     {
+        List<string> held = instance.Machine == fleet.Owner ? [.. _heldByOwner] : [];
         HashSet<string> stored = [];
         foreach (var topic in await instance.Node.TopicsAsync())
         {
@@ -45,7 +55,14 @@ internal sealed class FleetReaders(FleetFeature fleet)
             CheckReader(instance, marker);
         }
 
-        _stored[instance.Machine] = stored;
+        if (held.Except(stored).FirstOrDefault() is { } gone && !fleet.HasOwnerLostDisk
+            && !World.Accidents.Include(FaultKinds.Fork))
+        {
+            fleet.Fail("held-withdrawn", $"{instance} no longer has {gone}.");
+        }
+
+        await fleet.Values.CheckAsync(instance, stored);
+        return stored;
     }
 
     public IEnumerable<Finding> FindUnmet() =>
@@ -70,8 +87,9 @@ internal sealed class FleetReaders(FleetFeature fleet)
 
     private IEnumerable<Finding> FindUnmet(FleetMessage message)
     {
-        var readers = _stored.Keys.Where(message.IsFor).ToList();
-        var lacking = readers.FindAll(machine => !_stored[machine].Contains(message.Marker));
+        var readers = _stored.Keys.Where(message.IsFor).Where(m => !MayMiss(m, message)).ToList();
+        var lacking = readers.FindAll(machine => !_stored[machine].Contains(message.Marker)
+            && !(fleet.SitesDelete && _received.Contains((machine, message.Marker))));
         if (lacking.Count == 0)
         {
             return FindSkipped(message, readers);
@@ -102,6 +120,12 @@ internal sealed class FleetReaders(FleetFeature fleet)
         }
     }
 
+    /// <summary>The retention of a site does not wait for a reader that a fault holds up.</summary>
+    private bool MayMiss(Machine reader, FleetMessage message) =>
+        reader.IsSite && fleet.SitesDelete && message.Channel != FleetChannel.Values
+        && World.Accidents.Include(
+            ~(FaultKinds.Partition | FaultKinds.Delay | FaultKinds.SiteRemoval), reader);
+
     private bool IsFromRemovedSite(FleetMessage message) =>
         World.Accidents.Include(FaultKinds.SiteRemoval, message.Sender.Original);
 
@@ -128,6 +152,11 @@ internal sealed class FleetReaders(FleetFeature fleet)
             fleet.Fail("wrong-site", $"{instance} got {message} in {delivery.Topic}.");
         }
 
+        if (message.IsIllegal && !isCopy && !World.Accidents.Include(FaultKinds.DiskLoss))
+        {
+            fleet.Fail("removed-site-heard", $"{instance} got {message} of a removed site.");
+        }
+
         var isRepeated = !_handled.Add(message.Marker);
         if (isRepeated && !World.Accidents.Include(~(FaultKinds.Clock | FaultKinds.SiteRemoval)))
         {
@@ -137,9 +166,15 @@ internal sealed class FleetReaders(FleetFeature fleet)
 
     private void CheckReader(Instance instance, string marker)
     {
-        if (!fleet.Publisher.Messages[marker].IsFor(instance.Machine))
+        var (message, site) = (fleet.Publisher.Messages[marker], instance.Machine.Original);
+        if (!message.IsFor(instance.Machine))
         {
             fleet.Fail("leaked", $"The site {instance} can read {marker}.");
+        }
+
+        if (message.Sender.Original != site && fleet.Operator.IsOutSince(site.Name, message.SentAt))
+        {
+            fleet.Fail("removed-site-read", $"{instance} got {marker} after its removal.");
         }
     }
 }

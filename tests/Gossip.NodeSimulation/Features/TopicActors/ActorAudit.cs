@@ -21,7 +21,13 @@ internal sealed class ActorAudit(ActorsFeature feature, Instance instance, Actor
         var output = await ReadAllAsync(ActorsFeature.OutputTopic);
         World.Ledger.Count(
             Outlived, instance.CreatedAt > feature.Keep && Counted.Except(stored).Any());
-        return [.. CompareWithReceipts(), .. CompareWithTopic(stored), .. CompareOutput(output)];
+        var letters = feature.HasDeadLetters ? await ReadOwnLettersAsync() : null;
+        return
+        [
+            .. CompareWithReceipts(), .. CompareWithTopic(stored), .. CompareOutput(output),
+            .. CompareOutputOrder(output),
+            .. letters is null ? [] : CompareLetters(stored, letters),
+        ];
     }
 
     private ValueTask<List<string>> ReadAllAsync(string topic) => instance.Node
@@ -29,23 +35,47 @@ internal sealed class ActorAudit(ActorsFeature feature, Instance instance, Actor
         .Select(delivery => delivery.Value)
         .ToListAsync();
 
+    private ValueTask<List<string>> ReadOwnLettersAsync() => instance.Node
+        .SubscribeAsync<string>(ActorsFeature.DeadTopic, new() { StopAtEnd = true })
+        .Where(delivery => delivery.Author == instance.Node.Did.ToString())
+        .Select(delivery => delivery.Value)
+        .ToListAsync(instance.Stopping);
+
+    private IEnumerable<Finding> CompareLetters(List<string> stored, List<string> letters) =>
+        from marker in stored.Except(Counted)
+        where !World.Accidents.Include(FaultKinds.DiskLoss)
+        let count = letters.Count(marker.Equals)
+        where count != 1
+        select feature.Describe("dead-letter", $"{instance} has {count} letters for {marker}.");
+
     private IEnumerable<Finding> CompareWithReceipts() =>
         from input in feature.Inputs.Values
         where input.AcknowledgedAt is not null && !World.Copies.WasDestroyed(input.Marker)
         where !Counted.Contains(input.Marker) && !MayBeDeletedUnseen(input)
+        where !history.Failures.MayHaveSkipped(input.Marker)
         select feature.Describe("lost", $"The state at {instance} lacks {input.Marker}.");
 
     /// <summary>Retention does not wait for a node that is away.</summary>
     private bool MayBeDeletedUnseen(ActorInput input)
     {
-        var obstacles = input.AcknowledgedAt == history ? FaultKinds.Fork : FaultKinds.Any;
-        return feature.Keep is not null
-            && (history.WasDiscarded || World.Accidents.Include(obstacles));
+        if (feature.Keep is not { } keep)
+        {
+            return false;
+        }
+
+        // A seat can be vacant long after a fault.
+        var lasting =
+            World.Story.HasSeats ? FaultKinds.Any : FaultKinds.DiskLoss | FaultKinds.Clock;
+        var wasAway = World.Accidents.Include(lasting)
+            || World.Accidents.Disturb(FaultKinds.Any, input.At, input.At + keep);
+        return history.WasDiscarded || World.Accidents.Include(FaultKinds.Fork)
+            || (wasAway && input.AcknowledgedAt != history);
     }
 
     private IEnumerable<Finding> CompareWithTopic(List<string> stored)
     {
-        foreach (var marker in stored.Except(Counted))
+        var omitted = stored.Except(Counted);
+        foreach (var marker in omitted.Where(marker => !history.Failures.MayHaveSkipped(marker)))
         {
             yield return feature.Describe("skipped", $"The actor at {instance} omits {marker}.");
         }
@@ -66,6 +96,13 @@ internal sealed class ActorAudit(ActorsFeature feature, Instance instance, Actor
             yield return feature.Describe("order", $"The actor at {instance} has another order.");
         }
     }
+
+    /// <summary>A message that has failed for good has no output.</summary>
+    private IEnumerable<Finding> CompareOutputOrder(List<string> output) =>
+        World.Accidents.Include(FaultKinds.DiskLoss) || history.WasDiscarded
+        || output.Where(history.IsOwnOutput).SequenceEqual(_state.Select(history.OutputFor))
+            ? []
+            : [feature.Describe("output-differs", $"{instance} has other output than its state.")];
 
     /// <summary>Output can be destroyed with a disk, or be published again after a restore.
     /// </summary>

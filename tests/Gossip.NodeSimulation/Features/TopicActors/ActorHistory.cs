@@ -6,14 +6,17 @@ namespace Gossip.NodeSimulation;
 /// <summary>What the actor on one disk has done across restarts, and the checks of that.</summary>
 internal sealed class ActorHistory(ActorsFeature feature, StoreId store)
 {
+    private const int EntryIdLength = 64;
+
     private static readonly Situation Replayed = new("actors: a message was replayed");
     private static readonly Situation Retrying = new("actors: a failing actor was parked");
 
-    private readonly Dictionary<string, int> _attempts = [];
     private readonly HashSet<Change> _handled = [];
 
-    /// <summary>The message that has failed and has not succeeded since.</summary>
-    private string? _failing;
+    /// <summary>The messages of the longest state that the actor has had.</summary>
+    private List<Change> _order = [];
+
+    public ActorFailures Failures { get; } = new(feature, store);
 
     /// <summary>The state with which the actor has last answered.</summary>
     public IReadOnlyList<Change> Answer { get; private set; } = [];
@@ -29,15 +32,18 @@ internal sealed class ActorHistory(ActorsFeature feature, StoreId store)
     /// <summary>The output has no marker, because it is not a copy of the message.</summary>
     public string OutputFor(Change change) => $"{store} {change.Id}";
 
-    public (TimeSpan Work, bool Fails) BeginAttempt(string marker)
+    public bool IsOwnOutput(string text) => text.StartsWith($"{store} ", StringComparison.Ordinal);
+
+    public bool HasHandled(string marker) => _handled.Any(change => change.Marker == marker);
+
+    /// <summary>A wait may end only when the actor has handled or skipped its message.</summary>
+    public void CheckWait(string marker)
     {
-        var step = feature.Inputs[marker].Step;
-        var earlier = _attempts.GetValueOrDefault(marker);
-        _attempts[marker] = earlier + 1;
-        var work = earlier == 0 ? step.Duration("work") : TimeSpan.Zero;
-        var fails = earlier < step.Number("fails");
-        _failing = fails ? marker : _failing;
-        return (work, fails);
+        if (!HasHandled(marker) && !Failures.MayHaveSkipped(marker) && store.Generation == 0
+            && feature.Keep is null && !World.Accidents.Include(FaultKinds.Fork))
+        {
+            feature.Fail("wait-ended-early", $"The actor at {store} has not handled {marker}.");
+        }
     }
 
     public void RecordHandled(IReadOnlyList<Change> state, bool isReplaying)
@@ -46,7 +52,7 @@ internal sealed class ActorHistory(ActorsFeature feature, StoreId store)
         CheckReplayFlag(state[^1], isReplaying);
         CheckRepeats(state);
         _handled.UnionWith(state);
-        _failing = _failing == state[^1].Marker ? null : _failing;
+        CheckOrder([.. state.Where(change => change.Id is not null)]);
     }
 
     /// <summary>Queries wait for a replay, so each answer continues the previous one.</summary>
@@ -58,22 +64,30 @@ internal sealed class ActorHistory(ActorsFeature feature, StoreId store)
             feature.Fail("state-regressed", $"{store} had {List(Answer)}, then {List(state)}.");
         }
 
+        // A withdrawal takes only messages from the state.
+        if (Answer.Where(change => change.Id is null).Except(state).FirstOrDefault() is { } lost
+            && !World.Accidents.Include(FaultKinds.DatabaseRestore))
+        {
+            feature.Fail("event-forgotten", $"{store} has lost its event {lost.Marker}.");
+        }
+
         CheckRepeats(state);
         Answer = state;
     }
 
-    public void RecordDiscard() => (WasDiscarded, Answer) = (true, []);
+    public void RecordDiscard() => (WasDiscarded, Answer, _order) = (true, [], []);
 
     /// <summary>An actor needs an operator only if retention has deleted what it needs.</summary>
     public void CheckParked(TopicActorStatus status)
     {
         World.Ledger.Count(Retrying, status.NextRetry is not null);
-        if (status.NextRetry is null && !MayNeedDeletedMessages())
+        if (status.NextRetry is null && !feature.StaysParked && !MayNeedDeletedMessages())
         {
-            var check = _failing is null ? "parked" : "parked-while-failing";
-            feature.Fail(check, $"The actor at {store} is parked: {status.LastError}");
+            feature.Fail("parked", $"The actor at {store} is parked: {status.LastError}");
         }
     }
+
+    private static string EntryOf(Change message) => message.Id![..EntryIdLength];
 
     private static string List(IEnumerable<Change> state) =>
         $"[{string.Join(' ', state.Select(change => change.Marker))}]";
@@ -86,6 +100,18 @@ internal sealed class ActorHistory(ActorsFeature feature, StoreId store)
             _handled.Select(change => change.Marker), input => input.Marker);
         return feature.Keep is { } keep && (World.Accidents.Include(FaultKinds.Fork)
             || unhandled.Any(input => World.Now - input.At >= keep));
+    }
+
+    /// <summary>A replay has the same messages in their original order.</summary>
+    private void CheckOrder(List<Change> messages)
+    {
+        if (messages.Zip(_order).Any(pair => pair.First != pair.Second)
+            && !World.Accidents.Include(FaultKinds.Fork | FaultKinds.DatabaseRestore))
+        {
+            feature.Fail("replay-differs", $"{store} had {List(_order)}, then {List(messages)}.");
+        }
+
+        _order = messages.Count > _order.Count ? messages : _order;
     }
 
     private void CheckReplayFlag(Change change, bool isReplaying)
@@ -108,9 +134,12 @@ internal sealed class ActorHistory(ActorsFeature feature, StoreId store)
     /// <summary>
     /// A node whose key is older than its store holds output back until it has recovered its
     /// publish keys from its peers. A shutdown cannot wait for a peer that does not answer.
+    /// It can also interrupt a batch, whose output is stored only after its last message.
     /// </summary>
-    private bool MayHaveLostOutput(Change change) => change == _handled.Last()
-        && (store.Generation > 0 || World.Story.Sites.Count > 0)
+    private bool MayHaveLostOutput(Change change) =>
+        EntryOf(change) == EntryOf(_handled.Last(last => last.Id is not null))
+        && (store.Generation > 0 || World.Story.Sites.Count > 0
+            || feature.Inputs[change.Marker].Step.Has("batch"))
         && HasSuffered(FaultKinds.Stop);
 
     private bool HasSuffered(FaultKinds kinds) =>

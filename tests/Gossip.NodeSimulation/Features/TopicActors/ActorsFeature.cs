@@ -12,13 +12,14 @@ internal sealed class ActorsFeature : Feature
 {
     public const string Topic = "actors";
     public const string OutputTopic = "actors-output";
-
-    private const string ActorName = "list";
+    public const string DeadTopic = "actors-dead";
+    public const string ActorName = "list";
 
     private static readonly TimeSpan AskTimeout = TimeSpan.FromSeconds(10);
 
     private readonly Dictionary<StoreId, ActorHistory> _histories = [];
     private readonly Dictionary<Machine, List<Finding>> _unmet = [];
+    private readonly List<(Instance Instance, string Marker)> _waits = [];
 
     public override string Name => "actors";
 
@@ -27,16 +28,33 @@ internal sealed class ActorsFeature : Feature
     /// <summary>The age at which messages may be deleted; null if they stay.</summary>
     public TimeSpan? Keep => Settings.Has("keep") ? Settings.Duration("keep") : null;
 
-    public override string PlanSettings(Dice dice) =>
-        $"{dice.Pick("", "keep=20")} {dice.Pick("", "", "snapshot-every=4")}";
+    /// <summary>Null for the default. Retention would not wait for the others.</summary>
+    public string? Policy => Keep is null ? Settings.Find("on-failure") : null;
+
+    public bool StaysParked => Policy == "park";
+
+    public bool HasDeadLetters => Policy == "dead-letter";
+
+    public bool GivesUp => HasDeadLetters || Policy == "skip";
+
+    public override string PlanSettings(Dice dice)
+    {
+        var snapshots = dice.Pick("", "snapshot-every=4", "snapshot-every=4", "");
+        var policy = $"on-failure={dice.Pick("park", "skip", "dead-letter")}";
+        return $"{snapshots} {dice.Pick("", "keep=20", "keep=20", "", policy, policy)}";
+    }
 
     public override void Plan(Planner plan)
     {
-        foreach (var (at, node) in plan.PickCalls(12, 25))
+        var (dice, failuresMax) = (plan.Dice, plan.Settings.Has("on-failure") ? 7 : 3);
+        foreach (var (at, node) in plan.PickCalls(10, 20))
         {
-            var work = plan.Maybe(0.2, $"work={plan.Dice.Pick(0.05, 2)}");
-            var fails = plan.Maybe(0.08, $"fails={plan.Dice.Pick(1, 1, 3)}");
-            plan.Add(at, $"publish at={node} n={plan.NextNumber()} {work} {fails}");
+            var work = plan.Maybe(0.2, $"work={dice.Pick(0.05, 2)}");
+            var fails = plan.Maybe(0.12, $"fails={dice.Pick(1, 3, failuresMax)}");
+            var relapses = plan.Maybe(0.03, $"fails-replay={failuresMax}");
+            var wait = plan.Maybe(0.3, $"wait={plan.PickMember()}");
+            var publish = $"publish at={node} n={plan.NextNumber()} {plan.Maybe(0.2, "batch")}";
+            plan.Add(at, $"{publish} {work} {fails} {relapses} {wait}");
         }
 
         foreach (var at in plan.PickMoments(6, 14))
@@ -65,7 +83,17 @@ internal sealed class ActorsFeature : Feature
         services.AddSingleton(instance);
         services.AddSingleton(_ => HistoryOf(instance));
         gossip.AddMessage<ListActor.Persist>("actor-event");
-        gossip.WithTopicActor<ListActor>(Topic, ActorName);
+        gossip.WithTopicActor<ListActor>(Topic, ActorName, new()
+        {
+            MaxRetryDelay = 2.Seconds(),
+            OnFailure = Policy switch
+            {
+                "park" => FailurePolicy.StayParked,
+                "skip" => FailurePolicy.Skip(ActorFailures.RetryFor),
+                "dead-letter" => FailurePolicy.DeadLetter(DeadTopic, ActorFailures.RetryFor),
+                _ => FailurePolicy.Retry,
+            },
+        });
     }
 
     public override void OnStarted(Instance instance) =>
@@ -84,11 +112,16 @@ internal sealed class ActorsFeature : Feature
             ? await new ActorAudit(this, instance, HistoryOf(instance)).FindUnmetAsync()
             : [Describe("no-answer", $"The actor at {instance} does not answer.")];
 
-    public override IEnumerable<Finding> FindUnmet() => _unmet.Values.SelectMany(unmet => unmet);
+    public override IEnumerable<Finding> FindUnmet() =>
+        _unmet.Values.SelectMany(unmet => unmet).Concat(
+            from wait in _waits
+            where wait.Instance.IsServing && HistoryOf(wait.Instance).HasHandled(wait.Marker)
+            where Keep is null && !World.Accidents.Include(FaultKinds.Fork)
+            select Describe("wait-hangs", $"{wait.Instance} still waits for {wait.Marker}."));
 
     public override Task? StartRemedy(Instance instance, NodeProblem problem)
     {
-        if (!IsParking(problem))
+        if (!IsParking(problem) || Keep is null)
         {
             return null;
         }
@@ -134,13 +167,38 @@ internal sealed class ActorsFeature : Feature
 
     private string MarkerOf(Command step) => Markers.Of(Name, step.Number("n"));
 
+    /// <summary>In a batch, the message of the step lies between two that never fail.</summary>
     private async Task PublishAsync(Instance instance, Command step)
     {
-        var input = new ActorInput(MarkerOf(step), step, World.Now);
-        Inputs.Add(input.Marker, input);
-        var error = await Calls.TryAsync(() => instance.Node.PublishAsync(Topic, input.Marker));
-        instance.Note($"published {input.Marker}: {error.Result()}");
-        input.AcknowledgedAt = error is null ? HistoryOf(instance) : null;
+        var main = new ActorInput(MarkerOf(step), step, World.Now, step.Number("fails"));
+        ActorInput[] inputs = step.Has("batch") ? [Plain("first"), main, Plain("last")] : [main];
+        Array.ForEach(inputs, input => Inputs.Add(input.Marker, input));
+        var error = await Calls.TryAsync(async () =>
+        {
+            var markers = inputs.Select(input => input.Marker);
+            var receipts = await instance.Node.PublishManyAsync(Topic, markers);
+            Array.ForEach(inputs, input => input.AcknowledgedAt = HistoryOf(instance));
+            if (step.Find("wait") is { } name && World.Balance(name).Serving is { } waiter)
+            {
+                waiter.Start(() => WaitAsync(waiter, inputs[^1].Marker, receipts[^1]));
+            }
+        });
+        instance.Note($"published {main.Marker}: {error.Result()}");
+
+        ActorInput Plain(string part) => new(
+            Markers.Of($"{Name}-{part}", step.Number("n")), new(part, ["batch"]), World.Now, 0);
+    }
+
+    private async Task WaitAsync(Instance instance, string marker, PublishReceipt receipt)
+    {
+        _waits.Add((instance, marker));
+        var error = await Calls.TryAsync(
+            () => instance.Node.WaitForActorAsync(ActorName, receipt, instance.Stopping));
+        _waits.Remove((instance, marker));
+        if (error is null)
+        {
+            HistoryOf(instance).CheckWait(marker);
+        }
     }
 
     private async Task WatchParkingAsync(Instance instance)
@@ -151,6 +209,10 @@ internal sealed class ActorsFeature : Feature
             if (status?.State == TopicActorState.Parked)
             {
                 HistoryOf(instance).CheckParked(status);
+                if (StaysParked)
+                {
+                    await HistoryOf(instance).Failures.ResumeAsync(instance);
+                }
             }
 
             await instance.DelayAsync(1.Seconds());

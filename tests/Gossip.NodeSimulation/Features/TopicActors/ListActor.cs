@@ -33,10 +33,11 @@ internal sealed class ListActor : TopicActor<string>
         _changes = _changes.Add(change);
         PublishMessage(ActorsFeature.OutputTopic, _history.OutputFor(change));
 
-        var (work, fails) = _history.BeginAttempt(message);
+        var (work, fails) = _history.Failures.BeginAttempt(_instance, message, IsReplaying);
         await Task.Delay(work, _instance.Process.Clock, stop);
         if (fails)
         {
+            _history.Failures.RecordFailure(_instance, message, IsReplaying);
             throw new InvalidOperationException(Failure);
         }
 

@@ -1,0 +1,51 @@
+using Gossip.Actors.Entities;
+
+namespace Gossip.NodeSimulation;
+
+/// <summary>Performs the side effects of entities, lets some fail, and checks them.</summary>
+internal sealed class EntityEffects(EntitiesFeature feature)
+{
+    public const string Failure = "The side effect fails on purpose.";
+
+    private readonly Dictionary<Notebook.Change, string> _keys = [];
+    private readonly Dictionary<string, Notebook.Change> _changes = [];
+    private readonly HashSet<string> _performed = [];
+
+    private World World => feature.World;
+
+    public void Perform(Instance instance, StoredEvent<Notebook.Change, Notebook.Page> stored)
+    {
+        _keys.TryAdd(stored.Event, stored.Key);
+        _changes.TryAdd(stored.Key, stored.Event);
+        if (_keys[stored.Event] != stored.Key || _changes[stored.Key] != stored.Event)
+        {
+            feature.Fail("effect-key-changed", $"{stored.Event} has no single key of its own.");
+        }
+
+        if (stored.Event is not Notebook.Appended line)
+        {
+            return;
+        }
+
+        var command = feature.Events[line.Marker];
+        if (!World.Accidents.Include(FaultKinds.DiskLoss)
+            && (line.IsInvalid || !command.Writers.Contains(instance.Store)
+                || !(stored.State.IsClosed || stored.State.ListMarkers().Contains(line.Marker))))
+        {
+            feature.Fail("effect-without-event", $"{instance} has not stored {line.Marker}.");
+        }
+
+        if (World.Now < command.At + command.Step.Duration("effect-fails"))
+        {
+            throw new InvalidOperationException(Failure);
+        }
+
+        _performed.Add(line.Marker);
+    }
+
+    /// <summary>Pending side effects are lost with the disk of their node.</summary>
+    public IEnumerable<Finding> FindMissing() =>
+        from stored in feature.Events.Acknowledged
+        where !_performed.Contains(stored.Marker) && stored.Writers.All(store => store.IsCurrent)
+        select feature.Describe("effect-missing", $"{stored.Marker} had no side effect.");
+}
