@@ -15,4 +15,5 @@ feature messages
 32.000 messages.publish at=C n=4
 33.000 messages.publish at=C n=5
 40.000 messages.catch-up at=A
+55.000 messages.publish at=C n=6
 60.000 messages.catch-up at=B
