@@ -101,14 +101,16 @@ internal sealed class ListenerReports(ILogger logger, TimeProvider time)
     public void ReportFullQueue(object client, int bytes)
     {
         FullQueues.Add(1);
-        logger.QueueFull(LevelOf(nameof(FullQueues)), client, bytes);
+        var level = LevelOf(nameof(FullQueues));
+        logger.QueueFull(level, client, bytes);
     }
 
     public void ReportSharedDropped(string filter, string name)
     {
         SharedDropped.Add(1);
-        logger.SharedDropped(
-            LevelOf(nameof(SharedDropped)), MqttLog.Printable(filter), MqttLog.Printable(name));
+        var level = LevelOf(nameof(SharedDropped));
+        var (shownFilter, shownName) = (MqttLog.Printable(filter), MqttLog.Printable(name));
+        logger.SharedDropped(level, shownFilter, shownName);
     }
 
     /// <summary>Each message is tried again every second, so the repeats are not logged.</summary>

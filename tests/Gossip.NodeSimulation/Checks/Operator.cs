@@ -15,12 +15,15 @@ internal sealed class Operator(World world)
 
     public void ApplyRemedies()
     {
+        HashSet<string?> republished = [];
         foreach (var instance in world.Machines.Select(m => m.Serving).OfType<Instance>())
         {
             foreach (var problem in world.Health.ProblemsOf(instance))
             {
                 var key = (instance, problem.Code, problem.Topic, problem.Subject);
-                if (!_seenAt.TryAdd(key, world.Now) && world.Now - _seenAt[key] >= ReactionTime)
+                if (!_seenAt.TryAdd(key, world.Now) && world.Now - _seenAt[key] >= ReactionTime
+                    && (problem.Code != NodeProblemCodes.MessagesWithdrawn
+                        || (!IsBlocked(problem.Topic) && republished.Add(problem.Topic))))
                 {
                     _seenAt[key] = world.Now;
                     instance.Start(() => ApplyRemedyAsync(instance, problem));
@@ -28,6 +31,12 @@ internal sealed class Operator(World world)
             }
         }
     }
+
+    /// <summary>The manual has messages republished on one node, when no copy can be waiting.
+    /// </summary>
+    private bool IsBlocked(string? topic) => world.Machines.Exists(
+        machine => machine.Serving is { } instance && world.Health.ProblemsOf(instance).Any(
+            problem => problem.Code == NodeProblemCodes.TopicBlocked && problem.Topic == topic));
 
     private async Task ApplyRemedyAsync(Instance instance, NodeProblem problem)
     {
@@ -47,10 +56,17 @@ internal sealed class Operator(World world)
             NodeProblemCodes.MessagesWithdrawn =>
                 instance.Node.Withdrawn.RepublishAsync(problem.Topic!),
             NodeProblemCodes.TopicBlocked => SkipDestroyedAsync(instance.Node, problem.Topic!),
+            NodeProblemCodes.LatestIncomplete => AcceptGapAsync(instance.Node, problem.Topic!),
             NodeProblemCodes.TopicPeerUnconfirmed => instance.Node.Policies.ConfirmAsync(
                 new(problem.Topic!), Did.Parse(problem.Subject!)),
             _ => null,
         };
+
+    private static async Task AcceptGapAsync(GossipNode node, string topic)
+    {
+        var values = await node.OpenLatestAsync(topic);
+        await values.SnapshotAsync(acceptGap: true);
+    }
 
     private static async Task SkipDestroyedAsync(GossipNode node, string name)
     {

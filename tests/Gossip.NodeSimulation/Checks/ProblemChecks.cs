@@ -16,6 +16,9 @@ internal sealed class ProblemChecks(World world)
     /// <summary>The time to find a silent connection dead, and the partition threshold.</summary>
     private static readonly TimeSpan PartitionNoticeTime = TimeSpan.FromSeconds(75);
 
+    /// <summary>A topic that has nothing to store keeps its last error for a minute.</summary>
+    private static readonly TimeSpan StoreErrorAge = TimeSpan.FromSeconds(65);
+
     private static readonly Situation Expected = new("health: a lasting fault required a problem");
 
     private readonly Dictionary<Instance, TimeSpan> _refusedAt = [];
@@ -104,7 +107,7 @@ internal sealed class ProblemChecks(World world)
             NodeProblemCodes.JobFailed or NodeProblemCodes.SourceFailed =>
                 accidents.Include(FaultKinds.Hindrance, machine, instance.CreatedAt),
             NodeProblemCodes.TopicNotStored => instance.HasLostSeat
-                || accidents.Include(FaultKinds.Hindrance, machine, recently),
+                || accidents.Include(FaultKinds.Hindrance, machine, world.Now - StoreErrorAge),
             NodeProblemCodes.TopicBehind or NodeProblemCodes.SeatUnreachable =>
                 accidents.Include(~FaultKinds.Clock, since: recently),
             _ => accidents.Include(FaultKinds.Any),

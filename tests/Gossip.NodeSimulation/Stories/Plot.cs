@@ -84,10 +84,13 @@ internal sealed class Plot
     /// <summary>A seat becomes vacant twice, each time with the only copy of some writes.</summary>
     private void PlanTurnover()
     {
-        foreach (var at in new[] { _start, _start + 45 })
+        foreach (var (index, ending) in _dice.PickSeveral(["kill", "stop"], 2).Index())
         {
-            var end = AddWithLoad(at, ChooseIsolation(), 8);
-            Add(end - 0.1, $"kill at={Node}", 25);
+            var at = _start + (45 * index);
+            var end = at + 8;
+            _scenes.Add((at, end));
+            Add(at, ChooseIsolation(), 20);
+            Add(end - 0.1, $"{ending} at={Node}", 25);
             _scenes.Add((end, end + 25));
         }
 

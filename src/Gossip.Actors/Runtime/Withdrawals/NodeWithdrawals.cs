@@ -83,8 +83,9 @@ internal sealed class NodeWithdrawals(
             (isFork
                 ? "Their author publishes them again when it is connected. Otherwise, run "
                 : "When this node may write, for a site after gossip fleet add on the hub, run ")
-            + $"gossip withdrawn republish --author {author}, which covers all topics. You can "
-            + "also export or discard the messages of a topic with gossip withdrawn.")
+            + $"gossip withdrawn republish --author {author} on one node, which covers all "
+            + "topics. You can also export or discard the messages of a topic with gossip "
+            + "withdrawn.")
         {
             Topic = topic,
             Subject = $"{author}/{(isFork ? "fork" : "revocation")}",

@@ -23,6 +23,10 @@ internal sealed class MemoryFeature : TopicFeature
 
     public override string PlanSettings(Dice dice) => dice.Pick("", "keep=15");
 
+    /// <summary>The reader that catches up now and then can come too late.</summary>
+    public override bool ExpectsWarning(string name, string text) =>
+        text.StartsWith($"A reader of topic '{Topic}' missed", StringComparison.Ordinal);
+
     public override GossipOptions Configure(Machine machine, GossipOptions options)
     {
         TopicLimits[] limits = Settings.Has("keep") ? [new(Topic) { Keep = Keep }] : [];

@@ -18,7 +18,7 @@ internal sealed class DeviceInbox(MqttFeature mqtt, Device device)
         from message in mqtt.Messages
         where message.SentAt > device.Session.SubscribedSince && message.StoredAt >= message.SentAt
         where !message.IsWill || !World.WasDisturbed(message.SentAt!.Value, message.StoredAt)
-        where !HasArrived(message) && MayRead(message)
+        where !HasArrived(message) && MayRead(message) && !MayBeUnknownReader(message)
         where !World.Copies.WasDestroyed(message.Marker) && !device.Session.WasDestroyed
         select message;
 
@@ -65,6 +65,13 @@ internal sealed class DeviceInbox(MqttFeature mqtt, Device device)
 
     private bool MayRead(DeviceMessage message) =>
         !device.IsLimited || message.Name != Passwords.HiddenName;
+
+    /// <summary>The node of a limited worker drops what no reader that it knows may read.
+    /// </summary>
+    private bool MayBeUnknownReader(DeviceMessage message) => device.IsWorker && mqtt.HasPasswords
+        && message.Name == Passwords.HiddenName
+        && (World.WasDisturbed(device.Session.SubscribedSince!.Value)
+            || World.Accidents.Include(FaultKinds.DiskLoss));
 
     /// <summary>A message goes to another worker if its worker leaves before it acknowledges.
     /// </summary>

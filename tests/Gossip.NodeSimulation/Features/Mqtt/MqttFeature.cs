@@ -13,6 +13,8 @@ internal sealed class MqttFeature : Feature
 {
     public const int PayloadBytesMax = 1024;
 
+    private const string SharedWaiting = "mqtt-shared-waiting";
+
     private readonly SortedDictionary<int, Device> _devices = [];
     private readonly Dictionary<string, DeviceMessage> _messages = [];
     private readonly RetainedCheck _retained;
@@ -139,9 +141,14 @@ internal sealed class MqttFeature : Feature
         "Refused" => text.Contains("(keep-alive-timeout)") || text.Contains("(session-taken-over)")
             || text.Contains("the client has given up") || text.Contains("(packet-too-large)")
             || text.Contains(Drill.Prefix),
-        "SharedWaiting" => text.Contains($"'{Passwords.HiddenName}'"),
+        "SharedWaiting" or "SharedDropped" => text.Contains($"'{Passwords.HiddenName}'"),
+        SharedWaiting => HasPasswords,
         _ => false,
     };
+
+    /// <summary>The workers that may read the hidden name are often away.</summary>
+    public override bool ExpectsProblem(Instance instance, NodeProblem problem) =>
+        problem.Code == SharedWaiting && HasPasswords;
 
     public DeviceMessage AddMessage(Device author, Command step)
     {
