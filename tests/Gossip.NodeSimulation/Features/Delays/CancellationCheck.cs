@@ -28,6 +28,13 @@ internal sealed class CancellationCheck(DelaysFeature delays)
             return;
         }
 
+        // Withdrawn entries do not replicate, so a new node cannot know of a cancellation there.
+        if (World.Accidents.Include(FaultKinds.Replacement, node.Machine, first.At)
+            && message.RelistedBy is [_, ..] && !message.RelistedBy.Exists(node.SharesDiskWith))
+        {
+            return;
+        }
+
         var text = $"{publication}, although {first} had ended it";
         if (FindRelisting(publication) is { } relisting)
         {

@@ -1,4 +1,3 @@
-using Gossip.Actors;
 using Gossip.Actors.Entities;
 using Gossip.Actors.Protocol;
 

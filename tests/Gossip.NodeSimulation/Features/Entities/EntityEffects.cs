@@ -43,9 +43,12 @@ internal sealed class EntityEffects(EntitiesFeature feature)
         _performed.Add(line.Marker);
     }
 
-    /// <summary>Pending side effects are lost with the disk of their node.</summary>
+    /// <summary>Pending side effects are lost with a disk, and wait in a vacant seat.</summary>
     public IEnumerable<Finding> FindMissing() =>
         from stored in feature.Events.Acknowledged
-        where !_performed.Contains(stored.Marker) && stored.Writers.All(store => store.IsCurrent)
+        where !_performed.Contains(stored.Marker) && stored.Writers.All(IsInUse)
         select feature.Describe("effect-missing", $"{stored.Marker} had no side effect.");
+
+    private bool IsInUse(StoreId store) =>
+        store.IsCurrent && !feature.World.Seats.IsVacant(store.Disk, TimeSpan.Zero);
 }

@@ -21,6 +21,7 @@ internal enum FleetChannel
 /// <param name="Sender">The machine that published it.</param>
 /// <param name="Channel">The kind of its topic.</param>
 /// <param name="Site">The site to which that topic belongs, if any.</param>
+/// <param name="SentAt">When the publish began.</param>
 internal sealed record FleetMessage(
     string Marker, Machine Sender, FleetChannel Channel, string? Site, TimeSpan SentAt)
 {

@@ -101,7 +101,7 @@ internal sealed class DeletionWatch(RetentionFeature retention)
     /// <summary>A node keeps its own entries until it knows that a peer has had them.</summary>
     private void CheckRemaining(Instance instance, List<Held> remaining)
     {
-        var due = ListDue(remaining).ToList();
+        var due = ListDue(remaining);
         World.Ledger.Count(Spared, due.Exists(entry => entry.IsOwn));
         var hasPeers = World.Accidents.All is [] && World.Story.Members.Count > 1;
         if (due.Find(entry => !entry.IsOwn || hasPeers) is { } kept
@@ -121,7 +121,7 @@ internal sealed class DeletionWatch(RetentionFeature retention)
 
     /// <summary>The last entry of each log stays, and does not fully count toward a quota.
     /// </summary>
-    private IEnumerable<Held> ListDue(List<Held> held)
+    private List<Held> ListDue(List<Held> held)
     {
         var deletable = held.FindAll(entry => held.Exists(later => later.Dot.Log == entry.Dot.Log
             && later.Dot.Seq > entry.Dot.Seq && World.Now - later.SeenAt > Margin));

@@ -115,13 +115,13 @@ internal sealed class Drill(MqttFeature mqtt, Command step)
         }
     }
 
-    private Task ManageAsync(Instance instance, string client, Command action)
+    private async Task ManageAsync(Instance instance, string client, Command action)
     {
         var listener = instance.Services.GetRequiredService<MqttListener>();
         var user = mqtt.HasPasswords ? Passwords.User : null;
-        return action.Name == "delete"
+        await (action.Name == "delete"
             ? listener.DeleteSessionAsync(client, user)
-            : listener.DisconnectClientAsync(client, user);
+            : listener.DisconnectClientAsync(client, user));
     }
 
     private Machine NextMachine()

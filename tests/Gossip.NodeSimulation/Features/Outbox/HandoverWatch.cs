@@ -45,12 +45,14 @@ internal sealed class HandoverWatch(OutboxFeature outbox, Instance instance)
     private bool MayBeGoneForGood(Instance other) =>
         other != instance && other.Stopping.IsCancellationRequested;
 
-    /// <summary>Each row that a relay deletes is a further message to wait for.</summary>
+    /// <summary>Each row that a relay deletes is a further message to wait for, unless it was
+    /// published earlier.</summary>
     private bool HasWaited()
     {
         var since = World.Now - outbox.Options.HandoverTimeout + 0.1.Seconds();
         var hasNewerMessage = outbox.Rows.All.Any(row => row.CanceledAt is null
-            && row.DeletedAt > since && row.DeletedAt < World.Now - Attempt);
+            && row.DeletedAt > since && row.DeletedAt < World.Now - Attempt
+            && row.Dates.All(date => date > EventLoop.Origin + since));
         return instance.CreatedAt <= since && (!hasNewerMessage
             || World.Accidents.Include(FaultKinds.Slowdown, instance.Machine, since));
     }

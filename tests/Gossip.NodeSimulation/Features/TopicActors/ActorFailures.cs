@@ -1,5 +1,3 @@
-using Gossip.Actors;
-
 namespace Gossip.NodeSimulation;
 
 /// <summary>Lets the actor on one disk fail, and checks that its failure policy is applied.
