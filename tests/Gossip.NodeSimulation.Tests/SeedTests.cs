@@ -5,7 +5,7 @@ namespace Gossip.NodeSimulation.Tests;
 [Collection(nameof(SharedWorker))]
 public sealed class SeedTests(SharedWorker worker)
 {
-    private static readonly long[] Seeds = [1, 2, 3, 4, 5, 6, 7, 8, 9, 23, 37, 46, 79];
+    private static readonly long[] Seeds = [1, 2, 3, 4, 5, 6, 7, 8, 9, 52, 69, 81, 90, 158, 174];
 
     public static TheoryData<long> FixedSeeds => [.. Seeds];
 

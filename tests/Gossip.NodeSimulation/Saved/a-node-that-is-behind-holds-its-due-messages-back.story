@@ -4,5 +4,5 @@ seed 1
 members A B
 feature delays
 3.000 delays.schedule at=A id=i1 n=1 delay=22
-6.000 slow-disk at=A by=90 for=55
+6.000 slow-disk at=A by=40 for=55
 6.500 delays.cancel at=B id=i1

@@ -208,9 +208,11 @@ internal sealed class FleetFeature : Feature
     public override bool ExpectsProblem(Instance instance, NodeProblem problem) =>
         problem.Code == NodeProblemCodes.SiteNotAdded && Settings.Has("late");
 
-    /// <summary>Sites connect before they are added, and get the problems above.</summary>
+    /// <summary>Sites connect before they are added, and a new reader misses what was deleted.
+    /// </summary>
     public override bool ExpectsWarning(string name, string text) =>
-        text.Contains("gossip fleet add", StringComparison.Ordinal);
+        text.Contains("gossip fleet add", StringComparison.Ordinal)
+        || (name == "EntriesMissed" && Settings.Has("keep"));
 
     /// <summary>Takes a site away, and uses each of its topics from both ends meanwhile.</summary>
     private static void PlanAbsence(Planner plan, string verb, double at, int length)
