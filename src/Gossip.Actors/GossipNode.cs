@@ -75,6 +75,9 @@ public sealed partial class GossipNode : IAsyncDisposable
     /// <inheritdoc cref="NodeCore.Seats"/>
     internal SeatUpkeep? Seats => _node.Seats;
 
+    /// <inheritdoc cref="OutgoingPipeline.Order"/>
+    internal KeyOrder? KeyOrder => _node.Outgoing.Order;
+
     internal TimeProvider Time => _node.Time;
 
     internal ShutdownFlushes Flushes { get; }

@@ -16,6 +16,11 @@ internal sealed class LatestValues<T>(GossipNode node, LatestTopic topic, bool w
 
     public string Topic { get; } = topic.Topic.Name.Value;
 
+    /// <inheritdoc cref="PublishOptions.SkipsCatchUp"/>
+    private bool SkipsCatchUp { get; init; }
+
+    public LatestValues<T> WithoutCatchUp() => new(node, topic, _mustWait) { SkipsCatchUp = true };
+
     public Task<PublishReceipt> PutAsync(
         string key, T value, PublishOptions? options = null,
         CancellationToken cancellationToken = default) =>
@@ -34,34 +39,9 @@ internal sealed class LatestValues<T>(GossipNode node, LatestTopic topic, bool w
         LatestWrite[] all = [.. writes];
         topic.Follower.ThrowIfClosed();
 
-        // Only the version of a key depends on the current values.
-        if (Array.Exists(all, write => write?.Key is not null))
-        {
-            await topic.Follower.CatchUpAsync(cancellationToken).ConfigureAwait(false);
-        }
-
-        ImmutableArray<Receipt> places = [];
-        options = Guard(options) with
-        {
-            Headers = options?.Headers is { } shared ? LatestStamper.WithoutStamp(shared) : null,
-            OnStored = stored => places = stored,
-        };
-        var receipts = await node
-            .PublishBatchAsync(Topic, topic.Stamper.Stamp(all), options, cancellationToken)
+        return await WriteInOrderAsync(
+                options, () => WriteNowAsync(all, options, cancellationToken), cancellationToken)
             .ConfigureAwait(false);
-        if (!Array.Exists(all, write => write is { Key: not null, Version: not null }))
-        {
-            return receipts;
-        }
-
-        // The writes are stored, so the call must not fail if the values cannot be read now.
-        await Task.Run(() => topic.Follower.CatchUpAsync(default).AsTask(), CancellationToken.None)
-            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        return
-        [
-            .. receipts.Select(
-                (receipt, i) => receipt with { IsSuperseded = HasLost(all[i], places[i]) }),
-        ];
     }
 
     public async ValueTask<LatestValue<T>?> GetAsync(
@@ -245,9 +225,60 @@ internal sealed class LatestValues<T>(GossipNode node, LatestTopic topic, bool w
     }
 
     private PublishOptions Guard(PublishOptions? options) =>
-        topic.Limit.Guard(options ?? PublishOptions.Default) with { ForbidsEarlyPush = true };
+        topic.Limit.Guard(options ?? PublishOptions.Default) with
+        {
+            ForbidsEarlyPush = true,
+            SkipsCatchUp = true,
+        };
 
-    private async Task<PublishReceipt> PublishAsync<TBody>(
+    /// <summary>A write gets its version after the node has the values of the other seats.
+    /// </summary>
+    private Task<TResult> WriteInOrderAsync<TResult>(
+        PublishOptions? options, Func<Task<TResult>> write, CancellationToken stop) =>
+        !SkipsCatchUp && options?.SkipsCatchUp != true && node.KeyOrder is { } order
+        && order.MustWait(topic.Topic.Id, hasKey: true)
+            ? order.WriteAsync(topic.Topic.Id, hasKey: true, write, stop)
+            : write();
+
+    private async Task<IReadOnlyList<PublishReceipt>> WriteNowAsync(
+        LatestWrite[] all, PublishOptions? options, CancellationToken cancellationToken)
+    {
+        // Only the version of a key depends on the current values.
+        if (Array.Exists(all, write => write?.Key is not null))
+        {
+            await topic.Follower.CatchUpAsync(cancellationToken).ConfigureAwait(false);
+        }
+
+        ImmutableArray<Receipt> places = [];
+        options = Guard(options) with
+        {
+            Headers = options?.Headers is { } shared ? LatestStamper.WithoutStamp(shared) : null,
+            OnStored = stored => places = stored,
+        };
+        var receipts = await node
+            .PublishBatchAsync(Topic, topic.Stamper.Stamp(all), options, cancellationToken)
+            .ConfigureAwait(false);
+        if (!Array.Exists(all, write => write is { Key: not null, Version: not null }))
+        {
+            return receipts;
+        }
+
+        // The writes are stored, so the call must not fail if the values cannot be read now.
+        await Task.Run(() => topic.Follower.CatchUpAsync(default).AsTask(), CancellationToken.None)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return
+        [
+            .. receipts.Select(
+                (receipt, i) => receipt with { IsSuperseded = HasLost(all[i], places[i]) }),
+        ];
+    }
+
+    private Task<PublishReceipt> PublishAsync<TBody>(
+        string key, TBody body, bool isDeletion, PublishOptions? options, CancellationToken stop)
+        where TBody : notnull => WriteInOrderAsync(
+        options, () => PublishNowAsync(key, body, isDeletion, options, stop), stop);
+
+    private async Task<PublishReceipt> PublishNowAsync<TBody>(
         string key, TBody body, bool isDeletion, PublishOptions? options, CancellationToken stop)
         where TBody : notnull
     {

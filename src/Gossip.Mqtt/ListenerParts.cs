@@ -167,13 +167,15 @@ internal sealed partial class ListenerParts : IConnectionFactory
         var (node, options, _, _) = context;
         var access = new AccessControl(options, context.Time, context.Reports.Logger);
         var retention = new LatestOptions { Keep = options.Keep, KeepBytes = options.KeepBytes };
-        var messages =
-            await node.OpenLatestAsync(options.Topic, retention, stop).ConfigureAwait(false);
+
+        // A client's writes catch up with a shared database only once, when it connects.
+        var messages = NodeSeats.WithoutCatchUp(
+            await node.OpenLatestAsync(options.Topic, retention, stop).ConfigureAwait(false));
         MqttHooks.Of(node).NoteTopic(messages.Topic);
         var memory = MemoryRoute.Create(context, messages.Topic);
         var expiry = new LatestOptions { KeepDeletions = SessionStore.KeepExpired };
-        var records =
-            await node.OpenLatestAsync(options.ClientsTopic, expiry, stop).ConfigureAwait(false);
+        var records = NodeSeats.WithoutCatchUp(
+            await node.OpenLatestAsync(options.ClientsTopic, expiry, stop).ConfigureAwait(false));
         var steps = new IrreversibleSteps(context, records.Topic);
         var peers = new PeerWatch(context, steps);
         var entries = await node.CountAsync(new(records.Topic), 0, stop).ConfigureAwait(false);

@@ -123,6 +123,9 @@ public static class NodeProblemCodes
     /// <summary>Another instance uses the shared database, but is not connected.</summary>
     public const string SeatUnreachable = "seat-unreachable";
 
+    /// <summary>The instance cannot catch up with a seat of the shared database.</summary>
+    public const string SeatUnreadable = "seat-unreadable";
+
     /// <summary>A vacant seat was written by a newer release, and cannot be read.</summary>
     public const string SeatTooNew = "seat-too-new";
 }

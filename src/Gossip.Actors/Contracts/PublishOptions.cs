@@ -81,7 +81,8 @@ public sealed record PublishOptions
     internal static PublishOptions Default { get; } = new();
 
     /// <summary>The only options with which a topic of schedules can be written.</summary>
-    internal static PublishOptions ForSchedules { get; } = new() { WritesSchedules = true };
+    internal static PublishOptions ForSchedules { get; } =
+        new() { WritesSchedules = true, SkipsCatchUp = true };
 
     internal bool WritesSchedules { get; private init; }
 
@@ -117,6 +118,10 @@ public sealed record PublishOptions
     /// and the records of MQTT sessions. No peer may then get the entry before this node has it.
     /// </summary>
     internal bool ForbidsEarlyPush { get; init; }
+
+    /// <summary>Whether the caller has caught up with a shared database, or need not do so.
+    /// </summary>
+    internal bool SkipsCatchUp { get; init; }
 
     /// <summary>Returns the options for a batch whose messages have their own ids.</summary>
     /// <exception cref="ArgumentException">The options identify the whole call.</exception>

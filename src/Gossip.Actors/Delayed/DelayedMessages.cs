@@ -4,6 +4,7 @@ using Gossip.Actors.Diagnostics;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Runtime;
 using Gossip.Actors.Storage;
+using Gossip.Actors.Threading;
 
 namespace Gossip.Actors.Delayed;
 
@@ -66,6 +67,7 @@ internal sealed class DelayedMessages : IScheduleStore
         var clock = _parts.Context.Clock.Judge();
         _parts.Permissions.ThrowUnlessWriter(topic, _node.Did);
         var values = await _topics.OpenAsync(topic).ConfigureAwait(false);
+        await CatchUpAsync(topic).ConfigureAwait(false);
         var payloads = MessageTracing.Stamp(OutgoingPayload.PayloadsOf(messages));
         var writes = new LatestWrite[messages.Length];
         var now = _parts.Context.Clock.Time.GetUtcNow();
@@ -116,6 +118,7 @@ internal sealed class DelayedMessages : IScheduleStore
     {
         _parts.Permissions.ThrowUnlessWriter(topic, _node.Did);
         var values = await _topics.OpenAsync(topic).ConfigureAwait(false);
+        await CatchUpAsync(topic).ObserveFailure().WaitAsync(stop).ConfigureAwait(false);
         UInt128[] hashes = [IdentifiedMessage.HashOf(topic.Id, id)];
         using var held = await _parts.Locks.AcquireAsync(hashes, stop).ConfigureAwait(false);
         var isWaiting = await values.GetAsync(id, stop).ConfigureAwait(false) is { } value
@@ -141,6 +144,12 @@ internal sealed class DelayedMessages : IScheduleStore
         var page = await values.ListAsync("", after, limit, stop).ConfigureAwait(false);
         return [.. page.Select(value => new Schedule(value))];
     }
+
+    /// <summary>A write must replace what another instance has just written for its id or key.
+    /// </summary>
+    private Task CatchUpAsync(TopicRef topic) =>
+        _node.Seats?.CatchUp.CatchUpAsync(CompanionTopics.SchedulesOf(topic.Id).Id)
+        ?? Task.CompletedTask;
 
     private async Task<bool> IsPublishedAsync(
         TopicRef topic, Schedule schedule, CancellationToken stop)

@@ -20,15 +20,21 @@ internal sealed record ScheduleParts(
     /// <summary>Keeps this node from publishing a message while it is being canceled.</summary>
     public MessageIdLocks Locks { get; } = new();
 
+    /// <inheritdoc cref="ActionGates.PrepareAsync"/>
+    public Task<bool> PrepareDueMessagesAsync(TopicRef topic, CancellationToken stop) =>
+        Gates.PrepareAsync(CompanionTopics.SchedulesOf(topic.Id).Id, stop);
+
     /// <inheritdoc cref="ActionGates.Judge" path="/summary"/>
     public ActionVerdict JudgeDueMessages(TopicRef topic) => Gates.Judge(
         CompanionTopics.SchedulesOf(topic.Id).Id, $"the due messages of topic '{topic.Name}'");
 
     /// <summary>
     /// If a peer learned only that a message is published, it would be lost with this node's disk.
+    /// A seat has no disk of its own.
     /// </summary>
     public PublishOptions ChooseAcks(TopicId topic) =>
-        Facts.HasCountedPeer(CompanionTopics.SchedulesOf(topic).Id) && Facts.HasCountedPeer(topic)
+        !Context.Options.HasSeat
+        && Facts.HasCountedPeer(CompanionTopics.SchedulesOf(topic).Id) && Facts.HasCountedPeer(topic)
             ? WithPeer
             : PublishOptions.Default;
 }

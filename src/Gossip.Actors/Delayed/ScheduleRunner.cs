@@ -109,6 +109,12 @@ internal sealed partial class ScheduleRunner(
                 : SleepMax;
         }
 
+        // Only what was due before this catch-up is published, so its cancellation is known.
+        if (!await parts.PrepareDueMessagesAsync(topic, stop).ConfigureAwait(false))
+        {
+            return HoldInterval;
+        }
+
         var verdict = parts.JudgeDueMessages(topic);
         var isAllowed = _gate.CreateFilter(verdict);
         var turns = verdict.Hold == ActionHold.None

@@ -24,24 +24,9 @@ internal static class IrreversibleActions
             && node.Gates.Judge(joined.Id, steps).Allows(new(waitAlone, waitIfRestored, clock));
     }
 
-    /// <summary>
-    /// Returns whether a seat may hide writes to a topic; see <see cref="SeatView.MayHide"/>. The
-    /// node then joins the topic, because it reads vacant seats only in the topics that it has.
-    /// </summary>
-    public static async Task<bool> MustAwaitSeatsAsync(
-        GossipNode node, string topic, CancellationToken stop)
-    {
-        if (node.Seats is null || TopicName.Refusal(topic) is not null
-            || new TopicName(topic) is not { IsPublic: true } name || !node.Gates.AwaitsSeats(name))
-        {
-            return false;
-        }
-
-        if (node.Find(name) is null)
-        {
-            await node.JoinPublicAsync(name, stop).ConfigureAwait(false);
-        }
-
-        return true;
-    }
+    /// <inheritdoc cref="Runtime.ActionGates.PrepareAsync"/>
+    public static Task<bool> PrepareAsync(GossipNode node, string topic, CancellationToken stop) =>
+        node.Find(node.Resolve(topic).Name) is { } joined
+            ? node.Gates.PrepareAsync(joined.Id, stop)
+            : Task.FromResult(false);
 }

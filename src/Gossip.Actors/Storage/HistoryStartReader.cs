@@ -8,7 +8,7 @@ namespace Gossip.Actors.Storage;
 /// and then single entries only in the segments in which the member's limits lie.
 /// </summary>
 internal sealed class HistoryStartReader(
-    IEntryAgeStore store, TopicId topic, Func<DatedEntry, EntryAge> ageOf)
+    IEntryDates store, TopicId topic, Func<DatedEntry, EntryAge> ageOf)
 {
     /// <summary>Each pass can move a limit in bytes into other segments.</summary>
     private const int PassesMax = 4;

@@ -42,6 +42,20 @@ internal sealed class GroupRows
     public static bool IsChanges(GroupId key) =>
         key.Name.EndsWith(ChangesSuffix, StringComparison.Ordinal);
 
+    /// <summary>Returns the groups in some stored rows; see <see cref="Decode"/>.</summary>
+    public static IEnumerable<(GroupId Group, GroupState? State, bool IsDamaged)> DecodeAll(
+        IEnumerable<(GroupId Group, byte[] State)> stored)
+    {
+        var rows = stored.ToDictionary();
+        foreach (var (id, bytes) in rows.Where(row => !IsChanges(row.Key)))
+        {
+            var changes = rows.GetValueOrDefault(ChangesOf(id));
+            var isDamaged = true;
+            var state = GroupId.IsName(id.Name) ? Decode(bytes, changes, out isDamaged) : null;
+            yield return (id, state, isDamaged);
+        }
+    }
+
     /// <summary>
     /// Returns the state; null if the complete row is damaged. Changes that are damaged are left
     /// out, which can only repeat messages.

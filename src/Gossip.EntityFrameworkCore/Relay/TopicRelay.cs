@@ -23,9 +23,6 @@ internal sealed class TopicRelay
     /// <summary>After a failure, this pause lets a healthier instance take the lease.</summary>
     private static readonly TimeSpan FailurePause = TimeSpan.FromSeconds(2);
 
-    /// <summary>Reading a vacant seat takes about a second, and each look reads a batch.</summary>
-    private static readonly TimeSpan SeatPause = TimeSpan.FromMilliseconds(250);
-
     /// <summary>An unreachable database must not hold up the shutdown.</summary>
     private static readonly TimeSpan ReleaseTimeout = TimeSpan.FromSeconds(2);
 
@@ -78,7 +75,6 @@ internal sealed class TopicRelay
         /// <summary>Like <see cref="CollectRows"/>, but an instance with peers can take over.
         /// </summary>
         OfferLease,
-        AwaitSeats,
         StepAside,
     }
 
@@ -114,9 +110,6 @@ internal sealed class TopicRelay
             case Next.OfferLease:
                 await TryReleaseAsync().ConfigureAwait(false);
                 await Task.Delay(BatchPause, _outbox.Time, stop).ConfigureAwait(false);
-                break;
-            case Next.AwaitSeats:
-                await Task.Delay(SeatPause, _outbox.Time, stop).ConfigureAwait(false);
                 break;
             case Next.StepAside:
                 await TryReleaseAsync().ConfigureAwait(false);
@@ -163,14 +156,6 @@ internal sealed class TopicRelay
             return await RestAsync(db, isFull, stop).ConfigureAwait(false);
         }
 
-        // A vacant seat can have messages whose rows its instance did not delete any more.
-        if (await IrreversibleActions.MustAwaitSeatsAsync(_outbox.Node, _topic, stop)
-            .ConfigureAwait(false))
-        {
-            await _published.RecordAllAsync(db, stop).ConfigureAwait(false);
-            return Next.AwaitSeats;
-        }
-
         if (!_published.IsEmpty && !_published.HasRoomFor(rows))
         {
             // The batch is read again, because rows that cannot be recorded belong to it.
@@ -184,6 +169,8 @@ internal sealed class TopicRelay
             return Next.Sleep;
         }
 
+        // Another seat can have the token's messages, and those whose rows were not deleted.
+        await NodeSeats.CatchUpAsync(_outbox.Node, _topic, stop).ConfigureAwait(false);
         await _handover.WaitAsync(db, state, stop).ConfigureAwait(false);
         if (!await _lease.TryAcquireAsync(db, state, stop).ConfigureAwait(false))
         {

@@ -1,4 +1,5 @@
 using Gossip.Actors;
+using Gossip.Actors.Packages;
 using Gossip.Mqtt.Context;
 using Gossip.Mqtt.Delivery;
 using Gossip.Mqtt.Peers;
@@ -38,6 +39,7 @@ internal sealed class SessionLifecycle(
     {
         var reach = await handover.WaitAsync(ticket, stop).ConfigureAwait(false);
         context.Reports.IncompleteHandovers.Add(reach == Reach.Complete ? 0 : 1);
+        await CatchUpAsync(stop).ConfigureAwait(false);
         var previous = await screen.CheckAsync(terms, stop).ConfigureAwait(false);
         MqttRefusalException.ThrowIf(
             !quota.Admits(terms, previous), Reason.QuotaExceeded, RecordQuota.Refusal);
@@ -102,6 +104,12 @@ internal sealed class SessionLifecycle(
 
     private static IEnumerable<string> SharedFiltersOf(ActiveSession session) =>
         session.State.Subscriptions.All.Where(s => s.IsShared).Select(s => s.Filter);
+
+    /// <summary>Another seat can have acknowledged subscriptions and messages of the client.
+    /// </summary>
+    private Task CatchUpAsync(CancellationToken stop) => Task.WhenAll(
+        NodeSeats.CatchUpAsync(context.Node, context.Options.ClientsTopic, stop),
+        NodeSeats.CatchUpAsync(context.Node, context.Options.Topic, stop));
 
     /// <summary>A session that seems to have expired continues unless the node may end it.
     /// </summary>
@@ -178,6 +186,11 @@ internal sealed class SessionLifecycle(
         foreach (var filter in SharedFiltersOf(session))
         {
             shared.Leave(session, filter);
+        }
+
+        if (session.Record.Will is not null && !_claim.Control.DiscardsWill)
+        {
+            await steps.PrepareAsync(stop).ConfigureAwait(false);
         }
 
         if (await FindSupersedingAsync(session, stop).ConfigureAwait(false) is { } later)

@@ -20,6 +20,10 @@ internal sealed class IrreversibleSteps(ListenerContext context, string clientsT
     private TimeSpan WaitAlone =>
         new[] { context.Options.StartTimeout, context.Options.NodeTimeout }.Min();
 
+    /// <inheritdoc cref="IrreversibleActions.PrepareAsync"/>
+    public Task<bool> PrepareAsync(CancellationToken stop) =>
+        IrreversibleActions.PrepareAsync(context.Node, clientsTopic, stop);
+
     public bool AreAllowed() => Ask(needsReliableTime: false);
 
     /// <summary>Answers for a step that the time of day has made due.</summary>

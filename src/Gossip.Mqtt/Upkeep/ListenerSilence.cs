@@ -45,9 +45,10 @@ internal sealed class ListenerSilence(ListenerContext context)
         var now = context.Time.GetTimestamp();
         var pause = context.LastPause;
 
-        // If this process was paused, the others were not silent for that long.
-        var step =
-            pause == _lastPause ? context.Time.GetElapsedTime(_advancedAt, now) : TimeSpan.Zero;
+        // If this process was paused, the others were not silent for that long. Nor were they while
+        // it could not reach the database, into which they write their heartbeats.
+        var wasListening = pause == _lastPause && !NodeSeats.IsCutOff(context.Node);
+        var step = wasListening ? context.Time.GetElapsedTime(_advancedAt, now) : TimeSpan.Zero;
         (_advancedAt, _lastPause) = (now, pause);
         foreach (var (listener, silence) in _silences)
         {

@@ -50,6 +50,12 @@ internal sealed class SessionSettler(
         // A node whose records may be outdated would publish the wills of clients that have moved.
         var now = context.ExpiredBy;
         FollowMisdated(now);
+        if (!directory.Records.Any(record => IsDue(record, now))
+            || !await steps.PrepareAsync(stop).ConfigureAwait(false))
+        {
+            return;
+        }
+
         var allowed = directory.Records.Where(record => IsDue(record, now) && IsAllowed(record));
         var writes = allowed.Select(record => SettleAsync(record, stop));
         await ConcurrentWrites.RunAsync(writes, Concurrency).ConfigureAwait(false);
@@ -110,7 +116,9 @@ internal sealed class SessionSettler(
         var heartbeat = await store.FindHeartbeatAsync(record.Listener, stop).ConfigureAwait(false);
         var isAbandoned =
             record.Listener == context.Id || silence.HasNoted(record.Listener, heartbeat);
-        if (stored?.Version == record.Version && isAbandoned)
+
+        // A heartbeat that has just been noted has ended the silence.
+        if (stored?.Version == record.Version && isAbandoned && IsDue(record, context.ExpiredBy))
         {
             await wills.PublishAsync(record, wasPaused: false, stop).ConfigureAwait(false);
             var settled = record.Settle(store.DateEndOf(record));

@@ -26,6 +26,8 @@ internal sealed class SimulatedRegistry : ISeatRegistry
     {
         (_world, _database, Instance, User) = (world, database, instance, user);
         _dice = new(world.Story.Seed, $"{instance} {instance.Number} database");
+        Reader = new SimulatedSeatReader(
+            () => database.Seats, seat => OpenSession(seat, writer: null), TravelAsync);
         instance.Process.Exited += () => Disconnect(
             instance.HasLostPower ? SimulatedDatabase.KeepAliveTime : TimeSpan.Zero);
     }
@@ -33,6 +35,8 @@ internal sealed class SimulatedRegistry : ISeatRegistry
     public Instance Instance { get; }
 
     public SeatUser User { get; }
+
+    public ISeatReader Reader { get; }
 
     public bool HasLock => _world.Now < _lockedUntil;
 

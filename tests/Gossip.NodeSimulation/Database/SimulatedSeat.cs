@@ -33,6 +33,9 @@ internal sealed class SimulatedSeat(Disk disk, string key)
     /// </summary>
     public int? RunMark { get; set; }
 
+    /// <summary>How many sessions keep other seats from reading the tables.</summary>
+    public int Locks { get; set; }
+
     public bool IsDeleted { get; private set; }
 
     public bool IsHeldBy(Seat taken) => !IsDeleted && Row.Claim == taken.Claim;

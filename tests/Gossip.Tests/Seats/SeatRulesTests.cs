@@ -57,15 +57,15 @@ public sealed class SeatRulesTests
     }
 
     [Fact]
-    public void A_vacant_seat_hides_a_topic_until_its_last_occupant_has_been_read()
+    public void A_vacant_seat_is_unread_until_its_last_occupant_has_been_read()
     {
         var vacant = Vacant(2, minutes: 1);
         var view = ViewOf(vacant);
 
-        Assert.True(view.MayHide(Orders, new(), Now));
-        Assert.False(view.MayHide(new("other"), new(), Now));
-        Assert.True(WithReading(view, vacant.Occupant + 1).MayHide(Orders, new(), Now));
-        Assert.False(WithReading(view, vacant.Occupant).MayHide(Orders, new(), Now));
+        Assert.Single(view.FindUnread(topic => topic == Orders));
+        Assert.Empty(view.FindUnread(topic => topic != Orders));
+        Assert.Single(WithReading(view, vacant.Occupant + 1).FindUnread(_ => true));
+        Assert.Empty(WithReading(view, vacant.Occupant).FindUnread(_ => true));
     }
 
     [Fact]
@@ -77,34 +77,31 @@ public sealed class SeatRulesTests
         Assert.Empty((ViewOf(seat) with { Connected = [seat.Claim] }).FindUnread(_ => true));
     }
 
-    [Fact]
-    public void A_lost_peer_hides_writes_until_a_renewal_shows_that_it_is_behind_a_partition()
+    [Theory]
+    [InlineData("other:7700", true, 1, 1)]
+    [InlineData("", true, 1, 0)]
+    [InlineData("other:7700", false, 1, 0)]
+    [InlineData("other:7700", true, 40, 0)]
+    public void An_instance_is_unreached_only_while_both_have_started_and_reach_the_database(
+        string address, bool isDialing, int secondsBetweenViews, int secondsUnreached)
     {
-        var seat = Held(2) with { SinceRenewal = TimeSpan.FromSeconds(1) };
-        var peer = new Peer(seat.Did, 1, "", null) { IsMember = true };
-        var connected = new MemberContact().After(new Signal.PeerUp(new(1), peer), TimeSpan.Zero);
+        var seat = Held(2) with { Address = address };
+        var first = (ViewOf(seat) with { IsDialing = isDialing }).After(null);
 
-        Assert.False(ViewOf(seat).MayHide(Orders, connected, Now));
-        Assert.True(ViewOf(seat).MayHide(Orders, LostAgo(0.5), Now));
-        Assert.False(ViewOf(seat).MayHide(Orders, LostAgo(2), Now));
-        Assert.True(ViewOf(seat).MayHide(Orders, connected, Now + TimeSpan.FromSeconds(6)));
+        var next = (first with { AsOf = Now + TimeSpan.FromSeconds(secondsBetweenViews) })
+            .After(first);
 
-        MemberContact LostAgo(double seconds) => connected.After(
-            new Signal.PeerDown(new(1), "lost"), Now - TimeSpan.FromSeconds(seconds));
+        Assert.Equal(secondsUnreached, (next.AsOf - next.Unreached[seat.Claim].Since).TotalSeconds);
     }
 
     [Fact]
-    public void A_seat_that_was_just_taken_hides_writes_until_it_connects_or_a_lease_has_passed()
+    public void Only_other_seats_with_tables_of_a_known_format_are_read_directly()
     {
-        var seat = Held(2);
-        var taken = ViewOf(seat).After(null);
-        var connected = (taken with { Connected = [seat.Claim] }).After(taken);
-        var late = (taken with { AsOf = Now + SeatList.Lease }).After(taken);
+        var list = ListOf(
+            Held(2), Vacant(3, minutes: 1), Held(4) with { Format = 0 },
+            Held(5) with { Format = 14 });
 
-        Assert.True(taken.MayHide(Orders, new(), Now));
-        Assert.False(connected.MayHide(Orders, new(), Now));
-        Assert.False(ViewOf(seat).After(connected).MayHide(Orders, new(), Now));
-        Assert.False(late.MayHide(Orders, new(), late.AsOf));
+        Assert.Equal([2, 3], list.FindReadable(Own).Select(seat => seat.Id));
     }
 
     [Fact]

@@ -148,8 +148,11 @@ public sealed class VacantSeatTests(PostgresServer server) : IClassFixture<Postg
         var reader = await shop.StartAsync();
 
         Assert.Equal(Enumerable.Range(1, Count), await ReadAsync(reader, Count));
+        await UntilAsync(
+            () => reader.Seats!.View is var view && view.Readings.ContainsKey(older)
+                && view.List.Find(older)!.IsReleased && !reader.Problems.Read().Any(),
+            "the seat is not read");
         Assert.Equal((tables, before), (await shop.CountTablesAsync(), await DescribeAsync()));
-        Assert.Empty(reader.Problems.Read());
         var taker = await shop.StartAsync();
         Assert.Equal((older, Count), (SeatOf(taker), await CountAsync(taker)));
         Assert.StartsWith($"{PostgresSchema.Version} ", await DescribeAsync());
@@ -189,7 +192,7 @@ public sealed class VacantSeatTests(PostgresServer server) : IClassFixture<Postg
     }
 
     [StoreFact]
-    public async Task A_start_fails_while_a_vacant_seat_cannot_be_read_and_names_that_seat()
+    public async Task A_vacant_seat_whose_key_cannot_be_read_is_reported_and_its_messages_arrive()
     {
         await using var shop = await CreateAsync(server);
         var job = await shop.StartAsync(
@@ -198,14 +201,15 @@ public sealed class VacantSeatTests(PostgresServer server) : IClassFixture<Postg
         await job.PublishAsync(Topic, new Order(1));
         await job.DisposeAsync();
 
-        var error = await Assert.ThrowsAsync<GossipException>(StartServiceAsync);
+        var service = await shop.StartAsync(options => options with { Topics = [new(Topic)] });
 
-        Assert.StartsWith($"The vacant seat {SeatOf(job)} of 'job' cannot be read", error.Message);
+        Assert.Equal([1], await ReadAsync(service, 1));
+        await UntilAsync(() => service.Problems.Read().Any(), "the reading has not failed");
+        Assert.Contains(
+            $"The vacant seat {SeatOf(job)} of 'job' cannot be read",
+            Assert.Single(service.Problems.Read()).Message);
         await shop.QueryAsync($"DELETE FROM gossip_seats.seats WHERE id = {SeatOf(job)}");
-        Assert.Equal(0, await CountAsync(await StartServiceAsync()));
-
-        Task<GossipNode> StartServiceAsync() =>
-            shop.StartAsync(options => options with { Topics = [new(Topic)] });
+        await UntilAsync(() => !service.Problems.Read().Any(), "the problem remains");
     }
 
     private static Task Done => Task.CompletedTask;

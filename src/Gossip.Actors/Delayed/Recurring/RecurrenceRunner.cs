@@ -130,7 +130,9 @@ internal sealed class RecurrenceRunner
             return TimeSpan.FromMilliseconds(left);
         }
 
-        if (!RecurrenceProgress.IsTimeKnown(clock) || !HasTurn(topic, record))
+        if (!RecurrenceProgress.IsTimeKnown(clock)
+            || !await _parts.PrepareDueMessagesAsync(topic, stop).ConfigureAwait(false)
+            || !HasTurn(topic, record))
         {
             return ScheduleRunner.HoldInterval;
         }
@@ -166,7 +168,8 @@ internal sealed class RecurrenceRunner
 
         var self = _parts.Node.Did;
         var first = _progress.HasOtherVersion(verdict.Situation.Clock) ? null : record.Author;
-        var members = verdict.Situation.Copies.Select(copy => copy.Did).Append(self).Distinct()
+        var members = verdict.Situation.Copies.Select(copy => copy.Did).Append(self)
+            .Union(verdict.Situation.RunningSeats.Select(seat => seat.Member))
             .OrderBy(member => ($"{member}" != first, member)).ToList();
         var turn = Math.Min(members.IndexOf(self), TurnsMax);
         var now = verdict.Situation.Now;

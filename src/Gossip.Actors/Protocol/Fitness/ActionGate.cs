@@ -5,7 +5,8 @@ namespace Gossip.Actors.Protocol;
 /// <summary>
 /// The one answer to whether a node may take a step that cannot be undone, such as publishing a
 /// delayed message or a will, on what it knows of a topic. It may not after anything that can have
-/// hidden a write, until it has compared with its members or has waited for them in vain.
+/// hidden a write, until it has compared with its members or has waited for them in vain. It waits
+/// for no seat of its database, but must have just caught up with their tables.
 /// </summary>
 /// <param name="patience">How long it waits for members: <c>times.catch-up-timeout</c>.</param>
 internal sealed class ActionGate(TimeSpan patience)
@@ -58,6 +59,7 @@ internal sealed class ActionGate(TimeSpan patience)
 
     private static ActionHold FindHold(Situation situation, ImmutableArray<Did> uncompared) =>
         situation.AwaitsCopies ? ActionHold.Withdrawn
+        : situation.LacksSeats ? ActionHold.Seats
         : uncompared.IsEmpty ? (situation.IsReceiving ? ActionHold.Receiving : ActionHold.None)
         : situation.IsStoreFailing ? ActionHold.StoreFails
         : ActionHold.Comparing;
@@ -112,6 +114,15 @@ internal sealed class ActionGate(TimeSpan patience)
     public sealed record Situation(
         ClockVerdict Clock, MemberContact Contact, ImmutableArray<MemberCopy> Copies)
     {
+        /// <summary>Whether the node has not just caught up with the other seats.</summary>
+        public bool LacksSeats { get; init; }
+
+        /// <summary>
+        /// The other seats whose instances can take the step too, and since when. They are not part
+        /// of <see cref="Contact"/>.
+        /// </summary>
+        public ImmutableArray<(Did Member, TimeSpan Since)> RunningSeats { get; init; } = [];
+
         /// <summary>Whether an earlier run has met a member that may write to the topic.</summary>
         public bool RemembersMembers { get; init; }
 

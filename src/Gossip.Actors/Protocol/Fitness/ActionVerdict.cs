@@ -62,6 +62,7 @@ internal enum ActionHold
     Receiving,
     StoreFails,
     Withdrawn,
+    Seats,
 }
 
 /// <summary>How a step depends on the time of day.</summary>

@@ -75,10 +75,9 @@ internal sealed class CatchUp(TimeSpan timeout, TimeSpan quietSince)
     {
         var members = seen.Members;
         _unfinished.ExceptWith(members.Where(HasSentAll).Select(m => m.Did));
-        _unfinished.ExceptWith(seen.VacantSeats);
         AllowTimeForFirstRound(seen, now);
         var senders = members.Where(m => m.IsUnfetched && m.LacksSince is not null).ToList();
-        if (senders.Count > 0 || seen.AwaitsVacantSeat)
+        if (senders.Count > 0 || seen.SeatStage == SeatStage.Fetching)
         {
             Stage = CatchUpStage.Receiving;
             AwaitEntries(senders, now);
@@ -86,6 +85,11 @@ internal sealed class CatchUp(TimeSpan timeout, TimeSpan quietSince)
         }
 
         Stage = CatchUpStage.Searching;
+        if (seen.SeatStage == SeatStage.Asking)
+        {
+            return FitnessCause.Searching;
+        }
+
         var hasSource = members.Any(m => m.Stage == CatchUpStage.Established && m.IsFetchedWhole);
         var relays = members.Where(IsPassingOn).ToList();
         if (!hasSource && relays.Count > 0)

@@ -30,7 +30,7 @@ internal sealed class StandstillTimer
 
         _position = seen.Position;
         Duration = TimeSpan.Zero;
-        foreach (var member in seen.Members)
+        foreach (var member in seen.MembersAndSeats)
         {
             if (member.LacksSince is not null)
             {

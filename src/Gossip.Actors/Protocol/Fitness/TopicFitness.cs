@@ -126,7 +126,8 @@ internal sealed class TopicFitness(bool hasCaughtUp, TimeSpan timeout, TimeSpan 
         var delay = FindDelay(seen, now);
         var isSyncing = !_catchUp.IsDone || now - _uncomparedSince < timeout
             || seen.Members.Any(m => m.IsUnfetched && m.LacksSince is not null);
-        var isConfirmed = !isSyncing && _uncomparedSince is null && !seen.Members.IsEmpty;
+        var isConfirmed = !isSyncing && _uncomparedSince is null
+            && (!seen.Members.IsEmpty || seen.SeatStage == SeatStage.Done);
         _hasGivenUp &= !isConfirmed;
         return new(delay)
         {
@@ -141,7 +142,7 @@ internal sealed class TopicFitness(bool hasCaughtUp, TimeSpan timeout, TimeSpan 
     {
         var longAgo = now - BehindAfter;
         var isLagging = _deliveringSince <= longAgo || _standstill.Duration >= BehindAfter
-            || seen.Members.Any(m => m.LacksSince <= longAgo);
+            || seen.MembersAndSeats.Any(m => m.LacksSince <= longAgo);
 
         // A gap that retention has left is given up after a search, without an operator.
         var isBlocked = _blockedSince?.Any(wait =>

@@ -5,17 +5,18 @@ namespace Gossip.Actors.Protocol;
 /// <summary>What a node knows about its copy of a topic at one moment.</summary>
 internal sealed record TopicObservation
 {
-    /// <summary>The connected peers whose word counts.</summary>
+    /// <summary>The connected peers whose word counts, without <see cref="Seats"/>.</summary>
     public ImmutableArray<MemberCopy> Members { get; init; } = [];
 
     public MemberSearch Search { get; init; }
 
-    /// <summary>Whether a vacant seat has the topic, and has not been read yet.</summary>
-    public bool AwaitsVacantSeat { get; init; }
-
-    /// <summary>The members whose seats are vacant, so that their entries are read from there.
+    /// <summary>The connected peers that nobody waits for, because their tables can be read.
     /// </summary>
-    public ImmutableArray<Did> VacantSeats { get; init; } = [];
+    public ImmutableArray<MemberCopy> Seats { get; init; } = [];
+
+    public SeatStage SeatStage { get; init; }
+
+    public ImmutableArray<MemberCopy> MembersAndSeats => Members.AddRange(Seats);
 
     public bool CannotStore { get; init; }
 

@@ -12,11 +12,23 @@ internal sealed class BucketClaims(Did self, WorkerSettings settings)
     /// <summary>For each claimed bucket, the version of the first status with the claim.</summary>
     private readonly long[] _since = new long[Buckets.Count];
 
+    /// <summary>The buckets that the others have left, and that are not granted yet.</summary>
+    private ulong _free;
+
+    /// <summary>Those of them that have been free since the running check began.</summary>
+    private ulong _checked;
+
     public ulong Wanted { get; private set; }
 
     public ulong Claimed { get; private set; }
 
     public ulong Granted { get; private set; }
+
+    /// <summary>Whether a free bucket is granted only by <see cref="EndProgressCheck"/>.</summary>
+    public bool ChecksProgress { get; init; }
+
+    /// <summary>Whether the others have left buckets whose stored progress is to be read.</summary>
+    public bool NeedsProgressCheck => _free != 0;
 
     /// <summary>Computes this worker's share, in the same way as every other worker.</summary>
     public void Assign(bool isWorking, ulong declined, IEnumerable<GroupStatus> others)
@@ -53,10 +65,23 @@ internal sealed class BucketClaims(Did self, WorkerSettings settings)
             (taken, seen) = (taken | other.Claims, Math.Min(seen, other.SeenOf(self)));
         }
 
+        var free = 0UL;
         foreach (var bucket in Buckets.In(Wanted & ~Granted & ~taken))
         {
-            Granted |= _since[bucket] <= seen ? Buckets.Bit(bucket) : 0;
+            free |= _since[bucket] <= seen ? Buckets.Bit(bucket) : 0;
         }
+
+        Granted |= ChecksProgress ? 0 : free;
+        _free = free & ~Granted;
+        _checked &= _free;
+    }
+
+    public void BeginProgressCheck() => _checked = _free;
+
+    public void EndProgressCheck()
+    {
+        Granted |= _checked;
+        (_free, _checked) = (_free & ~_checked, 0);
     }
 
     /// <summary>Gives up the claims of buckets that are neither wanted nor open.</summary>
@@ -66,7 +91,7 @@ internal sealed class BucketClaims(Did self, WorkerSettings settings)
     public void Renew(long nextVersion)
     {
         Array.Fill(_since, nextVersion);
-        Granted = 0;
+        (Granted, _free, _checked) = (0, 0, 0);
     }
 
     /// <summary>Whether the first candidate, which is this worker, gets the bucket.</summary>

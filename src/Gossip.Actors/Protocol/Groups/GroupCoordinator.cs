@@ -53,6 +53,9 @@ internal sealed class GroupCoordinator(LocalNode self, ISigner signer, Func<ulon
     /// <inheritdoc cref="GossipOptions.GroupsMembersOnly"/>
     public bool IsMembersOnly { get; init; }
 
+    /// <summary>Selects the topics in which the node catches up with other seats.</summary>
+    public Predicate<TopicId> ReadsSeats { get; init; } = _ => false;
+
     /// <summary>
     /// A hub has each of its groups once for every site. Four such groups for 1,000 sites, with
     /// their dead letters, stay below the limit on topics, and no guest can add any.
@@ -104,7 +107,7 @@ internal sealed class GroupCoordinator(LocalNode self, ISigner signer, Func<ulon
 
                 break;
             case GroupSignal.Restored(var id, var state):
-                Open(id, state.IsDeleted, now, outbox)?.Restore(state);
+                Open(id, state.IsDeleted, now, outbox)?.Restore(state, now, outbox);
                 Find(id)?.Advance(now, outbox);
                 break;
             case GroupSignal.OfGroup answer:
@@ -279,7 +282,10 @@ internal sealed class GroupCoordinator(LocalNode self, ISigner signer, Func<ulon
 
         if (group is null)
         {
-            group = new(id, self, signer, draw, Turn, now);
+            group = new(id, self, signer, draw, Turn, now)
+            {
+                ReadsSeats = () => ReadsSeats(id.Topic),
+            };
             _groups.TryAdd(id.Topic, new(StringComparer.Ordinal));
             _groups[id.Topic].Add(id.Name, group);
             _total++;

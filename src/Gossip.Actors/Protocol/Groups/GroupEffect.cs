@@ -33,6 +33,12 @@ internal abstract record GroupEffect : Effect.OfGroups
     /// </summary>
     public sealed record FindStart(GroupId Group, bool HasPeers) : GroupEffect;
 
+    /// <summary>
+    /// Reads the group's state in the other seats. Each state is told to the coordinator, and then
+    /// <see cref="GroupSignal.SeatsRead"/> answers.
+    /// </summary>
+    public sealed record ReadSeats(GroupId Group, long Request) : GroupEffect;
+
     /// <summary>Removes the last trace of a group that was deleted long ago.</summary>
     public sealed record Forget(GroupId Group) : GroupEffect;
 

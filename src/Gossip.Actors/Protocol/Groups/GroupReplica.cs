@@ -48,8 +48,15 @@ internal sealed class GroupReplica(
     /// <summary>Null unless the topic is in memory.</summary>
     public MemoryGroup? Memory { get; set; }
 
-    public void Restore(GroupState stored) =>
-        (_state, _isChanged, _isUrgent) = (_state.Merge(stored), true, true);
+    /// <summary>Whether workers continue from the progress that other seats have stored.</summary>
+    public required Func<bool> ReadsSeats { get; init; }
+
+    public void Restore(GroupState stored, ClockReading clock, Outbox outbox)
+    {
+        var before = _state;
+        Adopt(_state.Merge(stored), workingIn: null, clock, outbox);
+        _isUrgent |= !ReferenceEquals(_state, before);
+    }
 
     public void SetUnreadable(MessageFrontier messages) =>
         (_missing.Unreadable, _isChanged) = (messages, true);
@@ -103,13 +110,7 @@ internal sealed class GroupReplica(
         }
 
         var (merged, isComplete) = _state.MergeWithinLimits(status.State);
-        if (merged.Epoch.TakesBackStartOf(_state.Epoch))
-        {
-            outbox.Add(new GroupEffect.Warn(id, GroupWarning.StartTakenBack));
-        }
-
-        _state = merged.IsDeleted ? ReviveIfInUse(merged, status, clock, outbox) : merged;
-        _isChanged = true;
+        Adopt(merged, status.Role == WorkerRole.Working ? status.State.Epoch : null, clock, outbox);
         if (!isComplete)
         {
             outbox.Refuse(RefusalCode.LimitReached, $"group '{id.Name}' has too many logs");
@@ -153,6 +154,10 @@ internal sealed class GroupReplica(
                 break;
             case GroupSignal.StartFound(_, var time, var skipped):
                 _worker?.Start = _worker.Settings.HasStart ? new(time, draw(), skipped) : null;
+                break;
+            case GroupSignal.SeatsRead(_, var request):
+                _worker?.NoteSeatsRead(request);
+                _isChanged = true;
                 break;
             case GroupSignal answer:
                 if (answer is GroupSignal.PageRead read)
@@ -261,7 +266,7 @@ internal sealed class GroupReplica(
         {
             // Tokens of an earlier worker must not be valid. They stay exact as JSON numbers.
             var queue = new WorkQueue(id, settings, (long)(draw() >> 12), turn);
-            _worker = new(id, self.Did, settings, queue, now)
+            _worker = new(id, self.Did, settings, queue, now, ReadsSeats())
             {
                 AwaitedVersion = _others.NextVersion,
             };
@@ -289,15 +294,30 @@ internal sealed class GroupReplica(
             + "some seconds longer."));
     }
 
+    /// <param name="merged">This node's state, merged with that of another one.</param>
+    /// <param name="workingIn">The epoch in which the other node's worker is running.</param>
+    /// <param name="clock">The time.</param>
+    /// <param name="outbox">Gets the warnings.</param>
+    private void Adopt(GroupState merged, GroupEpoch? workingIn, ClockReading clock, Outbox outbox)
+    {
+        if (merged.Epoch.TakesBackStartOf(_state.Epoch))
+        {
+            outbox.Add(new GroupEffect.Warn(id, GroupWarning.StartTakenBack));
+        }
+
+        _state = merged.IsDeleted ? ReviveIfInUse(merged, workingIn, clock, outbox) : merged;
+        _isChanged = true;
+    }
+
     /// <summary>
     /// The node that deleted the group may not have heard of a running worker, which must neither
     /// stop nor start over. A worker of release 0.2.0 just continues in the deleted epoch.
     /// </summary>
     private GroupState ReviveIfInUse(
-        GroupState deleted, GroupStatus status, ClockReading clock, Outbox outbox)
+        GroupState deleted, GroupEpoch? workingIn, ClockReading clock, Outbox outbox)
     {
         var inUse = _worker is { Role: WorkerRole.Working } ? _worker.Queue.MoveInto(_state, clock)
-            : status.Role == WorkerRole.Working && status.State.Epoch.Is(deleted.Epoch) ? deleted
+            : workingIn?.Is(deleted.Epoch) == true ? deleted
             : null;
         if (inUse is null)
         {
@@ -376,6 +396,7 @@ internal sealed class GroupReplica(
             UpdateGroupTypes(queue.OtherTypes, now, outbox);
         }
 
+        worker.ReadSeatsIfNeeded(draw, outbox);
         var isLeaving = worker.Role is WorkerRole.Leaving or WorkerRole.None;
         due = Earlier(due, queue.WriteAhead.Confirm(_others, now));
         due = Earlier(due, queue.Serve(_state.Progress, isLeaving, now, outbox));

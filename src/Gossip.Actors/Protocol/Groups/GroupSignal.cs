@@ -16,7 +16,7 @@ internal abstract record GroupSignal : Signal.ForGroups
     /// <summary>The condition of a topic on this node. Until it is told, it is current.</summary>
     public sealed record ConditionChanged(TopicId Topic, TopicCondition Condition) : GroupSignal;
 
-    /// <summary>The state of a group as this node stored it.</summary>
+    /// <summary>The state of a group as this node or another seat has stored it.</summary>
     public sealed record Restored(GroupId Group, GroupState State) : GroupSignal;
 
     /// <summary>A timer or an answer that one group asked for.</summary>
@@ -35,6 +35,9 @@ internal abstract record GroupSignal : Signal.ForGroups
 
     /// <summary>Answers <see cref="GroupEffect.Flush"/>.</summary>
     public sealed record Flushed(GroupId Group, long Version) : OfGroup(Group);
+
+    /// <summary>Answers <see cref="GroupEffect.ReadSeats"/>.</summary>
+    public sealed record SeatsRead(GroupId Group, long Request) : OfGroup(Group);
 
     /// <summary>Answers <see cref="GroupEffect.FindStart"/>.</summary>
     public sealed record StartFound(GroupId Group, long Time, MessageFrontier Skipped)

@@ -2,7 +2,8 @@ namespace Gossip.Actors.Protocol;
 
 /// <summary>This node's worker in one group, from its joining until it has left.</summary>
 internal sealed class GroupWorker(
-    GroupId group, Did self, WorkerSettings settings, WorkQueue queue, TimeSpan joinedAt)
+    GroupId group, Did self, WorkerSettings settings, WorkQueue queue, TimeSpan joinedAt,
+    bool readsSeats)
 {
     private readonly List<CallId> _leaveCalls = [];
 
@@ -10,6 +11,10 @@ internal sealed class GroupWorker(
     private TimeSpan _deadline = joinedAt + settings.JoinTimeout + settings.Timeout;
 
     private bool _hasAskedForStart;
+
+    /// <summary>The number of the running request for the progress in other seats.</summary>
+    private long? _seatRequest;
+    private bool _hasReadSeats;
 
     public WorkerSettings Settings => settings;
 
@@ -25,7 +30,7 @@ internal sealed class GroupWorker(
     public WorkerRole ReportedRole =>
         Role == WorkerRole.Working && IsStandingBy ? WorkerRole.Joining : Role;
 
-    public BucketClaims Claims { get; } = new(self, settings);
+    public BucketClaims Claims { get; } = new(self, settings) { ChecksProgress = readsSeats };
 
     public WorkQueue Queue => queue;
 
@@ -52,11 +57,37 @@ internal sealed class GroupWorker(
         }
     }
 
+    /// <summary>
+    /// Asks for the group's state in the other seats before the worker begins, and before it takes
+    /// over buckets. Their last statuses may not have reached this node.
+    /// </summary>
+    public void ReadSeatsIfNeeded(Func<ulong> draw, Outbox outbox)
+    {
+        if (readsSeats && _seatRequest is null && (!_hasReadSeats || Claims.NeedsProgressCheck))
+        {
+            _seatRequest = (long)draw();
+            Claims.BeginProgressCheck();
+            outbox.Add(new GroupEffect.ReadSeats(group, _seatRequest.Value));
+        }
+    }
+
+    /// <summary>Ignores the answer to the request of an earlier worker.</summary>
+    public void NoteSeatsRead(long request)
+    {
+        if (request == _seatRequest)
+        {
+            (_seatRequest, _hasReadSeats) = (null, true);
+            Claims.EndProgressCheck();
+        }
+    }
+
     /// <summary>Takes the next role if it can. Returns when it should be called again.</summary>
     public TimeSpan Proceed(StatusExchange others, bool isGroupNew, TimeSpan now, Outbox outbox)
     {
         switch (Role)
         {
+            case WorkerRole.Joining when readsSeats && !_hasReadSeats:
+                break;
             case WorkerRole.Joining:
                 // Without word from a running worker, connections may still be missing.
                 var alone = joinedAt + settings.JoinTimeout;

@@ -43,14 +43,9 @@ internal sealed class AgeAdoption(bool hasMembers)
         Link link, GossipMessage.PullResponse answer, Entry[] admitted, PendingCommit commit,
         ClockReading now)
     {
-        if (admitted.Length > 0 && _peers.ContainsKey(link) && IsNew())
+        if (_peers.ContainsKey(link))
         {
-            var ages = new Dictionary<Dot, EntryAge>();
-            EntryAge.AddRounded(ages, admitted.Select(entry => (entry.Dot, AgeOf(entry))));
-            foreach (var (dot, age) in ages)
-            {
-                (commit.Ages ??= [])[dot] = (age, now.UnixMilliseconds);
-            }
+            Adopt(AgeOf, admitted, commit, now);
         }
 
         // The author's clock may be wrong, so it can order entries but never expire them.
@@ -59,5 +54,25 @@ internal sealed class AgeAdoption(bool hasMembers)
             { } told => _peers[link].IsMember ? told : told with { ForExpiry = 0 },
             null => new(0, Math.Clamp(now.UnixMilliseconds - entry.Header.Time, 0, EntryAge.Max)),
         };
+    }
+
+    /// <summary>The same for entries that were read from another seat.</summary>
+    public void Adopt(
+        IReadOnlyDictionary<Dot, EntryAge> ages, Entry[] admitted, PendingCommit commit,
+        ClockReading now) =>
+        Adopt(entry => ages.GetValueOrDefault(entry.Dot), admitted, commit, now);
+
+    private void Adopt(
+        Func<Entry, EntryAge> ageOf, Entry[] admitted, PendingCommit commit, ClockReading now)
+    {
+        if (admitted.Length > 0 && IsNew())
+        {
+            var ages = new Dictionary<Dot, EntryAge>();
+            EntryAge.AddRounded(ages, admitted.Select(entry => (entry.Dot, ageOf(entry))));
+            foreach (var (dot, age) in ages)
+            {
+                (commit.Ages ??= [])[dot] = (age, now.UnixMilliseconds);
+            }
+        }
     }
 }

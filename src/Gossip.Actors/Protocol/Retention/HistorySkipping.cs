@@ -164,6 +164,18 @@ internal sealed class HistorySkipping(TopicState topic, GossipOptions options, A
         }
     }
 
+    /// <summary>The same for starts that were found in the tables of another seat.</summary>
+    public void SkipTo(ImmutableArray<Dot> starts)
+    {
+        foreach (var (log, start) in MaySkip ? starts : [])
+        {
+            if (topic.Logs.GetValueOrDefault(log)?.Holds(start) == true)
+            {
+                PassGaps(log, start);
+            }
+        }
+    }
+
     /// <summary>
     /// Raises floors to the starts that are delivered, so that the skipped slots are never
     /// requested. Entries that had arrived below a start are left to retention.
@@ -215,18 +227,22 @@ internal sealed class HistorySkipping(TopicState topic, GossipOptions options, A
     {
         foreach (var log in logs)
         {
-            var start = FirstWantedOf(log);
-            if (!topic.Logs.TryGetValue(log, out var state) || state.FloorMax >= start)
-            {
-                continue;
-            }
+            PassGaps(log, FirstWantedOf(log));
+        }
+    }
 
-            LogTruncation.PassGapsBelow(topic, state, start);
-            if (state.Holdings.Head >= start)
-            {
-                _reached[log] = start;
-                state.FirstNeeded = start;
-            }
+    private void PassGaps(LogId log, long start)
+    {
+        if (!topic.Logs.TryGetValue(log, out var state) || state.FloorMax >= start)
+        {
+            return;
+        }
+
+        LogTruncation.PassGapsBelow(topic, state, start);
+        if (state.Holdings.Head >= start)
+        {
+            _reached[log] = start;
+            state.FirstNeeded = start;
         }
     }
 }

@@ -22,6 +22,7 @@ internal sealed class ScheduleGate(Did self)
 
         var holders = situation.Contact.Links.Values
             .Where(link => situation.Copies.Any(copy => copy.Did == link.Member))
+            .Concat(situation.RunningSeats)
             .DistinctBy(link => link.Member).ToDictionary(link => $"{link.Member}");
         return turn => turn.Terms.Author == _self
             ? verdict.Allows(ActionTerms.Own(verdict.Patience) with { MadeAt = turn.MadeAt })

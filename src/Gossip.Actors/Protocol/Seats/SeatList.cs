@@ -52,6 +52,10 @@ internal sealed record SeatList(ImmutableArray<Seat> Seats, TimeSpan ServerUptim
 
     public bool IsTooNew(Seat seat) => seat.Format > Format;
 
+    /// <summary>Lists the other seats whose tables exist, and have a known format.</summary>
+    public IEnumerable<Seat> FindReadable(Seat own) =>
+        Seats.Where(seat => seat.Id != own.Id && seat.Format > 0 && !IsTooNew(seat));
+
     /// <summary>Whether a seat has not been taken since it was seen, and is still unoccupied.
     /// </summary>
     public bool IsStillUnoccupied(Seat seen) =>
@@ -78,7 +82,7 @@ internal sealed record SeatList(ImmutableArray<Seat> Seats, TimeSpan ServerUptim
                 : new SeatChoice.Take(lastUsed);
         }
 
-        // The instance could not become ready before a silent seat is held or vacant.
+        // A new seat would lack the subscriptions and topic actors of one that is soon vacant.
         return own.Exists(seat => StateOf(seat) == SeatState.Silent) && waited < SilenceWaitMax
             ? new SeatChoice.Wait()
             : new SeatChoice.Create();

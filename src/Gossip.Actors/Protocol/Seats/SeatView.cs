@@ -4,18 +4,21 @@ namespace Gossip.Actors.Protocol;
 
 /// <summary>
 /// What a running instance knows about the other seats at one moment. It decides which of them the
-/// instance dials, reads and deletes, which topics it joins, and what they may hide from it.
+/// instance dials, reads and deletes, and which topics it joins.
 /// </summary>
 /// <param name="List">The seats.</param>
-/// <param name="Own">The seat of this instance, with the time for which it had been unused.</param>
+/// <param name="Own">The seat of this instance.</param>
 /// <param name="AsOf">When the instance asked for the list, by its monotonic clock.</param>
 internal sealed record SeatView(SeatList List, Seat Own, TimeSpan AsOf)
 {
     /// <summary>A service that scales down at night finds its seats again in the morning.</summary>
     public static readonly TimeSpan DeleteAfter = TimeSpan.FromDays(1);
 
-    /// <summary>In a longer time, an instance can have come, written and gone unnoticed.</summary>
-    private static readonly TimeSpan AgeMax = TimeSpan.FromSeconds(5);
+    /// <summary>An instance that reaches the database has a new view every second.</summary>
+    private static readonly TimeSpan AgeMax = TimeSpan.FromSeconds(3);
+
+    /// <summary>Whether this instance has started far enough to connect to the others.</summary>
+    public bool IsDialing { get; init; }
 
     /// <summary>The claims with which peers are connected.</summary>
     public ImmutableHashSet<SeatClaim> Connected { get; init; } = [];
@@ -27,7 +30,7 @@ internal sealed record SeatView(SeatList List, Seat Own, TimeSpan AsOf)
     /// <summary>What this seat has read of the others.</summary>
     public ImmutableDictionary<long, SeatReading> Readings { get; init; } = [];
 
-    /// <summary>Since when each occupant has not been connected; see <see cref="After"/>.</summary>
+    /// <summary>Since when each occupant could have been connected, but was not.</summary>
     public ImmutableDictionary<SeatClaim, (TimeSpan Since, bool WasMet)> Unreached
     { get; private init; } = [];
 
@@ -36,28 +39,20 @@ internal sealed record SeatView(SeatList List, Seat Own, TimeSpan AsOf)
 
     public IEnumerable<Seat> Vacant => Others.Where(IsVacant);
 
-    /// <summary>Whether a seat is about to turn out held or vacant.</summary>
-    public bool HasSilentSeat =>
-        Occupied.Any(seat => !IsConnected(seat) && List.StateOf(seat) == SeatState.Silent);
-
-    /// <summary>
-    /// Whether the instance must catch up as a new node does. The spare seat of a rolling
-    /// deployment lacks everything since the previous deployment.
-    /// </summary>
-    public bool IsOutdated => Own.SinceUse > SeatList.Lease;
-
     private IEnumerable<Seat> Others => List.Seats.Where(seat => seat.Id != Own.Id);
+
+    /// <summary>Whether the instance has lately been unable to read the list.</summary>
+    public bool IsCutOff(TimeSpan now) => now - AsOf > AgeMax;
 
     /// <summary>Returns this view with what the previous one knew about absent occupants.</summary>
     public SeatView After(SeatView? previous) => this with
     {
-        Unreached = Occupied.Where(seat => !IsConnected(seat)).Select(seat => seat.Claim)
-            .Distinct().ToImmutableDictionary(
-                claim => claim,
-                claim => previous is not null && previous.Unreached.TryGetValue(claim, out var old)
-                    ? old
-                    : (AsOf, previous?.Connected.Contains(claim) == true)),
+        Unreached = Occupied.Where(seat => !IsConnected(seat)).DistinctBy(seat => seat.Claim)
+            .ToImmutableDictionary(seat => seat.Claim, seat => FindAbsence(seat, previous)),
     };
+
+    /// <summary>Whether a key is that of a seat with which this node catches up.</summary>
+    public bool IsReadable(Did peer) => List.Find(peer) is { } seat && !List.IsTooNew(seat);
 
     /// <summary>
     /// An occupant that is connected has only lost the database. It still replicates, so its seat
@@ -72,20 +67,6 @@ internal sealed record SeatView(SeatList List, Seat Own, TimeSpan AsOf)
 
     public IEnumerable<SeatTopic> TopicsOf(Seat seat) =>
         Topics.GetValueOrDefault(seat.Id)?.Values ?? [];
-
-    /// <summary>Whether a vacant seat can have the only copy of something in a topic.</summary>
-    public bool HasUnread(TopicName topic) => Vacant.Any(seat => IsUnread(seat, topic));
-
-    /// <summary>
-    /// Whether a seat can have a write that this node will soon learn of, by reading the seat or
-    /// from the instance that has just taken it. An instance that has renewed its seat since it
-    /// disconnected, or that does not connect within a lease, is behind a partition instead.
-    /// </summary>
-    public bool MayHide(TopicName topic, MemberContact contact, TimeSpan now) =>
-        !topic.IsInMemory
-        && (now - AsOf > AgeMax || HasUnread(topic) || HasSilentSeat
-            || Unreached.Values.Any(seat => !seat.WasMet && now - seat.Since < SeatList.Lease)
-            || Occupied.Any(seat => contact.FindAbsence(seat.Did) > AsOf - seat.SinceRenewal));
 
     /// <summary>Lists the vacant seats with unread topics that this node has joined.</summary>
     public IEnumerable<Seat> FindUnread(Predicate<TopicName> isJoined) =>
@@ -125,6 +106,22 @@ internal sealed record SeatView(SeatList List, Seat Own, TimeSpan AsOf)
     /// <summary>Lists the other seats of this application that have a topic.</summary>
     public IEnumerable<Seat> FindHolders(TopicName topic) =>
         Others.Where(seat => seat.Application == Own.Application && Has(seat, topic));
+
+    /// <summary>
+    /// An absence counts only while a connection is possible. It is not while either instance is
+    /// starting, has stalled, or cannot read the other's address.
+    /// </summary>
+    private (TimeSpan Since, bool WasMet) FindAbsence(Seat seat, SeatView? previous)
+    {
+        if (previous is null || !previous.Unreached.TryGetValue(seat.Claim, out var absence))
+        {
+            return (AsOf, previous?.Connected.Contains(seat.Claim) == true);
+        }
+
+        var couldConnect = IsDialing && !previous.IsCutOff(AsOf)
+            && seat.Address.Length > 0 && List.StateOf(seat) == SeatState.Held;
+        return couldConnect ? absence : absence with { Since = AsOf };
+    }
 
     private bool Has(Seat seat, TopicName topic) =>
         Topics.GetValueOrDefault(seat.Id)?.ContainsKey(topic) == true;

@@ -30,6 +30,9 @@ internal sealed class NodeFacts
     /// </summary>
     public SeatView? Seats { get; set; }
 
+    /// <summary>Has the topics in which the node catches up with the other seats.</summary>
+    public ConcurrentDictionary<TopicId, SeatStage> SeatStages { get; } = new();
+
     /// <summary>
     /// Addresses at which peers are connected: the cluster's members there are not given up.
     /// </summary>
@@ -94,6 +97,11 @@ internal sealed class NodeFacts
 
     /// <summary>Whether a key is that of a vacant seat, for which nobody waits.</summary>
     public bool IsVacant(Did peer) => Seats?.IsVacant(peer) == true;
+
+    /// <summary>Whether nobody waits for a peer in a topic, because its tables can be read.
+    /// </summary>
+    public bool IsReadDirectly(Did peer, TopicId topic) =>
+        Seats?.IsReadable(peer) == true && SeatStages.ContainsKey(topic);
 
     /// <summary>Lists the remembered members that may return, unlike vacant and deleted seats.
     /// </summary>

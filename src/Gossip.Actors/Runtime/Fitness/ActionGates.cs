@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Collections.Immutable;
 using Gossip.Actors.Protocol;
 
 namespace Gossip.Actors.Runtime;
@@ -22,6 +23,9 @@ internal sealed class ActionGates(
     /// <summary>Whether a fork has withdrawn writes of a topic whose copies have not arrived.
     /// </summary>
     public required Func<TopicId, bool> AwaitsCopies { get; init; }
+
+    /// <summary>Null unless the node has a seat in a shared database.</summary>
+    public required SeatCatchUp? Seats { get; init; }
 
     private TimeSpan Patience => node.Options.Times.CatchUpTimeout;
 
@@ -57,9 +61,14 @@ internal sealed class ActionGates(
         return verdict;
     }
 
-    /// <inheritdoc cref="SeatView.MayHide"/>
-    public bool AwaitsSeats(TopicName topic) => facts.Seats is { } seats
-        && seats.MayHide(topic, facts.Contact.Read(node.Clock.Pauses), node.Now.Elapsed);
+    /// <summary>
+    /// Catches up with the shared database, if there is one. Call it when a step is due, and then
+    /// read again what the step depends on. Without it, the gate opens a moment later, and on a
+    /// catch-up that can be two seconds older than the step.
+    /// </summary>
+    /// <returns>False if the step must wait.</returns>
+    public Task<bool> PrepareAsync(TopicId topic, CancellationToken stop) =>
+        Seats?.TryCatchUpAsync(topic, stop) ?? Task.FromResult(true);
 
     public IEnumerable<NodeProblem> FindProblems()
     {
@@ -85,6 +94,9 @@ internal sealed class ActionGates(
             ActionHold.Withdrawn => (
                 "A fork has withdrawn writes that may affect them.",
                 "Connect the author of those writes, or run: gossip withdrawn list"),
+            ActionHold.Seats => (
+                "It cannot catch up with the shared database.",
+                "Look for another problem of this node, about its database or a seat."),
             ActionHold.StoreFails => (
                 "Its store has failed, so it may have missed writes that affect them.",
                 "Repair the store, for example by freeing disk space."),
@@ -105,15 +117,18 @@ internal sealed class ActionGates(
         var source = CompanionTopics.SourceOf(topics.NameOf(topic)) ?? topic;
         var isPublic = topics.Has(source) && topics.NameOf(source).IsPublic;
         var writers = isPublic ? ReadAccess.Everyone : topics.WritersOf(topic);
-        var isReceiving = conditions.Check(topic).IsReceiving || AwaitsSeats(topics.NameOf(topic));
-        var contact = facts.Contact.Read(node.Clock.Pauses)
-            .Among(member => writers.Allow(member) && !facts.IsVacant(member));
+        var isReceiving = conditions.Check(topic).IsReceiving;
+        var all = facts.Contact.Read(node.Clock.Pauses);
+        var contact = all.Among(member => IsAwaited(member) && !facts.IsVacant(member));
+        var copies = facts.HoldingsOf(topic)?.Copies ?? [];
         var clock = node.Clock.Judge();
         var unnamed = connections.All
             .Where(link => link.ProbeAnswer is null && contact.Links.ContainsKey(link.Id));
-        return new(clock, contact, facts.HoldingsOf(topic)?.Copies ?? [])
+        return new(clock, contact, copies)
         {
-            RemembersMembers = facts.FindAwaitedMembers(node).Any(writers.Allow),
+            LacksSeats = Seats?.IsCurrent(topic, all.ResumedAt, AskInterval) == false,
+            RunningSeats = [.. FindRunningSeats(topic, all, copies)],
+            RemembersMembers = facts.FindAwaitedMembers(node).Any(IsAwaited),
             Unnamed = [.. unnamed.Select(link => link.Peer)],
             IsRestored = rollbacks.IsRestored || rollbacks.IsRecovering,
             StoreFailedAt = clock.Reading.Elapsed - faults.MeasureSinceFailure(topic),
@@ -121,6 +136,28 @@ internal sealed class ActionGates(
             IsReceiving = isReceiving,
             AwaitsCopies = AwaitsCopies(topic),
         };
+
+        bool IsAwaited(Did member) => writers.Allow(member) && !facts.IsReadDirectly(member, topic);
+    }
+
+    /// <summary>An instance that renews its seat without a connection may have the topic too.
+    /// </summary>
+    private IEnumerable<(Did Member, TimeSpan Since)> FindRunningSeats(
+        TopicId topic, MemberContact contact, ImmutableArray<MemberCopy> copies)
+    {
+        if (facts.Seats is not { } view)
+        {
+            return [];
+        }
+
+        var connected = contact.Links.Values
+            .Where(link => copies.Any(copy => copy.Did == link.Member));
+        var unreached =
+            from seat in view.Occupied
+            where view.List.StateOf(seat) == SeatState.Held
+            where view.Unreached.ContainsKey(seat.Claim)
+            select (Member: seat.Did, view.Unreached[seat.Claim].Since);
+        return connected.Concat(unreached).Where(seat => facts.IsReadDirectly(seat.Member, topic));
     }
 
     /// <summary>The regular rounds take one peer at a time. The gate sees the result.</summary>

@@ -52,12 +52,7 @@ internal sealed class CatchUpMarks(IEntryStore store)
     {
         try
         {
-            var position = mark switch
-            {
-                CatchUpMark.Repeated => 2,
-                CatchUpMark.TimedOut => 1,
-                _ => 0,
-            };
+            var position = mark == CatchUpMark.TimedOut ? 1 : 0;
             var write = mark == CatchUpMark.None
                 ? store.RemoveReaderAsync(topic, Name, CancellationToken.None)
                 : store.WriteReaderAsync(topic, new(Name, position), CancellationToken.None);
@@ -78,9 +73,7 @@ internal enum CatchUpMark
     /// <summary>No member answered, and the node went on without one.</summary>
     TimedOut,
 
-    /// <summary>
-    /// The topic had caught up, and its seat was then unused for long. Unlike those of a new topic,
-    /// its readers are told what retention has deleted meanwhile.
+    /// <summary>Only release 0.5.0 writes it; see <see cref="TrackedTopic.RepeatsCatchUp"/>.
     /// </summary>
     Repeated,
 }

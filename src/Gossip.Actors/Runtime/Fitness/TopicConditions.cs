@@ -340,8 +340,8 @@ internal sealed class TopicConditions(
     {
         var isEmptied = _emptiedAt.ContainsKey(topic.Id);
         var hasCaughtUp = origin == TopicOrigin.Stored && mark == CatchUpMark.None && !isEmptied;
-        var repeatsCatchUp =
-            mark == CatchUpMark.Repeated || (hasCaughtUp && facts.Seats?.IsOutdated == true);
+        var readsSeats = facts.SeatStages.ContainsKey(topic.Id);
+        var repeatsCatchUp = mark == CatchUpMark.Repeated || (hasCaughtUp && readsSeats);
         var fitness = new TopicFitness(
             hasCaughtUp && !repeatsCatchUp, node.Options.Times.CatchUpTimeout,
             quietSince: _memberSeenAt)
@@ -360,7 +360,7 @@ internal sealed class TopicConditions(
             RepeatsCatchUp = repeatsCatchUp,
             Role = topic.Name.IsSignaling ? ReadinessRole.None
                 : isEmptied ? ReadinessRole.HoldsIfReceiving
-                : ChooseRole(mark, around),
+                : ChooseRole(mark, hasSource: around.HasMember || readsSeats),
             Report = _tracked.GetValueOrDefault(topic.Id)?.Report ?? default,
         };
         _unsettled[topic.Id] = tracked;
@@ -374,7 +374,7 @@ internal sealed class TopicConditions(
     /// A topic that is joined while the node is serving must not take the node out of service. Nor
     /// does a node wait again for members that it has worked without.
     /// </summary>
-    private ReadinessRole ChooseRole(CatchUpMark mark, TopicObserver.Surroundings around)
+    private ReadinessRole ChooseRole(CatchUpMark mark, bool hasSource)
     {
         if (mark == CatchUpMark.TimedOut && facts.HasDeliveredAny)
         {
@@ -383,7 +383,7 @@ internal sealed class TopicConditions(
 
         return !HasReportedReady ? ReadinessRole.Holds
             : Uptime >= node.Options.Times.CatchUpTimeout ? ReadinessRole.None
-            : around.HasMember ? ReadinessRole.HoldsIfReceiving
+            : hasSource ? ReadinessRole.HoldsIfReceiving
             : ReadinessRole.Holds;
     }
 

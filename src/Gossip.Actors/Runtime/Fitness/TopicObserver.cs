@@ -66,11 +66,12 @@ internal sealed class TopicObserver(
         return new()
         {
             Members = [.. MembersOf(tracked, around).Select(link => CopyAt(link, id, copies))],
-            Search = IsKeptFromGuests(name) && !peers.CanHaveOlderMembers ? new()
+            Seats = copies.RemoveAll(
+                copy => !facts.IsReadDirectly(copy.Did, id) || facts.IsVacant(copy.Did)),
+            SeatStage = facts.SeatStages.GetValueOrDefault(id),
+            Search = !SearchesMembers(tracked) ? new()
                 : isNew && peers.AwaitsMembers ? around.Search with { MayHaveMembers = true }
                 : around.Search,
-            AwaitsVacantSeat = facts.Seats?.HasUnread(name) == true,
-            VacantSeats = [.. facts.Seats?.Vacant.Select(seat => seat.Did) ?? []],
             CannotStore = store.Fault is not null || faults.Of(id) is not null,
             IsOwned = !name.IsPublic,
             Owner = policy?.Owner,
@@ -98,11 +99,21 @@ internal sealed class TopicObserver(
         }
     }
 
+    /// <summary>Only a topic that is new to a seat waits for absent members with disks.</summary>
+    private bool SearchesMembers(TrackedTopic tracked) =>
+        facts.SeatStages.ContainsKey(tracked.Topic.Id)
+            ? node.Options.HasSeatlessMembers && !tracked.RepeatsCatchUp
+            : !IsKeptFromGuests(tracked.Topic.Name) || peers.CanHaveOlderMembers;
+
+    private IEnumerable<PeerLink> MembersOf(TrackedTopic tracked, Surroundings around) =>
+        SourcesOf(tracked, around)
+            .Where(link => !facts.IsReadDirectly(link.Peer, tracked.Topic.Id));
+
     /// <summary>
     /// A stranger must not be able to make this node ready, or keep it from that. Nor may one slow
     /// site hold up a new hub node that can copy from the other.
     /// </summary>
-    private IEnumerable<PeerLink> MembersOf(TrackedTopic tracked, Surroundings around)
+    private IEnumerable<PeerLink> SourcesOf(TrackedTopic tracked, Surroundings around)
     {
         if (IsKeptFromGuests(tracked.Topic.Name))
         {

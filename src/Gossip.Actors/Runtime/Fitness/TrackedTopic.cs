@@ -20,7 +20,10 @@ internal sealed class TrackedTopic(TopicRef topic, TopicFitness fitness)
     /// <summary>The mark that the store has.</summary>
     public CatchUpMark StoredMark { get; set; }
 
-    /// <inheritdoc cref="CatchUpMark.Repeated"/>
+    /// <summary>
+    /// Whether the topic had caught up in an earlier run of this seat. Unlike those of a new topic,
+    /// its readers are told what retention has deleted meanwhile.
+    /// </summary>
     public bool RepeatsCatchUp { get; init; }
 
     /// <summary>The cause that was logged last, so that each is logged once.</summary>
@@ -57,8 +60,7 @@ internal sealed class TrackedTopic(TopicRef topic, TopicFitness fitness)
             ? Report.Stage
             : CatchUpStage.Established;
 
-    public CatchUpMark Mark => fitness.HasCaughtUp ? CatchUpMark.None
-        : RepeatsCatchUp ? CatchUpMark.Repeated
+    public CatchUpMark Mark => fitness.HasCaughtUp || RepeatsCatchUp ? CatchUpMark.None
         : Report.Cause is FitnessCause.NoAnswer or FitnessCause.NotInvited
             || Report is { Cause: FitnessCause.NoPolicy, IsProblem: true } ? CatchUpMark.TimedOut
         : Report.Cause == FitnessCause.Receiving || StoredMark == CatchUpMark.None

@@ -36,6 +36,7 @@ internal sealed class ConsumerGroupsActor(
         return new GroupCoordinator(Node.Self, signer, RandomSource.NextNumber)
         {
             IsMembersOnly = Node.Options.GroupsMembersOnly,
+            ReadsSeats = topic => groups.Seats?.Covers(topic) == true,
         };
     }
 
@@ -75,6 +76,13 @@ internal sealed class ConsumerGroupsActor(
                 break;
             case GroupEffect.FindStart(var id, var hasPeers):
                 FindStart(id, hasPeers || groups.Expectations.HasBootstrap);
+                break;
+            case GroupEffect.ReadSeats(var id, var request):
+                Read(id, async () =>
+                {
+                    await groups.Seats!.MergeGroupsAsync(id.Topic).ConfigureAwait(false);
+                    return new GroupSignal.SeatsRead(id, request);
+                });
                 break;
             case GroupEffect.Forget(var id):
                 groups.Directory.Forget(id);

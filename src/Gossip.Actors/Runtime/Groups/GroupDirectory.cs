@@ -87,14 +87,11 @@ internal sealed class GroupDirectory(
     {
         _writer?.Start(jobs);
         var rows = StoreFeatures.Of(store).Groups is { } groups
-            ? (await groups.ReadGroupsAsync(node.Stopping).ConfigureAwait(false)).ToDictionary()
+            ? await groups.ReadGroupsAsync(node.Stopping).ConfigureAwait(false)
             : [];
-        foreach (var (id, bytes) in rows.Where(row => !GroupRows.IsChanges(row.Key)))
+        foreach (var (id, state, isDamaged) in GroupRows.DecodeAll(rows))
         {
-            var changes = rows.GetValueOrDefault(GroupRows.ChangesOf(id));
-            var isDamaged = true;
-            if (GroupId.IsName(id.Name)
-                && GroupRows.Decode(bytes, changes, out isDamaged) is { } state)
+            if (state is not null)
             {
                 this[id].View = this[id].View with { State = state };
                 if (id.ExpectsDeadLetters)

@@ -177,6 +177,7 @@ internal sealed class LatestCompactor(
                 }
             }
 
+            await parts.Gates.PrepareAsync(topic.Id, stop).ConfigureAwait(false);
             var verdict = JudgeOmission();
             if (verdict.Hold != ActionHold.Comparing)
             {

@@ -34,6 +34,7 @@ internal sealed class NodeCore : IVacantSeatNode
     private readonly UnsentMessages _unsent;
     private readonly DamagedEntries _damaged;
     private readonly ShutdownHandover _handover;
+    private readonly SeatCatchUp? _seatCatchUp;
     private readonly ILogger _logger;
     private readonly TimeSpan _stopTimeout;
     private readonly CancellationTokenSource _stopping = new();
@@ -111,6 +112,7 @@ internal sealed class NodeCore : IVacantSeatNode
         Conditions = new TopicConditions(
             node, Topics, Outputs.Facts, _router, CreateObserver(), new CatchUpMarks(Store),
             PeerExpectations);
+        _seatCatchUp = _resources.Lease is null ? null : CreateSeatCatchUp(_resources.Lease);
 
         // Publishing.
         Rollbacks = new RollbackWatch(node, Outputs.Facts, Store);
@@ -127,7 +129,10 @@ internal sealed class NodeCore : IVacantSeatNode
         var writer = new BatchWriter(setup.Parts.Messages, options.Sizes, node.Clock);
         var repeats = new RepeatFinder(node, MessageIds, _keyRecovery, Publisher.ThrowIfClosed);
         Outgoing = new OutgoingPipeline(
-            writer, new HeaderReview(logger), repeats, Publisher, PeerWait);
+            writer, new HeaderReview(logger), repeats, Publisher, PeerWait)
+        {
+            Order = _seatCatchUp is null ? null : new(_seatCatchUp),
+        };
         _forgotten = new ForgottenTopics(node, Topics, Outputs.Facts);
         TopicAdministration = new TopicAdministration(
             node, Jobs, StoreAccess, Topics, Conditions, Publisher, Signer, _forgotten,
@@ -168,6 +173,7 @@ internal sealed class NodeCore : IVacantSeatNode
             _router, Calls)
         {
             AwaitsCopies = topic => Withdrawals!.AwaitsCopies(topic),
+            Seats = _seatCatchUp,
         };
         var latestParts = new LatestParts(
             node, Jobs, StoreAccess, Topics, Outputs.Facts, Outputs.Watermarks,
@@ -196,6 +202,7 @@ internal sealed class NodeCore : IVacantSeatNode
             Calls, Incoming, Conditions, PeerExpectations)
         {
             Peers = copies,
+            Seats = _seatCatchUp,
         };
 
         // Fleets.
@@ -467,6 +474,14 @@ internal sealed class NodeCore : IVacantSeatNode
         Actors = () => TopicActors.All,
     };
 
+    private SeatCatchUp CreateSeatCatchUp(SeatLease lease)
+    {
+        var questions = new SeatQuestions(Context, lease);
+        var groups = new SeatGroups(
+            Context, lease.Registry.Reader, questions, Topics, _router, Outputs.Calls);
+        return new(Context, lease, questions, groups, Outputs, Calls, Topics, Conditions);
+    }
+
     private SeatUpkeep CreateSeats(SeatLease lease)
     {
         var (node, facts) = (Context, Outputs.Facts);
@@ -481,7 +496,7 @@ internal sealed class NodeCore : IVacantSeatNode
             StartNode = StartVacantSeatAsync,
         };
         var peers = new SeatPeers(node, PeerAdministration, _connections);
-        return new(node, Problems, watch, peers, topics, vacant);
+        return new(node, Problems, watch, peers, topics, vacant, _seatCatchUp!);
     }
 
     private async Task<IVacantSeatNode> StartVacantSeatAsync(
@@ -640,9 +655,11 @@ internal sealed class NodeCore : IVacantSeatNode
             Rollbacks.NoteJoin(topic.Id);
         }
 
-        await Conditions.AddAsync(topic, origin, () => _nodeActors.StartTopicAsync(topic.Id))
-            .ConfigureAwait(false);
+        await (_seatCatchUp?.AddAsync(topic, StartAsync) ?? StartAsync()).ConfigureAwait(false);
         Trust.Notice(topic.Name);
+
+        Task StartAsync() =>
+            Conditions.AddAsync(topic, origin, () => _nodeActors.StartTopicAsync(topic.Id));
     }
 
     private static IEnumerable<NodeProblem> FindProblemsOf(LateListener late)

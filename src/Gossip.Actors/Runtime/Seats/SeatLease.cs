@@ -46,7 +46,7 @@ internal sealed class SeatLease : ISeatAdmission, IAsyncDisposable
 
     public ISeatRegistry Registry { get; }
 
-    /// <summary>The seat as it was taken, with the time for which it had been unused.</summary>
+    /// <summary>The seat as it was taken.</summary>
     public Seat Own { get; }
 
     /// <summary>The member secret of the network.</summary>
@@ -98,6 +98,16 @@ internal sealed class SeatLease : ISeatAdmission, IAsyncDisposable
     /// <exception cref="StoreException">The database cannot be read.</exception>
     public async Task<SeatList> RefreshAsync(CancellationToken stop) =>
         _list = await Registry.ListAsync(stop).ConfigureAwait(false);
+
+    /// <exception cref="StoreException">The last list shows that the seat was taken.</exception>
+    public void ThrowIfLost()
+    {
+        if (!List.IsStillHeld(Own))
+        {
+            throw new StoreException(
+                StoreFault.Locked, $"This instance has lost seat {Own.Id}. Restart the instance.");
+        }
+    }
 
     /// <exception cref="GossipException">key-…: the passphrase does not fit the seat.</exception>
     public Task<P256Signer?> ReadKeyAsync(Seat seat, CancellationToken stop) =>
@@ -167,7 +177,7 @@ internal sealed class SeatLease : ISeatAdmission, IAsyncDisposable
                     await ReadKeyAsync(registry, seat, passphrase, stop).ConfigureAwait(false);
                 var taken = key is null ? null
                     : await registry.TryTakeAsync(seat, SeatUse.Run, stop).ConfigureAwait(false);
-                return taken is null ? null : (taken with { SinceUse = seat.SinceUse }, key!);
+                return taken is null ? null : (taken, key!);
             case SeatChoice.Create:
                 var signer = P256Signer.Generate();
                 var created = await registry

@@ -24,17 +24,15 @@ internal sealed class SeatPeers(
         ForgetVacant(view);
     }
 
-    /// <summary>An instance without an address is starting, or reports this itself.</summary>
     public IEnumerable<NodeProblem> FindProblems(SeatView view) =>
         from seat in view.Occupied
-        where view.List.StateOf(seat) == SeatState.Held && view.Unreached.ContainsKey(seat.Claim)
+        where view.Unreached.ContainsKey(seat.Claim)
         where view.AsOf - view.Unreached[seat.Claim].Since > node.Options.Times.PartitionThreshold
-        where seat.Address.Length > 0
         select new NodeProblem(
             NodeProblemCodes.SeatUnreachable,
             $"The instance in seat {seat.Id} ({seat.Address}) uses the "
             + $"database, but has no connection with this one ({OwnAddress}), "
-            + "so neither gets the other's messages.",
+            + "so each gets the other's messages only when it catches up.",
             "Allow connections between these addresses, or set listen and advertise to addresses "
             + "that the instances can reach.")
         {

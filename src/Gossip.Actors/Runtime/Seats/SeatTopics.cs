@@ -20,10 +20,6 @@ internal sealed class SeatTopics(
     /// <summary>An operator who makes one of these an ordinary topic is not overruled.</summary>
     private readonly HashSet<TopicName> _wereLatest = [];
 
-    /// <summary>Whether another seat has a topic that this one has yet to join.</summary>
-    public bool AreMissing =>
-        watch.View.FindWanted(topics.Has).Any(topic => !topics.IsReady(topic.Name));
-
     /// <summary>Leaves the topics that the application has left, and joins its others.</summary>
     /// <exception cref="GossipException">topics-too-many, store-…, stopped.</exception>
     public async Task FollowAsync(CancellationToken stop)

@@ -7,18 +7,20 @@ namespace Gossip.Actors.Runtime;
 /// <summary>Runs the work of an instance that has a seat, at its start and then as jobs.</summary>
 internal sealed class SeatUpkeep(
     NodeContext node, NodeProblems problems, SeatWatch watch, SeatPeers peers, SeatTopics topics,
-    VacantSeats vacant)
+    VacantSeats vacant, SeatCatchUp catchUp)
 {
     /// <summary>Enough for a connection that has broken. After that, the start fails.</summary>
     private const int StartAttempts = 3;
 
-    /// <summary>How often a starting instance looks at a seat for which it waits.</summary>
-    private static readonly TimeSpan StartInterval = TimeSpan.FromMilliseconds(100);
+    /// <summary>No step waits for a reading, so it must not compete with the start.</summary>
+    private static readonly TimeSpan FirstReadDelay = TimeSpan.FromSeconds(1);
 
     /// <summary>Each attempt to read a seat starts a node.</summary>
     private static readonly TimeSpan ReadRetryDelay = TimeSpan.FromSeconds(5);
 
     public SeatTopics Topics => topics;
+
+    public SeatCatchUp CatchUp => catchUp;
 
     public SeatView View => watch.View;
 
@@ -55,11 +57,7 @@ internal sealed class SeatUpkeep(
         });
     }
 
-    /// <summary>
-    /// Connects to the other instances, and returns when the vacant seats are read, so that no
-    /// handler runs before.
-    /// </summary>
-    /// <exception cref="GossipException">store-…, key-…: a vacant seat cannot be read.</exception>
+    /// <summary>Connects to the other instances, and catches up with the database.</summary>
     /// <exception cref="StoreException">The database cannot be used.</exception>
     public async Task ConnectAsync(NodeJobs jobs, CancellationToken stop)
     {
@@ -70,21 +68,25 @@ internal sealed class SeatUpkeep(
         {
             NextChange = () => watch.NextView,
         });
-        await Attempts.RepeatAsync(() => SettleAsync(stop), StartAttempts, PauseAsync)
+        await Attempts.RepeatAsync(() => watch.RefreshAsync(stop), StartAttempts, PauseAsync)
             .ConfigureAwait(false);
+        catchUp.Start(jobs, () => watch.NextView);
         ReadingEnded = jobs.Start(new(
             "vacant-seats", "The node cannot read or delete a vacant seat", ReadAndDeleteAsync)
         {
             NextChange = () => watch.NextView,
+            FirstDelay = FirstReadDelay,
             RetryDelay = ReadRetryDelay,
         }).Ended;
+        await catchUp.WaitForFirstAsync(stop).ConfigureAwait(false);
 
         Task PauseAsync() => Task.Delay(SeatLease.RenewalInterval, node.Time, stop);
     }
 
     public IEnumerable<NodeProblem> FindProblems() => watch.Lost.IsCompleted
         ? [DescribeLoss()]
-        : peers.FindProblems(watch.View).Concat(vacant.FindProblems());
+        : peers.FindProblems(watch.View).Concat(vacant.FindProblems())
+            .Concat(catchUp.FindProblems());
 
     /// <summary>Reading the problems logs the reason, before a stop silences them.</summary>
     private async Task LogLossAsync()
@@ -101,27 +103,6 @@ internal sealed class SeatUpkeep(
     {
         StartLevel = LogLevel.Error,
     };
-
-    private async Task SettleAsync(CancellationToken stop)
-    {
-        var deadline = node.Now.Elapsed + SeatList.SilenceWaitMax;
-        var wait = new SilentSeatNotice(node.Logger);
-        await watch.RefreshAsync(stop).ConfigureAwait(false);
-        while (true)
-        {
-            await vacant.ReadAsync(stop).ConfigureAwait(false);
-            var isOpen = watch.View.HasSilentSeat || topics.AreMissing;
-            var mustWait = vacant.AreUnread || (isOpen && node.Now.Elapsed < deadline);
-            if (watch.Lost.IsCompleted || !mustWait)
-            {
-                return;
-            }
-
-            wait.LogOnce(watch.View.List);
-            await Task.Delay(StartInterval, node.Time, stop).ConfigureAwait(false);
-            await watch.RefreshAsync(stop).ConfigureAwait(false);
-        }
-    }
 
     /// <summary>A running backup blocks deletions, and must not hold up readings.</summary>
     private Task ReadAndDeleteAsync(CancellationToken stop) =>

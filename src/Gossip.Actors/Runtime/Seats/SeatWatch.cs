@@ -46,10 +46,13 @@ internal sealed class SeatWatch(
 
     /// <summary>Takes over the renewals from the lease, and reads the first view.</summary>
     /// <exception cref="StoreException">The database cannot be used.</exception>
-    public Task BeginAsync(CancellationToken stop)
+    public async Task BeginAsync(CancellationToken stop)
     {
+        await storage.Features.Database!.Writer.WriteAsync(
+                (session, _) => SeatQueries.WriteRegion(session, node.Options.Region ?? ""), stop)
+            .ConfigureAwait(false);
         lease.EndRenewals();
-        return RefreshAsync(stop);
+        await RefreshAsync(stop).ConfigureAwait(false);
     }
 
     /// <exception cref="StoreException">The database cannot be used.</exception>
@@ -142,6 +145,7 @@ internal sealed class SeatWatch(
         await ReadTopicsAsync(list, stop).ConfigureAwait(false);
         var view = new SeatView(list, lease.Own, asOf)
         {
+            IsDialing = IsAccepting,
             Connected = [.. connections.Seats],
             Topics = _topics.ToImmutableDictionary(seat => seat.Key, seat => seat.Value.Topics),
             Readings = _readings,

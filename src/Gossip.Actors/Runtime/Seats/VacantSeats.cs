@@ -29,8 +29,6 @@ internal sealed class VacantSeats(
     public required Func<VacantSeatParts, CancellationToken, Task<IVacantSeatNode>> StartNode
     { get; init; }
 
-    public bool AreUnread => watch.View.FindUnread(IsJoined).Any();
-
     /// <summary>Reads the seats that no other instance is reading, even if one of them fails.
     /// </summary>
     public Task ReadAsync(CancellationToken stop)

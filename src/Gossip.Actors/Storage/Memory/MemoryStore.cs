@@ -273,11 +273,11 @@ public sealed class MemoryStore
     public Task<TimeSpan> FollowClockAsync(long now, TimeSpan passedMax, CancellationToken stop) =>
         ((IEntryAgeStore)this).FollowClockAsync(new(now, passedMax), stop);
 
-    Task<Signal.StorageMeasured> IEntryAgeStore.MeasureAsync(
+    Task<Signal.StorageMeasured> IEntryDates.MeasureAsync(
         Effect.MeasureStorage asked, CancellationToken stop) =>
         Do(() => Held(asked.Topic)?.Measure(asked.ListsFinishedLogs) ?? new(asked.Topic, []), stop);
 
-    Task<ImmutableArray<ImmutableArray<DatedEntry>>> IEntryAgeStore.ReadDatesAsync(
+    Task<ImmutableArray<ImmutableArray<DatedEntry>>> IEntryDates.ReadDatesAsync(
         TopicId topic, ImmutableArray<DateQuery> queries, CancellationToken stop) =>
         Do(() => queries.Select(q => Held(topic)?.ReadDates(q) ?? []).ToImmutableArray(), stop);
 

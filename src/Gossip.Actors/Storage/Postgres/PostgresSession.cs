@@ -32,7 +32,7 @@ internal class PostgresSession(PostgresDatabase database) : SqlSession
     public override void Execute(string sql)
     {
         Flush();
-        using var command = new NpgsqlCommand(database.Translate(sql), Connection);
+        using var command = new NpgsqlCommand(Translate(sql), Connection);
         PostgresDisconnect.Detect(command.Connection!, command.ExecuteNonQuery);
         OnExecuted();
     }
@@ -137,6 +137,9 @@ internal class PostgresSession(PostgresDatabase database) : SqlSession
         }
     }
 
+    /// <inheritdoc cref="PostgresDatabase.Translate"/>
+    protected virtual string Translate(string sql) => database.Translate(sql);
+
     /// <summary>Prepares each new connection; what it throws ends that connection.</summary>
     protected virtual void OnConnected(NpgsqlConnection connection)
     {
@@ -208,7 +211,7 @@ internal class PostgresSession(PostgresDatabase database) : SqlSession
         var batch = new NpgsqlBatch(Connection);
         foreach (var (sql, values) in _waiting)
         {
-            var command = new NpgsqlBatchCommand(database.Translate(sql).Replace('?', '$'));
+            var command = new NpgsqlBatchCommand(Translate(sql).Replace('?', '$'));
             Array.ForEach(values, value => command.Parameters.Add(ParameterOf(value)));
             batch.BatchCommands.Add(command);
         }

@@ -10,6 +10,9 @@ namespace Gossip.Actors.Storage;
 /// </summary>
 internal interface ISeatRegistry : IAsyncDisposable
 {
+    /// <summary>It is closed with the registry.</summary>
+    ISeatReader Reader { get; }
+
     /// <summary>Creates the list if it does not exist, and returns the member secret.</summary>
     Task<byte[]> OpenAsync(CancellationToken stop);
 

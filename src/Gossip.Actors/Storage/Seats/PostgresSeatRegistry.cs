@@ -30,18 +30,23 @@ internal sealed class PostgresSeatRegistry(
 
     private const string IsHeld = "id = ?1 AND number = ?2 AND holder = ?3";
 
-    private readonly SeatListSession _session = new(database, user.Instance);
-    private readonly SemaphoreSlim _turn = new(1);
+    private readonly SharedSession<SeatListSession> _turns =
+        new(database, new(database, user.Instance));
+
+    private readonly PostgresSeatReader _reader = new(database, user.Network);
     private long _list;
     private int _renewedOn = 1;
-    private bool _isClosed;
+
+    public ISeatReader Reader => _reader;
+
+    private SeatListSession Session => _turns.Session;
 
     public Task<byte[]> OpenAsync(CancellationToken stop) => RunAsync(
         () =>
         {
             database.ThrowIfSessionsAreShared();
-            database.ThrowUnlessUtf8(_session);
-            (_list, var secret) = SeatSchema.Open(_session, database.Name, user.Network);
+            database.ThrowUnlessUtf8(Session);
+            (_list, var secret) = SeatSchema.Open(Session, database.Name, user.Network);
             return secret;
         },
         stop);
@@ -52,24 +57,24 @@ internal sealed class PostgresSeatRegistry(
     public Task<bool> RenewAsync(SeatRenewal renewal, CancellationToken stop) => TransactAsync(
         () =>
         {
-            _session.Run("SET LOCAL synchronous_commit = off");
+            Session.Run("SET LOCAL synchronous_commit = off");
             if (renewal.Read is { } read)
             {
-                _session.Run($"UPDATE {Seats} SET renewed_at = now() WHERE {IsHeld}", KeyOf(read));
+                Session.Run($"UPDATE {Seats} SET renewed_at = now() WHERE {IsHeld}", KeyOf(read));
             }
 
-            _session.Change(
+            Session.Change(
                 $"UPDATE {Seats} SET renewed_at = now(), used_at = now(), address = ?4, "
                 + $"topics_version = ?5 WHERE {IsHeld}",
                 [.. KeyOf(renewal.Own), renewal.Address, renewal.TopicsVersion]);
-            var wasInterrupted = _renewedOn != _session.Connections;
-            _renewedOn = _session.Connections;
+            var wasInterrupted = _renewedOn != Session.Connections;
+            _renewedOn = Session.Connections;
             return wasInterrupted;
         },
         stop);
 
     public Task<Seat> CreateAsync(Did did, string key, CancellationToken stop) => TransactAsync(
-        () => _session.Rows(
+        () => Session.Rows(
             $"INSERT INTO {Seats}(network, application, did, private_key, holder, occupant) "
             + $"VALUES(?1, ?2, ?3, ?4, ?5, ?5) RETURNING {Columns}",
             user.Network, user.Application, $"{did}", key, user.Instance).Select(SeatOf).Single(),
@@ -81,7 +86,7 @@ internal sealed class PostgresSeatRegistry(
             ? ", occupant = ?2, runs = runs + 1, used_at = now(), address = ''"
             : "";
         return TransactAsync(
-            () => !TryLock(seen) ? null : _session.Rows(
+            () => !TryLock(seen) ? null : Session.Rows(
                 $"UPDATE {Seats} SET number = number + 1, holder = ?2, is_released = false, "
                 + $"renewed_at = now(){occupy} WHERE id = ?1 RETURNING {Columns}",
                 seen.Id, user.Instance).Select(SeatOf).Single(),
@@ -89,7 +94,7 @@ internal sealed class PostgresSeatRegistry(
     }
 
     public Task ReleaseAsync(Seat taken, CancellationToken stop) => RunAsync(
-        () => _session.Change(
+        () => Session.Change(
             $"UPDATE {Seats} SET is_released = true, "
             + $"used_at = CASE WHEN holder = occupant THEN now() ELSE used_at END WHERE {IsHeld}",
             KeyOf(taken)),
@@ -103,14 +108,14 @@ internal sealed class PostgresSeatRegistry(
                 return false;
             }
 
-            SeatSchema.DropTables(_session, SeatSchema.PrefixOf(seen));
-            SeatSchema.DropTables(_session, SeatCopy.CommonPrefixOf(seen));
-            return _session.Change($"DELETE FROM {Seats} WHERE id = ?1", seen.Id) == 1;
+            SeatSchema.DropTables(Session, SeatSchema.PrefixOf(seen.Id));
+            SeatSchema.DropTables(Session, SeatCopy.CommonPrefixOf(seen));
+            return Session.Change($"DELETE FROM {Seats} WHERE id = ?1", seen.Id) == 1;
         },
         stop);
 
     public Task<string?> ReadKeyAsync(Seat seat, CancellationToken stop) => RunAsync(
-        () => (string?)_session.Scalar($"SELECT private_key FROM {Seats} WHERE id = ?1", seat.Id),
+        () => (string?)Session.Scalar($"SELECT private_key FROM {Seats} WHERE id = ?1", seat.Id),
         stop);
 
     public Task<SqlStore> OpenStoreAsync(Seat taken, SeatUse use, CancellationToken stop) =>
@@ -122,7 +127,7 @@ internal sealed class PostgresSeatRegistry(
 
     public Task<ImmutableDictionary<long, SeatReading>> ReadReadingsAsync(
         Seat own, CancellationToken stop) => RunAsync(
-        () => _session
+        () => Session
             .Rows($"SELECT seat, occupant, topic_names FROM {Readings} WHERE reader = ?1", own.Id)
             .Select(row => KeyValuePair.Create(row.GetInt64(0), ReadingOf(row)))
             .ToImmutableDictionary(),
@@ -131,7 +136,7 @@ internal sealed class PostgresSeatRegistry(
     /// <summary>Writes nothing if the seat has been deleted.</summary>
     public Task WriteReadingAsync(
         Seat own, long seat, SeatReading reading, CancellationToken stop) => RunAsync(
-        () => _session.Change(
+        () => Session.Change(
             $"INSERT INTO {Readings} SELECT ?1, id, ?3, ?4 FROM {Seats} WHERE id = ?2 "
             + "ON CONFLICT(reader, seat) DO UPDATE "
             + "SET occupant = excluded.occupant, topic_names = excluded.topic_names",
@@ -139,19 +144,17 @@ internal sealed class PostgresSeatRegistry(
         stop);
 
     public Task SetLeftAsync(TopicName topic, bool isLeft, CancellationToken stop) => RunAsync(
-        () => _session.Change(
+        () => Session.Change(
             isLeft
                 ? $"INSERT INTO {LeftTopics} VALUES(?1, ?2, ?3) ON CONFLICT DO NOTHING"
                 : $"DELETE FROM {LeftTopics} WHERE network = ?1 AND application = ?2 AND name = ?3",
             user.Network, user.Application, topic.Value),
         stop);
 
-    /// <summary>A call that hangs on an unreachable server closes the connection when it ends.
-    /// </summary>
     public ValueTask DisposeAsync()
     {
-        Volatile.Write(ref _isClosed, true);
-        CloseIfIdle();
+        _reader.Dispose();
+        _turns.Dispose();
         return ValueTask.CompletedTask;
     }
 
@@ -180,12 +183,12 @@ internal sealed class PostgresSeatRegistry(
     {
         ImmutableArray<Seat> seats =
         [
-            .. _session.Rows(
+            .. Session.Rows(
                 $"SELECT {Columns} FROM {Seats} WHERE network = ?1 AND tableoid::bigint = ?2 "
                 + "ORDER BY id",
                 user.Network, _list).Select(SeatOf),
         ];
-        var (uptime, left) = _session.Rows(
+        var (uptime, left) = Session.Rows(
                 "SELECT extract(epoch FROM clock_timestamp() - pg_postmaster_start_time())::float8,"
                 + $" ARRAY(SELECT name FROM {LeftTopics} WHERE network = ?1 AND application = ?2)",
                 user.Network, user.Application)
@@ -212,7 +215,7 @@ internal sealed class PostgresSeatRegistry(
             EndConnectionsOf(seen.Occupant);
         }
 
-        _session.Scalar(
+        Session.Scalar(
             "SELECT 1 FROM pg_advisory_xact_lock(?1, ?2)", SeatSchema.LockClass, (int)seen.Id);
         return List().IsStillUnoccupied(seen);
     }
@@ -221,7 +224,7 @@ internal sealed class PostgresSeatRegistry(
     /// Only the login role may end its sessions. Those of another service stay, but can commit
     /// nothing, and the server ends their open transactions.
     /// </summary>
-    private void EndConnectionsOf(long instance) => _session.Execute($"""
+    private void EndConnectionsOf(long instance) => Session.Execute($"""
         DO $$
         DECLARE former text := current_setting('role');
         BEGIN
@@ -247,7 +250,8 @@ internal sealed class PostgresSeatRegistry(
         {
             return
             [
-                .. _session.Rows(SeatDatabase.AddPrefix(Sql, SeatSchema.PrefixOf(seat)), latestMark)
+                .. Session
+                    .Rows(SeatDatabase.AddPrefix(Sql, SeatSchema.PrefixOf(seat.Id)), latestMark)
                     .Select(row => new SeatTopic(new(row.GetString(0)), row.GetValue(1) as string))
                     .Where(topic => topic.Name is { IsPublic: true, IsInMemory: false }),
             ];
@@ -263,38 +267,11 @@ internal sealed class PostgresSeatRegistry(
         () =>
         {
             T result = default!;
-            _session.Transact(() => result = work());
+            Session.Transact(() => result = work());
             return result;
         },
         stop);
 
-    /// <summary>Runs on another thread than the caller's, because the driver blocks it.</summary>
-    private async Task<T> RunAsync<T>(Func<T> work, CancellationToken stop)
-    {
-        await _turn.WaitAsync(stop).ConfigureAwait(false);
-        try
-        {
-            return Volatile.Read(ref _isClosed)
-                ? throw StoreException.Closed(database.Name)
-                : await Task.Run(work, stop).ConfigureAwait(false);
-        }
-        catch (Exception e) when (database.Map(e) is var mapped && mapped != e)
-        {
-            throw mapped;
-        }
-        finally
-        {
-            _turn.Release();
-            CloseIfIdle();
-        }
-    }
-
-    private void CloseIfIdle()
-    {
-        if (Volatile.Read(ref _isClosed) && _turn.Wait(0))
-        {
-            _session.Dispose();
-            _turn.Release();
-        }
-    }
+    private Task<T> RunAsync<T>(Func<T> work, CancellationToken stop) =>
+        _turns.RunAsync(work, stop);
 }

@@ -69,7 +69,7 @@ internal static class SeatCopy
         const string File = "SELECT pg_relation_filenode(?1::regclass)::bigint";
         const string Pages =
             "SELECT pg_relation_size(?1::regclass) / current_setting('block_size')::bigint";
-        var original = $"{SeatSchema.Name}.{SeatSchema.PrefixOf(seat)}{table}";
+        var original = $"{SeatSchema.Name}.{SeatSchema.PrefixOf(seat.Id)}{table}";
         var (file, pages) = (writer.Scalar(File, original), (long)writer.Scalar(Pages, original)!);
         var rows = $"{table} SELECT * FROM {original} WHERE ctid >= ?1::tid AND ctid < ?2::tid";
         for (long page = 0; page < pages; page += PagesPerTransaction)
@@ -92,5 +92,5 @@ internal static class SeatCopy
     private static void CopySequences(SqlSession writer, Seat seat) => writer.Scalar(
         "SELECT count(setval(schemaname || '.' || replace(sequencename, ?2, ?3), last_value)) "
         + "FROM pg_sequences WHERE schemaname = ?1 AND starts_with(sequencename, ?2)",
-        SeatSchema.Name, SeatSchema.PrefixOf(seat), PrefixOf(seat));
+        SeatSchema.Name, SeatSchema.PrefixOf(seat.Id), PrefixOf(seat));
 }

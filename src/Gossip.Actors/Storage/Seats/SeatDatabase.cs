@@ -29,10 +29,10 @@ internal sealed partial class SeatDatabase(SharedDatabase shared, Seat seat, Sea
     public bool IsCopy => use == SeatUse.Read && seat.Format < PostgresSchema.Version;
 
     /// <summary>
-    /// With both writers and the list, an instance has seven connections, which leaves one for a
-    /// connection that is closing.
+    /// With both writers, the list and the <see cref="ISeatReader"/>, an instance has seven
+    /// connections, which leaves one for a connection that is closing.
     /// </summary>
-    public override int ReadersMax => use == SeatUse.Run ? 3 : 1;
+    public override int ReadersMax => use == SeatUse.Run ? 2 : 1;
 
     /// <summary>A statement that names a table in another way fails, because there is none.
     /// </summary>
@@ -49,7 +49,7 @@ internal sealed partial class SeatDatabase(SharedDatabase shared, Seat seat, Sea
     {
         if (!_translated.TryGetValue(sql, out var translated))
         {
-            var prefix = IsCopy ? SeatCopy.PrefixOf(seat) : SeatSchema.PrefixOf(seat);
+            var prefix = IsCopy ? SeatCopy.PrefixOf(seat) : SeatSchema.PrefixOf(seat.Id);
             translated = AddPrefix(sql, prefix);
             if (_translated.Count < StatementsMax)
             {

@@ -77,8 +77,8 @@ internal static class SeatSchema
     public static string[] StoreTables { get; } =
         [.. PostgresSchema.TablesOf(PostgresSchema.Version), .. SqlActorRows.Tables];
 
-    public static string PrefixOf(Seat seat) =>
-        string.Create(CultureInfo.InvariantCulture, $"seat{seat.Id}_");
+    public static string PrefixOf(long seat) =>
+        string.Create(CultureInfo.InvariantCulture, $"seat{seat}_");
 
     /// <summary>Creates what is missing. Instances that start together take turns.</summary>
     /// <returns>The object id of the list, and the member secret of the network.</returns>

@@ -16,6 +16,9 @@ namespace Gossip.Actors.Storage;
 /// </remarks>
 internal static class SqlEntryAges
 {
+    /// <summary>The key in <c>meta</c> of the node's <see cref="Outages"/>.</summary>
+    public const string OutagesKey = "outages";
+
     private const string Columns = "e.seq, e.size, e.number, coalesce(a.arrived, e.arrival), "
         + "coalesce(a.expiry_age, 0), coalesce(a.order_age, 0), coalesce(e.position, 0)";
 

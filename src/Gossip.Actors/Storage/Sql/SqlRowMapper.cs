@@ -90,7 +90,7 @@ internal static class SqlRowMapper
     public static string Text(IntervalSet slots) =>
         string.Join(' ', slots.Select(r => FormattableString.Invariant($"{r.First}-{r.Last}")));
 
-    private static IntervalSet Slots(string text)
+    public static IntervalSet Slots(string text)
     {
         return text.Length == 0 ? IntervalSet.Empty : IntervalSet.Of(
             from range in text.Split(' ', StringSplitOptions.RemoveEmptyEntries)

@@ -8,6 +8,10 @@ namespace Gossip.Actors.Storage;
 /// </summary>
 internal static class SqlSegments
 {
+    /// <summary>The key in <c>meta</c> of the clock reading that the stored times agree with.
+    /// </summary>
+    public const string ClockKey = "clock";
+
     private const string Below = "FROM entries WHERE log = ?1 AND seq < ?2";
 
     /// <summary>Adds a commit's entries to their segments, each segment in one write.</summary>
@@ -101,7 +105,8 @@ internal static class SqlSegments
         var (now, passedMax) = reading;
         var kept = reading.Expected ?? session.Scalar(
             "SELECT greatest(CAST(value AS BIGINT), "
-            + "(SELECT coalesce(max(newest), 0) FROM segments)) FROM meta WHERE key = 'clock'");
+            + "(SELECT coalesce(max(newest), 0) FROM segments)) "
+            + $"FROM meta WHERE key = '{ClockKey}'");
         return ClockLeap.Between(kept as long? ?? now, now, (long)passedMax.TotalMilliseconds);
     }
 
@@ -119,7 +124,7 @@ internal static class SqlSegments
                 SqlEntryAges.Follow(session, leap);
             }
 
-            session.SetMeta("clock", $"{reading.UnixMilliseconds}");
+            session.SetMeta(ClockKey, $"{reading.UnixMilliseconds}");
         });
         return TimeSpan.FromMilliseconds(leap.By);
     }

@@ -371,19 +371,20 @@ public abstract class SqlStore
             || SqlSegments.FindLeap(session, reading).By != 0,
         stop);
 
-    Task<Signal.StorageMeasured> IEntryAgeStore.MeasureAsync(
+    Task<Signal.StorageMeasured> IEntryDates.MeasureAsync(
         Effect.MeasureStorage asked, CancellationToken stop) =>
         _reads.ReadAsync(asked.Topic, session => SqlEntryAges.Measure(session, asked), stop);
 
-    Task<ImmutableArray<ImmutableArray<DatedEntry>>> IEntryAgeStore.ReadDatesAsync(
+    Task<ImmutableArray<ImmutableArray<DatedEntry>>> IEntryDates.ReadDatesAsync(
         TopicId topic, ImmutableArray<DateQuery> queries, CancellationToken stop) =>
         _reads.ReadAsync(topic, session => SqlEntryAges.Read(session, topic, queries), stop);
 
     Task<string?> IEntryAgeStore.ReadOutagesAsync(CancellationToken stop) =>
-        _reads.ReadBesideTailAsync(session => session.GetMeta("outages"), stop);
+        _reads.ReadBesideTailAsync(session => session.GetMeta(SqlEntryAges.OutagesKey), stop);
 
     Task IEntryAgeStore.WriteOutagesAsync(string outages, CancellationToken stop) =>
-        Writer.WriteBesideTailAsync((session, _) => session.SetMeta("outages", outages), stop);
+        Writer.WriteBesideTailAsync(
+            (session, _) => session.SetMeta(SqlEntryAges.OutagesKey, outages), stop);
 
     internal Task<string?> ReadClockDoubtAsync(CancellationToken stop) =>
         _reads.ReadBesideTailAsync(session => session.GetMeta("clock_doubt"), stop);

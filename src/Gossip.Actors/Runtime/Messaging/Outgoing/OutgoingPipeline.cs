@@ -8,17 +8,23 @@ namespace Gossip.Actors.Runtime;
 /// <summary>
 /// The path of every message that an application publishes. <see cref="BatchWriter"/> serializes
 /// and validates it, <see cref="HeaderReview"/> warns of probable mistakes,
-/// <see cref="RepeatFinder"/> identifies a retry, <see cref="Publisher"/> commits it, and
-/// <see cref="PeerWait"/> waits for peers. Thread-safe.
+/// <see cref="KeyOrder"/> catches up with a shared database, <see cref="RepeatFinder"/> identifies
+/// a retry, <see cref="Publisher"/> commits it, and <see cref="PeerWait"/> waits for peers.
+/// Thread-safe.
 /// </summary>
 internal sealed class OutgoingPipeline(
     BatchWriter writer, HeaderReview headers, RepeatFinder repeats, Publisher publisher,
     PeerWait peers)
 {
+    private static readonly PublishOptions InOrder = new() { SkipsCatchUp = true };
+
     private readonly MessageIdLocks _locks = new();
 
     /// <summary>Callers use it first, so that an invalid call does not join a topic.</summary>
     public BatchWriter Writer => writer;
+
+    /// <summary>Null unless the node has a seat in a shared database.</summary>
+    public KeyOrder? Order { get; init; }
 
     /// <summary>Is set before the first publish. It writes through this pipeline itself.</summary>
     public IScheduleStore? Schedules { get; set; }
@@ -70,14 +76,30 @@ internal sealed class OutgoingPipeline(
         : MessageTracing.IsOn ? TraceAsync(topic, batch, stop)
         : RunAsync(topic, batch, stop);
 
-    private Task<Receipt> CommitOneAsync(TopicRef topic, Payload payload, CancellationToken stop)
+    private static bool HasKey(Payload payload) => payload.HeaderOf(Buckets.KeyHeader) is not null;
+
+    /// <summary>A delayed message gets its place in the order when it is due.</summary>
+    private static bool HasKey(OutgoingBatch batch) =>
+        Array.Exists(batch.Messages, message => !message.IsDelayed && HasKey(message.Payload));
+
+    private Task<Receipt> CommitOneAsync(TopicRef topic, Payload payload, CancellationToken stop) =>
+        Order?.MustWait(topic.Id, HasKey(payload)) == true
+            ? CommitOneInOrderAsync(topic, payload, stop)
+            : CommitOneNowAsync(topic, payload, PublishOptions.Default, stop);
+
+    private Task<Receipt> CommitOneInOrderAsync(
+        TopicRef topic, Payload payload, CancellationToken stop) => Order!.WriteAsync(
+        topic.Id, HasKey(payload), () => CommitOneNowAsync(topic, payload, InOrder, stop), stop);
+
+    private Task<Receipt> CommitOneNowAsync(
+        TopicRef topic, Payload payload, PublishOptions options, CancellationToken stop)
     {
         if (!MessageTracing.IsOn && publisher.TryPublishAsync(topic.Id, payload) is { } committed)
         {
             return committed.WaitAsync(stop);
         }
 
-        var batch = OutgoingBatch.Of([payload], PublishOptions.Default);
+        var batch = OutgoingBatch.Of([payload], options);
         return FirstAsync(PublishAsync(topic, batch, stop));
 
         static async Task<Receipt> FirstAsync(Task<ImmutableArray<Receipt>> all) =>
@@ -111,9 +133,11 @@ internal sealed class OutgoingPipeline(
                 headers.Apply(topic.Name, message);
             }
 
-            var stored = batch.HasIds
-                ? IdentifyAndCommitAsync(topic, batch, stop).ObserveFailure().WaitAsync(stop)
-                : CommitAsync(topic.Id, batch.Messages, batch.Options, earlyCaller, stop, stop);
+            var mustWait =
+                !batch.Options.SkipsCatchUp && Order?.MustWait(topic.Id, HasKey(batch)) == true;
+            var stored = mustWait
+                ? StoreInOrderAsync(topic, batch, earlyCaller, stop)
+                : StoreAsync(topic, batch, earlyCaller, stop);
             var receipts = await stored.ConfigureAwait(false);
             batch.Options.OnStored?.Invoke(receipts);
             return await peers.WaitAsync(topic.Id, receipts, batch.Options, stop)
@@ -125,6 +149,17 @@ internal sealed class OutgoingPipeline(
             throw;
         }
     }
+
+    private Task<ImmutableArray<Receipt>> StoreInOrderAsync(
+        TopicRef topic, OutgoingBatch batch, Task? earlyCaller, CancellationToken stop) =>
+        Order!.WriteAsync(
+            topic.Id, HasKey(batch), () => StoreAsync(topic, batch, earlyCaller, stop), stop);
+
+    private Task<ImmutableArray<Receipt>> StoreAsync(
+        TopicRef topic, OutgoingBatch batch, Task? earlyCaller, CancellationToken stop) =>
+        batch.HasIds
+            ? IdentifyAndCommitAsync(topic, batch, stop).ObserveFailure().WaitAsync(stop)
+            : CommitAsync(topic.Id, batch.Messages, batch.Options, earlyCaller, stop, stop);
 
     private async Task<ImmutableArray<Receipt>> IdentifyAndCommitAsync(
         TopicRef topic, OutgoingBatch batch, CancellationToken stop)

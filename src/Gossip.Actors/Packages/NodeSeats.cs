@@ -1,0 +1,42 @@
+using Gossip.Actors.Protocol;
+using Gossip.Actors.Runtime;
+using Gossip.Actors.Threading;
+
+namespace Gossip.Actors.Packages;
+
+/// <summary>
+/// Lets a package catch up with a shared database; see <see cref="SeatCatchUp"/>. Without one,
+/// these methods do nothing.
+/// </summary>
+internal static class NodeSeats
+{
+    /// <summary>Whether the node has lately been unable to reach its shared database.</summary>
+    public static bool IsCutOff(GossipNode node) =>
+        node.SeatView?.IsCutOff(node.NodeClock.Now.Elapsed) == true;
+
+    /// <summary>
+    /// Waits until the node has what the seats have committed in a topic, or until one of them has
+    /// been unreadable for the catch-up timeout. It joins a public topic for that.
+    /// </summary>
+    /// <exception cref="GossipException">store-…, topic-unknown, stopped.</exception>
+    public static async Task CatchUpAsync(GossipNode node, string topic, CancellationToken stop)
+    {
+        if (node.Seats is null || TopicName.Refusal(topic) is not null
+            || new TopicName(topic) is not { IsPublic: true } name)
+        {
+            return;
+        }
+
+        if (node.Find(name) is null)
+        {
+            await node.JoinPublicAsync(name, stop).ConfigureAwait(false);
+        }
+
+        await node.Seats.CatchUp.CatchUpAsync(TopicRef.Public(name).Id).ObserveFailure()
+            .WaitAsync(stop).ConfigureAwait(false);
+    }
+
+    /// <summary>Returns the same values, for a writer that catches up by itself.</summary>
+    public static ILatestValues<T> WithoutCatchUp<T>(ILatestValues<T> values)
+        where T : notnull => values is LatestValues<T> own ? own.WithoutCatchUp() : values;
+}

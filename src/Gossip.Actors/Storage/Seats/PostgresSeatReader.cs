@@ -1,0 +1,156 @@
+using System.Collections.Immutable;
+using System.Data.Common;
+using System.Globalization;
+using Gossip.Actors.Protocol;
+using Npgsql;
+
+namespace Gossip.Actors.Storage;
+
+/// <summary>Reads the seats of a PostgreSQL database. All calls take turns on one connection.
+/// </summary>
+/// <remarks>
+/// Seats of other releases are read as they are, so a migration must keep the columns that this
+/// class and <see cref="SeatQueries"/> use.
+/// </remarks>
+internal sealed class PostgresSeatReader(SharedDatabase database, string network)
+    : ISeatReader, IDisposable
+{
+    /// <summary>
+    /// The first row has the readable seats. The next ones have the own seat's position in each
+    /// topic, and the others have the leads. One statement sees one moment, and takes one trip.
+    /// </summary>
+    private const string Head = $"""
+        WITH asked AS (SELECT number, id, position FROM topics WHERE id = ANY(?1))
+        SELECT 0::bigint, NULL::bytea, NULL::bigint, NULL::bigint, NULL::text, NULL::bigint,
+            NULL::bytea, NULL::bigint, NULL::bigint, NULL::bytea,
+            ARRAY(SELECT id::bigint FROM {SeatSchema.Name}.seats
+                WHERE network = ?2 AND id <> ?3 AND format BETWEEN 1 AND ?4 ORDER BY id)
+        UNION ALL
+        SELECT 0, id, position, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL FROM asked
+        """;
+
+    private readonly SharedSession<ReadingSession> _turns = new(database, new(database));
+    private (long[] Seats, string Sql)? _statement;
+
+    public Task<SeatComparison> CompareAsync(
+        Seat own, IReadOnlyList<long> seats, IReadOnlyCollection<TopicId> topics,
+        CancellationToken stop) =>
+        _turns.RunAsync(() => Compare(_turns.Session, own, seats, topics), stop);
+
+    public Task<T> ReadAsync<T>(long seat, Func<SqlSession, T> read, CancellationToken stop) =>
+        _turns.RunAsync(() => _turns.Session.Read(seat, read), stop);
+
+    public void Dispose() => _turns.Dispose();
+
+    /// <summary>The mark of a topic that was left is that of <see cref="SqlLeftTopics"/>.</summary>
+    private static string DescribeLeads(Seat own, long seat)
+    {
+        var ownTables = $"{SeatSchema.Name}.{SeatSchema.PrefixOf(own.Id)}";
+        var sql = string.Create(CultureInfo.InvariantCulture, $"""
+            SELECT {seat}, t.id, l.delivered, l.floor, l.lost, proven.slot,
+                l.author, l.incarnation, l.admission_seq, l.admission_id, NULL
+            FROM asked JOIN topics t ON t.id = asked.id JOIN logs l ON l.topic = t.number
+            CROSS JOIN LATERAL
+                (SELECT CASE WHEN l.policy_end IS NULL THEN l.closed_at END) AS proven(slot)
+            LEFT JOIN {ownTables}logs o ON o.topic = asked.number AND o.author = l.author
+                AND o.incarnation = l.incarnation AND o.admission_seq = l.admission_seq
+                AND o.admission_id = l.admission_id
+            WHERE (l.delivered >= greatest(l.floor, o.floor, o.delivered + 1)
+                OR proven.slot < coalesce(o.closed_at, {long.MaxValue}))
+            AND NOT EXISTS (
+                SELECT 1 FROM meta m WHERE m.key = '{SqlLeftTopics.Prefix}' || encode(t.id, 'hex'))
+            """);
+        return SeatDatabase.AddPrefix(sql, SeatSchema.PrefixOf(seat));
+    }
+
+    private static TopicId TopicOf(DbDataReader row) => new(SqlRowMapper.Id(row, 1).Hash);
+
+    private static SeatLead LeadOf(DbDataReader row) => new(
+        row.GetInt64(0),
+        TopicOf(row),
+        SqlRowMapper.Log(row, 6),
+        IntervalSet.UpTo(row.GetInt64(2)).Within(row.GetInt64(3), Dot.SeqMax)
+            .Except(SqlRowMapper.Slots(row.GetString(4))),
+        row.IsDBNull(5) ? null : row.GetInt64(5));
+
+    private SeatComparison Compare(
+        ReadingSession session, Seat own, IReadOnlyList<long> seats,
+        IReadOnlyCollection<TopicId> topics)
+    {
+        ImmutableArray<long> readable = [];
+        var leads = ImmutableArray.CreateBuilder<SeatLead>();
+        var positions = ImmutableDictionary.CreateBuilder<TopicId, long>();
+        var ids = topics.Select(topic => topic.Hash.ToArray()).ToArray();
+        var sql = FindStatement(own, seats);
+        foreach (var row in session.Rows(sql, ids, network, own.Id, PostgresSchema.Version))
+        {
+            if (row.GetInt64(0) != 0)
+            {
+                leads.Add(LeadOf(row));
+            }
+            else if (row.IsDBNull(1))
+            {
+                readable = [.. row.GetFieldValue<long[]>(10)];
+            }
+            else
+            {
+                positions[TopicOf(row)] = row.GetInt64(2);
+            }
+        }
+
+        return new(readable, leads.DrainToImmutable(), positions.ToImmutable());
+    }
+
+    private string FindStatement(Seat own, IReadOnlyList<long> seats)
+    {
+        if (_statement?.Seats.SequenceEqual(seats) != true)
+        {
+            var head = SeatDatabase.AddPrefix(Head, SeatSchema.PrefixOf(own.Id));
+            var parts = seats.Select(seat => DescribeLeads(own, seat)).Prepend(head);
+            _statement = ([.. seats], string.Join("\nUNION ALL\n", parts));
+        }
+
+        return _statement.Value.Sql;
+    }
+
+    private sealed class ReadingSession(SharedDatabase database) : PostgresSession(database)
+    {
+        /// <summary>
+        /// A migration or a deletion locks a seat for long, and the other seats must not wait for
+        /// that. Planning a comparison takes longer than running it, so its plan is kept.
+        /// </summary>
+        private const string Setup = """
+            SET default_transaction_read_only = on;
+            SET lock_timeout = '100ms';
+            SET jit = off;
+            SELECT set_config(name, 'force_generic_plan', false) FROM pg_settings
+                WHERE name = 'plan_cache_mode'
+            """;
+
+        private string? _prefix;
+
+        public T Read<T>(long seat, Func<SqlSession, T> read)
+        {
+            _prefix = SeatSchema.PrefixOf(seat);
+            Begin(writes: false);
+            try
+            {
+                return read(this);
+            }
+            finally
+            {
+                Rollback();
+                _prefix = null;
+            }
+        }
+
+        protected override string Translate(string sql) =>
+            _prefix is null ? sql : SeatDatabase.AddPrefix(sql, _prefix);
+
+        protected override void OnConnected(NpgsqlConnection connection)
+        {
+            using var command = new NpgsqlCommand(Setup, connection);
+            PostgresDisconnect.Detect(connection, command.ExecuteNonQuery);
+        }
+    }
+}

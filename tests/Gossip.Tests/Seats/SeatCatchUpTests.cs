@@ -1,0 +1,248 @@
+using System.Collections.Concurrent;
+using Gossip.Actors;
+using Gossip.Tests.Nodes;
+using Gossip.Tests.Storage;
+using Npgsql;
+using static Gossip.Tests.Seats.Instances;
+
+namespace Gossip.Tests.Seats;
+
+/// <summary>
+/// The instances of these tests have no connection to each other, so only the database can tell
+/// them what the others have committed.
+/// </summary>
+[Row("G47")]
+[Slow]
+public sealed class SeatCatchUpTests(PostgresServer server) : IClassFixture<PostgresServer>
+{
+    private static readonly PublishOptions WithKey = new() { PartitionKey = "customer" };
+
+    [StoreFact]
+    public async Task Awaited_publishes_of_a_key_through_alternating_instances_keep_their_order()
+    {
+        await using var shop = await CreateAsync(server);
+        var nodes = await Task.WhenAll(Enumerable.Range(0, 3).Select(_ => shop.StartAsync(Apart)));
+
+        for (var number = 1; number <= 30; number++)
+        {
+            await nodes[number % 3].PublishAsync(Topic, new Order(number), WithKey);
+        }
+
+        Assert.Equal(30, await CountAsync(nodes[0]));
+        Assert.Equal(Enumerable.Range(1, 30), await ReadAsync(nodes[0], 30));
+        Assert.Equal(Enumerable.Range(1, 30), await ReadAsync(await shop.StartAsync(Apart), 30));
+    }
+
+    [StoreFact]
+    public async Task Calls_that_are_not_awaited_keep_their_order_behind_one_that_catches_up()
+    {
+        await using var shop = await CreateAsync(server);
+        var (one, other) = (await shop.StartAsync(Apart), await shop.StartAsync(Apart));
+        await other.PublishAsync(Topic, new Order(1), WithKey);
+        await one.PublishAsync(Topic, new Order(2), WithKey);
+
+        await Task.WhenAll(Enumerable.Range(3, 98).Select(number =>
+            other.PublishAsync(Topic, new Order(number), number % 3 == 0 ? WithKey : null)));
+
+        Assert.Equal(Enumerable.Range(1, 100), await ReadAsync(other, 100));
+    }
+
+    [StoreFact]
+    public async Task A_later_write_of_a_value_wins_although_its_instance_has_a_slower_clock()
+    {
+        await using var shop = await CreateAsync(server);
+        var ahead = new ShiftedClock { Shift = TimeSpan.FromMinutes(5) };
+        var one = await shop.StartAsync(Apart, time: ahead);
+        var other = await shop.StartAsync(Apart);
+        var first = await one.OpenLatestAsync<Order>("prices");
+        var second = await other.OpenLatestAsync<Order>("prices");
+        await second.WaitForCatchUpAsync();
+
+        await first.PutAsync("tea", new(1));
+        await second.PutAsync("tea", new(2));
+        await first.PutAsync("coffee", new(3));
+
+        Assert.Equal(new(2), (await first.GetAsync("tea"))?.Value);
+    }
+
+    [StoreFact]
+    public async Task A_message_that_another_instance_has_canceled_is_not_published()
+    {
+        await using var shop = await CreateAsync(server);
+        var (one, other) = (await shop.StartAsync(Apart), await shop.StartAsync(Apart));
+        var hour = TimeSpan.FromHours(1);
+        await one.PublishAsync(Topic, new Order(1), new() { Delay = hour, MessageId = "1" });
+        await one.PublishAsync(Topic, new Order(2), new() { Delay = hour * 1.1 });
+        Assert.True(await other.CancelDelayedAsync(Topic, "1"));
+        await one.DisposeAsync();
+        await other.PublishAsync(Topic, new Order(3), new() { Delay = hour, MessageId = "3" });
+        var copy = await shop.StartAsync(Apart);
+        await copy.DisposeAsync();
+        Assert.True(await other.CancelDelayedAsync(Topic, "3"));
+
+        var late = await shop.StartAsync(Apart, time: new ShiftedClock { Shift = 2 * hour });
+
+        Assert.Equal([2], await ReadAsync(late, 1));
+    }
+
+    [StoreFact]
+    public async Task An_instance_has_what_a_running_one_has_committed_when_it_is_ready()
+    {
+        await using var shop = await CreateAsync(server);
+        var (stays, restarts) = (await shop.StartAsync(Apart), await shop.StartAsync(Apart));
+        await restarts.PublishAsync(Topic, new Order(0));
+        await restarts.DisposeAsync();
+        for (var number = 1; number <= 40; number++)
+        {
+            await stays.PublishAsync(Topic, new Order(number), WithKey);
+        }
+
+        var next = await shop.StartAsync(
+            options => Apart(options) with { Sizes = new() { PageEntriesMax = 7 } });
+        await Cluster.UntilAsync(async () => (await next.CheckAsync()).IsEmpty, () => "not ready");
+
+        Assert.Equal(41, await CountAsync(next));
+    }
+
+    [StoreFact]
+    public async Task A_worker_continues_from_the_progress_that_another_instance_has_stored()
+    {
+        await using var shop = await CreateAsync(server);
+        var (one, other) = (await shop.StartAsync(Apart), await shop.StartAsync(Apart));
+        await other.JoinAsync(new(Topic));
+        await other.WaitForCatchUpAsync(Topic);
+        await one.PublishManyAsync(Topic, [new Order(1), new Order(2)]);
+        await HandleAllAsync(one);
+        await other.PublishAsync(Topic, new Order(3), WithKey);
+
+        Assert.Equal([3], await HandleAllAsync(other));
+    }
+
+    [StoreFact]
+    public async Task Entries_that_every_seat_has_deleted_are_not_waited_for()
+    {
+        await using var shop = await CreateAsync(server);
+        var (one, other) = (await shop.StartAsync(Apart), await shop.StartAsync(Apart));
+        await other.PublishAsync(Topic, new Order(1));
+        await other.WaitForCatchUpAsync(Topic);
+        for (var number = 2; number <= 5; number++)
+        {
+            await one.PublishAsync(Topic, new Order(number), WithKey);
+        }
+
+        await shop.QueryAsync($"""
+            DELETE FROM gossip_seats.seat{SeatOf(one)}_entries WHERE seq < 3
+                AND log IN (SELECT number FROM gossip_seats.seat{SeatOf(one)}_logs WHERE head = 4);
+            UPDATE gossip_seats.seat{SeatOf(one)}_logs SET floor = 3, floor_max = 3 WHERE head = 4
+            """);
+        await other.PublishAsync(Topic, new Order(6), WithKey);
+
+        Assert.Equal([1, 4, 5, 6], await ReadAsync(other, 4));
+    }
+
+    [StoreFact]
+    public async Task A_first_copy_leaves_out_what_its_own_limits_would_delete()
+    {
+        await using var shop = await CreateAsync(server);
+        var sweep = new GossipRetentionOptions { SweepInterval = TimeSpan.FromSeconds(1) };
+        var archive = await shop.StartAsync(options => Apart(options) with { Retention = sweep });
+        for (var i = 0; i < 100; i++)
+        {
+            await archive.PublishAsync(Topic, new byte[1000]);
+        }
+
+        var hasClock =
+            $"SELECT count(*) FROM gossip_seats.seat{SeatOf(archive)}_meta WHERE key = 'clock'";
+        await Cluster.UntilAsync(
+            async () => await shop.QueryAsync(hasClock) is 1L, () => "no sweep has run");
+        var small = await shop.StartAsync(options => Apart(options) with
+        {
+            ApplicationName = "dashboard",
+            Topics = [new(Topic)],
+            Retention = new() { Topics = [new(Topic) { BytesMax = 20_000 }] },
+        });
+
+        Assert.True(await small.WaitForCatchUpAsync(Topic));
+        Assert.InRange(small.ReaderOf(new(Topic)).Newest, 1, 50);
+    }
+
+    [StoreFact]
+    public async Task An_erased_message_arrives_without_its_content()
+    {
+        await using var shop = await CreateAsync(server);
+        var (one, other) = (await shop.StartAsync(Apart), await shop.StartAsync(Apart));
+        await one.JoinAsync(new(Topic));
+        var secret = await one.PublishAsync(new TopicName(Topic), new Order(0));
+        await other.PublishAsync(Topic, new Order(1), WithKey);
+
+        await one.EraseAsync(secret.Entry);
+        await other.PublishAsync(Topic, new Order(2), WithKey);
+
+        Assert.Equal(2, await CountAsync(other));
+    }
+
+    [StoreFact]
+    public async Task A_topic_with_the_scope_of_a_region_is_read_only_from_seats_in_that_region()
+    {
+        await using var shop = await CreateAsync(server);
+        var (berlin, boston, paris) =
+            (await StartInAsync("eu"), await StartInAsync("us"), await StartInAsync("eu"));
+
+        await berlin.PublishAsync(Topic, new Order(1), WithKey);
+        await boston.PublishAsync(Topic, new Order(2), WithKey);
+        await paris.PublishAsync(Topic, new Order(3), WithKey);
+
+        Assert.Equal([2], await ReadAsync(boston, 1));
+        Assert.Equal([1, 3], await ReadAsync(paris, 2));
+
+        Task<GossipNode> StartInAsync(string region) => shop.StartAsync(options =>
+            Apart(options) with { Region = region, DefaultTopicScope = TopicScope.Region });
+    }
+
+    [StoreFact]
+    public async Task A_locked_seat_is_reported_and_holds_back_due_messages_but_not_publishes()
+    {
+        await using var shop = await CreateAsync(server);
+        var locked = await shop.StartAsync(Apart);
+        var node = await shop.StartAsync(options => Apart(options) with
+        {
+            Times = options.Times with { CatchUpTimeout = TimeSpan.FromSeconds(1) },
+        });
+        var third = await shop.StartAsync(Apart);
+        await third.PublishAsync(Topic, new Order(1));
+        await using var migration = new NpgsqlConnection(shop.Database);
+        await migration.OpenAsync();
+        await using var locking = new NpgsqlCommand(
+            $"BEGIN; LOCK gossip_seats.seat{SeatOf(locked)}_logs", migration);
+        await locking.ExecuteNonQueryAsync();
+
+        var soon = new PublishOptions { Delay = TimeSpan.FromMilliseconds(1) };
+        await node.PublishAsync(Topic, new Order(3), soon);
+        await node.PublishAsync(Topic, new Order(2), WithKey);
+        await UntilAsync(() => Find(NodeProblemCodes.ActionsHeld) is not null, "nothing is held");
+
+        Assert.Contains($"seat {SeatOf(locked)} in topic", Find(NodeProblemCodes.SeatUnreadable));
+        Assert.Equal(2, await CountAsync(node));
+        Assert.False(node.Seats!.Lost.IsCompleted);
+        await migration.CloseAsync();
+        Assert.Equal([1, 2, 3], await ReadAsync(node, 3));
+        await UntilAsync(() => Find(NodeProblemCodes.SeatUnreadable) is null, "it is reported");
+
+        string? Find(string code) =>
+            node.Problems.Read().FirstOrDefault(problem => problem.Code == code)?.Message;
+    }
+
+    private static GossipOptions Apart(GossipOptions options) => options with { Listen = null };
+
+    private static async Task<int[]> HandleAllAsync(GossipNode node)
+    {
+        var handled = new ConcurrentQueue<int>();
+        await using var worker = await node.Groups.JoinAsync<Order>(Topic, "mail", (message, _) =>
+        {
+            handled.Enqueue(message.Value.Number);
+            return Task.CompletedTask;
+        });
+        await node.Groups.WaitUntilIdleAsync(Topic, "mail");
+        return [.. handled];
+    }
+}
