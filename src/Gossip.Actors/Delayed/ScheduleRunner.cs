@@ -110,14 +110,10 @@ internal sealed partial class ScheduleRunner(
         }
 
         // Only what was due before this catch-up is published, so its cancellation is known.
-        if (!await parts.PrepareDueMessagesAsync(topic, stop).ConfigureAwait(false))
-        {
-            return HoldInterval;
-        }
-
+        var hasCaughtUp = await parts.PrepareDueMessagesAsync(topic, stop).ConfigureAwait(false);
         var verdict = parts.JudgeDueMessages(topic);
         var isAllowed = _gate.CreateFilter(verdict);
-        var turns = verdict.Hold == ActionHold.None
+        var turns = hasCaughtUp && verdict.Hold == ActionHold.None
             ? queue.FindDue(clock.Reading.Elapsed, isAllowed, BatchMax)
             : [];
         if (turns.Length == 0)

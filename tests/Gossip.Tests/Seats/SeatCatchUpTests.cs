@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Gossip.Actors;
+using Gossip.Actors.Protocol;
 using Gossip.Tests.Nodes;
 using Gossip.Tests.Storage;
 using Npgsql;
@@ -234,7 +235,7 @@ public sealed class SeatCatchUpTests(PostgresServer server) : IClassFixture<Post
 
     private static GossipOptions Apart(GossipOptions options) => options with { Listen = null };
 
-    private static async Task<int[]> HandleAllAsync(GossipNode node)
+    private static async Task<List<int>> HandleAllAsync(GossipNode node)
     {
         var handled = new ConcurrentQueue<int>();
         await using var worker = await node.Groups.JoinAsync<Order>(Topic, "mail", (message, _) =>
