@@ -16,6 +16,7 @@ internal static class BenchmarkCommand
         ["catch-up"] = () => new CatchUp(),
         ["slow-link"] = () => new SlowLink(),
         ["restart"] = () => new Restart(),
+        ["seat-keys"] = () => new SeatKeys(),
         ["seat-start"] = () => new SeatStart(),
         ["deployments"] = () => new Deployments(),
         ["many-logs"] = () => new ManyLogs(),
@@ -114,7 +115,8 @@ internal static class BenchmarkCommand
             + "verify: entries. ageing: replacements, 300. latest: keys, 100,000. "
             + "Sites: fleet 500, fleet-failover 50. idle-topics: topics, 1,000. "
             + "mqtt-resume: unrelated messages, 30,000. growth: N in every dimension. "
-            + "memory: restarts, 300. seat-start: messages, 1,000,000. deployments: 200.",
+            + "memory: restarts, 300. seat-start: messages, 1,000,000. deployments: 200. "
+            + "seat-keys: idle topics, 2,000.",
     };
 
     private static readonly Option<int?> Concurrency = new("--concurrency")
@@ -199,7 +201,7 @@ internal static class BenchmarkCommand
 
     private static readonly Option<DirectoryInfo[]> Builds = new("--build")
     {
-        Description = "mqtt: the folder of another build of gossip. Can be repeated.",
+        Description = "mqtt, seat-keys: the folder of another build of gossip. mqtt takes several.",
     };
 
     private static readonly Option<DirectoryInfo?> Data = new("--data")

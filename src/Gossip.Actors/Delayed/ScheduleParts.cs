@@ -25,8 +25,10 @@ internal sealed record ScheduleParts(
         Gates.PrepareAsync(CompanionTopics.SchedulesOf(topic.Id).Id, stop);
 
     /// <inheritdoc cref="ActionGates.Judge" path="/summary"/>
-    public ActionVerdict JudgeDueMessages(TopicRef topic) => Gates.Judge(
-        CompanionTopics.SchedulesOf(topic.Id).Id, $"the due messages of topic '{topic.Name}'");
+    public ActionVerdict JudgeDueMessages(TopicRef topic, bool preparesLater = false) =>
+        Gates.Judge(
+            CompanionTopics.SchedulesOf(topic.Id).Id, $"the due messages of topic '{topic.Name}'",
+            preparesLater);
 
     /// <summary>
     /// If a peer learned only that a message is published, it would be lost with this node's disk.

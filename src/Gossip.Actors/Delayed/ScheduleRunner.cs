@@ -109,14 +109,15 @@ internal sealed partial class ScheduleRunner(
                 : SleepMax;
         }
 
-        // Only what was due before this catch-up is published, so its cancellation is known.
-        var hasCaughtUp = await parts.PrepareDueMessagesAsync(topic, stop).ConfigureAwait(false);
-        var verdict = parts.JudgeDueMessages(topic);
+        var verdict = parts.JudgeDueMessages(topic, preparesLater: true);
         var isAllowed = _gate.CreateFilter(verdict);
-        var turns = hasCaughtUp && verdict.Hold == ActionHold.None
+        var turns = verdict.Hold == ActionHold.None
             ? queue.FindDue(clock.Reading.Elapsed, isAllowed, BatchMax)
             : [];
-        if (turns.Length == 0)
+
+        // These were due before the catch-up begins, so it brings every timely cancellation.
+        if (turns.Length == 0
+            || !await parts.PrepareDueMessagesAsync(topic, stop).ConfigureAwait(false))
         {
             return HoldInterval;
         }

@@ -6,13 +6,16 @@ namespace Gossip.Actors.Packages;
 
 /// <summary>
 /// Lets a package catch up with a shared database; see <see cref="SeatCatchUp"/>. Without one,
-/// these methods do nothing.
+/// nothing waits.
 /// </summary>
 internal static class NodeSeats
 {
     /// <summary>Whether the node has lately been unable to reach its shared database.</summary>
     public static bool IsCutOff(GossipNode node) =>
         node.SeatView?.IsCutOff(node.NodeClock.Now.Elapsed) == true;
+
+    /// <summary>Whether the database has all that the node's members can have.</summary>
+    public static bool AreOnlyMembers(GossipNode node) => !node.Options.HasSeatlessMembers;
 
     /// <summary>
     /// Waits until the node has what the seats have committed in a topic, or until one of them has

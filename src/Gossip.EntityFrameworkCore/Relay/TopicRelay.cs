@@ -169,8 +169,12 @@ internal sealed class TopicRelay
             return Next.Sleep;
         }
 
-        // Another seat can have the token's messages, and those whose rows were not deleted.
-        await NodeSeats.CatchUpAsync(_outbox.Node, _topic, stop).ConfigureAwait(false);
+        if (!_lease.IsHeld)
+        {
+            // Another seat can have the token's messages, and those whose rows were not deleted.
+            await NodeSeats.CatchUpAsync(_outbox.Node, _topic, stop).ConfigureAwait(false);
+        }
+
         await _handover.WaitAsync(db, state, stop).ConfigureAwait(false);
         if (!await _lease.TryAcquireAsync(db, state, stop).ConfigureAwait(false))
         {

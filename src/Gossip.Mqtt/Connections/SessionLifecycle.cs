@@ -188,11 +188,9 @@ internal sealed class SessionLifecycle(
             shared.Leave(session, filter);
         }
 
-        if (session.Record.Will is not null && !_claim.Control.DiscardsWill)
-        {
-            await steps.PrepareAsync(stop).ConfigureAwait(false);
-        }
-
+        // Another seat can have a later connection of the client.
+        var hasCaughtUp = session.Record.Will is null || _claim.Control.DiscardsWill
+            || await steps.PrepareAsync(stop).ConfigureAwait(false);
         if (await FindSupersedingAsync(session, stop).ConfigureAwait(false) is { } later)
         {
             if (!later.IsDeletion)
@@ -210,7 +208,7 @@ internal sealed class SessionLifecycle(
         var (record, isWillDue) = SessionRules.Close(
             current with { SeenAt = control.WaitingSince ?? current.SeenAt },
             records.DateEndOf(current), expiry, control.DiscardsWill);
-        if (isWillDue && MayPublishWill())
+        if (isWillDue && hasCaughtUp && MayPublishWill())
         {
             await wills.PublishAsync(record, control.WaitingSince is not null, stop)
                 .ConfigureAwait(false);

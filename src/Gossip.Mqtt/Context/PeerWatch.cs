@@ -119,6 +119,13 @@ internal sealed class PeerWatch(ListenerContext context, IrreversibleSteps steps
         await node.WaitForCatchUpAsync(options.ClientsTopic, stop).ConfigureAwait(false);
         await node.WaitForCatchUpAsync(options.Topic, stop).ConfigureAwait(false);
 
+        if (NodeSeats.AreOnlyMembers(node))
+        {
+            await NodeSeats.CatchUpAsync(node, options.ClientsTopic, stop).ConfigureAwait(false);
+            await NodeSeats.CatchUpAsync(node, options.Topic, stop).ConfigureAwait(false);
+            return;
+        }
+
         // A busy peer is always a little ahead, so this ends when the difference stops shrinking.
         for (var before = long.MaxValue; ;)
         {

@@ -77,6 +77,7 @@ internal sealed class SimulatedDatabase(World world)
 
     public SeatList List() => new([.. Seats.Select(Show)], Now - _startedAt, SimulatedSeat.Format)
     {
+        ServerTime = (EventLoop.Origin + Now).ToUnixTimeMilliseconds(),
         Left = [.. Left],
     };
 

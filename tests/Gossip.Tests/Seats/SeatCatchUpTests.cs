@@ -93,10 +93,7 @@ public sealed class SeatCatchUpTests(PostgresServer server) : IClassFixture<Post
         var (stays, restarts) = (await shop.StartAsync(Apart), await shop.StartAsync(Apart));
         await restarts.PublishAsync(Topic, new Order(0));
         await restarts.DisposeAsync();
-        for (var number = 1; number <= 40; number++)
-        {
-            await stays.PublishAsync(Topic, new Order(number), WithKey);
-        }
+        await PublishEachAsync(stays, 1, 40);
 
         var next = await shop.StartAsync(
             options => Apart(options) with { Sizes = new() { PageEntriesMax = 7 } });
@@ -126,16 +123,9 @@ public sealed class SeatCatchUpTests(PostgresServer server) : IClassFixture<Post
         var (one, other) = (await shop.StartAsync(Apart), await shop.StartAsync(Apart));
         await other.PublishAsync(Topic, new Order(1));
         await other.WaitForCatchUpAsync(Topic);
-        for (var number = 2; number <= 5; number++)
-        {
-            await one.PublishAsync(Topic, new Order(number), WithKey);
-        }
+        await PublishEachAsync(one, 2, 5);
 
-        await shop.QueryAsync($"""
-            DELETE FROM gossip_seats.seat{SeatOf(one)}_entries WHERE seq < 3
-                AND log IN (SELECT number FROM gossip_seats.seat{SeatOf(one)}_logs WHERE head = 4);
-            UPDATE gossip_seats.seat{SeatOf(one)}_logs SET floor = 3, floor_max = 3 WHERE head = 4
-            """);
+        await DeleteFirstTwoAsync(shop, one);
         await other.PublishAsync(Topic, new Order(6), WithKey);
 
         Assert.Equal([1, 4, 5, 6], await ReadAsync(other, 4));
@@ -211,26 +201,75 @@ public sealed class SeatCatchUpTests(PostgresServer server) : IClassFixture<Post
         });
         var third = await shop.StartAsync(Apart);
         await third.PublishAsync(Topic, new Order(1));
-        await using var migration = new NpgsqlConnection(shop.Database);
-        await migration.OpenAsync();
-        await using var locking = new NpgsqlCommand(
-            $"BEGIN; LOCK gossip_seats.seat{SeatOf(locked)}_logs", migration);
-        await locking.ExecuteNonQueryAsync();
+        await using var migration = await LockAsync(shop, locked);
 
         var soon = new PublishOptions { Delay = TimeSpan.FromMilliseconds(1) };
         await node.PublishAsync(Topic, new Order(3), soon);
         await node.PublishAsync(Topic, new Order(2), WithKey);
-        await UntilAsync(() => Find(NodeProblemCodes.ActionsHeld) is not null, "nothing is held");
+        await UntilAsync(() => FindProblem()?.Contains("and 1 more") == true, "it is not reported");
 
-        Assert.Contains($"seat {SeatOf(locked)} in topic", Find(NodeProblemCodes.SeatUnreadable));
+        Assert.Contains($"seat {SeatOf(locked)} in topic", FindProblem());
         Assert.Equal(2, await CountAsync(node));
         Assert.False(node.Seats!.Lost.IsCompleted);
         await migration.CloseAsync();
         Assert.Equal([1, 2, 3], await ReadAsync(node, 3));
-        await UntilAsync(() => Find(NodeProblemCodes.SeatUnreadable) is null, "it is reported");
+        await UntilAsync(() => FindProblem() is null, "it is still reported");
 
-        string? Find(string code) =>
-            node.Problems.Read().FirstOrDefault(problem => problem.Code == code)?.Message;
+        string? FindProblem() => node.Problems.Read()
+            .FirstOrDefault(problem => problem.Code == NodeProblemCodes.SeatUnreadable)?.Message;
+    }
+
+    [StoreFact]
+    public async Task Entries_are_not_given_up_while_a_locked_seat_may_have_them()
+    {
+        await using var shop = await CreateAsync(server);
+        var (trims, keeps) = (await shop.StartAsync(Apart), await shop.StartAsync(Apart));
+        var node = await shop.StartAsync(options => Apart(options) with
+        {
+            Topics = [new(Topic)],
+            Times = options.Times with { CatchUpTimeout = TimeSpan.FromSeconds(1) },
+        });
+        await keeps.JoinAsync(new(Topic));
+        await node.WaitForCatchUpAsync(Topic);
+        await PublishEachAsync(trims, 1, 4);
+        await keeps.Seats!.CatchUp.CatchUpAsync(keeps.GetTopic(new(Topic)).Id);
+        await DeleteFirstTwoAsync(shop, trims);
+
+        await using (await LockAsync(shop, keeps))
+        {
+            await node.PublishAsync(Topic, new Order(0), WithKey);
+        }
+
+        await UntilAsync(() => !node.Problems.Read().Any(), "a problem remains");
+        Assert.Equal([0, 1, 2, 3, 4], await ReadAsync(node, 5));
+    }
+
+    private static async Task PublishEachAsync(GossipNode node, int first, int last)
+    {
+        for (var number = first; number <= last; number++)
+        {
+            await node.PublishAsync(Topic, new Order(number), WithKey);
+        }
+    }
+
+    /// <summary>Does to a log of four entries what retention would.</summary>
+    private static Task<object?> DeleteFirstTwoAsync(Instances shop, GossipNode node) =>
+        shop.QueryAsync($"""
+            DELETE FROM gossip_seats.seat{SeatOf(node)}_entries WHERE seq < 3
+                AND log IN (SELECT number FROM gossip_seats.seat{SeatOf(node)}_logs WHERE head = 4);
+            UPDATE gossip_seats.seat{SeatOf(node)}_logs SET floor = 3, floor_max = 3 WHERE head = 4
+            """);
+
+    /// <summary>Locks a seat as a migration does, until the connection is closed.</summary>
+    private static async Task<NpgsqlConnection> LockAsync(Instances shop, GossipNode node)
+    {
+        var settings = new NpgsqlConnectionStringBuilder(shop.Database) { Pooling = false };
+        var connection = new NpgsqlConnection(settings.ConnectionString);
+        await connection.OpenAsync();
+        await using var locking =
+            new NpgsqlCommand($"BEGIN; LOCK gossip_seats.seat{SeatOf(node)}_logs", connection);
+        await locking.ExecuteNonQueryAsync();
+        return connection;
     }
 
     private static GossipOptions Apart(GossipOptions options) => options with { Listen = null };

@@ -130,9 +130,8 @@ internal sealed class RecurrenceRunner
             return TimeSpan.FromMilliseconds(left);
         }
 
-        if (!RecurrenceProgress.IsTimeKnown(clock)
-            || !await _parts.PrepareDueMessagesAsync(topic, stop).ConfigureAwait(false)
-            || !HasTurn(topic, record))
+        if (!RecurrenceProgress.IsTimeKnown(clock) || !HasTurn(topic, record)
+            || !await IsStillCurrentAsync(topic, values, record, stop).ConfigureAwait(false))
         {
             return ScheduleRunner.HoldInterval;
         }
@@ -160,7 +159,7 @@ internal sealed class RecurrenceRunner
     /// </summary>
     private bool HasTurn(TopicRef topic, RecurrenceRecord record)
     {
-        var verdict = _parts.JudgeDueMessages(topic);
+        var verdict = _parts.JudgeDueMessages(topic, preparesLater: true);
         if (!verdict.Allows(ActionTerms.Shared(verdict.Patience)))
         {
             return false;
@@ -179,6 +178,17 @@ internal sealed class RecurrenceRunner
         _allowedSince ??= now;
         return waited >= turn * TurnLength;
     }
+
+    /// <summary>Another seat may have published the occurrence without telling this node.
+    /// </summary>
+    private async Task<bool> IsStillCurrentAsync(
+        TopicRef topic, Values values, RecurrenceRecord record, CancellationToken stop) =>
+        await _parts.PrepareDueMessagesAsync(topic, stop).ConfigureAwait(false)
+        && await _progress.TryRefreshAsync(values, _parts.Context.Clock.Judge(), stop)
+            .ConfigureAwait(false)
+        && _progress.Current == record
+        && _parts.JudgeDueMessages(topic) is var verdict
+        && verdict.Allows(ActionTerms.Shared(verdict.Patience));
 
     private long UpdateRunningSince(ClockVerdict clock)
     {

@@ -75,6 +75,7 @@ internal sealed class CatchUp(TimeSpan timeout, TimeSpan quietSince)
     {
         var members = seen.Members;
         _unfinished.ExceptWith(members.Where(HasSentAll).Select(m => m.Did));
+        _unfinished.ExceptWith(seen.Unawaited);
         AllowTimeForFirstRound(seen, now);
         var senders = members.Where(m => m.IsUnfetched && m.LacksSince is not null).ToList();
         if (senders.Count > 0 || seen.SeatStage == SeatStage.Fetching)

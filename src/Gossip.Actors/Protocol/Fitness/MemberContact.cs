@@ -69,13 +69,6 @@ internal sealed record MemberContact
             .Where(link => link.Member == member)
             .Min(link => (TimeSpan?)link.Since);
 
-    /// <summary>Returns since when a member has been absent; null if it is here or never was.
-    /// </summary>
-    public TimeSpan? FindAbsence(Did member) => Links.Values.Any(link => link.Member == member)
-        ? null
-        : Departures.Where(departure => departure.Member == member)
-            .Max(departure => (TimeSpan?)departure.At);
-
     private TimeSpan FindLastDeparture(bool isAnnounced) =>
         Departures.FindLast(departure => departure.IsAnnounced == isAnnounced).At;
 

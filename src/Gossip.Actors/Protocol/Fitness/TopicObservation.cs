@@ -14,6 +14,9 @@ internal sealed record TopicObservation
     /// </summary>
     public ImmutableArray<MemberCopy> Seats { get; init; } = [];
 
+    /// <summary>The keys of the seats whose entries come from the database.</summary>
+    public ImmutableArray<Did> Unawaited { get; init; } = [];
+
     public SeatStage SeatStage { get; init; }
 
     public ImmutableArray<MemberCopy> MembersAndSeats => Members.AddRange(Seats);

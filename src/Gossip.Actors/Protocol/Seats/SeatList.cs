@@ -29,6 +29,9 @@ internal sealed record SeatList(ImmutableArray<Seat> Seats, TimeSpan ServerUptim
     /// </summary>
     public ImmutableHashSet<TopicName> Left { get; init; } = [];
 
+    /// <summary>The server's time of day, in Unix milliseconds.</summary>
+    public long ServerTime { get; init; }
+
     public Seat? Find(long id) => Seats.FirstOrDefault(seat => seat.Id == id);
 
     public Seat? Find(Did did) => Seats.FirstOrDefault(seat => seat.Did == did);

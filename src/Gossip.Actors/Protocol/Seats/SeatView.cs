@@ -7,7 +7,7 @@ namespace Gossip.Actors.Protocol;
 /// instance dials, reads and deletes, and which topics it joins.
 /// </summary>
 /// <param name="List">The seats.</param>
-/// <param name="Own">The seat of this instance.</param>
+/// <param name="Own">The seat of this instance, with the time for which it had been unused.</param>
 /// <param name="AsOf">When the instance asked for the list, by its monotonic clock.</param>
 internal sealed record SeatView(SeatList List, Seat Own, TimeSpan AsOf)
 {
@@ -19,6 +19,19 @@ internal sealed record SeatView(SeatList List, Seat Own, TimeSpan AsOf)
 
     /// <summary>Whether this instance has started far enough to connect to the others.</summary>
     public bool IsDialing { get; init; }
+
+    /// <summary>How far this instance's clock is ahead of the server's, in milliseconds.</summary>
+    public long ClockLead { get; init; }
+
+    /// <summary>If so, a starting instance need not wait for a member to confirm its clock.
+    /// </summary>
+    public bool AgreesWithServerClock => Math.Abs(ClockLead) < ClockJudge.Tolerance;
+
+    /// <summary>
+    /// Whether the instance must look for members with disks as a new node does. The spare seat of
+    /// a rolling deployment lacks everything since the previous deployment.
+    /// </summary>
+    public bool IsOutdated => Own.SinceUse > SeatList.Lease;
 
     /// <summary>The claims with which peers are connected.</summary>
     public ImmutableHashSet<SeatClaim> Connected { get; init; } = [];

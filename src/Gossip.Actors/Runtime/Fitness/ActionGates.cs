@@ -39,13 +39,17 @@ internal sealed class ActionGates(
     /// </summary>
     /// <param name="topic">The topic that decides about the step.</param>
     /// <param name="steps">What waits, as in "the due messages of topic 'orders'".</param>
-    public ActionVerdict Judge(TopicId topic, string steps)
+    /// <param name="preparesLater">
+    /// Whether the caller calls <see cref="PrepareAsync"/> before it takes a step that this allows.
+    /// The question then costs a shared database nothing.
+    /// </param>
+    public ActionVerdict Judge(TopicId topic, string steps, bool preparesLater = false)
     {
         var tracked = _tracked.GetOrAdd(topic, _ => new(new(Patience)));
         ActionVerdict verdict;
         lock (tracked.Turn)
         {
-            verdict = tracked.Gate.Judge(ReadSituation(topic));
+            verdict = tracked.Gate.Judge(ReadSituation(topic, preparesLater));
             tracked.Note(verdict, steps, AskInterval);
         }
 
@@ -112,7 +116,7 @@ internal sealed class ActionGates(
         };
     }
 
-    private ActionGate.Situation ReadSituation(TopicId topic)
+    private ActionGate.Situation ReadSituation(TopicId topic, bool preparesLater)
     {
         var source = CompanionTopics.SourceOf(topics.NameOf(topic)) ?? topic;
         var isPublic = topics.Has(source) && topics.NameOf(source).IsPublic;
@@ -126,7 +130,9 @@ internal sealed class ActionGates(
             .Where(link => link.ProbeAnswer is null && contact.Links.ContainsKey(link.Id));
         return new(clock, contact, copies)
         {
-            LacksSeats = Seats?.IsCurrent(topic, all.ResumedAt, AskInterval) == false,
+            // A slow link must not hold up a step if the database has the entries.
+            LacksSeats = (isReceiving || !preparesLater)
+                && Seats?.IsCurrent(topic, all.ResumedAt, AskInterval) == false,
             RunningSeats = [.. FindRunningSeats(topic, all, copies)],
             RemembersMembers = facts.FindAwaitedMembers(node).Any(IsAwaited),
             Unnamed = [.. unnamed.Select(link => link.Peer)],
@@ -140,7 +146,7 @@ internal sealed class ActionGates(
         bool IsAwaited(Did member) => writers.Allow(member) && !facts.IsReadDirectly(member, topic);
     }
 
-    /// <summary>An instance that renews its seat without a connection may have the topic too.
+    /// <summary>An instance of this application has the topic, also without a connection.
     /// </summary>
     private IEnumerable<(Did Member, TimeSpan Since)> FindRunningSeats(
         TopicId topic, MemberContact contact, ImmutableArray<MemberCopy> copies)
@@ -154,9 +160,9 @@ internal sealed class ActionGates(
             .Where(link => copies.Any(copy => copy.Did == link.Member));
         var unreached =
             from seat in view.Occupied
+            where seat.Application == view.Own.Application && !view.IsConnected(seat)
             where view.List.StateOf(seat) == SeatState.Held
-            where view.Unreached.ContainsKey(seat.Claim)
-            select (Member: seat.Did, view.Unreached[seat.Claim].Since);
+            select (Member: seat.Did, Since: TimeSpan.Zero);
         return connected.Concat(unreached).Where(seat => facts.IsReadDirectly(seat.Member, topic));
     }
 

@@ -18,6 +18,8 @@ internal sealed class TopicObserver(
     /// <summary>The topic actors, among which are the entity classes.</summary>
     public required Func<IEnumerable<TopicActorStatus>> Actors { get; init; }
 
+    private bool IsSeatOutdated => facts.Seats?.IsOutdated == true;
+
     /// <summary>Reads what is the same for all topics.</summary>
     /// <param name="uptime">The time since the node began to connect.</param>
     public Surroundings ReadSurroundings(TimeSpan uptime)
@@ -68,6 +70,12 @@ internal sealed class TopicObserver(
             Members = [.. MembersOf(tracked, around).Select(link => CopyAt(link, id, copies))],
             Seats = copies.RemoveAll(
                 copy => !facts.IsReadDirectly(copy.Did, id) || facts.IsVacant(copy.Did)),
+            Unawaited =
+            [
+                .. from seat in facts.Seats?.List.Seats ?? []
+                   where facts.IsVacant(seat.Did) || facts.IsReadDirectly(seat.Did, id)
+                   select seat.Did,
+            ],
             SeatStage = facts.SeatStages.GetValueOrDefault(id),
             Search = !SearchesMembers(tracked) ? new()
                 : isNew && peers.AwaitsMembers ? around.Search with { MayHaveMembers = true }
@@ -99,10 +107,10 @@ internal sealed class TopicObserver(
         }
     }
 
-    /// <summary>Only a topic that is new to a seat waits for absent members with disks.</summary>
+    /// <summary>A seat waits for absent members with disks only if it may lack much.</summary>
     private bool SearchesMembers(TrackedTopic tracked) =>
         facts.SeatStages.ContainsKey(tracked.Topic.Id)
-            ? node.Options.HasSeatlessMembers && !tracked.RepeatsCatchUp
+            ? node.Options.HasSeatlessMembers && (!tracked.RepeatsCatchUp || IsSeatOutdated)
             : !IsKeptFromGuests(tracked.Topic.Name) || peers.CanHaveOlderMembers;
 
     private IEnumerable<PeerLink> MembersOf(TrackedTopic tracked, Surroundings around) =>

@@ -148,7 +148,7 @@ internal sealed class LatestCompactor(
         }
 
         var unit = _node.Options.Retention.SweepInterval;
-        var isHeld = OmittedBytes > 0 && !JudgeOmission().Allows(OmissionTerms);
+        var isHeld = OmittedBytes > 0 && !JudgeOmission(preparesLater: true).Allows(OmissionTerms);
         lock (reader.Gate)
         {
             var state = reader.State;
@@ -177,8 +177,12 @@ internal sealed class LatestCompactor(
                 }
             }
 
-            await parts.Gates.PrepareAsync(topic.Id, stop).ConfigureAwait(false);
-            var verdict = JudgeOmission();
+            if (!await parts.Gates.PrepareAsync(topic.Id, stop).ConfigureAwait(false))
+            {
+                return false;
+            }
+
+            var verdict = JudgeOmission(preparesLater: false);
             if (verdict.Hold != ActionHold.Comparing)
             {
                 await follower.CatchUpAsync(stop).ConfigureAwait(false);
@@ -189,10 +193,10 @@ internal sealed class LatestCompactor(
         }
     }
 
-    private ActionVerdict JudgeOmission()
+    private ActionVerdict JudgeOmission(bool preparesLater)
     {
         var steps = $"the removal of old values from topic '{topic.Name}'";
-        var verdict = parts.Gates.Judge(topic.Id, steps);
+        var verdict = parts.Gates.Judge(topic.Id, steps, preparesLater);
         _isHeldByFork = verdict.Hold == ActionHold.Withdrawn;
         return verdict;
     }

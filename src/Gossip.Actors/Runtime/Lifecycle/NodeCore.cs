@@ -476,7 +476,7 @@ internal sealed class NodeCore : IVacantSeatNode
 
     private SeatCatchUp CreateSeatCatchUp(SeatLease lease)
     {
-        var questions = new SeatQuestions(Context, lease);
+        var questions = new SeatQuestions(Context, lease, Outputs.Facts);
         var groups = new SeatGroups(
             Context, lease.Registry.Reader, questions, Topics, _router, Outputs.Calls);
         return new(Context, lease, questions, groups, Outputs, Calls, Topics, Conditions);
@@ -582,7 +582,7 @@ internal sealed class NodeCore : IVacantSeatNode
 
     private void AwaitClockWitness()
     {
-        if (PeerExpectations.ExpectsClockWitness)
+        if (PeerExpectations.ExpectsClockWitness && Seats?.View.AgreesWithServerClock != true)
         {
             Context.Clock.AwaitWitness(Options.Times.CatchUpTimeout);
         }

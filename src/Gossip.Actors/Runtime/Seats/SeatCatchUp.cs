@@ -81,28 +81,13 @@ internal sealed class SeatCatchUp(
     /// <summary>Catches up, as a publish must before it is signed.</summary>
     /// <returns>False if a seat has been unreadable for the catch-up timeout.</returns>
     /// <exception cref="GossipException">store-…, topic-unknown, stopped.</exception>
-    public async Task<bool> CatchUpAsync(TopicId topic)
-    {
-        if (!_followed.TryGetValue(topic, out var followed))
-        {
-            return true;
-        }
+    public Task<bool> CatchUpAsync(TopicId topic) =>
+        !_followed.TryGetValue(topic, out var followed) ? Task.FromResult(true)
 
-        try
-        {
-            return await RepeatAsync(followed).ConfigureAwait(false);
-        }
-        catch (OperationCanceledException) when (node.Stopping.IsCancellationRequested)
-        {
-            throw CallErrors.Stopped;
-        }
-        catch (StoreException e)
-        {
-            // The renewal reports a database that cannot be used.
-            followed.Failure = null;
-            throw CallErrors.Of(e);
-        }
-    }
+        // An attempt to fetch takes a while, so only the job makes one that is likely to fail.
+        : followed is { CannotFetch: true, Failure: { } failure } && IsOverdue(failure)
+            ? Task.FromResult(false)
+        : CatchUpAsync(followed);
 
     /// <summary>The same for a step that cannot be undone, and that is tried again later.</summary>
     public async Task<bool> TryCatchUpAsync(TopicId topic, CancellationToken stop)
@@ -193,13 +178,31 @@ internal sealed class SeatCatchUp(
         + "order.",
         $"End the session that locks the tables {SeatSchema.Name}."
         + $"{SeatSchema.PrefixOf(failure.Seat)}*, or repair them. For entries that wait, run: "
-        + ShellCommand.Format("gossip topics", [topic.Value]))
+        + ShellCommand.Format("gossip topics show", [topic.Value]))
     {
         Subject = $"seat {failure.Seat}",
         Area = ProblemArea.Topic,
     };
 
     private bool IsOverdue(SeatFailure failure) => node.Now.Elapsed - failure.Since >= Timeout;
+
+    private async Task<bool> CatchUpAsync(Followed followed)
+    {
+        try
+        {
+            return await RepeatAsync(followed).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (node.Stopping.IsCancellationRequested)
+        {
+            throw CallErrors.Stopped;
+        }
+        catch (StoreException e)
+        {
+            // The renewal reports a database that cannot be used.
+            followed.Failure = null;
+            throw CallErrors.Of(e);
+        }
+    }
 
     private async Task<bool> RepeatAsync(Followed followed)
     {
@@ -239,8 +242,9 @@ internal sealed class SeatCatchUp(
         }
 
         var failure = answer.Leads.Contains(topic.Id)
-            ? await FetchAsync(followed, answer.Leads[topic.Id]).ConfigureAwait(false)
+            ? await FetchAsync(followed, answer).ConfigureAwait(false)
             : null;
+        followed.CannotFetch = failure is not null;
         var stored = answer.Found.Positions.GetValueOrDefault(topic.Id);
         if (!await fetch.WaitUntilReadableAsync(stored).ConfigureAwait(false))
         {
@@ -249,22 +253,30 @@ internal sealed class SeatCatchUp(
                 lease.Own.Id, "The topic has not loaded what it has stored.", node.Now.Elapsed);
         }
 
-        return failure ?? answer.Failures.MaxBy(seat => seat.Since);
+        return failure ?? answer.LatestFailure;
     }
 
-    private async Task<SeatFailure?> FetchAsync(Followed followed, IEnumerable<SeatLead> leads)
+    private async Task<SeatFailure?> FetchAsync(Followed followed, SeatAnswer answer)
     {
         List<SeatLead> inScope = [];
-        foreach (var seat in leads.GroupBy(lead => lead.Seat))
+        foreach (var seat in answer.Leads[followed.Topic.Id].GroupBy(lead => lead.Seat))
         {
-            if (await questions.IsInScopeAsync(seat.Key, followed.Topic.Name).ConfigureAwait(false))
+            try
             {
-                inScope.AddRange(seat);
+                if (await questions.IsInScopeAsync(seat.Key, followed.Topic).ConfigureAwait(false))
+                {
+                    inScope.AddRange(seat);
+                }
+            }
+            catch (StoreException e)
+            {
+                return SeatFailure.Of(seat.Key, e, node.Now.Elapsed);
             }
         }
 
         outputs.Facts.SeatStages.TryUpdate(followed.Topic.Id, SeatStage.Fetching, SeatStage.Asking);
-        return await followed.Fetch.ReachAsync([.. inScope]).ConfigureAwait(false);
+        return await followed.Fetch.ReachAsync([.. inScope], answer.LatestFailure)
+            .ConfigureAwait(false);
     }
 
     private void Open(Followed followed)
@@ -323,7 +335,7 @@ internal sealed class SeatCatchUp(
     private async Task AttemptAsync(Followed followed)
     {
         var topic = followed.Topic.Id;
-        await CatchUpAsync(topic).ConfigureAwait(false);
+        await CatchUpAsync(followed).ConfigureAwait(false);
         if (!followed.FirstEnded.Task.IsCompleted)
         {
             await MergeGroupsAsync(topic).ConfigureAwait(false);
@@ -357,6 +369,9 @@ internal sealed class SeatCatchUp(
 
         /// <summary>What has kept every attempt since the last success from succeeding.</summary>
         public SeatFailure? Failure { get; set; }
+
+        /// <summary>Whether the last attempt has failed to get entries that it knew of.</summary>
+        public bool CannotFetch { get; set; }
 
         /// <summary>Until when the job catches up for a step that waits.</summary>
         public TimeSpan WantedUntil { get; set; }

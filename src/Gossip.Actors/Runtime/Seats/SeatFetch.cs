@@ -31,8 +31,11 @@ internal sealed class SeatFetch(
     private bool IsFirstCopy => outputs.Facts.FirstCopies.ContainsKey(topic);
 
     /// <summary>Returns null when all is delivered, or else what has prevented that.</summary>
+    /// <param name="leads">What the other seats have.</param>
+    /// <param name="unreadable">A seat that was not compared, and may have what others lack.
+    /// </param>
     /// <exception cref="GossipException">store-…, topic-unknown, stopped.</exception>
-    public async Task<SeatFailure?> ReachAsync(SeatLead[] leads)
+    public async Task<SeatFailure?> ReachAsync(SeatLead[] leads, SeatFailure? unreadable)
     {
         if (await WaitForAsync(leads, ChoosePatience(leads)).ConfigureAwait(false))
         {
@@ -42,7 +45,7 @@ internal sealed class SeatFetch(
         await _turn.WaitAsync(node.Stopping).ConfigureAwait(false);
         try
         {
-            return await ReadAsync(leads).ConfigureAwait(false);
+            return await ReadAsync(leads, unreadable).ConfigureAwait(false);
         }
         finally
         {
@@ -72,9 +75,10 @@ internal sealed class SeatFetch(
             : seats.Exists(view.IsConnected) ? Patience : TimeSpan.Zero;
     }
 
-    private async Task<SeatFailure?> ReadAsync(SeatLead[] leads)
+    private async Task<SeatFailure?> ReadAsync(SeatLead[] leads, SeatFailure? unreadable)
     {
         var failure = await ReadEachAsync(leads, ReadEntriesAsync).ConfigureAwait(false);
+        failure ??= unreadable;
         _hasTriedToSkip = true;
 
         // A member with a disk gets the usual time to send what the seats have deleted.
@@ -117,12 +121,15 @@ internal sealed class SeatFetch(
         var starts = await FindStartsAsync(seat).ConfigureAwait(false);
         var firstWanted = starts.ToDictionary(start => start.Log, start => start.Seq);
         var delivery = Delivery;
+        var digests = outputs.Facts.HoldingsOf(topic)?.Table;
         SeatRequest? next = new(
             topic,
             [
                 .. from lead in leads
                    let first = firstWanted.GetValueOrDefault(lead.Log, 1)
-                   from slots in lead.FindMissing(delivery).Within(first, Dot.SeqMax)
+                   let held = digests?.GetValueOrDefault(lead.Log)?.Holdings.Held
+                   let missing = lead.FindMissing(delivery).Except(held ?? IntervalSet.Empty)
+                   from slots in missing.Within(first, Dot.SeqMax)
                    select (lead.Log, slots),
             ],
             [.. from lead in leads where lead.HasMissingClosure(delivery) select lead.Log],

@@ -40,7 +40,7 @@ internal sealed class SeatGroups
             var reading = await _reading.AskAsync(topic.Id).ConfigureAwait(false);
             foreach (var (seat, group, state) in reading.States[topic.Id])
             {
-                if (await _questions.IsInScopeAsync(seat, topic.Name).ConfigureAwait(false))
+                if (await _questions.IsInScopeAsync(seat, topic).ConfigureAwait(false))
                 {
                     await RestoreAsync(group, state).ConfigureAwait(false);
                 }
@@ -60,7 +60,7 @@ internal sealed class SeatGroups
     private async Task<Reading> ReadAsync(IReadOnlyCollection<TopicId> topics)
     {
         var answer = await _questions.AskAsync(topics.First()).ConfigureAwait(false);
-        var failingSince = answer.Failures.Max(failure => (TimeSpan?)failure.Since);
+        var failingSince = answer.LatestFailure?.Since;
         List<(long Seat, GroupId Group, GroupState State)> states = [];
         foreach (var seat in answer.Found.Readable.Except(answer.Failures.Select(f => f.Seat)))
         {

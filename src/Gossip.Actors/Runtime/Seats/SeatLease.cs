@@ -46,7 +46,7 @@ internal sealed class SeatLease : ISeatAdmission, IAsyncDisposable
 
     public ISeatRegistry Registry { get; }
 
-    /// <summary>The seat as it was taken.</summary>
+    /// <summary>The seat as it was taken, with the time for which it had been unused.</summary>
     public Seat Own { get; }
 
     /// <summary>The member secret of the network.</summary>
@@ -177,7 +177,7 @@ internal sealed class SeatLease : ISeatAdmission, IAsyncDisposable
                     await ReadKeyAsync(registry, seat, passphrase, stop).ConfigureAwait(false);
                 var taken = key is null ? null
                     : await registry.TryTakeAsync(seat, SeatUse.Run, stop).ConfigureAwait(false);
-                return taken is null ? null : (taken, key!);
+                return taken is null ? null : (taken with { SinceUse = seat.SinceUse }, key!);
             case SeatChoice.Create:
                 var signer = P256Signer.Generate();
                 var created = await registry

@@ -17,12 +17,13 @@ internal sealed class SeatQuestions
 
     private readonly NodeContext _node;
     private readonly SeatLease _lease;
+    private readonly NodeFacts _facts;
     private readonly SharedQuestion<SeatAnswer> _question;
     private readonly Dictionary<long, (SeatFailure Failure, TimeSpan TriedAt)> _failing = [];
     private ImmutableArray<long>? _seats;
 
-    public SeatQuestions(NodeContext node, SeatLease lease) =>
-        (_node, _lease, _question) = (node, lease, new(AskAsync));
+    public SeatQuestions(NodeContext node, SeatLease lease, NodeFacts facts) =>
+        (_node, _lease, _facts, _question) = (node, lease, facts, new(AskAsync));
 
     private ISeatReader Reader => _lease.Registry.Reader;
 
@@ -32,18 +33,26 @@ internal sealed class SeatQuestions
 
     /// <summary>Returns whether a topic's scope lets its messages come from a seat.</summary>
     /// <exception cref="StoreException">The seat cannot be read.</exception>
-    public async ValueTask<bool> IsInScopeAsync(long seat, TopicName topic)
+    public async ValueTask<bool> IsInScopeAsync(long seat, TopicRef topic)
     {
-        if (_node.Options.ScopeOf(topic) != TopicScope.Region)
+        if (_node.Options.ScopeOf(topic.Name) != TopicScope.Region)
         {
             return true;
         }
 
-        // Release 0.5.0 records no region, and takes a vacant seat's to be its own.
         var region = await Reader.ReadAsync(seat, SeatQueries.ReadRegion, _node.Stopping)
             .ConfigureAwait(false);
-        return region is null || _node.Self.IsInRegion(region);
+        return region is null ? SharesAlready(seat, topic.Id) : _node.Self.IsInRegion(region);
     }
+
+    /// <summary>
+    /// Release 0.5.0 records no region. Its seat counts if its instance replicates the topic with
+    /// this one, or if it is vacant, because it is then read with the reader's region.
+    /// </summary>
+    private bool SharesAlready(long id, TopicId topic) =>
+        _facts.Seats?.List.Find(id) is { } seat
+        && (_facts.IsVacant(seat.Did)
+            || _facts.HoldingsOf(topic)?.Copies.Any(copy => copy.Did == seat.Did) == true);
 
     private async Task<SeatAnswer> AskAsync(IReadOnlyCollection<TopicId> topics)
     {
@@ -135,6 +144,8 @@ internal sealed class SeatQuestions
 internal sealed record SeatAnswer(SeatComparison Found, ImmutableArray<SeatFailure> Failures)
 {
     public ILookup<TopicId, SeatLead> Leads { get; } = Found.Leads.ToLookup(lead => lead.Topic);
+
+    public SeatFailure? LatestFailure => Failures.MaxBy(failure => failure.Since);
 }
 
 /// <summary>Says why a node cannot catch up with a seat.</summary>

@@ -140,11 +140,13 @@ internal sealed class SeatWatch(
             return;
         }
 
+        var clockLead = node.Now.UnixMilliseconds - list.ServerTime;
         RememberMembers(list);
         _readings ??= await lease.Registry.ReadReadingsAsync(lease.Own, stop).ConfigureAwait(false);
         await ReadTopicsAsync(list, stop).ConfigureAwait(false);
         var view = new SeatView(list, lease.Own, asOf)
         {
+            ClockLead = clockLead,
             IsDialing = IsAccepting,
             Connected = [.. connections.Seats],
             Topics = _topics.ToImmutableDictionary(seat => seat.Key, seat => seat.Value.Topics),

@@ -188,13 +188,16 @@ internal sealed class PostgresSeatRegistry(
                 + "ORDER BY id",
                 user.Network, _list).Select(SeatOf),
         ];
-        var (uptime, left) = Session.Rows(
+        var (uptime, now, left) = Session.Rows(
                 "SELECT extract(epoch FROM clock_timestamp() - pg_postmaster_start_time())::float8,"
+                + " (extract(epoch FROM clock_timestamp()) * 1000)::bigint,"
                 + $" ARRAY(SELECT name FROM {LeftTopics} WHERE network = ?1 AND application = ?2)",
                 user.Network, user.Application)
-            .Select(row => (row.GetDouble(0), row.GetFieldValue<string[]>(1))).Single();
+            .Select(row => (row.GetDouble(0), row.GetInt64(1), row.GetFieldValue<string[]>(2)))
+            .Single();
         return new(seats, TimeSpan.FromSeconds(uptime), PostgresSchema.Version)
         {
+            ServerTime = now,
             Left = [.. left.Select(name => new TopicName(name))],
         };
     }

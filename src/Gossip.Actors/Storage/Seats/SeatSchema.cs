@@ -133,9 +133,9 @@ internal static class SeatSchema
             Name, prefix);
         if (tables is not null)
         {
-            // A backup can lock the tables for hours, and the session has other work.
+            // A backup can lock the tables for hours. While this waits, no instance can catch up.
             session.Execute(
-                $"DO $$ BEGIN SET LOCAL lock_timeout = '1s'; DROP TABLE {tables}; END $$");
+                $"DO $$ BEGIN SET LOCAL lock_timeout = '50ms'; DROP TABLE {tables}; END $$");
         }
     }
 

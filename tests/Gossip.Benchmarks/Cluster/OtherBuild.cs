@@ -1,0 +1,23 @@
+using System.Reflection;
+using System.Runtime.Loader;
+
+namespace Gossip.Benchmarks.Cluster;
+
+/// <summary>Runs a class of this program on the Gossip libraries in another build's folder.
+/// </summary>
+internal sealed class OtherBuild(string folder) : AssemblyLoadContext
+{
+    public object Create(Type type)
+    {
+        var copy = LoadFromAssemblyPath(type.Assembly.Location);
+        return copy.CreateInstance(type.FullName!)!;
+    }
+
+    /// <summary>All other assemblies are shared with this program.</summary>
+    protected override Assembly? Load(AssemblyName assemblyName)
+    {
+        var file = Path.Combine(folder, $"{assemblyName.Name}.dll");
+        var isLibrary = assemblyName.Name!.StartsWith("Gossip.", StringComparison.Ordinal);
+        return isLibrary && File.Exists(file) ? LoadFromAssemblyPath(file) : null;
+    }
+}
