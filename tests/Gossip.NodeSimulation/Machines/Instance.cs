@@ -17,7 +17,6 @@ internal sealed class Instance
     private readonly CancellationTokenSource _stopping = new();
     private readonly CancellationTokenSource _stopped = new();
     private readonly TaskCompletionSource _stopRequest = new();
-    private bool _hasStarted;
 
     public Instance(World world, Machine machine, int number)
     {
@@ -41,6 +40,10 @@ internal sealed class Instance
 
     public TimeSpan CreatedAt { get; }
 
+    /// <summary>Null until its host has started, which takes seconds even without a fault.
+    /// </summary>
+    public TimeSpan? StartedAt { get; private set; }
+
     public TimeSpan? ExitedAt { get; private set; }
 
     public bool HasLostPower { get; private set; }
@@ -59,7 +62,8 @@ internal sealed class Instance
     /// <summary>Is canceled when a clean shutdown begins.</summary>
     public CancellationToken Stopping => _stopping.Token;
 
-    public bool IsServing => _hasStarted && !Stopping.IsCancellationRequested && !Process.HasExited;
+    public bool IsServing =>
+        StartedAt is not null && !Stopping.IsCancellationRequested && !Process.HasExited;
 
     public override string ToString() => Machine.Name;
 
@@ -182,7 +186,7 @@ internal sealed class Instance
         }
 
         Node = Services.GetRequiredService<GossipNode>();
-        _hasStarted = true;
+        StartedAt = _world.Now;
         Note($"has started as {Node.Did}");
         _world.Health.Watch(this);
         foreach (var feature in _world.FeaturesOf(Machine))

@@ -16,7 +16,8 @@ internal sealed class MemoryFeature : TopicFeature
 
     /// <summary>A restart can end the only copy of a message, and a reader's position.</summary>
     public override IEnumerable<SentMessage> Owed => base.Owed.Where(
-        message => !World.Accidents.Include(Restart, since: message.Attempts[0].At));
+        message => !World.Accidents.Include(Restart, since: message.Attempts[0].At)
+            && !Machines.Any(machine => WasDown(machine, message.Attempts[0].At)));
 
     public override TimeSpan? Keep =>
         Settings.Has("keep") ? Settings.Duration("keep") : TimeSpan.FromMinutes(1);
@@ -36,4 +37,11 @@ internal sealed class MemoryFeature : TopicFeature
             Retention = retention with { Topics = [.. retention.Topics, .. limits] },
         };
     }
+
+    /// <summary>
+    /// A start can fail or be slow long after the fault that has ended the previous instance. The
+    /// new readers begin with what is left.
+    /// </summary>
+    private bool WasDown(Machine machine, TimeSpan publishedAt) => machine.Instance is { } instance
+        && (publishedAt < instance.CreatedAt || publishedAt + Keep < instance.StartedAt);
 }

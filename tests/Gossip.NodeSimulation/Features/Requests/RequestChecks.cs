@@ -138,6 +138,7 @@ internal sealed class RequestChecks(RequestsFeature feature)
         var isApart = absence.HasFlag(fault.Kind) ? request.Caller.Machine != away
             : fault.Kind == FaultKinds.Partition && feature.World.Machines.All(fault.Involves);
         return isApart && feature.Machines.Any(machine => feature.MayAnswer(machine, request)
+            && !WasStarting(machine, request)
             && (machine == away) == (request.Caller.Machine == away));
     }
 
@@ -180,12 +181,18 @@ internal sealed class RequestChecks(RequestsFeature feature)
         return hasClockJumped
             || Accidents.Disturb(~(FaultKinds.Clock | FaultKinds.Stop), request.SentAt, Now)
             || WasStopped(request.Caller.Machine)
-            || feature.Machines.Where(each => feature.MayAnswer(each, request)).All(WasStopped)
+            || feature.Machines.Where(each => feature.MayAnswer(each, request))
+                .All(each => WasStopped(each) || WasStarting(each, request))
             || (request.HandlingTime >= ShutdownGrace && request.Responder is { IsServing: false });
 
         bool WasStopped(Machine machine) =>
             Accidents.Disturb(FaultKinds.Stop, request.SentAt, Now, machine);
     }
+
+    /// <summary>An application that starts answers only its own requests.</summary>
+    private static bool WasStarting(Machine machine, SentRequest request) =>
+        machine.Instance is { } instance && instance != request.Caller
+        && !(instance.StartedAt + TravelTime < request.SentAt);
 
     private bool Affects(FaultKinds kinds, Instance instance, SentRequest request) =>
         Accidents.Include(kinds, instance.Machine, request.SentAt);
