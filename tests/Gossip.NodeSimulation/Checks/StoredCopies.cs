@@ -12,11 +12,21 @@ internal sealed class StoredCopies(World world)
     private static readonly Situation LastCopyDestroyed =
         new("disks: the last copy of a message was destroyed");
 
-    private readonly Dictionary<string, TimeSpan> _destroyedAt = [];
+    /// <summary>For each destroyed message, when that happened and which others were left.
+    /// </summary>
+    private readonly Dictionary<string, (TimeSpan At, HashSet<string> Left)> _losses = [];
 
     /// <summary>Such a message may still return from the network or from another image.</summary>
     public bool WasDestroyed(string marker, TimeSpan since = default) =>
-        _destroyedAt.TryGetValue(marker, out var at) && at >= since;
+        _losses.TryGetValue(marker, out var loss) && loss.At >= since;
+
+    /// <summary>
+    /// Whether a stored value was on no disk anymore when a write that had replaced it was
+    /// destroyed. A snapshot keeps only the winning write, so nothing can bring the value back.
+    /// </summary>
+    public bool WasLostWith(string successor, string marker, TimeSpan? storedAt) =>
+        _losses.TryGetValue(successor, out var loss) && storedAt <= loss.At
+        && !loss.Left.Contains(marker);
 
     /// <summary>Whether a disk has flushed a message. It may have deleted it since.</summary>
     public bool HasHeld(Disk disk, string marker) =>
@@ -39,10 +49,11 @@ internal sealed class StoredCopies(World world)
     {
         var lost = FindAll();
         replace();
-        lost.ExceptWith(FindAll());
+        var left = FindAll();
+        lost.ExceptWith(left);
         foreach (var marker in lost)
         {
-            _destroyedAt[marker] = world.Now;
+            _losses[marker] = (world.Now, left);
         }
 
         world.Ledger.Count(LastCopyDestroyed, lost.Count > 0);

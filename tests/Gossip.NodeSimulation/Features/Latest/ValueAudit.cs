@@ -45,8 +45,12 @@ internal sealed class ValueAudit(LatestFeature latest)
 
     private bool IsMissing(ValueWrite write, Reading reading) =>
         write.Key == reading.Key && write.IsAcknowledged && write.WinsOver(reading.State.Winner)
-        && !latest.World.Copies.WasDestroyed(write.Marker)
+        && !latest.World.Copies.WasDestroyed(write.Marker) && !WasLostWithSuccessor(write)
         && !latest.Snapshots.MayHaveDropped(write, reading.State);
+
+    private bool WasLostWithSuccessor(ValueWrite write) => latest.Writer.Writes.Exists(
+        other => other.Key == write.Key && !write.WinsOver(other)
+            && latest.World.Copies.WasLostWith(other.Marker, write.Marker, write.AcknowledgedAt));
 
     private sealed record Reading(
         Machine Machine, string Key, ValueState State, string? Listed, string? Watched)

@@ -34,7 +34,9 @@ internal sealed class ValueWrite(string marker, Command step, Instance instance,
 
     public DateTimeOffset LatestTime => Clocks.Max(clock => clock.Time) + Imprecision;
 
-    public bool IsAcknowledged { get; set; }
+    public TimeSpan? AcknowledgedAt { get; set; }
+
+    public bool IsAcknowledged => AcknowledgedAt is not null;
 
     public bool HasGivenVersion { get; } = step.Has("version");
 

@@ -32,7 +32,7 @@ internal sealed class ValueWriter(LatestFeature latest)
             write.Clocks.Add(ClockBelief.Read(instance));
         }
 
-        write.IsAcknowledged = true;
+        write.AcknowledgedAt = latest.World.Now;
         instance.Note($"wrote {write}");
         latest.CheckReceipt(instance, write.Marker);
         var after = await latest.Reader.ReadBackAsync(write);

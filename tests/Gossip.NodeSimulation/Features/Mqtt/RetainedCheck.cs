@@ -73,6 +73,7 @@ internal sealed class RetainedCheck(MqttFeature mqtt)
         where message.StoredAt + Disturbances.Replication < reading.Visit.BeganAt
         let value = reading.Values.GetValueOrDefault(message.Name)
         where value is null ? !MayBeDestroyed(message) : MustReplace(message, value)
+        where !WasLostWithSuccessor(message)
         select mqtt.Describe(
             message.IsWill ? "will-not-retained" : "retained-outdated",
             $"{reading.Visit} got {value?.Marker ?? "nothing"} instead of {message}.");
@@ -81,6 +82,10 @@ internal sealed class RetainedCheck(MqttFeature mqtt)
     /// </summary>
     private bool MayBeDestroyed(DeviceMessage message) =>
         message.IsWill && World.Accidents.Include(FaultKinds.DiskLoss);
+
+    private bool WasLostWithSuccessor(DeviceMessage message) => mqtt.Messages.Any(
+        other => other.IsRetained && other.Name == message.Name && !MustReplace(message, other)
+            && World.Copies.WasLostWith(other.Marker, message.Marker, message.StoredAt));
 
     private bool MustReplace(DeviceMessage newer, DeviceMessage older)
     {
