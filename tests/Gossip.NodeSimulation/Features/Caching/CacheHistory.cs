@@ -22,6 +22,10 @@ internal sealed class CacheHistory(CacheFeature feature)
 
     private readonly List<CacheChange> _changes = [];
 
+    /// <summary>The values that an instance has read while its own change of the key was running.
+    /// </summary>
+    private readonly HashSet<(CacheChange Change, CacheChange Write)> _overlaps = [];
+
     private World World => feature.World;
 
     public CacheChange Begin(Instance author, Command step)
@@ -35,7 +39,9 @@ internal sealed class CacheHistory(CacheFeature feature)
     public Finding? CheckHit(Instance reader, string key, int value)
     {
         var write = _changes[value];
-        var newer = _changes.FindAll(change => change.Covers(key) && Outdates(change, write));
+        RecordOverlaps(reader, key, write);
+        var newer = _changes.FindAll(change => change.Covers(key) && Outdates(change, write)
+            && !(change.Author == reader && _overlaps.Contains((change, write))));
         var text = $"{reader} returns the value of {write} after";
         World.Ledger.Count(SharedValue, write.Author != reader);
         World.Ledger.Count(WarmValue, write.IsWarmUp && write.Author == reader
@@ -68,6 +74,17 @@ internal sealed class CacheHistory(CacheFeature feature)
             CheckLocalMiss(reader, changes);
         }
     }
+
+    /// <summary>
+    /// FusionCache changes its memory before the distributed cache. A read in between copies the
+    /// old value back, and no backplane tells an instance of its own changes.
+    /// </summary>
+    private void RecordOverlaps(Instance reader, string key, CacheChange write) =>
+        _overlaps.UnionWith(
+            from change in _changes
+            where feature.IsShared && change.Author == reader && change.Covers(key)
+            where !change.IsRemovalOfTag && !(change.Ended < World.Now)
+            select (change, write));
 
     /// <summary>A removal covers only earlier writes, however late it arrives.</summary>
     private void CheckSharedMiss(Instance reader, List<CacheChange> changes)
