@@ -32,13 +32,17 @@ internal sealed class StoredCopies(World world)
     public bool HasHeld(Disk disk, string marker) =>
         disk.Cache.HasFlushed(marker) || FindMarkers(disk).Contains(marker);
 
-    /// <summary>Whether enough disks other than that of an instance have held a message.</summary>
+    /// <summary>
+    /// Whether enough disks other than that of an instance have held a message. An emptied disk
+    /// belongs to a new node, whose confirmation counts in addition to that of the former one.
+    /// </summary>
     public bool HavePeersHeld(Instance instance, string marker, int count)
     {
         // The quick answer misses a marker that spans two pages, or that came with an image.
         var others = world.Disks.Where(disk => disk != instance.Store.Disk).ToList();
-        return others.Count(disk => disk.Cache.HasFlushed(marker)) >= count
-            || others.Count(disk => HasHeld(disk, marker)) >= count;
+        return others.Sum(disk => disk.Cache.CountHolders(marker)) >= count
+            || others.Sum(disk => Math.Max(
+                disk.Cache.CountHolders(marker), HasHeld(disk, marker) ? 1 : 0)) >= count;
     }
 
     /// <summary>Returns the markers of all messages that some disk has now.</summary>

@@ -65,6 +65,11 @@ internal sealed class Disk(string directory)
             _imageAttributes[(path, FileIdentity.Of(path).Inode)] = file.Inode;
             _imageAttributes[(path, FileIdentity.ChangeOf(path))] = file.Change;
         }
+
+        if (ListFiles() is [])
+        {
+            Cache.BeginNewNode();
+        }
     }
 
     private string[] ListFiles() => Directory.Exists(directory)

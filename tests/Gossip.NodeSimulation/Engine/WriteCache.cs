@@ -7,10 +7,18 @@ namespace Gossip.NodeSimulation;
 internal sealed class WriteCache
 {
     private readonly Dictionary<string, List<Write>> _unflushed = [];
-    private readonly HashSet<string> _flushedMarkers = [];
+
+    /// <summary>The flushed markers of each node that has had the disk, in order.</summary>
+    private readonly List<HashSet<string>> _flushedMarkers = [[]];
 
     /// <summary>Whether the disk has ever had a message, even if it was deleted later.</summary>
-    public bool HasFlushed(string marker) => _flushedMarkers.Contains(marker);
+    public bool HasFlushed(string marker) => CountHolders(marker) > 0;
+
+    /// <summary>Counts the nodes that have flushed a message to this disk, one after another.
+    /// </summary>
+    public int CountHolders(string marker) => _flushedMarkers.Count(set => set.Contains(marker));
+
+    public void BeginNewNode() => _flushedMarkers.Add([]);
 
     public void Add(string path, Write write)
     {
@@ -21,7 +29,7 @@ internal sealed class WriteCache
     public void Flush(string path)
     {
         _unflushed.Remove(path, out var writes);
-        _flushedMarkers.UnionWith(writes?.SelectMany(write => write.Markers) ?? []);
+        _flushedMarkers[^1].UnionWith(writes?.SelectMany(write => write.Markers) ?? []);
     }
 
     /// <summary>Call it when the files are replaced.</summary>
