@@ -88,7 +88,23 @@ internal sealed class StoredCopies(World world)
 
         // A record of the tail can continue in the next row.
         var rows = tables.SelectMany(table => Read<byte[]>(store, $"SELECT * FROM {table}"));
-        return [.. Markers.FindIn([.. rows.SelectMany(row => row)])];
+        var lists = ReadLargePayloads(store, original);
+        return [.. Markers.FindIn([.. rows.Concat(lists).SelectMany(row => row)])];
+    }
+
+    /// <summary>
+    /// A large entry, such as the copies after a fork, lies in a file. Its bytes count only once a
+    /// commit names them.
+    /// </summary>
+    private static IEnumerable<byte[]> ReadLargePayloads(SqliteConnection store, string database)
+    {
+        const string query = "SELECT log, segment, start, length FROM extents WHERE seq NOT NULL";
+        var hasTable = Read<string>(store, "SELECT name FROM sqlite_schema").Contains("extents");
+        return
+            from place in (hasTable ? Read<long>(store, query) : []).Chunk(4)
+            let file = new SegmentFile(SegmentFile.FolderOf(database), place[0], place[1])
+            where file.Length >= place[2] + place[3]
+            select File.ReadAllBytes(file.Path).AsSpan((int)place[2], (int)place[3]).ToArray();
     }
 
     private static List<T> Read<T>(SqliteConnection store, string query)
