@@ -28,7 +28,7 @@ internal sealed class HealthWatch(World world)
         {
             var reasons = await instance.Node.CheckAsync(instance.Stopping);
             _readings[instance] = new(reasons, instance.Node.Status().Problems);
-            Problems.Check(instance, ProblemsOf(instance), IsReady(instance));
+            Problems.Check(instance, ProblemsOf(instance), reasons);
             await instance.DelayAsync(IsReady(instance) ? Interval : 1.Seconds());
         }
     });

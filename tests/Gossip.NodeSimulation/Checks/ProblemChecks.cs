@@ -32,8 +32,11 @@ internal sealed class ProblemChecks(World world)
         }
     }
 
-    public void Check(Instance instance, IReadOnlyList<NodeProblem> problems, bool isReady)
+    public void Check(
+        Instance instance, IReadOnlyList<NodeProblem> problems,
+        IReadOnlyList<string> notReadyBecause)
     {
+        var isReady = notReadyBecause.Count == 0;
         foreach (var problem in problems)
         {
             CheckCause(instance, problem);
@@ -41,7 +44,7 @@ internal sealed class ProblemChecks(World world)
 
         // An instance without its database is not ready, which says enough.
         var mustReport = instance.IsServing && (isReady || world.Database is null);
-        foreach (var code in mustReport ? ListRequired(instance) : [])
+        foreach (var code in mustReport ? ListRequired(instance, notReadyBecause) : [])
         {
             world.Ledger.Count(Expected);
             if (problems.All(problem => problem.Code != code))
@@ -57,9 +60,13 @@ internal sealed class ProblemChecks(World world)
         }
     }
 
-    private IEnumerable<string> ListRequired(Instance instance)
+    private IEnumerable<string> ListRequired(
+        Instance instance, IReadOnlyList<string> notReadyBecause)
     {
-        if (HasFailedSinceRefusal(instance, RefusalNoticeTime))
+        // During the first catch-up, a failing store is a reason for not being ready instead.
+        var isReason = notReadyBecause.Any(
+            reason => reason.Contains("cannot store the messages", StringComparison.Ordinal));
+        if (HasFailedSinceRefusal(instance, RefusalNoticeTime) && !isReason)
         {
             yield return NodeProblemCodes.TopicNotStored;
         }
