@@ -15,6 +15,12 @@ internal static class Disturbances
         accidents.Disturb(Silence, instance.CreatedAt, instance.CreatedAt + IntroductionTime)
         && accidents.Disturb(Silence, until, until);
 
+    /// <summary>Whether an instance was cut off before it could meet the others.</summary>
+    public static bool HaveIsolatedStart(this Accidents accidents, Instance instance) =>
+        accidents.All.Any(accident => Silence.HasFlag(accident.Kind)
+            && accident.Involves(instance.Machine) && !(accident.Until < instance.StartedAt)
+            && accident.From <= instance.StartedAt + IntroductionTime);
+
     /// <summary>Whether such a fault, or its aftermath, overlaps with a period.</summary>
     public static bool Disturb(
         this Accidents accidents, FaultKinds kinds, TimeSpan from, TimeSpan until,

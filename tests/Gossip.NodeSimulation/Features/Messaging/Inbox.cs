@@ -15,6 +15,12 @@ internal sealed class Inbox(TopicFeature topic, string reader)
 
     private TimeSpan? _lastGapAt;
 
+    /// <summary>When <see cref="Joiner"/> has first delivered a message of another node.</summary>
+    private TimeSpan? _firstCopyAt;
+
+    /// <summary>The instance that has joined the topic, if the reader stays on its node.</summary>
+    public Instance? Joiner { get; init; }
+
     /// <summary>Each message once, in the order of arrival.</summary>
     public List<SentMessage> Messages { get; } = [];
 
@@ -27,6 +33,11 @@ internal sealed class Inbox(TopicFeature topic, string reader)
     {
         var message = topic.Identify(delivery);
         _lastGapAt = delivery.MissedEntries > 0 ? World.Now : _lastGapAt;
+        if (Joiner is { Process.HasExited: false } && delivery.Author != $"{Joiner.Node.Did}")
+        {
+            _firstCopyAt ??= World.Now;
+        }
+
         World.Ledger.Count(Gap, delivery.MissedEntries > 0);
         World.Ledger.Count(Copy, delivery.Headers.ContainsKey("gossip-original"));
         if (!_received.Add(message))
@@ -57,7 +68,7 @@ internal sealed class Inbox(TopicFeature topic, string reader)
                 yield return topic.Describe(check, $"{reader} never got {message}.");
             }
             else if (!World.Accidents.Include(FaultKinds.DiskLoss)
-                && World.Seats.LastCreatedAt < message.Attempts[0].At)
+                && World.Seats.LastCreatedAt < message.Attempts[0].At && !PrecedesJoin(message))
             {
                 // Only a node that joins later may get no more than what is left.
                 yield return topic.Describe(
@@ -65,6 +76,14 @@ internal sealed class Inbox(TopicFeature topic, string reader)
             }
         }
     }
+
+    /// <summary>
+    /// A node that is cut off from its start has just joined when it first reaches a peer, unless
+    /// it has restarted in between.
+    /// </summary>
+    private bool PrecedesJoin(SentMessage message) =>
+        topic.IsDurable && message.Attempts[0].At < _firstCopyAt
+        && World.Accidents.HaveIsolatedStart(Joiner!);
 
     private void CheckOrder(SentMessage message, bool isLate)
     {

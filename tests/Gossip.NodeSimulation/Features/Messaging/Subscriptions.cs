@@ -13,7 +13,9 @@ internal sealed class Subscriptions(TopicFeature topic)
 
     public void Start(Instance instance)
     {
-        _named.TryAdd(instance.Store.Disk, new(topic, $"The named subscription at {instance}"));
+        _named.TryAdd(
+            instance.Store.Disk,
+            new(topic, $"The named subscription at {instance}") { Joiner = instance });
         _progress.TryAdd(instance.Store, new(topic, _named[instance.Store.Disk]));
         var named = _progress[instance.Store];
         instance.KeepRunningReliably("named subscription", () => named.ReadAsync(instance));
