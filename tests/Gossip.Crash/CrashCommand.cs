@@ -3,7 +3,6 @@ using System.Text.Json;
 using Gossip.Host.Commands;
 using Gossip.Host.Contracts;
 using Gossip.Host.Output;
-using Gossip.Tests.Storage;
 
 namespace Gossip.Crash;
 
@@ -57,10 +56,6 @@ internal static class CrashCommand
     private static readonly Option<int> Replace = Number("--replace", 0, 0, 100,
         "Instead replace each of three nodes by an empty one so often, as soon as /readyz allows "
         + "it; --control does not wait for /readyz");
-
-    private static readonly Option<int> Seats = Number("--seats", 0, 0, 100_000,
-        "Instead deploy, kill or freeze instances that share a PostgreSQL database, or restart "
-        + "it, so often");
 
     private static readonly Option<int> MqttFaults = Number("--mqtt", 0, 0, 100_000,
         "Instead kill or partition two nodes with MQTT clients so often; --control gives the "
@@ -118,8 +113,9 @@ internal static class CrashCommand
         {
             Kills, Destroys, Nodes, Rate, Seed, Keep, Control, NoPush, TopicActors, PowerCuts,
             EarlyPush, MqttFaults, Accidents,
-            Entities, Groups, Replace, Megabytes, Seats, CommandRun.Json,
+            Entities, Groups, Replace, Megabytes, CommandRun.Json,
         };
+        Array.ForEach(SeatCommand.Options, root.Options.Add);
         ((Command)root).Does(RunAsync);
         var parsed = root.Parse(args);
         return parsed.Errors.Count > 0
@@ -168,12 +164,9 @@ internal static class CrashCommand
             return hasPassed ? ExitCode.Done : ExitCode.Failed;
         }
 
-        if (result.GetValue(Seats) is > 0 and var seatFaults)
+        if (result.GetValue(SeatCommand.Seats) > 0)
         {
-            var seed = result.GetValue(Seed);
-            var plan = SeatFaults.Plan(seatFaults, seed);
-            return await RunSeatsAsync(
-                new(plan, result.GetValue(Rate), seed, terminal.Note), terminal, stop);
+            return await SeatCommand.RunAsync(result, result.GetValue(Seed), terminal, stop);
         }
 
         if (result.GetValue(PowerCuts) is > 0 and var cuts)
@@ -311,19 +304,6 @@ internal static class CrashCommand
         return !report.IsFaultless ? ExitCode.Failed : report.PeerAhead > 0 ? ExitCode.Done : Void;
     }
 
-    private static async Task<int> RunSeatsAsync(
-        SeatRun run, Terminal terminal, CancellationToken stop)
-    {
-        if (PostgresServer.Programs is null)
-        {
-            throw CommandException.Usage("--seats needs PostgreSQL: apt-get install postgresql");
-        }
-
-        var report = await run.RunAsync(stop);
-        terminal.Print(JsonSerializer.Serialize(report, CrashJson.Shared.SeatReport));
-        return report.IsFaultless ? ExitCode.Done : ExitCode.Failed;
-    }
-
     private static int Judge(CrashReport report, Terminal terminal)
     {
         terminal.Note(!report.IsFaultless ? "FAILED"
@@ -355,7 +335,7 @@ internal static class CrashCommand
         }
     }
 
-    private static Option<int> Number(
+    public static Option<int> Number(
         string name, int fallback, int min, int max, string description)
     {
         var option = new Option<int>(name)

@@ -12,7 +12,6 @@ return args switch
         await GroupVictim.RunAsync(data, listen, others),
     [PowerCutRun.Victim, var data, var isControl] =>
         await PowerCutRun.SufferAsync(data, bool.Parse(isControl)),
-    [SeatApplication.Verb, var data, var database] =>
-        await SeatApplication.RunAsync(data, database),
+    [SeatApplication.Verb, .. var arguments] => await SeatApplication.RunAsync(arguments),
     _ => await CrashCommand.RunAsync(args),
 };

@@ -1,105 +1,106 @@
+using System.Collections.Concurrent;
 using System.Globalization;
-using Gossip.Tests.Storage;
 
 namespace Gossip.Crash;
 
-/// <summary>Compares the running instances with the ledger, and counts what could pile up.
-/// </summary>
-internal sealed class SeatAudit(
-    SeatService service, SeatLedger ledger, string database, Action<string> note)
+/// <summary>Waits for what the running instances owe, and counts what could pile up.</summary>
+internal sealed class SeatAudit(SeatRig rig, IReadOnlyList<SeatLoad> loads)
 {
-    public long SeatsMax { get; private set; }
+    /// <summary>A server frees no seat of a crashed instance in its first 30 seconds.</summary>
+    private static readonly TimeSpan ServerGrace = TimeSpan.FromSeconds(35);
 
-    public long TablesMax { get; private set; }
+    /// <summary>It stays for a minute after a long partition, which is allowed to lose those.
+    /// </summary>
+    private static readonly string[] Lingering = ["signalr-messages-lost"];
 
-    public long PeersMax { get; private set; }
+    /// <summary>What an earlier audit has given up on, so that no later one waits again.</summary>
+    private readonly ConcurrentDictionary<string, bool> _reported = [];
 
     /// <summary>
     /// Waits until the instances that run now have kept all promises so far. A check at the end
     /// alone would miss what only waits for a vacant seat to be taken again.
     /// </summary>
-    public async Task CheckAsync(CancellationToken stop)
-    {
-        var (began, values) = (ledger.Now, ledger.CopyValues());
-        await UntilHandledAsync(began, stop);
-        foreach (var instance in service.Running)
-        {
-            await service.UntilAsync(() => FindLostValuesAsync(instance, values, stop), stop);
-            await service.UntilAsync(() => FindProblemsAsync(instance, stop), stop);
-            PeersMax = Math.Max(PeersMax, Parse(await AskAsync(instance, "peers", stop)));
-        }
-
-        if (ledger.FindPublishedDespiteCancellation() is { Length: > 0 } published)
-        {
-            throw new SeatTrialException($"canceled messages were published: {List(published)}");
-        }
-
-        await CountSeatsAsync();
-        note($"the checks passed after {(ledger.Now - began).TotalSeconds:F1} s");
-    }
+    public Task CheckAsync() => CheckAsync(SeatClock.Now);
 
     /// <summary>Also waits for the messages that are not due yet. The load must have ended.
     /// </summary>
-    public async Task CheckAtEndAsync(CancellationToken stop)
+    public async Task CheckAtEndAsync()
     {
-        await UntilHandledAsync(TimeSpan.MaxValue, stop);
-        foreach (var instance in service.Running)
+        await CheckAsync(TimeSpan.MaxValue);
+        foreach (var delivery in rig.Ledger.Owed)
         {
-            await service.UntilAsync(
-                async () => await AskAsync(instance, "lag", stop) is not "0" and var lag
-                    ? $"the group has a lag of {lag} at {instance}"
-                    : null,
-                stop);
+            rig.Checks.Judge(
+                SeatCheck.Delivery, rig.Ledger.FindFirst(delivery) is not null,
+                $"{delivery} was never handled");
+        }
+    }
+
+    private async Task CheckAsync(TimeSpan dueBy)
+    {
+        var (began, calmSince) = (SeatClock.Now, SeatClock.Now);
+        string[] unmet;
+        while ((unmet = await FindUnmetAsync(dueBy)).Length > 0
+            && SeatClock.Now - calmSince < rig.Settings.Patience)
+        {
+            await rig.PauseAsync(1);
+            calmSince = rig.Timeline.IsCalm ? calmSince : SeatClock.Now;
         }
 
-        await CheckAsync(stop);
+        Array.ForEach(unmet, promise => _reported[promise] = true);
+        rig.Checks.Judge(
+            SeatCheck.Progress, unmet.Length == 0,
+            $"{unmet.Length} were unmet at {SeatClock.Format(SeatClock.Now)}, such as: "
+            + string.Join("; ", unmet.Take(3)));
+        await CountSeatsAsync();
+        rig.Note($"the audit took {(SeatClock.Now - began).TotalSeconds:F1} s");
     }
 
-    private static long Parse(string text) => long.Parse(text, CultureInfo.InvariantCulture);
-
-    private static string List(long[] numbers) =>
-        $"{numbers.Length}, such as {string.Join(", ", numbers.Take(10))}";
-
-    private static async Task<string> AskAsync(
-        SeatInstance instance, string question, CancellationToken stop) =>
-        await instance.CallAsync(question).WaitAsync(SeatRun.Deadline, TimeProvider.System, stop)
-        ?? throw new SeatTrialException($"{instance} has not answered '{question}'");
-
-    private static async Task<string?> FindProblemsAsync(
-        SeatInstance instance, CancellationToken stop) =>
-        await AskAsync(instance, "problems", stop) is { Length: > 0 } problems
-            ? $"{instance} has problems: {problems}"
-            : null;
-
-    private static async Task<string?> FindLostValuesAsync(
-        SeatInstance instance, Dictionary<long, long> acknowledged, CancellationToken stop)
+    private async Task<string[]> FindUnmetAsync(TimeSpan dueBy)
     {
-        var held = (await AskAsync(instance, "values", stop))
-            .Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(pair => pair.Split('='))
-            .ToDictionary(pair => Parse(pair[0]), pair => Parse(pair[1]));
-        long[] lost =
-            [.. acknowledged.Keys.Where(key => held.GetValueOrDefault(key) < acknowledged[key])];
-        return lost.Length > 0 ? $"{instance} lacks the values of keys: {List(lost)}" : null;
-    }
+        List<string> unmet =
+            [.. rig.Ledger.FindUnhandled(dueBy).Select(delivery => $"{delivery} is not handled")];
+        foreach (var load in loads)
+        {
+            unmet.AddRange(await load.FindUnmetAsync(dueBy));
+        }
 
-    private Task UntilHandledAsync(TimeSpan dueBy, CancellationToken stop) => service.UntilAsync(
-        () => ledger.FindUnhandled(dueBy) is { Length: > 0 } unhandled
-            ? $"acknowledged messages are not handled: {List(unhandled)}"
-            : null,
-        stop);
+        foreach (var instance in rig.Fleet.Serving.Where(instance => !instance.IsDoomed))
+        {
+            var problems = await instance.CallAsync("problems") ?? "no-answer";
+            unmet.AddRange(problems.Split(' ', StringSplitOptions.RemoveEmptyEntries)
+                .Except(Lingering).Select(problem => $"{instance} has the problem {problem}"));
+        }
+
+        return [.. unmet.Where(promise => !_reported.ContainsKey(promise))];
+    }
 
     private async Task CountSeatsAsync()
     {
-        SeatsMax = Math.Max(SeatsMax, await CountAsync("gossip_seats.seats"));
-        TablesMax =
-            Math.Max(TablesMax, await CountAsync("pg_tables WHERE schemaname = 'gossip_seats'"));
-        if (SeatsMax > service.InstancesMax)
+        foreach (var instance in rig.Fleet.Serving)
         {
-            throw new SeatTrialException(
-                $"{SeatsMax} seats exist for at most {service.InstancesMax} instances at a time");
+            if (await instance.CallAsync("peers") is { } peers)
+            {
+                rig.Ledger.RecordMax("peers_max", int.Parse(peers, CultureInfo.InvariantCulture));
+            }
         }
+
+        var seats = await rig.QueryAsync<long>("SELECT count(*) FROM gossip_seats.seats");
+        var tables = await rig.QueryAsync<long>(
+            "SELECT count(*) FROM pg_tables WHERE schemaname = 'gossip_seats'");
+        rig.Ledger.RecordMax("seats_max", seats);
+        rig.Ledger.RecordMax("tables_max", tables);
+        var allowed = rig.Fleet.InstancesMax + rig.Fleet.All
+            .Skip(SeatLayout.Services.Sum(SeatLayout.SizeOf)).Count(MayHaveFoundNoSeat);
+        rig.Checks.Judge(
+            SeatCheck.Seats, seats <= allowed, $"{seats} seats exist, but {allowed} are enough");
     }
 
-    private async Task<long> CountAsync(string rows) =>
-        (long)(await PostgresServer.QueryAsync(database, $"SELECT count(*) FROM {rows}"))!;
+    private bool MayHaveFoundNoSeat(SeatInstance instance)
+    {
+        var start = rig.Timeline.Since(instance.StartedAt)
+            .First(period => period.Instance == instance && period.Kind == Disturbance.Starting);
+        return start.From - ServerGrace < rig.BeganAt
+            || rig.Timeline.Between(start.From - ServerGrace, start.To)
+                .Any(period => period.Kind == Disturbance.ServerDown);
+    }
 }

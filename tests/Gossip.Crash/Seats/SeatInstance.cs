@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using Gossip.Tests;
 
 namespace Gossip.Crash;
 
@@ -8,61 +9,153 @@ namespace Gossip.Crash;
 internal sealed class SeatInstance : IAsyncDisposable
 {
     /// <summary>So few calls fit into the pipe of a frozen process, and never block.</summary>
-    private const int CallsMax = 100;
+    private const int CallsMax = 500;
+
+    private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(20);
 
     private readonly Lock _gate = new();
     private readonly Dictionary<long, TaskCompletionSource<string?>> _calls = [];
-
-    private readonly TaskCompletionSource<TimeSpan> _ready =
-        new(TaskCreationOptions.RunContinuationsAsynchronously);
-
-    private readonly long _began = Stopwatch.GetTimestamp();
-    private readonly SeatLedger _ledger;
+    private readonly SeatRig _rig;
+    private readonly SeatProxy _proxy;
+    private readonly SeatReachability _reachability;
+    private readonly SeatTimeline.Period _starting;
     private readonly Process _process;
+    private volatile SeatTimeline.Period? _frozen;
+    private volatile SeatTimeline.Period? _ending;
+    private volatile string? _did;
     private long _lastCall;
     private bool _isClosed;
 
-    public SeatInstance(int number, string folder, string database, SeatLedger ledger, NodeLog log)
+    public SeatInstance(SeatRig rig, string service, int number, bool isOld)
     {
-        (Number, _ledger) = (number, ledger);
-        var data = Directory.CreateDirectory(Path.Combine(folder, $"{number}")).FullName;
-        _process = Process.Start(new ProcessStartInfo(
-            "dotnet", [typeof(SeatRun).Assembly.Location, SeatApplication.Verb, data, database])
-        {
-            WorkingDirectory = data,
-            RedirectStandardInput = true,
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-        })!;
-        Exit = FollowAsync(data, log);
+        (_rig, Number, IsOld) = (rig, number, isOld);
+        var listen = Ports.FindAddress();
+        _proxy = new(listen, () => rig.Links.Of(service));
+        Host = new(
+            service, rig.Database, listen, _proxy.Address, Ports.FindAddress(),
+            Ports.FindAddress());
+        _reachability = new(rig, this);
+        _starting = rig.Timeline.Begin(Disturbance.Starting, this);
+        var folder = Directory.CreateDirectory(Path.Combine(rig.Folder, $"{this}")).FullName;
+        var program = isOld ? ReleaseProgram : typeof(SeatRun).Assembly.Location;
+        _process = Process.Start(
+            new ProcessStartInfo("dotnet", [program, SeatApplication.Verb, .. Host.ToArguments()])
+            {
+                WorkingDirectory = folder,
+                RedirectStandardInput = true,
+                RedirectStandardOutput = true,
+                RedirectStandardError = true,
+            })!;
+
+        // A read from a pipe can block the thread that begins it.
+        Exit = Task.Run(() => FollowAsync(folder));
     }
+
+    public static string ReleaseProgram => Path.Combine(
+        SourceTree.Root, "artifacts", "bin", "ReleaseService", "release", "ReleaseService.dll");
 
     public int Number { get; }
 
-    /// <summary>The key of its seat, once it is ready.</summary>
-    public string Did { get; private set; } = "";
+    public SeatHost Host { get; }
 
-    /// <summary>Completes with the time that the process needed to become ready.</summary>
-    public Task<TimeSpan> Ready => _ready.Task;
+    public string Service => Host.Service;
+
+    /// <summary>Whether it runs the release.</summary>
+    public bool IsOld { get; }
+
+    /// <summary>Whether it is exempt from the promises that its release did not make.</summary>
+    public bool IsExempt => IsOld && _rig.Settings.Builds == SeatBuilds.Upgrade;
+
+    /// <summary>The key of its seat, once it is ready.</summary>
+    public string? Did => _did;
+
+    public bool IsReady => _did is not null;
+
+    public TimeSpan StartedAt => _starting.From;
+
+    public TimeSpan EndedAt { get; private set; } = TimeSpan.MaxValue;
 
     /// <summary>Completes with the exit code, after all output has reached the ledger.</summary>
     public Task<int> Exit { get; }
 
     /// <summary>Whether the trial has done something that ends the process.</summary>
-    public bool IsDoomed { get; private set; }
+    public bool IsDoomed => _ending is not null;
 
-    public bool IsFrozen { get; private set; }
+    public bool IsFrozen => _frozen is not null;
 
-    public override string ToString() => $"instance {Number}";
+    public override string ToString() => $"{Service}-{Number}{(IsOld ? "-old" : "")}";
 
-    /// <returns>The answer, or null if the call has failed or its outcome is unknown.</returns>
-    public Task<string?> CallAsync(string call)
+    /// <returns>
+    /// The answer, or null if the call has failed or its outcome is unknown. It can then still take
+    /// effect at any later time.
+    /// </returns>
+    public async Task<string?> CallAsync(string call)
+    {
+        try
+        {
+            return await Send(call).WaitAsync(CallTimeout, TimeProvider.System, _rig.Stop);
+        }
+        catch (TimeoutException)
+        {
+            _rig.Ledger.RecordFailedCall("timeout");
+            return null;
+        }
+    }
+
+    /// <summary>Records that the process is expected to end.</summary>
+    public void Doom()
+    {
+        lock (_gate)
+        {
+            _ending ??= _rig.Timeline.Begin(Disturbance.Ending, this);
+            if (_isClosed)
+            {
+                _ending.Dispose();
+            }
+        }
+    }
+
+    public Task TerminateAsync()
+    {
+        Doom();
+        return SignalAsync("-TERM");
+    }
+
+    public Task FreezeAsync()
+    {
+        _frozen = _rig.Timeline.Begin(Disturbance.Frozen, this);
+        return SignalAsync("-STOP");
+    }
+
+    public async Task ResumeAsync()
+    {
+        await SignalAsync("-CONT");
+        _frozen?.Dispose();
+        _frozen = null;
+    }
+
+    public Task KillAsync()
+    {
+        Doom();
+        _process.Kill();
+        return Exit;
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await KillAsync();
+        _process.Dispose();
+    }
+
+    private static long Parse(string text) => long.Parse(text, CultureInfo.InvariantCulture);
+
+    private Task<string?> Send(string call)
     {
         lock (_gate)
         {
             if (_isClosed || _calls.Count >= CallsMax)
             {
-                _ledger.RecordFailedCall("not-sent");
+                _rig.Ledger.RecordFailedCall("not-sent");
                 return Task.FromResult<string?>(null);
             }
 
@@ -81,97 +174,86 @@ internal sealed class SeatInstance : IAsyncDisposable
         }
     }
 
-    public Task TerminateAsync() => SignalAsync("-TERM");
-
-    public Task FreezeAsync()
-    {
-        IsFrozen = true;
-        return SignalAsync("-STOP");
-    }
-
-    public Task ResumeAsync()
-    {
-        IsFrozen = false;
-        return SignalAsync("-CONT");
-    }
-
-    public void Kill()
-    {
-        IsDoomed = true;
-        _process.Kill();
-    }
-
-    public async ValueTask DisposeAsync()
-    {
-        Kill();
-        await Exit;
-        _process.Dispose();
-    }
-
-    private static long Parse(string text) => long.Parse(text, CultureInfo.InvariantCulture);
-
     private async Task SignalAsync(string signal)
     {
-        if (_process.HasExited)
+        if (!_process.HasExited)
         {
-            throw new SeatTrialException($"{this} has ended with code {_process.ExitCode}");
+            using var kill = Process.Start("kill", [signal, $"{_process.Id}"]);
+            await kill.WaitForExitAsync();
         }
-
-        IsDoomed = true;
-        using var kill = Process.Start("kill", [signal, $"{_process.Id}"]);
-        await kill.WaitForExitAsync();
     }
 
-    private async Task<int> FollowAsync(string data, NodeLog log)
+    private async Task<int> FollowAsync(string folder)
     {
-        var logged = CopyLogAsync($"{data}.log", log);
+        var logged = Task.Run(() => CopyLogAsync($"{folder}.log"));
         while (await _process.StandardOutput.ReadLineAsync() is { } line)
         {
-            Hear(line.Split(' ', 3));
+            Hear(line);
         }
 
+        await logged;
+        await _process.WaitForExitAsync();
+        EndedAt = SeatClock.Now;
         lock (_gate)
         {
             _isClosed = true;
             foreach (var call in _calls.Keys.ToArray())
             {
-                _ledger.RecordFailedCall("unanswered");
+                _rig.Ledger.RecordFailedCall("unanswered");
                 Answer(call, null);
             }
+
+            _starting.Dispose();
+            _ending?.Dispose();
         }
 
-        await logged;
-        await _process.WaitForExitAsync();
-        Directory.Delete(data, recursive: true);
+        _proxy.Dispose();
+        Directory.Delete(folder, recursive: true);
+        if (IsReady && !IsDoomed)
+        {
+            _rig.Abort($"{this} has ended by itself with code {_process.ExitCode}");
+        }
+
         return _process.ExitCode;
     }
 
-    private async Task CopyLogAsync(string path, NodeLog log)
+    private async Task CopyLogAsync(string path)
     {
         await using var file = new StreamWriter(path) { AutoFlush = true };
         while (await _process.StandardError.ReadLineAsync() is { } line)
         {
-            log.Hear(Number - 1, line);
+            _rig.Log.Hear(Number - 1, line);
             await file.WriteLineAsync(line);
         }
     }
 
-    private void Hear(string[] line)
+    private void Hear(string line)
     {
-        switch (line)
+        var ledger = _rig.Ledger;
+        switch (line.Split(' '))
         {
             case ["ready", var did]:
-                Did = did;
-                _ready.SetResult(Stopwatch.GetElapsedTime(_began));
+                _starting.Dispose();
+                _did = did;
                 break;
-            case ["handled" or "threw", var number]:
-                _ledger.RecordDelivery(Parse(number), isHandled: line[0] == "handled");
+            case ["handled", var topic, var number, var time, var author]:
+                ledger.RecordHandling(
+                    new(Service, topic, Parse(number)), new(new(Parse(time)), this, author));
                 break;
-            case ["done", var call, var answer]:
-                Answer(Parse(call), answer);
+            case ["threw"]:
+                ledger.Count("handler_failures");
+                break;
+            case ["served", var number]:
+                ledger.Requests.AddOrUpdate(Parse(number), 1, (_, count) => count + 1);
+                break;
+            case ["unreachable", var time, .. var seats]:
+                _reachability.Hear(new(Parse(time)), string.Join(' ', seats));
+                break;
+            case ["done", var call, .. var answer]:
+                Answer(Parse(call), string.Join(' ', answer));
                 break;
             case ["failed", var call, var reason]:
-                _ledger.RecordFailedCall(reason);
+                ledger.RecordFailedCall(reason);
                 Answer(Parse(call), null);
                 break;
         }

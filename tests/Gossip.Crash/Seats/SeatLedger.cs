@@ -1,4 +1,4 @@
-using System.Diagnostics;
+using System.Collections.Concurrent;
 
 namespace Gossip.Crash;
 
@@ -8,127 +8,70 @@ namespace Gossip.Crash;
 /// </summary>
 internal sealed class SeatLedger
 {
-    /// <summary>
-    /// A cancellation can reach the other instances too late. They need 8 seconds to notice that
-    /// its instance is frozen, so one that is acknowledged this long before the due time must hold.
-    /// </summary>
-    public static readonly TimeSpan CancellationLead = TimeSpan.FromSeconds(10);
-
-    private readonly Lock _gate = new();
-    private readonly long _began = Stopwatch.GetTimestamp();
-
     /// <summary>The messages that must be handled, and from when on that is possible.</summary>
-    private readonly Dictionary<long, TimeSpan> _owed = [];
+    private readonly ConcurrentDictionary<Delivery, TimeSpan> _owed = [];
 
-    private readonly HashSet<long> _handled = [];
-    private readonly HashSet<long> _published = [];
-    private readonly HashSet<long> _canceled = [];
-    private readonly HashSet<long> _canceledLate = [];
-    private readonly Dictionary<long, long> _values = [];
-    private readonly SortedDictionary<string, long> _failedCalls = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<Delivery, Handling> _first = [];
+    private readonly ConcurrentDictionary<string, double> _figures = [];
     private long _lastNumber;
-    private int _delayed;
-    private int _repeated;
-    private int _handlerFailures;
-    private int _puts;
 
-    public TimeSpan Now => Stopwatch.GetElapsedTime(_began);
+    /// <summary>The calls that promised nothing, by their error.</summary>
+    public ConcurrentDictionary<string, int> FailedCalls { get; } = [];
+
+    /// <summary>How often a responder has started each request.</summary>
+    public ConcurrentDictionary<long, int> Requests { get; } = [];
+
+    public IEnumerable<Delivery> Owed => _owed.Keys;
+
+    public IEnumerable<Delivery> Handled => _first.Keys;
 
     /// <summary>Returns the number of a new message or key.</summary>
     public long NextNumber() => Interlocked.Increment(ref _lastNumber);
 
-    public void RecordMessage(long number, TimeSpan delay)
+    /// <summary>Records that every group of the topic must handle a message.</summary>
+    public void Owe(string topic, long number, TimeSpan delay = default)
     {
-        lock (_gate)
+        foreach (var service in SeatLayout.ConsumersOf(topic))
         {
-            _owed.Add(number, Now + delay);
-            _delayed += delay > TimeSpan.Zero ? 1 : 0;
+            _owed[new(service, topic, number)] = SeatClock.Now + delay;
         }
     }
 
-    public void RecordCancellation(long number, TimeSpan due)
+    public void RecordHandling(Delivery delivery, Handling handling)
     {
-        lock (_gate)
+        if (!_first.TryAdd(delivery, handling))
         {
-            (Now + CancellationLead <= due ? _canceled : _canceledLate).Add(number);
+            Count("repeated_messages");
+            _first.AddOrUpdate(
+                delivery, handling, (_, other) => other.Time <= handling.Time ? other : handling);
         }
     }
 
-    /// <summary>The values of a key must rise, so that a higher one supersedes this one.</summary>
-    public void RecordValue(long key, long value)
+    public Handling? FindFirst(Delivery delivery) => _first.GetValueOrDefault(delivery);
+
+    public IEnumerable<Delivery> FindUnhandled(TimeSpan dueBy) => _owed
+        .Where(owed => owed.Value <= dueBy && !_first.ContainsKey(owed.Key))
+        .Select(owed => owed.Key);
+
+    public void RecordFailedCall(string reason) =>
+        FailedCalls.AddOrUpdate(reason, 1, (_, count) => count + 1);
+
+    public void Count(string figure, double amount = 1) =>
+        _figures.AddOrUpdate(figure, amount, (_, sum) => sum + amount);
+
+    public void RecordMax(string figure, double value) =>
+        _figures.AddOrUpdate(figure, value, (_, other) => Math.Max(other, value));
+
+    public SortedDictionary<string, double> CopyFigures() => new(
+        _figures.ToDictionary(figure => figure.Key, figure => Math.Round(figure.Value, 2)),
+        StringComparer.Ordinal);
+
+    /// <summary>A message for the group of one service.</summary>
+    internal readonly record struct Delivery(string Service, string Topic, long Number)
     {
-        lock (_gate)
-        {
-            _values[key] = value;
-            _puts++;
-        }
+        public override string ToString() => $"message {Number} of {Topic} for {Service}";
     }
 
-    public void RecordDelivery(long number, bool isHandled)
-    {
-        lock (_gate)
-        {
-            _published.Add(number);
-            _handlerFailures += isHandled ? 0 : 1;
-            _repeated += isHandled && !_handled.Add(number) ? 1 : 0;
-        }
-    }
-
-    public void RecordFailedCall(string reason)
-    {
-        lock (_gate)
-        {
-            _failedCalls[reason] = _failedCalls.GetValueOrDefault(reason) + 1;
-        }
-    }
-
-    public long[] FindUnhandled(TimeSpan dueBy)
-    {
-        lock (_gate)
-        {
-            return
-            [
-                .. _owed.Where(owed => owed.Value <= dueBy && !_handled.Contains(owed.Key))
-                    .Select(owed => owed.Key),
-            ];
-        }
-    }
-
-    public long[] FindPublishedDespiteCancellation()
-    {
-        lock (_gate)
-        {
-            return [.. _canceled.Where(_published.Contains)];
-        }
-    }
-
-    /// <summary>Returns the last acknowledged value of each key.</summary>
-    public Dictionary<long, long> CopyValues()
-    {
-        lock (_gate)
-        {
-            return new(_values);
-        }
-    }
-
-    public SeatReport.Totals Count()
-    {
-        lock (_gate)
-        {
-            return new()
-            {
-                Acknowledged = _owed.Count,
-                Delayed = _delayed,
-                Unhandled = _owed.Keys.Count(number => !_handled.Contains(number)),
-                Repeated = _repeated,
-                HandlerFailures = _handlerFailures,
-                Canceled = _canceled.Count,
-                CanceledButPublished = _canceled.Count(_published.Contains),
-                CanceledLate = _canceledLate.Count,
-                CanceledLateAndPublished = _canceledLate.Count(_published.Contains),
-                Values = _puts,
-                FailedCalls = new(_failedCalls, StringComparer.Ordinal),
-            };
-        }
-    }
+    /// <summary>A successful run of a handler. The author is the key of a seat.</summary>
+    internal sealed record Handling(TimeSpan Time, SeatInstance Instance, string Author);
 }

@@ -1,67 +1,53 @@
+using System.Text.Json.Serialization;
+
 namespace Gossip.Crash;
 
 /// <summary>The result of a <see cref="SeatRun"/>.</summary>
 internal sealed record SeatReport
 {
-    /// <summary>The number of faults of each kind after which all checks passed.</summary>
-    public required Dictionary<string, int> Faults { get; init; }
+    public required int Seed { get; init; }
 
-    /// <summary>The check that failed, and so ended the trial.</summary>
+    public required string Builds { get; init; }
+
+    public bool IsFaultless => Failure is null && Violated.Length == 0
+        && Checks[SeatChecks.NameOf(SeatCheck.Delivery)].Passed > 0;
+
+    /// <summary>Why the trial could not continue.</summary>
     public required string? Failure { get; init; }
 
-    public required Totals Ledger { get; init; }
+    public string[] Violated => FindChecks(verdicts => verdicts.Failed > 0);
 
-    public required int Starts { get; init; }
+    /// <summary>The checks that had nothing to check.</summary>
+    public string[] Unchecked => FindChecks(verdicts => verdicts is { Passed: 0, Failed: 0 });
 
-    /// <summary>The highest number of processes at one time, which bounds that of seats.</summary>
-    public required int InstancesMax { get; init; }
+    /// <summary>The number of finished faults of each kind.</summary>
+    public required Dictionary<string, int> Faults { get; init; }
 
-    public required long SeatsMax { get; init; }
+    public required Dictionary<string, Verdicts> Checks { get; init; }
 
-    public required long TablesMax { get; init; }
+    /// <summary>Counts and durations that are reported without a verdict.</summary>
+    public required SortedDictionary<string, double> Figures { get; init; }
 
-    /// <summary>The most peers that one instance has listed, connected or not.</summary>
-    public required long PeersMax { get; init; }
-
-    /// <summary>From the start of a process until its readiness check succeeds.</summary>
-    public required ReplacementReport.Durations SecondsToReady { get; init; }
+    /// <summary>The calls that promised nothing, by their error.</summary>
+    public required SortedDictionary<string, int> FailedCalls { get; init; }
 
     /// <summary>The warnings and errors that the instances have logged, by wording.</summary>
     public required Dictionary<string, long> Warnings { get; init; }
 
-    public bool IsFaultless => Failure is null
-        && Ledger is { Acknowledged: > 0, Unhandled: 0, CanceledButPublished: 0 };
+    private string[] FindChecks(Func<Verdicts, bool> matches) =>
+        [.. Checks.Where(check => matches(check.Value)).Select(check => check.Key)];
 
-    /// <summary>The counts of a <see cref="SeatLedger"/>.</summary>
-    internal sealed record Totals
+    /// <summary>The counts of one <see cref="SeatCheck"/>.</summary>
+    internal sealed record Verdicts
     {
-        /// <summary>Messages that were acknowledged, and that nobody tried to cancel.</summary>
-        public required int Acknowledged { get; init; }
+        public int Passed { get; init; }
 
-        /// <summary>Those of them that had a delay.</summary>
-        public required int Delayed { get; init; }
+        public int Failed { get; init; }
 
-        /// <summary>After a failure, this includes the messages that were not due yet.</summary>
-        public required int Unhandled { get; init; }
+        /// <summary>The cases in which nothing was promised, such as a late cancellation.</summary>
+        public int Excused { get; init; }
 
-        /// <summary>Second runs of a message, which at-least-once delivery allows.</summary>
-        public required int Repeated { get; init; }
-
-        public required int HandlerFailures { get; init; }
-
-        public required int Canceled { get; init; }
-
-        public required int CanceledButPublished { get; init; }
-
-        /// <summary>Cancellations without <see cref="SeatLedger.CancellationLead"/>.</summary>
-        public required int CanceledLate { get; init; }
-
-        public required int CanceledLateAndPublished { get; init; }
-
-        /// <summary>Acknowledged writes of latest values.</summary>
-        public required int Values { get; init; }
-
-        /// <summary>The calls that promised nothing, by their error.</summary>
-        public required SortedDictionary<string, long> FailedCalls { get; init; }
+        [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+        public string[]? Examples { get; init; }
     }
 }

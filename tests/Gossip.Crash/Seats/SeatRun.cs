@@ -1,19 +1,16 @@
+using System.Collections.Concurrent;
 using Gossip.Tests.Storage;
+using Microsoft.EntityFrameworkCore;
 
 namespace Gossip.Crash;
 
 /// <summary>
-/// Runs instances without disks on one PostgreSQL server, and deploys, kills and freezes them under
-/// load. It checks the ledger after each fault, and keeps the logs if a check fails.
+/// Runs three services without disks on one PostgreSQL server, under load and through rounds of
+/// overlapping faults. It keeps their logs if a check fails. README.md describes the parts.
 /// </summary>
-internal sealed class SeatRun(
-    IReadOnlyList<SeatFault> plan, int rate, int seed, Action<string> log)
+internal sealed class SeatRun(SeatSettings settings, Action<string> log)
 {
-    /// <summary>The limit of each wait. It is reached only if something is wrong.</summary>
-    public static readonly TimeSpan Deadline = TimeSpan.FromMinutes(5);
-
-    private readonly SeatLedger _ledger = new();
-    private readonly List<SeatFault> _survived = [];
+    private readonly ConcurrentQueue<string> _performed = [];
 
     public async Task<SeatReport> RunAsync(CancellationToken stop)
     {
@@ -22,8 +19,16 @@ internal sealed class SeatRun(
         try
         {
             var folder = Directory.CreateTempSubdirectory("gossip-seats-");
-            Note($"the logs are in {folder.FullName} until the trial has passed");
-            var report = await RunOnAsync(server, folder.FullName, stop);
+            var rig = new SeatRig(settings, server, folder.FullName, log);
+            rig.Note($"the logs of seed {settings.Seed} are in {folder} until it has passed");
+            await using (stop.Register(() => rig.Abort("the trial was interrupted")))
+            await using (rig.Fleet)
+            {
+                await rig.GuardAsync(() => PerformAsync(rig));
+                rig.End();
+            }
+
+            var report = CreateReport(rig);
             if (report.IsFaultless)
             {
                 folder.Delete(recursive: true);
@@ -37,75 +42,97 @@ internal sealed class SeatRun(
         }
     }
 
-    private async Task<SeatReport> RunOnAsync(
-        PostgresServer server, string folder, CancellationToken stop)
+    private static async Task CreateTablesAsync(string database)
     {
-        await using var service = new SeatService(folder, server.DefaultDatabase, _ledger, Note);
-        var audit = new SeatAudit(service, _ledger, server.DefaultDatabase, Note);
-        string? failure = null;
-        try
+        await using var db =
+            new SeatContext(new DbContextOptionsBuilder<SeatContext>().UseNpgsql().Options);
+        var script = db.Database.GenerateCreateScript();
+        foreach (var service in SeatLayout.WithTables)
         {
-            await PerformAsync(service, audit, server, stop);
+            await PostgresServer.QueryAsync(
+                database, $"CREATE SCHEMA {service}; SET search_path = {service}; {script}");
         }
-        catch (Exception e) when (e is SeatTrialException or TimeoutException)
-        {
-            failure = e.Message;
-            Note($"FAILED: {failure}");
-        }
-        catch (OperationCanceledException) when (stop.IsCancellationRequested)
-        {
-            // A long run takes hours, so its figures are worth reporting.
-            failure = "the trial was interrupted";
-        }
-
-        var readyTimes = await Task.WhenAll(
-            service.All.Select(instance => instance.Ready).Where(ready => ready.IsCompleted));
-        return new()
-        {
-            Faults = _survived.CountBy(fault => $"{fault}").ToDictionary(),
-            Failure = failure,
-            Ledger = _ledger.Count(),
-            Starts = service.All.Count,
-            InstancesMax = service.InstancesMax,
-            SeatsMax = audit.SeatsMax,
-            TablesMax = audit.TablesMax,
-            PeersMax = audit.PeersMax,
-            SecondsToReady = ReplacementReport.Durations.Of(readyTimes),
-            Warnings = service.Log.Counts
-                .Where(kind => !kind.Key.StartsWith("Information", StringComparison.Ordinal))
-                .ToDictionary(),
-        };
     }
 
-    private async Task PerformAsync(
-        SeatService service, SeatAudit audit, PostgresServer server, CancellationToken stop)
+    private async Task PerformAsync(SeatRig rig)
     {
-        var faults = new SeatFaults(service, audit, _ledger, server, new(seed));
-        var load = new SeatLoad(service, _ledger, rate, seed);
-        using var end = new CancellationTokenSource();
-        var loading = load.RunAsync(end.Token);
-        try
+        await CreateTablesAsync(rig.Database);
+        await Task.WhenAll(SeatLayout.Services.Select(service =>
+            rig.GuardAsync(() => rig.Fleet.StartAsync(service, SeatLayout.SizeOf(service)))));
+        rig.Stop.ThrowIfCancellationRequested();
+
+        var seeds = new Random(settings.Seed);
+        var loads = SeatLoad.CreateAll(rig, seeds);
+        var audit = new SeatAudit(rig, loads);
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(rig.Stop);
+        var loading = Task.WhenAll(
+            loads.Select(load => rig.GuardAsync(() => load.RunAsync(end.Token))));
+        await PerformFaultsAsync(rig, audit, seeds);
+        rig.Note("the load ends");
+        await end.CancelAsync();
+        await loading.WaitAsync(rig.Stop);
+        await audit.CheckAtEndAsync();
+        foreach (var load in loads)
         {
-            await service.StartAsync(SeatFaults.Instances, stop);
-            foreach (var fault in plan)
-            {
-                Note($"fault {_survived.Count + 1} of {plan.Count}: {fault}");
-                await faults.PerformAsync(fault, stop);
-                await audit.CheckAsync(stop);
-                _survived.Add(fault);
-            }
-        }
-        finally
-        {
-            await end.CancelAsync();
+            await load.JudgeAsync();
         }
 
-        await loading.WaitAsync(Deadline, TimeProvider.System, stop);
-        await load.MarkEndAsync().WaitAsync(Deadline, TimeProvider.System, stop);
-        await audit.CheckAtEndAsync(stop);
-        await service.StopAsync(service.Running, stop);
+        await rig.Fleet.StopAsync(rig.Fleet.Running);
     }
 
-    /// <summary>The time is that of the instances' logs.</summary>
-    private void Note(string text) => log($"{TimeProvider.System.GetLocalNow():HH:mm:ss} {text}");
+    private async Task PerformFaultsAsync(SeatRig rig, SeatAudit audit, Random seeds)
+    {
+        var until = SeatClock.Now + settings.Duration;
+
+        // The first calls of each kind are slow, and the first fault needs something to harm.
+        await rig.PauseAsync(8);
+        if (settings.Builds == SeatBuilds.Upgrade)
+        {
+            await PerformRoundAsync([SeatFault.Upgrade]);
+        }
+
+        using var rounds = SeatFault.Plan(settings.Faults, new(seeds.Next())).GetEnumerator();
+        while (!IsOver() && rounds.MoveNext())
+        {
+            await PerformRoundAsync(rounds.Current);
+        }
+
+        // Without any kinds of faults, the load runs alone.
+        await rig.PauseAsync(Math.Max(0, (until - SeatClock.Now).TotalSeconds));
+
+        bool IsOver() => SeatClock.Now >= until && _performed.Count >= settings.FaultsMin;
+
+        async Task PerformRoundAsync(SeatFault[] round)
+        {
+            await Task.WhenAll(round.Select(fault => rig.GuardAsync(
+                () => PerformFaultAsync(fault, new(rig, audit, new(seeds.Next()))))));
+            rig.Stop.ThrowIfCancellationRequested();
+
+            // The load goes on for a moment, because some violations follow the end of a fault.
+            await (IsOver() ? rig.PauseAsync(5) : audit.CheckAsync());
+        }
+    }
+
+    private async Task PerformFaultAsync(SeatFault fault, SeatStage stage)
+    {
+        await stage.PauseAsync(0, 6);
+        stage.Rig.Note($"{fault.Name} begins");
+        await fault.PerformAsync(stage);
+        stage.Rig.Note($"{fault.Name} is over");
+        _performed.Enqueue(fault.Name);
+    }
+
+    private SeatReport CreateReport(SeatRig rig) => new()
+    {
+        Seed = settings.Seed,
+        Builds = $"{settings.Builds}".ToLowerInvariant(),
+        Failure = rig.Failure,
+        Faults = _performed.CountBy(name => name).ToDictionary(),
+        Checks = rig.Checks.Copy(),
+        Figures = rig.Ledger.CopyFigures(),
+        FailedCalls = new(rig.Ledger.FailedCalls, StringComparer.Ordinal),
+        Warnings = rig.Log.Counts
+            .Where(kind => !kind.Key.StartsWith("Information", StringComparison.Ordinal))
+            .ToDictionary(),
+    };
 }

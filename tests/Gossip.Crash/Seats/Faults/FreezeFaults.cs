@@ -1,0 +1,108 @@
+namespace Gossip.Crash;
+
+/// <summary>The faults that use SIGSTOP. A seat's lease is 30 seconds.</summary>
+internal static class FreezeFaults
+{
+    public static Task FreezeBrieflyAsync(SeatStage stage) => FreezeAsync(stage, 2, 14);
+
+    /// <summary>Waits until earlier faults no longer count, so that lateness can be measured.
+    /// </summary>
+    public static async Task FreezeAloneAsync(SeatStage stage)
+    {
+        await stage.Rig.UntilAsync(
+            () => !stage.Rig.Timeline.Since(SeatClock.Now - JobLoad.Aftermath).Any(),
+            "something is still disturbed");
+        await FreezeAsync(stage, 20, 22);
+    }
+
+    /// <summary>Its seat is taken by the new instance, or by one that reads it.</summary>
+    public static async Task FreezeBeyondLeaseAsync(SeatStage stage)
+    {
+        var (rig, fleet, early) = (stage.Rig, stage.Fleet, stage.Toss() ? 1 : 0);
+        var frozen = await fleet.ClaimOneAsync(stage.Random);
+        var query = $"SELECT number FROM gossip_seats.seats WHERE did = '{frozen.Did}'";
+        var taking = await rig.QueryAsync<long>(query);
+        rig.Note($"{frozen} is frozen");
+        await frozen.FreezeAsync();
+        await fleet.StartAsync(frozen.Service, early);
+        await rig.UntilAsync(
+            async () =>
+            {
+                await rig.PauseAsync(1);
+                return await rig.QueryAsync<long>(query) != taking;
+            },
+            $"the frozen {frozen} still has its seat");
+        await fleet.StartAsync(frozen.Service, 1 - early);
+
+        // The call waits in the pipe, and so races with the instance's discovery of its loss.
+        var topic = SeatLayout.FirstTopicOf(frozen.Service);
+        var publish = frozen.CallAsync($"publish {topic} {rig.Ledger.NextNumber()}");
+        frozen.Doom();
+        await frozen.ResumeAsync();
+        await fleet.ExpectExitAsync(frozen, code: 1);
+        rig.Checks.Judge(
+            SeatCheck.Fencing, await publish is null,
+            $"{frozen} has acknowledged a message without a seat");
+    }
+
+    /// <summary>The MQTT sessions must resume at the one instance that has missed their changes.
+    /// </summary>
+    public static async Task LeaveStaleSessionsAsync(SeatStage stage)
+    {
+        var shops = await stage.Fleet.ClaimAllAsync(SeatLayout.Shop);
+        stage.Random.Shuffle(shops);
+        stage.Rig.Note($"{shops[0]} is frozen, and the other shops are then killed");
+        await shops[0].FreezeAsync();
+        await stage.Rig.PauseAsync(14);
+        await Task.WhenAll(shops[1..].Select(instance => instance.KillAsync()));
+        await shops[0].ResumeAsync();
+        await stage.PauseAsync(3, 6);
+        stage.Fleet.Release(shops[0]);
+        await stage.Fleet.StartAsync(SeatLayout.Shop, shops.Length - 1);
+    }
+
+    /// <summary>A new instance gets very little CPU time from the moment it has a seat.</summary>
+    public static async Task StartSlowlyAsync(SeatStage stage)
+    {
+        var rig = stage.Rig;
+        var old = await stage.Fleet.ClaimOneAsync(stage.Random, SeatLayout.Shop);
+        await stage.Fleet.StopAsync(old);
+
+        // The others read the vacant seat meanwhile, which is also a taking.
+        await rig.PauseAsync(5);
+        const string Takings = "SELECT sum(number + 1)::bigint FROM gossip_seats.seats";
+        var takings = await rig.QueryAsync<long>(Takings);
+        await stage.Fleet.StartOneAsync(old.Service, ThrottleAsync);
+
+        async Task ThrottleAsync(SeatInstance instance)
+        {
+            await rig.UntilAsync(
+                async () => IsOver() || await rig.QueryAsync<long>(Takings) != takings,
+                $"{instance} takes no seat");
+            rig.Note($"{instance} is throttled");
+            var until = SeatClock.Now + TimeSpan.FromSeconds(40);
+            while (SeatClock.Now < until && !IsOver())
+            {
+                await instance.FreezeAsync();
+                await rig.PauseAsync(2);
+                await instance.ResumeAsync();
+                await rig.PauseAsync(0.1);
+            }
+
+            bool IsOver() => instance.IsReady || instance.Exit.IsCompleted;
+        }
+    }
+
+    private static async Task FreezeAsync(SeatStage stage, double secondsMin, double secondsMax)
+    {
+        var instance = await stage.Fleet.ClaimOneAsync(stage.Random);
+        stage.Rig.Note($"{instance} is frozen");
+        await instance.FreezeAsync();
+        await stage.PauseAsync(secondsMin, secondsMax);
+        await instance.ResumeAsync();
+
+        // It must renew its seat before another freeze, or the two would add up.
+        await stage.Rig.PauseAsync(3);
+        stage.Fleet.Release(instance);
+    }
+}

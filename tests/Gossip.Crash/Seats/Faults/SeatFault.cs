@@ -1,0 +1,50 @@
+namespace Gossip.Crash;
+
+/// <summary>A kind of fault. When it is over, each service has its usual size again.</summary>
+internal sealed record SeatFault(string Name, Func<SeatStage, Task> PerformAsync)
+{
+    private const int OverlapMax = 3;
+
+    public static readonly SeatFault Upgrade = new("upgrade", DeploymentFaults.UpgradeAsync);
+
+    public static readonly IReadOnlyList<SeatFault> All =
+    [
+        new("kill", DeploymentFaults.KillAsync),
+        new("kill-all", DeploymentFaults.KillAllAsync),
+        new("rolling", DeploymentFaults.RollAsync),
+        new("replace-all", DeploymentFaults.ReplaceAllAsync),
+        new("scale-to-zero", DeploymentFaults.ScaleToZeroAsync),
+        new("short-freeze", FreezeFaults.FreezeBrieflyAsync),
+        new("long-freeze", FreezeFaults.FreezeBeyondLeaseAsync),
+        new("lone-freeze", FreezeFaults.FreezeAloneAsync) { RunsAlone = true },
+        new("slow-start", FreezeFaults.StartSlowlyAsync),
+        new("stale-sessions", FreezeFaults.LeaveStaleSessionsAsync),
+        new("slow-links", LinkFaults.SlowDownAsync),
+        new("blocked-links", LinkFaults.BlockAsync),
+        new("stale-seat", LinkFaults.IsolateStaleSeatAsync),
+        new("restart", stage => ServerFaults.RestartAsync(stage, 0, 3)),
+        new("long-restart", stage => ServerFaults.RestartAsync(stage, 38, 42)),
+    ];
+
+    public bool RunsAlone { get; init; }
+
+    /// <summary>
+    /// Returns endless rounds of overlapping faults. Each kind occurs once before any is repeated.
+    /// </summary>
+    public static IEnumerable<SeatFault[]> Plan(IEnumerable<SeatFault> faults, Random random)
+    {
+        for (var kinds = faults.ToArray(); kinds.Length > 0;)
+        {
+            random.Shuffle(kinds);
+            for (var next = 0; next < kinds.Length;)
+            {
+                var size = random.Next(2, OverlapMax + 1);
+                SeatFault[] round = kinds[next].RunsAlone
+                    ? [kinds[next]]
+                    : [.. kinds.Skip(next).Take(size).TakeWhile(fault => !fault.RunsAlone)];
+                next += round.Length;
+                yield return round;
+            }
+        }
+    }
+}

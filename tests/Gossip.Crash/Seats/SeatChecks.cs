@@ -1,0 +1,124 @@
+using System.Text.Json;
+
+namespace Gossip.Crash;
+
+/// <summary>The promises that the trial checks.</summary>
+internal enum SeatCheck
+{
+    /// <summary>Each group of its topic handles an acknowledged message.</summary>
+    Delivery,
+
+    /// <summary>The running instances keep their promises without waiting for a new one.</summary>
+    Progress,
+
+    /// <summary>Awaited publishes of a key are first handled in their order.</summary>
+    Order,
+
+    /// <summary>A message whose cancellation returned before it was due is not published.</summary>
+    Cancellation,
+
+    /// <summary>A delayed message is not handled before it is due.</summary>
+    NeverEarly,
+
+    /// <summary>A frozen instance does not delay the messages of another service.</summary>
+    Lateness,
+
+    /// <summary>A committed sale has exactly one invoice, and no other sale has one.</summary>
+    Inbox,
+
+    /// <summary>No occurrence of the recurring message is left out.</summary>
+    Recurring,
+
+    /// <summary>Awaited writes of a latest value end with the last, on every instance.</summary>
+    LatestValue,
+
+    /// <summary>A request gets its own reply, and is started at most once.</summary>
+    Request,
+
+    /// <summary>A broadcast reaches the client of another instance.</summary>
+    Broadcast,
+
+    /// <summary>A removal evicts the entry from the cache of another instance.</summary>
+    Cache,
+
+    /// <summary>An MQTT session with an acknowledged subscription is present at each connect.
+    /// </summary>
+    MqttSession,
+
+    /// <summary>A session gets each acknowledged message for an acknowledged filter.</summary>
+    MqttMessage,
+
+    /// <summary>The will of a live device is not published.</summary>
+    Will,
+
+    /// <summary>The problem seat-unreachable appears only if links were blocked.</summary>
+    Reachability,
+
+    /// <summary>An instance that has lost its seat acknowledges nothing.</summary>
+    Fencing,
+
+    /// <summary>An instance starts, and it ends with the right exit code.</summary>
+    Exit,
+
+    /// <summary>Seats do not pile up.</summary>
+    Seats,
+}
+
+/// <summary>Counts the verdicts of each check. Thread-safe.</summary>
+internal sealed class SeatChecks(Action<string> note)
+{
+    private const int ExamplesMax = 3;
+
+    private readonly Lock _gate = new();
+
+    private readonly Dictionary<SeatCheck, SeatReport.Verdicts> _verdicts =
+        Enum.GetValues<SeatCheck>().ToDictionary(check => check, _ => new SeatReport.Verdicts());
+
+    public static string NameOf(SeatCheck check) =>
+        JsonNamingPolicy.SnakeCaseLower.ConvertName($"{check}");
+
+    public void Judge(SeatCheck check, bool isKept, string violation)
+    {
+        if (isKept)
+        {
+            Pass(check);
+        }
+        else
+        {
+            Fail(check, violation);
+        }
+    }
+
+    public void Pass(SeatCheck check) => Update(check, was => was with { Passed = was.Passed + 1 });
+
+    /// <summary>Counts a case in which nothing was promised.</summary>
+    public void Excuse(SeatCheck check) =>
+        Update(check, was => was with { Excused = was.Excused + 1 });
+
+    public void Fail(SeatCheck check, string violation) => Update(check, was =>
+    {
+        if (was.Failed >= ExamplesMax)
+        {
+            return was with { Failed = was.Failed + 1 };
+        }
+
+        note($"VIOLATION of {NameOf(check)}: {violation}");
+        return was with { Failed = was.Failed + 1, Examples = [.. was.Examples ?? [], violation] };
+    });
+
+    public Dictionary<string, SeatReport.Verdicts> Copy()
+    {
+        lock (_gate)
+        {
+            return _verdicts.ToDictionary(each => NameOf(each.Key), each => each.Value);
+        }
+    }
+
+    private void Update(SeatCheck check, Func<SeatReport.Verdicts, SeatReport.Verdicts> change)
+    {
+        lock (_gate)
+        {
+            _verdicts[check] = change(_verdicts[check]);
+        }
+    }
+}

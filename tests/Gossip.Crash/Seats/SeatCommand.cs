@@ -1,0 +1,101 @@
+using System.CommandLine;
+using System.Text.Json;
+using Gossip.Host.Contracts;
+using Gossip.Host.Output;
+using Gossip.Tests.Storage;
+
+namespace Gossip.Crash;
+
+/// <summary>The options of <c>--seats</c>, and the loop over its seeds.</summary>
+internal static class SeatCommand
+{
+    public static readonly Option<int> Seats = CrashCommand.Number("--seats", 0, 0, 100_000,
+        "Instead run three services on one PostgreSQL database through overlapping faults, with "
+        + "so many seeds from --seed on");
+
+    private static readonly Option<int> Seconds = CrashCommand.Number("--seconds", 300, 1, 86_400,
+        "With --seats: for how long each seed begins new faults");
+
+    private static readonly Option<int> Patience = CrashCommand.Number("--patience", 180, 1, 3_600,
+        "With --seats: after how many seconds without a fault a missing message counts as lost");
+
+    private static readonly Option<int> LateLimit = CrashCommand.Number("--late-limit", 0, 0, 3_600,
+        "With --seats: fail if a frozen instance makes another service so many seconds late, or "
+        + "with 0 only report it");
+
+    private static readonly Option<string?> Faults = new("--faults")
+    {
+        HelpName = "KIND,...",
+        Description = $"With --seats: only these kinds of faults, or none. They are: {Kinds}.",
+    };
+
+    private static readonly Option<bool> Release = new("--release")
+    {
+        Description = "With --seats: the instances run release 0.5.0.",
+    };
+
+    private static readonly Option<bool> Upgrade = new("--upgrade")
+    {
+        Description = "With --seats: the instances run release 0.5.0, and a rolling deployment "
+            + "upgrades them before the other faults begin.",
+    };
+
+    public static Option[] Options =>
+        [Seats, Seconds, Faults, Release, Upgrade, Patience, LateLimit];
+
+    private static string Kinds => string.Join(", ", SeatFault.All.Select(fault => fault.Name));
+
+    public static async Task<int> RunAsync(
+        ParseResult result, int firstSeed, Terminal terminal, CancellationToken stop)
+    {
+        var settings = ReadSettings(result, firstSeed);
+        if (PostgresServer.Programs is null)
+        {
+            throw CommandException.Usage("--seats needs PostgreSQL: apt-get install postgresql");
+        }
+
+        if (settings.Builds != SeatBuilds.Current && !File.Exists(SeatInstance.ReleaseProgram))
+        {
+            throw CommandException.Usage("The services are not built for release 0.5.0. Run: "
+                + ".ci/release cf43580c && dotnet build -c Release tests/ReleaseService");
+        }
+
+        var hasPassed = true;
+        for (var i = 0; i < result.GetValue(Seats) && !stop.IsCancellationRequested; i++)
+        {
+            var report = await new SeatRun(settings with { Seed = firstSeed + i }, terminal.Note)
+                .RunAsync(stop);
+            terminal.Print(JsonSerializer.Serialize(report, CrashJson.Shared.SeatReport));
+            hasPassed &= report.IsFaultless;
+        }
+
+        return hasPassed ? ExitCode.Done : ExitCode.Failed;
+    }
+
+    private static SeatSettings ReadSettings(ParseResult result, int seed) => new(seed)
+    {
+        Duration = TimeSpan.FromSeconds(result.GetValue(Seconds)),
+        FaultsMin = 1,
+        Patience = TimeSpan.FromSeconds(result.GetValue(Patience)),
+        LatenessMax = result.GetValue(LateLimit) is > 0 and var limit
+            ? TimeSpan.FromSeconds(limit)
+            : null,
+        Faults = result.GetValue(Faults) switch
+        {
+            null => SeatFault.All,
+            "none" => [],
+            var names => [.. names.Split(',').Distinct().Select(FindFault)],
+        },
+        Builds = (result.GetValue(Release), result.GetValue(Upgrade)) switch
+        {
+            (true, true) => throw CommandException.Usage("Give either --release or --upgrade."),
+            (true, _) => SeatBuilds.Release,
+            (_, true) => SeatBuilds.Upgrade,
+            _ => SeatBuilds.Current,
+        },
+    };
+
+    private static SeatFault FindFault(string name) =>
+        SeatFault.All.FirstOrDefault(fault => fault.Name == name)
+        ?? throw CommandException.Usage($"There is no fault '{name}'. The kinds are: {Kinds}.");
+}

@@ -1,0 +1,34 @@
+namespace Gossip.Crash;
+
+/// <summary>What a <see cref="SeatRun"/> does.</summary>
+internal sealed record SeatSettings(int Seed)
+{
+    /// <summary>For how long new rounds of faults begin. A round that has begun is finished.
+    /// </summary>
+    public TimeSpan Duration { get; init; }
+
+    /// <summary>Rounds also continue until so many faults were performed.</summary>
+    public int FaultsMin { get; init; }
+
+    public IReadOnlyList<SeatFault> Faults { get; init; } = SeatFault.All;
+
+    public SeatBuilds Builds { get; init; }
+
+    /// <summary>How long the audit waits for a promise while nothing is disturbed.</summary>
+    public TimeSpan Patience { get; init; } = TimeSpan.FromMinutes(3);
+
+    /// <summary>Without it, the lateness beside a frozen instance is only reported.</summary>
+    public TimeSpan? LatenessMax { get; init; }
+}
+
+/// <summary>The code that the instances run.</summary>
+internal enum SeatBuilds
+{
+    Current,
+
+    /// <summary>Release 0.5.0. It must keep the same promises, so it fails as a control.</summary>
+    Release,
+
+    /// <summary>Release 0.5.0, until a rolling deployment has replaced it.</summary>
+    Upgrade,
+}

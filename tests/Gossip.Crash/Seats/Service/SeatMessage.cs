@@ -1,0 +1,4 @@
+namespace Gossip.Crash;
+
+/// <summary>A message, a request, a reply or a latest value of the trial.</summary>
+internal sealed record SeatMessage(long Number);
