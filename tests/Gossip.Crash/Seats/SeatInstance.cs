@@ -129,9 +129,9 @@ internal sealed class SeatInstance : IAsyncDisposable
 
     public async Task ResumeAsync()
     {
-        await SignalAsync("-CONT");
-        _frozen?.Dispose();
+        using var period = _frozen;
         _frozen = null;
+        await SignalAsync("-CONT");
     }
 
     public Task KillAsync()

@@ -55,6 +55,7 @@ internal static class FreezeFaults
         await shops[0].FreezeAsync();
         await stage.Rig.PauseAsync(14);
         await Task.WhenAll(shops[1..].Select(instance => instance.KillAsync()));
+        await stage.Rig.PauseAsync(1);
         await shops[0].ResumeAsync();
         await stage.PauseAsync(3, 6);
         stage.Fleet.Release(shops[0]);

@@ -38,7 +38,10 @@ internal static class LinkFaults
     private static Task DisturbAsync(
         SeatStage stage, SeatLinks.Condition condition, Func<Task> meanwhile)
     {
-        stage.Rig.Note($"the links have the {condition}");
+        var state = !condition.IsBlocked ? $"slow by {condition.Delay.TotalSeconds} s"
+            : condition.Resets ? "reset"
+            : "silent";
+        stage.Rig.Note($"the links to {condition.Service ?? "all services"} are {state}");
         return stage.Rig.Links.DisturbAsync(condition, meanwhile);
     }
 }

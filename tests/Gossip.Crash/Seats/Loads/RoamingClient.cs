@@ -18,7 +18,10 @@ internal sealed class RoamingClient(SeatRig rig, PlainMqttClient client, Random 
     {
         for (SeatInstance? instance = null; ; await rig.PauseAsync(0.1))
         {
-            instance = rig.Fleet.Pick(SeatLayout.Shop, random, other: instance);
+            // If only a frozen instance is left, the CONNECT is the first thing it sees afterwards.
+            instance = rig.Fleet.Pick(SeatLayout.Shop, random, other: instance)
+                ?? rig.Fleet.Running.FirstOrDefault(
+                    each => each is { Service: SeatLayout.Shop, IsReady: true });
             if (instance is null || !await TryConnectAsync(instance))
             {
                 await rig.PauseAsync(0.4);
@@ -42,7 +45,8 @@ internal sealed class RoamingClient(SeatRig rig, PlainMqttClient client, Random 
         for (var until = SeatClock.Now + ConnectTimeout; !attempt.IsCompleted;)
         {
             await await Task.WhenAny(attempt, rig.PauseAsync(0.3));
-            if (!attempt.IsCompleted && (instance.IsFrozen || SeatClock.Now > until))
+            var hasChoice = rig.Fleet.Serving.Any(each => each.Service == SeatLayout.Shop);
+            if (!attempt.IsCompleted && ((instance.IsFrozen && hasChoice) || SeatClock.Now > until))
             {
                 hasGivenUp = true;
                 client.GiveUp();
