@@ -21,13 +21,16 @@ internal sealed class SeatRun(SeatSettings settings, Action<string> log)
             var folder = Directory.CreateTempSubdirectory("gossip-seats-");
             var rig = new SeatRig(settings, server, folder.FullName, log);
             rig.Note($"the logs of seed {settings.Seed} are in {folder} until it has passed");
+            var seeds = new Random(settings.Seed);
+            var loads = SeatLoad.CreateAll(rig, seeds);
             await using (stop.Register(() => rig.Abort("the trial was interrupted")))
             await using (rig.Fleet)
             {
-                await rig.GuardAsync(() => PerformAsync(rig));
+                await rig.GuardAsync(() => PerformAsync(rig, loads, seeds));
                 rig.End();
             }
 
+            Array.ForEach(loads, load => load.JudgeHistory());
             var report = CreateReport(rig);
             if (report.IsFaultless)
             {
@@ -54,19 +57,21 @@ internal sealed class SeatRun(SeatSettings settings, Action<string> log)
         }
     }
 
-    private async Task PerformAsync(SeatRig rig)
+    private async Task PerformAsync(SeatRig rig, SeatLoad[] loads, Random seeds)
     {
         await CreateTablesAsync(rig.Database);
         await Task.WhenAll(SeatLayout.Services.Select(service =>
             rig.GuardAsync(() => rig.Fleet.StartAsync(service, SeatLayout.SizeOf(service)))));
         rig.Stop.ThrowIfCancellationRequested();
 
-        var seeds = new Random(settings.Seed);
-        var loads = SeatLoad.CreateAll(rig, seeds);
         var audit = new SeatAudit(rig, loads);
         using var end = CancellationTokenSource.CreateLinkedTokenSource(rig.Stop);
         var loading = Task.WhenAll(
             loads.Select(load => rig.GuardAsync(() => load.RunAsync(end.Token))));
+        await rig.UntilAsync(() => loads.All(load => load.IsWarm), "the load does not begin");
+
+        // The first calls of each kind are slow.
+        await rig.PauseAsync(5);
         await PerformFaultsAsync(rig, audit, seeds);
         rig.Note("the load ends");
         await end.CancelAsync();
@@ -83,9 +88,6 @@ internal sealed class SeatRun(SeatSettings settings, Action<string> log)
     private async Task PerformFaultsAsync(SeatRig rig, SeatAudit audit, Random seeds)
     {
         var until = SeatClock.Now + settings.Duration;
-
-        // The first calls of each kind are slow, and the first fault needs something to harm.
-        await rig.PauseAsync(8);
         if (settings.Builds == SeatBuilds.Upgrade)
         {
             await PerformRoundAsync([SeatFault.Upgrade]);

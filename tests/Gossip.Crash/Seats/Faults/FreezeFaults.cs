@@ -78,7 +78,11 @@ internal static class FreezeFaults
         async Task ThrottleAsync(SeatInstance instance)
         {
             await rig.UntilAsync(
-                async () => IsOver() || await rig.QueryAsync<long>(Takings) != takings,
+                async () =>
+                {
+                    await rig.PauseAsync(0.3);
+                    return IsOver() || await rig.QueryAsync<long>(Takings) != takings;
+                },
                 $"{instance} takes no seat");
             rig.Note($"{instance} is throttled");
             var until = SeatClock.Now + TimeSpan.FromSeconds(40);

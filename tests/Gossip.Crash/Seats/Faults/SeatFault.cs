@@ -23,7 +23,7 @@ internal sealed record SeatFault(string Name, Func<SeatStage, Task> PerformAsync
         new("blocked-links", LinkFaults.BlockAsync),
         new("stale-seat", LinkFaults.IsolateStaleSeatAsync),
         new("restart", stage => ServerFaults.RestartAsync(stage, 0, 3)),
-        new("long-restart", stage => ServerFaults.RestartAsync(stage, 38, 42)),
+        new("long-restart", stage => ServerFaults.RestartAsync(stage, 40, 45)),
     ];
 
     public bool RunsAlone { get; init; }

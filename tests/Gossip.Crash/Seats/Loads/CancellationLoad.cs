@@ -39,12 +39,13 @@ internal sealed class CancellationLoad(SeatRig rig, Random seeds) : SeatLoad(rig
         static long Until(TimeSpan time) => (long)(time - SeatClock.Now).TotalMilliseconds;
     }
 
-    public override Task JudgeAsync()
+    public override void JudgeHistory()
     {
         foreach (var (number, instance, returned, due) in _cancellations)
         {
             var first = Ledger.FindFirst(new(Shop, Topic, number));
-            if (returned + Tolerance > due || (first is not null && MayBeFromRelease(first, due)))
+            if (returned + Tolerance > due || due > SeatClock.Now
+                || (first is not null && MayBeFromRelease(first, due)))
             {
                 Checks.Excuse(SeatCheck.Cancellation);
                 continue;
@@ -56,8 +57,6 @@ internal sealed class CancellationLoad(SeatRig rig, Random seeds) : SeatLoad(rig
                 + $"{(due - returned).TotalSeconds:F1} s before it was due, and {first?.Instance} "
                 + $"handled it at {Rig.Timeline.Describe(first?.Time ?? due)}");
         }
-
-        return Task.CompletedTask;
     }
 
     /// <summary>The author is a seat, which instances of both builds can have had.</summary>

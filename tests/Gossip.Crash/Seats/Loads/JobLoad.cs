@@ -22,7 +22,7 @@ internal sealed class JobLoad(SeatRig rig, Random seeds) : SeatLoad(rig, seeds)
         SeatLayout.WithTables.Select(
             service => RepeatAsync(0.7, random => SendAsync(service, random), end)));
 
-    public override Task JudgeAsync()
+    public override void JudgeHistory()
     {
         foreach (var job in _jobs)
         {
@@ -42,8 +42,6 @@ internal sealed class JobLoad(SeatRig rig, Random seeds) : SeatLoad(rig, seeds)
 
             JudgeLateness(job, first.Time);
         }
-
-        return Task.CompletedTask;
     }
 
     private async Task SendAsync(string service, Random random)

@@ -32,7 +32,7 @@ internal sealed class OrderLoad(SeatRig rig, Random seeds) : SeatLoad(rig, seeds
         return unmet;
     }
 
-    public override Task JudgeAsync()
+    public override void JudgeHistory()
     {
         foreach (var publishes in _keys)
         {
@@ -41,8 +41,6 @@ internal sealed class OrderLoad(SeatRig rig, Random seeds) : SeatLoad(rig, seeds
                 Judge(service, publishes);
             }
         }
-
-        return Task.CompletedTask;
     }
 
     private async Task CallAsync(Random random, CancellationToken end)

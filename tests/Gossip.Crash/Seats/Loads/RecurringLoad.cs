@@ -7,14 +7,14 @@ internal sealed class RecurringLoad(SeatRig rig, Random seeds) : SeatLoad(rig, s
 {
     private readonly List<long> _expected = [];
 
+    public override bool IsWarm => Ledger.Handled.Any(delivery => delivery.Topic == Ticks);
+
     private static long UnixTime => TimeProvider.System.GetUtcNow().ToUnixTimeSeconds();
 
     public override async Task RunAsync(CancellationToken end)
     {
         // Until a first occurrence is recorded, a new instance knows of no missed ones.
-        await Rig.UntilAsync(
-            () => Ledger.Handled.Any(delivery => delivery.Topic == Ticks),
-            "the recurring message has never occurred");
+        await Rig.UntilAsync(() => IsWarm, "the recurring message has never occurred");
         var next = ((UnixTime / TickSeconds) + 1) * TickSeconds;
         for (; !end.IsCancellationRequested; await Rig.PauseAsync(1))
         {

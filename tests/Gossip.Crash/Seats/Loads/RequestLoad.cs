@@ -5,14 +5,12 @@ internal sealed class RequestLoad(SeatRig rig, Random seeds) : VolatileLoad(rig,
 {
     public override Task RunAsync(CancellationToken end) => RepeatAsync(1.5, AskAsync, end);
 
-    public override Task JudgeAsync()
+    public override void JudgeHistory()
     {
         foreach (var (number, starts) in Ledger.Requests.Where(request => request.Value > 1))
         {
             Checks.Fail(SeatCheck.Request, $"request {number} was started {starts} times");
         }
-
-        return Task.CompletedTask;
     }
 
     private async Task AskAsync(Random random)

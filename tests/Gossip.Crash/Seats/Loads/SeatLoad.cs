@@ -8,6 +8,9 @@ internal abstract class SeatLoad(SeatRig rig, Random seeds)
 {
     private readonly Random _seeds = new(seeds.Next());
 
+    /// <summary>Whether the first fault would find something to harm.</summary>
+    public virtual bool IsWarm => true;
+
     protected SeatRig Rig => rig;
 
     protected SeatLedger Ledger => rig.Ledger;
@@ -34,6 +37,11 @@ internal abstract class SeatLoad(SeatRig rig, Random seeds)
 
     /// <summary>Gives the verdicts that have to wait until the last audit is over.</summary>
     public virtual Task JudgeAsync() => Task.CompletedTask;
+
+    /// <summary>Gives the verdicts that also hold if the trial was cut short.</summary>
+    public virtual void JudgeHistory()
+    {
+    }
 
     protected Random NewRandom()
     {

@@ -24,6 +24,8 @@ internal sealed class SessionLoad(SeatRig rig, Random seeds) : SeatLoad(rig, see
     private readonly ConcurrentDictionary<long, (string Name, TimeSpan Time)> _acknowledged = [];
     private readonly ConcurrentDictionary<long, bool> _received = [];
 
+    public override bool IsWarm => !_received.IsEmpty && _filters.All(each => each.Count > 0);
+
     public override Task RunAsync(CancellationToken end) => Task.WhenAll(
         [.. Enumerable.Range(0, Sessions).Select(i => SubscribeAsync(i, end)), PublishAsync(end)]);
 

@@ -18,6 +18,8 @@ internal sealed class WillLoad(SeatRig rig, Random seeds) : SeatLoad(rig, seeds)
     /// </summary>
     private string? _control;
 
+    public override bool IsWarm => _connections.Count >= Devices;
+
     public override async Task RunAsync(CancellationToken end)
     {
         Watch();
@@ -37,7 +39,7 @@ internal sealed class WillLoad(SeatRig rig, Random seeds) : SeatLoad(rig, seeds)
         Task.FromResult<IEnumerable<string>>(
             _control is { } will && !_published.ContainsKey(will) ? [$"{will} is missing"] : []);
 
-    public override Task JudgeAsync()
+    public override void JudgeHistory()
     {
         foreach (var connection in _connections)
         {
@@ -48,8 +50,6 @@ internal sealed class WillLoad(SeatRig rig, Random seeds) : SeatLoad(rig, seeds)
                 $"{connection.Will} of a device on {connection.Instance} arrived at "
                 + Rig.Timeline.Describe(time));
         }
-
-        return Task.CompletedTask;
     }
 
     /// <summary>A device that its own healthy instance has disconnected still counts as live.
