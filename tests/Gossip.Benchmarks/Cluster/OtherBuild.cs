@@ -13,11 +13,12 @@ internal sealed class OtherBuild(string folder) : AssemblyLoadContext
         return copy.CreateInstance(type.FullName!)!;
     }
 
-    /// <summary>All other assemblies are shared with this program.</summary>
+    /// <summary>Akka finds Gossip's classes by name, so each build needs its own copy of it.
+    /// </summary>
     protected override Assembly? Load(AssemblyName assemblyName)
     {
         var file = Path.Combine(folder, $"{assemblyName.Name}.dll");
-        var isLibrary = assemblyName.Name!.StartsWith("Gossip.", StringComparison.Ordinal);
+        var isLibrary = assemblyName.Name!.Split('.')[0] is "Gossip" or "Akka";
         return isLibrary && File.Exists(file) ? LoadFromAssemblyPath(file) : null;
     }
 }
