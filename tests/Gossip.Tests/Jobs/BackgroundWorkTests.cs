@@ -25,7 +25,7 @@ public sealed partial class BackgroundWorkTests
             ("Messaging/Outgoing/PublishAccumulator.cs", 2), ("Latest/LatestFollower.cs", 1),
             ("Integrity/TopicVerifier.cs", 1), ("TopicActors/ActorPersistence.cs", 1),
             ("Status/BackgroundReading.cs", 1), ("Messaging/Outgoing/CallerWatch.cs", 1),
-            ("Seats/SharedQuestion.cs", 1),
+            ("Messaging/Outgoing/KeyOrder.cs", 1), ("Seats/SharedQuestion.cs", 1),
         ]),
         ("It runs during or after the stop, when jobs have ended.",
         [

@@ -131,7 +131,7 @@ internal sealed class NodeCore : IVacantSeatNode
         Outgoing = new OutgoingPipeline(
             writer, new HeaderReview(logger), repeats, Publisher, PeerWait)
         {
-            Order = _seatCatchUp is null ? null : new(_seatCatchUp),
+            Order = _seatCatchUp is null ? null : Publisher.CreateOrder(_seatCatchUp),
         };
         _forgotten = new ForgottenTopics(node, Topics, Outputs.Facts);
         TopicAdministration = new TopicAdministration(

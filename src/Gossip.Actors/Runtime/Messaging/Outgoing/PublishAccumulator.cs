@@ -71,6 +71,42 @@ internal sealed class PublishAccumulator(
         }
     }
 
+    /// <summary>
+    /// Completes when the topic's running batch is answered, and its callers have continued.
+    /// </summary>
+    public Task WaitForAnswerAsync(TopicId topic)
+    {
+        lock (_gate)
+        {
+            if (_backlogs.GetValueOrDefault(topic) is not { Unanswered: > 0 } backlog)
+            {
+                return Task.CompletedTask;
+            }
+
+            backlog.Answered ??= new(TaskCreationOptions.RunContinuationsAsynchronously);
+            return backlog.Answered.Task;
+        }
+    }
+
+    /// <summary>Lets the calls that an action adds share a batch, also in an idle topic.</summary>
+    public void Gather(TopicId topic, Action add)
+    {
+        lock (_gate)
+        {
+            _backlogs.TryAdd(topic, new());
+            _backlogs[topic].Unanswered++;
+        }
+
+        try
+        {
+            add();
+        }
+        finally
+        {
+            Continue(topic);
+        }
+    }
+
     /// <summary>Sends a call that cannot be part of a batch, after those that wait.</summary>
     public Task<ImmutableArray<Receipt>> SendAsync(TopicId topic, Func<CallId, Signal.Called> ask)
     {
@@ -164,7 +200,10 @@ internal sealed class PublishAccumulator(
     {
         lock (_gate)
         {
-            _backlogs[topic].Unanswered--;
+            var backlog = _backlogs[topic];
+            backlog.Unanswered--;
+            backlog.Answered?.SetResult();
+            backlog.Answered = null;
             FlushIfDue(topic);
         }
     }
@@ -202,5 +241,8 @@ internal sealed class PublishAccumulator(
         public int Returning { get; set; }
 
         public PublishBatch? Unsent { get; set; }
+
+        /// <summary>Is set while somebody waits for the next answer.</summary>
+        public TaskCompletionSource? Answered { get; set; }
     }
 }
