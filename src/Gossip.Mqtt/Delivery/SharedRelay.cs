@@ -65,7 +65,8 @@ internal sealed class SharedRelay(ListenerContext context, string topic)
             LeaveTimeout = TimeSpan.Zero,
         };
         var responder = await context.Node.StartResponderAsync<ReadOnlyMemory<byte>, string>(
-            topic, (request, deadline) => AnswerAsync(request, findMembers).WaitAsync(deadline),
+            topic,
+            (request, deadline) => AnswerAsync(request, findMembers, deadline).WaitAsync(deadline),
             options, stop).ConfigureAwait(false);
         await using (responder.ConfigureAwait(false))
         {
@@ -189,7 +190,8 @@ internal sealed class SharedRelay(ListenerContext context, string topic)
     }
 
     private async Task<string> AnswerAsync(
-        Message<ReadOnlyMemory<byte>> request, Func<string, SharedMembers?> findMembers)
+        Message<ReadOnlyMemory<byte>> request, Func<string, SharedMembers?> findMembers,
+        CancellationToken deadline)
     {
         var offer = JsonSerializer.Deserialize<Offer>(request.Headers[OfferHeader])!;
         var answer = await TakeAsync(offer, request.Value, findMembers).ConfigureAwait(false);
@@ -197,7 +199,7 @@ internal sealed class SharedRelay(ListenerContext context, string topic)
         if (mustWait || answer == Unreachable)
         {
             // The caller keeps the message, and asks the other nodes meanwhile.
-            await DelayRetryAsync(default).ConfigureAwait(false);
+            await DelayRetryAsync(deadline).ConfigureAwait(false);
             return Unreachable;
         }
 
