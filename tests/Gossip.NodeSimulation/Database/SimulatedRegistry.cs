@@ -121,8 +121,11 @@ internal sealed class SimulatedRegistry : ISeatRegistry
 
     public Task<SqlStore> OpenStoreAsync(Seat taken, SeatUse use, CancellationToken stop) =>
         RunAsync<SqlStore>(
-            () => SimulatedSeatStore.Open(
-                this, _database, FindHeld(taken) ?? throw SimulatedSession.SeatLost(), taken),
+            () => FindHeld(taken) is { } seat
+                ? SimulatedSeatStore.Open(
+                    seat, taken, writer => OpenSession(seat, writer), () => _database.Starts,
+                    Instance.Process.Clock)
+                : throw SimulatedSession.SeatLost(),
             stop);
 
     public Task<ImmutableArray<SeatTopic>> ReadTopicsAsync(Seat seat, CancellationToken stop) =>

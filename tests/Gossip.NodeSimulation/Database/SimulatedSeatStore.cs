@@ -20,10 +20,16 @@ internal sealed class SimulatedSeatStore : SqlStore
 
     /// <summary>Follows <see cref="SeatStore"/>: a restart of the server may be a restore.
     /// </summary>
+    /// <param name="seat">The seat.</param>
+    /// <param name="taken">The claim of the writer.</param>
+    /// <param name="connect">Opens a connection for a writer, or for a reader with null.</param>
+    /// <param name="findRun">Returns the number of the server's present run.</param>
+    /// <param name="time">The instance's clock.</param>
     public static SimulatedSeatStore Open(
-        SimulatedRegistry client, SimulatedDatabase database, SimulatedSeat seat, Seat taken)
+        SimulatedSeat seat, Seat taken, Func<Seat?, SimulatedSession> connect, Func<int> findRun,
+        TimeProvider time)
     {
-        var writing = client.OpenSession(seat, taken);
+        var writing = connect(taken);
         if (seat.Row.Format == 0)
         {
             Directory.CreateDirectory(seat.Disk.Path);
@@ -32,23 +38,23 @@ internal sealed class SimulatedSeatStore : SqlStore
             seat.Row = seat.Row with { Format = SimulatedSeat.Format };
         }
 
-        var isInDoubt = seat.RunMark is { } mark && mark != database.Starts;
+        var isInDoubt = seat.RunMark is { } mark && mark != findRun();
         if (isInDoubt)
         {
-            writing.Transact(() => StoreLoss.Assume(writing, client.Instance.Process.Clock));
+            writing.Transact(() => StoreLoss.Assume(writing, time));
         }
 
         WriteMark();
-        var tables = new Tables(client, seat);
+        var tables = new Tables(seat, () => connect(null));
         var moved = StoreLoss.Describe(tables.Name, "the database server was restarted");
         return new(tables, writing, isInDoubt ? moved : null, WriteMark);
 
-        void WriteMark() => writing.Transact(() => seat.RunMark = database.Starts);
+        void WriteMark() => writing.Transact(() => seat.RunMark = findRun());
     }
 
     private protected override Task CloseAsync() => Writer.CloseAsync(_ => _writeMark());
 
-    private sealed class Tables(SimulatedRegistry client, SimulatedSeat seat) : ISqlDatabase
+    private sealed class Tables(SimulatedSeat seat, Func<SqlSession> openReader) : ISqlDatabase
     {
         private readonly SqliteDatabase _file = new(seat.File);
 
@@ -56,7 +62,7 @@ internal sealed class SimulatedSeatStore : SqlStore
 
         public bool TryRecover(SqlSession writer) => true;
 
-        public SqlSession OpenReader() => client.OpenSession(seat, writer: null);
+        public SqlSession OpenReader() => openReader();
 
         public Exception Map(Exception e) => _file.Map(e);
 
