@@ -24,6 +24,7 @@ internal sealed class World : IDisposable
         Health = new(this);
         Hygiene = new(this);
         Seats = new(this);
+        CatchUps = new(this);
         Triggers = new(this);
         Database = story.HasSeats ? new(this) : null;
         Machines = [.. story.Nodes.Select(name => new Machine(this, name))];
@@ -54,6 +55,8 @@ internal sealed class World : IDisposable
     public Hygiene Hygiene { get; }
 
     public SeatChecks Seats { get; }
+
+    public CatchUpPromise CatchUps { get; }
 
     public Triggers Triggers { get; }
 

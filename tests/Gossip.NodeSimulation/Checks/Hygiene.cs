@@ -7,7 +7,8 @@ internal sealed class Hygiene(World world)
     public void CheckFailedStart(Instance instance, Exception error)
     {
         world.Trace.Add(instance.Machine.Name, "failed to start", error.Message);
-        if (!world.Accidents.Include(FaultKinds.Hindrance, instance.Machine, instance.CreatedAt))
+        var causes = FaultKinds.Hindrance & ~FaultKinds.SeatLock;
+        if (!world.Accidents.Include(causes, instance.Machine, instance.CreatedAt))
         {
             world.Ledger.Add(new("node.start-failed", $"{instance} failed to start: {error}"));
         }

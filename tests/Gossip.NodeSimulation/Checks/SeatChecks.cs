@@ -30,11 +30,8 @@ internal sealed class SeatChecks(World world)
     public bool LooksVacant(Disk disk, TimeSpan time) =>
         IsVacant(disk, time + (_occupants[disk].HasLostPower ? SeatList.Lease : TimeSpan.Zero));
 
-    /// <summary>Whether another instance has been holding a seat, so that waiting makes sense.
-    /// </summary>
-    public bool HasOtherOccupant(Instance instance, TimeSpan since) => _occupants.Values.Any(
-        other => other != instance && other.CreatedAt < since && other.IsServing
-            && !other.HasLostSeat);
+    /// <summary>Returns the seat in which a machine has run last.</summary>
+    public SimulatedSeat? FindLast(Machine machine) => _lastSeats.GetValueOrDefault(machine);
 
     public void RecordTaking(Instance instance, SimulatedSeat seat, SeatUse use)
     {

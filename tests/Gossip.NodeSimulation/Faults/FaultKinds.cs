@@ -25,6 +25,7 @@ internal enum FaultKinds
     DatabaseRestore = 1 << 16,
     DatabaseClock = 1 << 17,
     ScaleUp = 1 << 18,
+    SeatLock = 1 << 19,
     Any = ~None,
 
     DatabaseOutage = DatabaseCut | DatabaseRestart,
@@ -33,13 +34,16 @@ internal enum FaultKinds
     StoreFailure = FullDisk | DatabaseOutage,
 
     /// <summary>These also affect a machine that is added at the same location.</summary>
-    OfLocation = Partition | Delay | DatabaseOutage | DatabaseRestore | DatabaseClock,
+    OfLocation = Partition | Delay | DatabaseOutage | DatabaseRestore | DatabaseClock | SeatLock,
 
     /// <summary>The node's own work can take any time.</summary>
-    Slowdown = Pause | Suspend | SlowDisk,
+    Slowdown = Pause | Suspend | SlowDisk | SeatLock,
 
     /// <summary>The node's own work can fail or time out.</summary>
     Hindrance = Slowdown | StoreFailure,
+
+    /// <summary>The instance itself works, and reaches its database.</summary>
+    BetweenInstances = Partition | Delay | ScaleUp,
 
     /// <summary>A node forgets what it had stored.</summary>
     DiskLoss = Replacement | Backup | Image | Clone | DatabaseRestore,

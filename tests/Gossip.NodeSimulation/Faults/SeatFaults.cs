@@ -85,6 +85,19 @@ internal sealed class DatabaseClockFault() : SeatFault("next-day", FaultKinds.Da
 }
 
 /// <summary>
+/// Keeps all instances from reading the tables of the seat in which a machine has run last. The
+/// seat's own store keeps working, so that the others really miss something.
+/// </summary>
+internal sealed class SeatLockFault() : SeatFault("seat-lock", FaultKinds.SeatLock, 2)
+{
+    protected override void Begin(Injection fault, SimulatedDatabase database)
+    {
+        fault.Involve(fault.World.Machines);
+        fault.UndoLater(fault.World.CatchUps.Lock(fault.World.Seats.FindLast(fault.Machine)));
+    }
+}
+
+/// <summary>
 /// Runs a further instance beside a machine, which gets half of its load and then ends for good.
 /// That leaves a vacant seat, as a rolling deployment does. It shuts down cleanly, unless it ends
 /// by a "kill" or loses its "power".

@@ -66,8 +66,10 @@ internal sealed class Plot
 
     private void PlanFailures(bool hasSeats)
     {
-        var failure = $"{(hasSeats ? "database-cut" : "full-disk")} at={Node}";
-        var at = AddWithLoad(_start, failure, _dice.Seconds(30, 45));
+        var failure = hasSeats
+            ? _dice.Pick("database-cut", "database-restart", "seat-lock")
+            : "full-disk";
+        var at = AddWithLoad(_start, $"{failure} at={Node}", _dice.Seconds(30, hasSeats ? 55 : 45));
         _scenes.Add((at, at + 15));
         at = AddWithLoad(at + 15, ChooseIsolation(), 10);
         Add(at - 0.1, $"kill at={Node} {_dice.Pick("", "power")}", _dice.Seconds(0, 10));

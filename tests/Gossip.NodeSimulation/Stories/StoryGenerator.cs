@@ -4,7 +4,9 @@ namespace Gossip.NodeSimulation;
 /// Lets a seed choose the nodes, the faults and the features. Most stories use only a few kinds of
 /// each, so that these meet often, and few exceptions of the manual apply at once.
 /// </summary>
-/// <param name="Features">The features that all stories use; empty if the seed chooses.</param>
+/// <param name="Features">
+/// The features that all stories use. If none of them has load, the seed chooses the load.
+/// </param>
 /// <param name="Faults">The kinds from which the seed chooses; empty for all.</param>
 internal sealed record StoryGenerator(IReadOnlyList<string> Features, IReadOnlyList<string> Faults)
 {
@@ -76,16 +78,17 @@ internal sealed record StoryGenerator(IReadOnlyList<string> Features, IReadOnlyL
     private List<Feature> ChooseFeatures(Dice dice)
     {
         var all = Feature.CreateAll().ToList();
-        if (Features.Count > 0)
+        var given = all.FindAll(feature => Features.Contains(feature.Name));
+        if (given is not ([] or [DeploymentFeature]))
         {
-            return all.FindAll(feature => Features.Contains(feature.Name));
+            return given;
         }
 
-        var hasSites = dice.Chance(0.15);
+        var hasSites = dice.Chance(0.15) && given is [];
         var count = dice.Pick(2, 3, 4, 5, 6, all.Count);
         var loads = all.Where(one => one is { IsForSites: false } and not DeploymentFeature);
         var chosen = dice.PickSeveral(loads, count);
-        var deployment = hasSites ? "" : dice.Pick(Deployments);
+        var deployment = given is [var only] ? only.Name : hasSites ? "" : dice.Pick(Deployments);
         var hasSeats = deployment == SeatsFeature.FeatureName;
         return all.FindAll(feature => feature.IsForSites ? hasSites
             : feature.Name == deployment

@@ -44,10 +44,16 @@ internal sealed class CancellationCheck(DelaysFeature delays)
             return;
         }
 
+        if (World.CatchUps.Applies
+            && cancellations.Exists(call => call.AcknowledgedAt < publication.EarliestDueAt))
+        {
+            delays.Fail("canceled-published.committed", $"{text} before it was due.");
+            return;
+        }
+
         var informed = FindInformed(publication, cancellations);
         var source = informed.Find(node.SharesDiskWith)
-            ?? informed.Find(other => CouldAsk(publication, other))
-            ?? informed.Find(IsInVacantSeat);
+            ?? informed.Find(other => CouldAsk(publication, other));
         if (source is null)
         {
             World.Ledger.Count(TooLate);
@@ -57,8 +63,8 @@ internal sealed class CancellationCheck(DelaysFeature delays)
         var hadFullDisk = World.Accidents.Include(FaultKinds.FullDisk, node.Machine, first.At);
         var circumstance = source.SharesDiskWith(node) ? "stored"
             : hadFullDisk ? "after-full-disk"
-            : IsInVacantSeat(source) ? "vacant-seat"
-            : "connected";
+            : World.Database is null ? "connected"
+            : "other-seat";
         delays.Fail($"canceled-published.{circumstance}", $"{text}, and {source} had stored that.");
     }
 
@@ -84,13 +90,15 @@ internal sealed class CancellationCheck(DelaysFeature delays)
         return [.. callers, .. receivers];
     }
 
-    /// <summary>A held seat that cannot be reached is a partition instead.</summary>
-    private bool IsInVacantSeat(ScheduleHolder holder) =>
-        holder.Instance.Store.IsCurrent && World.Seats.IsVacant(holder.Instance.Store.Disk, Notice);
-
     private bool CouldAsk(DelayedPublication publication, ScheduleHolder other)
     {
         var (own, since) = (publication.By.Machine, publication.At - Aftermath);
+        if (World.Database is not null)
+        {
+            return World.CatchUps.Applies
+                && !World.Accidents.Include(FaultKinds.SlowDisk | FaultKinds.SeatLock, own, since);
+        }
+
         var isConnected = publication.States[^1].Members.Contains(other.Did)
             && other.Machine.Serving?.Store == other.Instance.Store;
         var wasCut = World.Accidents.All.Any(accident => accident.Kind == FaultKinds.Partition

@@ -33,6 +33,7 @@ internal sealed class DelayAudit(DelaysFeature delays)
         foreach (var message in delays.Caller.Messages.Values.Where(m => m.IsAcknowledged))
         {
             CheckPunctuality(message);
+            CheckIndependence(message);
             World.Ledger.Count(DueOnFullDisk, World.Accidents.All.Any(
                 accident => accident.Kind == FaultKinds.FullDisk
                     && accident.Involves(message.Attempts[0].Holder.Machine)
@@ -96,6 +97,27 @@ internal sealed class DelayAudit(DelaysFeature delays)
         if (isUndisturbed && (message.ReadAt ?? World.Now) > deadline)
         {
             delays.Fail("late", $"{message} was not published by {deadline.TotalSeconds:F3}.");
+        }
+    }
+
+    /// <summary>An instance with a seat publishes its own messages whatever the others do.
+    /// </summary>
+    private void CheckIndependence(DelayedMessage message)
+    {
+        if (message.Attempts is not [{ AcknowledgedAt: { } storedAt } call])
+        {
+            return;
+        }
+
+        var since = message.DueAt - DueWaits.Own;
+        var deadline = storedAt + message.Delay + CatchUpPromise.LatenessMax;
+        if ((message.ReadAt ?? World.Now) > deadline
+            && World.CatchUps.HasWorked(call.Holder.Instance, since, deadline)
+            && !World.Accidents.All.Any(one => one.Kind == FaultKinds.Clock && one.From < deadline)
+            && delays.Caller.FindRivals(message).All(rival => rival.At > deadline))
+        {
+            delays.Fail(
+                "late-in-seat", $"{call.Holder} had not published {message} at {deadline}.");
         }
     }
 

@@ -75,10 +75,12 @@ internal sealed class DelayCaller(DelaysFeature delays)
         where !message.Attempts.TrueForAll(attempt => WinsOver(attempt, call))
         select call;
 
-    /// <summary>Between nodes, the clocks decide, and a wrong one also raises later versions.
+    /// <summary>
+    /// Between nodes with disks, the clocks decide, and a wrong one also raises later versions.
     /// </summary>
     private bool WinsOver(DelayCall later, DelayCall earlier) => earlier.AcknowledgedAt < later.At
         && (later.Holder.SharesDiskWith(earlier.Holder)
+            || World.CatchUps.Covers(later.At, later.AcknowledgedAt)
             || _calls.Where(call => call.Name == later.Name).All(HadRightClock));
 
     private bool WasWaiting(DelayCall call) => call.Seen is { } message

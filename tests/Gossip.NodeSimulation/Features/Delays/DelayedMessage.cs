@@ -47,10 +47,26 @@ internal sealed record DelayedPublication(DelayedMessage Message, ScheduleHolder
     /// <summary>After the decision, the first publish of a run can wait for two seconds.</summary>
     private static readonly TimeSpan DecisionTime = TimeSpan.FromSeconds(2);
 
+    /// <summary>Due times and readings of the clock are rounded to milliseconds.</summary>
+    public static TimeSpan Rounding { get; } = TimeSpan.FromMilliseconds(2);
+
     /// <summary>The states in which the node may have decided to publish.</summary>
     public List<NodeHistory.Sample> States { get; } = By.History.Since(At - DecisionTime);
 
     public bool IsOwn => By.IsAuthorOf(Message);
+
+    /// <summary>The true time before which the message was not due by the node's clock.</summary>
+    public TimeSpan EarliestDueAt
+    {
+        get
+        {
+            var lag = -Message.SchedulingErrors.Append(TimeSpan.Zero).Min();
+            var lead = By.History.Since(Message.Attempts[0].At)
+                .SelectMany(state => new[] { state.Clock.RawError, state.Clock.Error, default })
+                .Max();
+            return new[] { Message.DueAt - lag - lead - Rounding, At }.Min();
+        }
+    }
 
     public override string ToString() => $"{By} published {Message} at {At.TotalSeconds:F3}";
 }

@@ -6,9 +6,6 @@ namespace Gossip.NodeSimulation;
 /// </summary>
 internal sealed class DueTimeCheck(DelaysFeature delays)
 {
-    /// <summary>Due times and readings of the clock are rounded to milliseconds.</summary>
-    private static readonly TimeSpan Rounding = TimeSpan.FromMilliseconds(2);
-
     /// <summary>A node looks at its clock, and stores a doubt, once in this time.</summary>
     private static readonly TimeSpan StoringTime = TimeSpan.FromSeconds(1);
 
@@ -18,7 +15,9 @@ internal sealed class DueTimeCheck(DelaysFeature delays)
     {
         var message = publication.Message;
         var early = message.DueAt - message.ReadAt!.Value;
-        var tolerance = Accidents.Include(FaultKinds.Clock) ? ClockBelief.Tolerance : Rounding;
+        var tolerance = Accidents.Include(FaultKinds.Clock)
+            ? ClockBelief.Tolerance
+            : DelayedPublication.Rounding;
         if (early <= tolerance)
         {
             return;

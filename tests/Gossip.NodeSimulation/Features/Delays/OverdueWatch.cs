@@ -39,14 +39,19 @@ internal sealed class OverdueWatch(DelaysFeature delays, ScheduleHolder holder)
     {
         var listing = holder.Listed[message];
         var isOwn = listing.Author == holder.Did;
+        var hasSeats = World.Database is not null;
         TimeSpan[] ends =
         [
             listing.At,
             listing.DueAt,
             message.Attempts[^1].At + message.Delay,
-            settledAt + (now.IsAlone && !isOwn ? DueWaits.TakeOver : DueWaits.Own),
+            settledAt + (now.IsAlone && !isOwn && !hasSeats ? DueWaits.TakeOver : DueWaits.Own),
         ];
-        var grace = now.Members.Contains(listing.Author) ? DueWaits.TakeOver : TimeSpan.Zero;
+
+        // The list of seats shows that an author runs, even if it cannot be reached.
+        var hasAuthor = now.Members.Contains(listing.Author) || (hasSeats && !isOwn
+            && delays.Holders.Exists(one => one.Did == listing.Author && one.Instance.IsServing));
+        var grace = hasAuthor ? DueWaits.TakeOver : TimeSpan.Zero;
         if (now.At > ends.Max() + grace + Margin)
         {
             delays.Fail("held-back", $"{holder} has not published {message}, which is due.");

@@ -2,7 +2,7 @@ namespace Gossip.NodeSimulation;
 
 /// <summary>
 /// A node holds due messages back while it knows that it lacks writes, doubts its clock or has lost
-/// its members.
+/// its members. With seats, it waits for no member, but for a seat that it cannot read.
 /// </summary>
 internal sealed class RestraintCheck(DelaysFeature delays)
 {
@@ -16,9 +16,14 @@ internal sealed class RestraintCheck(DelaysFeature delays)
 
     public void Check(DelayedPublication publication)
     {
+        if (World.CatchUps.IsLockedSince(publication.EarliestDueAt))
+        {
+            delays.Fail("published-while-locked", $"{publication}, while a seat was locked.");
+        }
+
         // With such a disk, the node may have decided at any time since the message became due.
         var mayHaveWaited = World.Accidents.Include(
-            FaultKinds.SlowDisk | FaultKinds.StoreFailure,
+            FaultKinds.SlowDisk | FaultKinds.StoreFailure | FaultKinds.SeatLock,
             publication.By.Machine,
             publication.At - DueWaits.Own);
         var states = mayHaveWaited
@@ -46,7 +51,7 @@ internal sealed class RestraintCheck(DelaysFeature delays)
         var resumedAt = FindResumption(publication);
         var current = publication.States.SkipLast(1).Where(state => state.At > resumedAt);
         if (current.Append(publication.States[^1]).All(state => state.IsAlone)
-            && KnowsMembers(publication.By) && !AreOtherSeatsVacant(publication))
+            && KnowsMembers(publication.By) && World.Database is null)
         {
             CheckWait(publication, resumedAt);
         }
@@ -68,10 +73,6 @@ internal sealed class RestraintCheck(DelaysFeature delays)
     private bool KnowsMembers(ScheduleHolder node) => delays.Holders
         .Where(node.SharesDiskWith)
         .Any(holder => holder.History.Samples.Exists(sample => !sample.IsAlone));
-
-    /// <summary>Nobody waits for a vacant seat once it is read.</summary>
-    private bool AreOtherSeatsVacant(DelayedPublication publication) => World.Database is not null
-        && !World.Seats.HasOtherOccupant(publication.By.Instance, publication.At - DueWaits.Own);
 
     private void CheckWait(DelayedPublication publication, TimeSpan resumedAt)
     {

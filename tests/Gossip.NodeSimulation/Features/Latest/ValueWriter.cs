@@ -21,6 +21,8 @@ internal sealed class ValueWriter(LatestFeature latest)
         var first = step.Has("batch") ? AddWrite(instance, CreateFirstStep(step), before) : null;
         var write = AddWrite(instance, step, before);
         write.Preceding = first;
+        var beganAt = latest.World.Now;
+        var earlier = Writes.FindAll(other => other.Key == write.Key && other.IsAcknowledged);
         PublishReceipt receipt;
         try
         {
@@ -36,6 +38,11 @@ internal sealed class ValueWriter(LatestFeature latest)
         instance.Note($"wrote {write}");
         latest.CheckReceipt(instance, write.Marker);
         var after = await latest.Reader.ReadBackAsync(write);
+        if (!write.HasGivenVersion && latest.World.CatchUps.Covers(beganAt))
+        {
+            CheckOrder(write, earlier, after);
+        }
+
         CheckSuperseded(write, receipt, before, after);
         if (!write.HasGivenVersion)
         {
@@ -117,6 +124,16 @@ internal sealed class ValueWriter(LatestFeature latest)
             && !latest.World.Accidents.Include(FaultKinds.Clock | FaultKinds.DiskLoss);
         latest.World.Ledger.Count(Tie, isTie);
         return isTie ? state.Winner : null;
+    }
+
+    /// <summary>With seats, a write wins over those that had returned before it began.</summary>
+    private void CheckOrder(ValueWrite write, List<ValueWrite> earlier, ValueState after)
+    {
+        if (earlier.Find(other => (write.Version <= other.Version || after.Winner == other)
+            && !latest.Reader.MayHaveVanished(other, new(null, null))) is { } winner)
+        {
+            latest.Fail("overtaken", $"{write} does not win over the earlier {winner}.");
+        }
     }
 
     /// <summary>

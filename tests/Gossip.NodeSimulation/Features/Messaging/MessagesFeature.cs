@@ -5,9 +5,6 @@ namespace Gossip.NodeSimulation;
 /// <summary>A topic that keeps all messages, with a consumer group.</summary>
 internal sealed class MessagesFeature : TopicFeature
 {
-    /// <summary>The faults that start a node which has not run on that machine before.</summary>
-    private const FaultKinds Arrival = FaultKinds.Replacement | FaultKinds.ScaleUp;
-
     /// <summary>The manual's "few seconds", with room for several instances that take turns.
     /// </summary>
     private static readonly TimeSpan ReadingTime = TimeSpan.FromSeconds(15);
@@ -70,14 +67,15 @@ internal sealed class MessagesFeature : TopicFeature
         base.OnStarted(instance);
         instance.Start(new CurrencyWatch(this, _group, instance).RunAsync);
         _group.Start(instance);
-        if (World.Accidents.Include(Arrival, instance.Machine, instance.CreatedAt))
-        {
-            instance.Start(() => Calls.TryAsync(() => CheckReadinessAsync(instance)));
-        }
-
         if (World.Database is not null)
         {
+            instance.Start(() => Calls.TryAsync(() => CheckReadinessInSeatAsync(instance)));
             instance.Start(() => WatchVacantSeatsAsync(instance));
+        }
+        else if (World.Accidents.Include(
+            FaultKinds.Replacement, instance.Machine, instance.CreatedAt))
+        {
+            instance.Start(() => Calls.TryAsync(() => CheckReadinessAsync(instance)));
         }
     }
 
@@ -153,23 +151,52 @@ internal sealed class MessagesFeature : TopicFeature
         }
     }
 
-    /// <summary>A deployment replaces the next node as soon as this one reports good health.
-    /// </summary>
-    private async Task CheckReadinessAsync(Instance instance)
+    private static async Task WaitUntilReadyAsync(Instance instance)
     {
-        // A seat that was used within a lease counts as a node that has been restarted.
-        var age = World.Database is null ? 1.Seconds() : SeatList.Lease + 1.Seconds();
-        var earlier = base.Owed.Where(m => m.Attempts[^1].At < World.Now - age).ToList();
         while (!(await instance.Node.CheckAsync(instance.Stopping)).IsEmpty)
         {
             await instance.DelayAsync(0.1.Seconds());
         }
+    }
 
+    /// <summary>
+    /// A ready instance has what was committed before it started. A locked seat delays its
+    /// readiness only by the catch-up timeout.
+    /// </summary>
+    private async Task CheckReadinessInSeatAsync(Instance instance)
+    {
+        var (createdAt, startedAt) = (instance.CreatedAt, World.Now);
+        var earlier = base.Owed.Where(sent => sent.Acknowledged!.ReturnedAt < createdAt).ToList();
+        await WaitUntilReadyAsync(instance);
+        var readyAt = World.Now;
+        if (readyAt - startedAt > CatchUpPromise.Timeout + CatchUpPromise.LatenessMax
+            && World.CatchUps.Applies && !World.Accidents.Include(
+                FaultKinds.Hindrance & ~FaultKinds.SeatLock, instance.Machine, createdAt))
+        {
+            Fail("ready-too-late", $"{instance} was not ready for {readyAt - startedAt}.");
+        }
+
+        var stored = await ReadAllAsync(instance);
+        if (instance.IsServing && !instance.HasLostSeat
+            && World.CatchUps.Covers(createdAt, readyAt)
+            && earlier.Find(message => !stored.Contains(message)) is { } lacking)
+        {
+            Fail("ready-too-early", $"{instance} is ready without {lacking}.");
+        }
+    }
+
+    /// <summary>A deployment replaces the next node as soon as this one reports good health.
+    /// </summary>
+    private async Task CheckReadinessAsync(Instance instance)
+    {
+        var age = 1.Seconds();
+        var earlier = base.Owed.Where(m => m.Attempts[^1].At < World.Now - age).ToList();
+        await WaitUntilReadyAsync(instance);
         var isHealthy = !instance.Node.Status().Problems.Any();
         var stored = await ReadAllAsync(instance);
         if (isHealthy && instance.IsServing && !World.Accidents.Include(FaultKinds.Fork)
             && World.Accidents.AreOnly(
-                Arrival, instance.Machine, instance.CreatedAt - age - 14.Seconds())
+                FaultKinds.Replacement, instance.Machine, instance.CreatedAt - age - 14.Seconds())
             && earlier.Find(message => !stored.Contains(message)) is { } lacking)
         {
             Fail("ready-too-early", $"The new {instance} is healthy without {lacking}.");

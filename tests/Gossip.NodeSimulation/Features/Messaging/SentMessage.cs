@@ -5,8 +5,8 @@ namespace Gossip.NodeSimulation;
 /// <summary>What the publishers of a message know about it.</summary>
 /// <param name="marker">The whole content of the message.</param>
 /// <param name="step">The step of its first attempt.</param>
-/// <param name="causes">What its author had published or received before.</param>
-internal sealed class SentMessage(string marker, Command step, IReadOnlyList<SentMessage> causes)
+/// <param name="causes">What it must follow.</param>
+internal sealed class SentMessage(string marker, Command step, IEnumerable<SentMessage> causes)
 {
     private static readonly TimeSpan IdWindow = new GossipRetentionOptions().MessageIdWindow;
 
@@ -16,7 +16,7 @@ internal sealed class SentMessage(string marker, Command step, IReadOnlyList<Sen
 
     public string? Subject => step.Find("partition") is { } key ? $"part.{key}" : null;
 
-    public IReadOnlyList<SentMessage> Causes => causes;
+    public IEnumerable<SentMessage> Causes => causes;
 
     public List<Attempt> Attempts { get; } = [];
 
@@ -62,7 +62,7 @@ internal sealed class SentMessage(string marker, Command step, IReadOnlyList<Sen
         /// <summary>The error of the time that the node trusted.</summary>
         public TimeSpan ClockError { get; } = ClockBelief.Read(instance).Error;
 
-        public bool HasReturned { get; set; }
+        public TimeSpan? ReturnedAt { get; set; }
 
         public PublishReceipt? Receipt { get; set; }
     }

@@ -11,6 +11,11 @@ internal sealed class TopicPublisher(TopicFeature topic)
     private static readonly Situation RetriedElsewhere =
         new("messages: a publish was retried on another node");
 
+    private static readonly Situation Unseen =
+        new("seats: a key was published after one of its messages that the instance had not read");
+
+    private static readonly Situation WentOn = new("seats: a publish went on beside a locked seat");
+
     private readonly Dictionary<string, SentMessage> _messages = [];
     private readonly Dictionary<Instance, List<SentMessage>> _known = [];
 
@@ -28,22 +33,24 @@ internal sealed class TopicPublisher(TopicFeature topic)
     public async Task<SentMessage> PublishAsync(Instance instance, Command step)
     {
         var marker = Markers.Of(topic.Name, step.Number("n"));
-        _messages.TryAdd(marker, new(marker, step, [.. _known.GetValueOrDefault(instance, [])]));
-        var message = _messages[marker];
         var peers = Math.Min(step.Number("acks"), World.Story.Members.Count - 1);
         var attempt = new SentMessage.Attempt(instance, World.Now, peers);
+        _messages.TryAdd(marker, new(marker, step, ListCauses(step, attempt)));
+        var message = _messages[marker];
         message.Attempts.Add(attempt);
+        WatchLockedSeat(message, attempt);
         World.Ledger.Count(
             RetriedElsewhere, message.Attempts[0].Instance.Machine != instance.Machine);
 
         var error = await Calls.TryAsync(async () => attempt.Receipt =
             await instance.Node.PublishAsync(topic.Topic, marker, OptionsOf(message, peers)));
-        attempt.HasReturned = true;
+        attempt.ReturnedAt = World.Now;
         instance.Note($"published {message}: {error.Result()}");
         if (error is null)
         {
             AddCause(instance, message);
             CheckReceipt(message, attempt);
+            CheckLockIsReported(message, attempt);
             await CheckConflictAsync(instance, message);
         }
         else
@@ -57,7 +64,7 @@ internal sealed class TopicPublisher(TopicFeature topic)
     public IEnumerable<Finding> FindHanging() =>
         from message in _messages.Values
         from attempt in message.Attempts
-        where !attempt.HasReturned && attempt.Instance.IsServing
+        where attempt.ReturnedAt is null && attempt.Instance.IsServing
         select topic.Describe("publish-hangs", $"{attempt.Instance} still publishes {message}.");
 
     private static PublishOptions OptionsOf(SentMessage message, int peers)
@@ -73,6 +80,66 @@ internal sealed class TopicPublisher(TopicFeature topic)
             TimeToLive = step.Has("ttl") ? step.Duration("ttl") : null,
         };
     }
+
+    /// <summary>
+    /// A message follows what its author has published or received. With seats, it also follows all
+    /// acknowledged messages of its key. The list is lazy, because a lock can still excuse those.
+    /// </summary>
+    private IEnumerable<SentMessage> ListCauses(Command step, SentMessage.Attempt attempt)
+    {
+        List<SentMessage> known = [.. _known.GetValueOrDefault(attempt.Instance, [])];
+        if (!CatchesUp(step))
+        {
+            return known;
+        }
+
+        var unseen = _messages.Values.Except(known).Where(earlier =>
+            earlier.Acknowledged is not null
+            && earlier.Step.Find("partition") == step.Text("partition")).ToList();
+        World.Ledger.Count(Unseen, unseen.Count > 0);
+        return known.Concat(
+            unseen.Where(_ => World.CatchUps.Covers(attempt.At, attempt.ReturnedAt)));
+    }
+
+    private bool CatchesUp(Command step) =>
+        World.CatchUps.Applies && topic.IsDurable && step.Has("partition");
+
+    /// <summary>A locked seat holds a publish up for no longer than the catch-up timeout.</summary>
+    private void WatchLockedSeat(SentMessage message, SentMessage.Attempt attempt)
+    {
+        if (attempt.Peers > 0 || !World.CatchUps.IsLockedSince(attempt.At))
+        {
+            return;
+        }
+
+        World.Loop.Schedule(CatchUpPromise.Timeout + CatchUpPromise.LatenessMax, () =>
+        {
+            if (attempt.Receipt is null && IsOnlyLockedOut(attempt) && !message.WasRetried
+                && World.CatchUps.IsLockedSince(attempt.At))
+            {
+                topic.Fail("stuck-behind-lock", $"{attempt.Instance} has not published {message}.");
+            }
+        });
+    }
+
+    private void CheckLockIsReported(SentMessage message, SentMessage.Attempt attempt)
+    {
+        if (CatchesUp(message.Step) && !message.WasRetried && IsOnlyLockedOut(attempt)
+            && World.CatchUps.IsLockedSince(attempt.At))
+        {
+            World.Ledger.Count(WentOn);
+            if (attempt.Instance.Node.Status().Problems.All(
+                problem => problem.Code != NodeProblemCodes.SeatUnreadable))
+            {
+                topic.Fail("lock-unreported", $"{attempt.Instance} has published {message}.");
+            }
+        }
+    }
+
+    private bool IsOnlyLockedOut(SentMessage.Attempt attempt) => attempt.Instance.IsServing
+        && !World.Accidents.Include(
+            FaultKinds.Hindrance & ~FaultKinds.SeatLock, attempt.Instance.Machine,
+            attempt.At - Accidents.Aftermath);
 
     /// <summary>A node that remembers an id or a key refuses it for other content.</summary>
     private async Task CheckConflictAsync(Instance instance, SentMessage message)

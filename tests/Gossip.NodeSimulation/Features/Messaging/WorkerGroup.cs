@@ -18,6 +18,9 @@ internal sealed class WorkerGroup(TopicFeature topic)
     /// <summary>The time that a restarted node gets to learn the group's progress.</summary>
     private static readonly TimeSpan Handover = TimeSpan.FromSeconds(10);
 
+    /// <summary>A node stores a group's progress several times a second.</summary>
+    private static readonly TimeSpan StoringTime = TimeSpan.FromSeconds(1.5);
+
     private static readonly Situation Twice = new("groups: a message was handled twice");
     private static readonly Situation DeadLetter = new("groups: a message became a dead letter");
 
@@ -34,6 +37,9 @@ internal sealed class WorkerGroup(TopicFeature topic)
 
     /// <summary>How often each message had run before its last successful retry.</summary>
     private readonly Dictionary<SentMessage, int> _runsBeforeRetry = [];
+
+    /// <summary>By when a seat had stored each message as handled.</summary>
+    private readonly Dictionary<SentMessage, TimeSpan> _storedAt = [];
 
     private TimeSpan? _retriedAt;
 
@@ -135,6 +141,11 @@ internal sealed class WorkerGroup(TopicFeature topic)
     private async Task HandleAsync(Instance instance, SentMessage message)
     {
         topic.World.Ledger.Count(Twice, _handled.Contains(message));
+        if (topic.World.CatchUps.Applies && !message.WasRetried && !_sentBack.Contains(message))
+        {
+            CheckTurnInSeat(instance, message);
+        }
+
         _runs[message] = _runs.GetValueOrDefault(message) + 1;
         if (IsUndisturbed && !message.WasRetried)
         {
@@ -154,6 +165,43 @@ internal sealed class WorkerGroup(TopicFeature topic)
 
         instance.Note($"handled {message}");
         _handled.Add(message);
+        WatchStoring(instance, message);
+    }
+
+    private void WatchStoring(Instance instance, SentMessage message)
+    {
+        var (world, handledAt) = (topic.World, topic.World.Now);
+        if (world.CatchUps.Applies)
+        {
+            world.Loop.Schedule(StoringTime, () =>
+            {
+                if (world.CatchUps.HasWorked(instance, handledAt - StoringTime, world.Now))
+                {
+                    _storedAt.TryAdd(message, world.Now);
+                }
+            });
+        }
+    }
+
+    /// <summary>
+    /// Workers that cannot reach each other can run the same message, but none runs ahead of its
+    /// key. A worker certainly takes its buckets over after its instance has started.
+    /// </summary>
+    private void CheckTurnInSeat(Instance instance, SentMessage message)
+    {
+        if (!HasRun(message) && message.Step.Find("partition") is { } key
+            && message.Causes.FirstOrDefault(cause => cause.Step.Find("partition") == key
+                && !HasRun(cause) && !cause.WasRetried && !cause.Step.Has("ttl")) is { } earlier)
+        {
+            topic.Fail("group-overtaken", $"{instance} handles {message} before {earlier}.");
+        }
+
+        if (_storedAt.TryGetValue(message, out var storedAt) && storedAt < instance.CreatedAt
+            && topic.World.CatchUps.Covers(instance.CreatedAt))
+        {
+            topic.Fail(
+                "group-progress-ignored", $"{instance} repeats {message}, which was stored.");
+        }
     }
 
     private void CheckTurn(Instance instance, SentMessage message)

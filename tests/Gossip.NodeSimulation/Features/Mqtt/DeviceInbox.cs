@@ -53,6 +53,26 @@ internal sealed class DeviceInbox(MqttFeature mqtt, Device device)
         }
     }
 
+    /// <summary>With seats, a session gets all that was acknowledged, wherever it resumes.
+    /// </summary>
+    public void WatchResumption(Visit visit)
+    {
+        if (device.IsWorker || !World.CatchUps.Applies || visit.Instance is not { } host)
+        {
+            return;
+        }
+
+        World.Loop.Schedule(CatchUpPromise.LatenessMax, () =>
+        {
+            if (visit.IsOpen && World.CatchUps.Covers(visit.BeganAt)
+                && World.CatchUps.HasWorked(host, visit.BeganAt, World.Now)
+                && Missing.FirstOrDefault(message => message.StoredAt < visit.BeganAt) is { } owed)
+            {
+                mqtt.Fail("session.incomplete", $"{visit} has resumed without {owed}.");
+            }
+        });
+    }
+
     public IEnumerable<Finding> FindUnmet() =>
         from message in Missing
         select device.IsWorker

@@ -32,6 +32,7 @@ internal sealed class SessionCheck(MqttFeature mqtt, Device device)
         if (isSessionPresent)
         {
             CountSituations(visit);
+            device.Inbox.WatchResumption(visit);
         }
         else if (SubscribedSince is { } since)
         {
@@ -85,7 +86,7 @@ internal sealed class SessionCheck(MqttFeature mqtt, Device device)
 
     private bool MustKnowSession(Visit visit, TimeSpan since)
     {
-        if (visit.BeganAt >= mqtt.RecoveredAt)
+        if (visit.BeganAt >= mqtt.RecoveredAt || World.CatchUps.Covers(visit.BeganAt))
         {
             return true;
         }

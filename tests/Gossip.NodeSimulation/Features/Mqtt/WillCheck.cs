@@ -28,6 +28,7 @@ internal sealed class WillCheck(MqttFeature mqtt)
                 instance.Note($"saw the will {will} of {visit}");
                 will.StoredAt = World.Now;
                 CheckPublished(visit);
+                CheckAuthor(visit, delivery.Author);
             }
         }
     });
@@ -37,6 +38,24 @@ internal sealed class WillCheck(MqttFeature mqtt)
         where visit.Will is { SentAt: not null, StoredAt: null } will
             && !World.Copies.WasDestroyed(will.Marker) && !MayBeSuperseded(device, visit)
         select mqtt.Describe("will-missing", $"Nobody published the will {visit.Will} of {visit}.");
+
+    /// <summary>
+    /// A false will also closes the connection, so that it looks true a moment later. But no other
+    /// instance may take a device for gone while it is connected to one that works.
+    /// </summary>
+    private void CheckAuthor(Visit visit, string author)
+    {
+        if (visit is { IsOpen: true, Instance: { } host } && IsHeardThroughDatabase(visit)
+            && author != $"{host.Node.Did}")
+        {
+            mqtt.Fail("will-while-connected", $"The will {visit.Will} of {visit} is false.");
+        }
+    }
+
+    /// <summary>A partition hides no seat, and an outage of the database is nobody's silence.
+    /// </summary>
+    private bool IsHeardThroughDatabase(Visit visit) => World.CatchUps.Applies
+        && !World.Accidents.Include(Absence | FaultKinds.DatabaseCut, visit.Machine, visit.BeganAt);
 
     private void CheckPublished(Visit visit)
     {
@@ -70,7 +89,8 @@ internal sealed class WillCheck(MqttFeature mqtt)
     /// the node timeout if the connection is older and still open.
     /// </summary>
     private bool MayLookBroken(Visit visit, TimeSpan from, TimeSpan until) =>
-        World.WasDisturbed(from, until) && World.Accidents.All.Any(
+        !IsHeardThroughDatabase(visit)
+        && World.WasDisturbed(from, until) && World.Accidents.All.Any(
             accident => !Absence.HasFlag(accident.Kind) || accident.Involves(visit.Machine))
         && !(visit.IsOpen && World.Accidents.All.All(accident =>
             accident.Kind == FaultKinds.Partition && World.Now - accident.From < SilenceMin

@@ -149,6 +149,10 @@ internal sealed class OutboxRows(OutboxFeature feature)
             () => !instance.IsServing || accidents.FindLastChange() > row.DueAt
                 || accidents.Include(FaultKinds.Hindrance | FaultKinds.Delay, since: row.DueAt)
                 || accidents.Include(FaultKinds.Clock | FaultKinds.DiskLoss));
+        if (World.Database is not null)
+        {
+            Expect(poll + CatchUpPromise.LatenessMax, () => MayWaitInSeat(instance, row));
+        }
 
         void Expect(TimeSpan lag, Func<bool> isExcused) =>
             World.Loop.Schedule(row.Step.Duration("delay") + lag, () =>
@@ -164,11 +168,28 @@ internal sealed class OutboxRows(OutboxFeature feature)
             });
     }
 
+    /// <summary>
+    /// With seats, another instance delays a row only through the table that they share: it can
+    /// hold the lease, or be the peer whose confirmation a row needs.
+    /// </summary>
+    private bool MayWaitInSeat(Instance instance, OutboxRow row)
+    {
+        var since = row.DueAt - feature.Options.LeaseDuration - CatchUpPromise.LatenessMax;
+        var mayHoldLease = World.Accidents.Include(FaultKinds.SlowDisk, since: since)
+            || World.Accidents.All.Any(accident => accident.From >= since
+                && accident.Kind is FaultKinds.Pause or FaultKinds.Suspend or FaultKinds.Kill);
+        var needsPeer = All.Any(other => other.DueAt <= World.Now && !(other.DeletedAt < since)
+            && (other.Step.Has("acks") || feature.Settings.Has("acks")));
+        return mayHoldLease || needsPeer || World.Accidents.Include(FaultKinds.Clock)
+            || !World.CatchUps.HasWorked(instance, since, World.Now);
+    }
+
     private void CheckOrder(Instance instance, OutboxRow row, List<OutboxRow> received)
     {
         // The copy of a withdrawn message comes after later messages.
         var excuses = FaultKinds.Fork | (row.IsDelayed ? FaultKinds.Clock : FaultKinds.None);
-        if (received.Find(row.MustPrecede) is { } later && !(_gaveUpOrderAt >= row.SavedAt)
+        var hasGivenUp = _gaveUpOrderAt >= row.SavedAt && !World.CatchUps.Covers(row.SavedAt);
+        if (received.Find(row.MustPrecede) is { } later && !hasGivenUp
             && !World.Accidents.Include(excuses))
         {
             feature.Fail("order", $"A reader at {instance} got {later} before {row}.");

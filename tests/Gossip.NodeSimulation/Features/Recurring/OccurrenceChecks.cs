@@ -95,7 +95,10 @@ internal sealed class OccurrenceChecks(RecurringFeature feature, string name)
     private static IEnumerable<TimeSpan> ListSeconds(TimeSpan until) =>
         Enumerable.Range(1, Math.Max(0, (int)until.TotalSeconds)).Select(n => n.Seconds());
 
-    /// <summary>Each side of a partition gets all occurrences, after the manual's waits.</summary>
+    /// <summary>
+    /// Each side of a partition gets all occurrences, after the manual's waits. Seats know what the
+    /// other side has published, and do not publish it again.
+    /// </summary>
     private async Task WatchAsync(Declaration declared)
     {
         var (instance, accidents) = (declared.Instance, World.Accidents);
@@ -108,7 +111,10 @@ internal sealed class OccurrenceChecks(RecurringFeature feature, string name)
                 : Margin + (declared.AloneAt > changedAt ? DueWaits.TakeOver : DueWaits.Own);
             var isHindered = accidents.Include(FaultKinds.Delay, since: changedAt)
                 || accidents.Include(FaultKinds.Hindrance, instance.Machine, changedAt);
-            foreach (var at in ListSeconds(World.Now - wait).Except(declared.Received))
+            var isApart = World.Database is not null
+                && accidents.Include(FaultKinds.Partition, since: changedAt);
+            IEnumerable<TimeSpan> published = isApart ? _keys.Keys : declared.Received;
+            foreach (var at in ListSeconds(World.Now - wait).Except(published))
             {
                 var isOwed = at > changedAt && declared.Matches(at) && HasRunSince(declared, at);
                 FailIf(isOwed && !isHindered, "late", at, $"has not reached {instance} in {wait}");
