@@ -42,6 +42,7 @@ internal sealed class WorkerGroup(TopicFeature topic)
     private readonly Dictionary<SentMessage, TimeSpan> _storedAt = [];
 
     private TimeSpan? _retriedAt;
+    private int _retries;
 
     /// <summary>Messages can run twice if a retry follows another before the workers report.
     /// </summary>
@@ -85,6 +86,7 @@ internal sealed class WorkerGroup(TopicFeature topic)
         var result = await instance.Node.Groups.RetryDeadLettersAsync(topic.Topic, Group);
         _sentBack.UnionWith(_failures.Keys.Where(IsGivenUp));
         instance.Note($"sent {result.SentBack} dead letters back");
+        _retries += result.SentBack > 0 ? 1 : 0;
         topic.World.Ledger.Count(Retried, result.SentBack > 0);
         foreach (var (message, count) in result.Unavailable == 0 ? runs : [])
         {
@@ -196,8 +198,10 @@ internal sealed class WorkerGroup(TopicFeature topic)
             topic.Fail("group-overtaken", $"{instance} handles {message} before {earlier}.");
         }
 
+        // The progress of a worker that has missed two retries of dead letters no longer counts.
+        var mayHaveMissedRetries = _retries > 1 && Accidents.Include(FaultKinds.Partition);
         if (_storedAt.TryGetValue(message, out var storedAt) && storedAt < instance.CreatedAt
-            && topic.World.CatchUps.Covers(instance.CreatedAt))
+            && topic.World.CatchUps.Covers(instance.CreatedAt) && !mayHaveMissedRetries)
         {
             topic.Fail(
                 "group-progress-ignored", $"{instance} repeats {message}, which was stored.");
