@@ -183,7 +183,7 @@ public sealed class TopicReplica : IStateMachine
     {
         if (_topic.Next is { Touched.Count: 0, ChangesRights: false, ErasureSlots.Count: 0 }
             and { PositionGap: null, Shutdown: null, Forgotten.Count: 0, FollowsStart: false }
-            && !_own.HasWork && !_rotation.IsDue)
+            && _topic.Next.Skips.Count == 0 && !_own.HasWork && !_rotation.IsDue)
         {
             return;
         }

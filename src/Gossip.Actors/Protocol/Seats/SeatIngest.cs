@@ -7,7 +7,6 @@ internal sealed class SeatIngest(TopicState topic, EntryIngest ingest, PullSched
 {
     public void Handle(SeatSignal signal, ClockReading now, Outbox outbox)
     {
-        var before = CountChanges();
         switch (signal)
         {
             case SeatSignal.PageRead read:
@@ -19,17 +18,9 @@ internal sealed class SeatIngest(TopicState topic, EntryIngest ingest, PullSched
                 break;
         }
 
-        if (CountChanges() > before)
-        {
-            topic.Next.Skips.Add(signal.Call);
-        }
-        else
-        {
-            outbox.Add(new Effect.Acknowledge(signal.Call, []));
-        }
+        // Even if nothing is new, what a peer has sent can still be waiting for a slow commit.
+        topic.Next.Skips.Add(signal.Call);
     }
-
-    private int CountChanges() => topic.Next.Entries.Count + topic.Next.Bounds.Count;
 
     /// <summary>A peer may have sent some of the entries while they were read.</summary>
     private void Admit(SeatPage page, ClockReading now, Outbox outbox)
