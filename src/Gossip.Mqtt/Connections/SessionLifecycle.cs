@@ -95,6 +95,10 @@ internal sealed class SessionLifecycle(
         {
             // The record stays open, so this node or another one settles it later.
             context.Reports.ReportFailure("end a session", e);
+            if (_claim is { Control.DiscardsWill: true, Session: { } unsaved })
+            {
+                wills.Discard(unsaved.Record);
+            }
         }
         finally
         {

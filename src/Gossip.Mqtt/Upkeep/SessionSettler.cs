@@ -123,6 +123,7 @@ internal sealed class SessionSettler(
             await wills.PublishAsync(record, wasPaused: false, stop).ConfigureAwait(false);
             var settled = record.Settle(store.DateEndOf(record));
             await store.SaveAsync([settled], stop).ConfigureAwait(false);
+            wills.Forget(record);
         }
     }
 }

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Security.Cryptography;
 using System.Text;
 using Gossip.Actors;
@@ -6,6 +7,7 @@ using Gossip.Mqtt.Messages;
 using Gossip.Mqtt.Peers;
 using Gossip.Mqtt.Sessions;
 using Gossip.Mqtt.Storage;
+using Gossip.Mqtt.Topics;
 using Gossip.Mqtt.Wire;
 
 namespace Gossip.Mqtt.Upkeep;
@@ -15,9 +17,27 @@ internal sealed class WillPublisher(
     ListenerContext context, ListenerTopic topic, SessionStore records, ListenerRoster roster,
     PeerWatch peers, RetainedQuota quota)
 {
+    /// <summary>The connections that have ended without a will, although their records have one.
+    /// </summary>
+    private readonly ConcurrentDictionary<ClientKey, long> _discarded = new();
+
+    /// <summary>Withholds the will of a connection whose clean end could not be stored.</summary>
+    public void Discard(SessionRecord record)
+    {
+        if (record.Will is not null)
+        {
+            _discarded[record.Client] = record.Connection;
+        }
+    }
+
+    /// <summary>Call it when the end of a connection is stored.</summary>
+    public void Forget(SessionRecord record) =>
+        _discarded.TryRemove(KeyValuePair.Create(record.Client, record.Connection));
+
     public async Task PublishAsync(SessionRecord record, bool wasPaused, CancellationToken stop)
     {
-        if (record.Will is not { } will)
+        if (record.Will is not { } will
+            || (_discarded.TryGetValue(record.Client, out var ended) && ended == record.Connection))
         {
             return;
         }
