@@ -19,6 +19,7 @@ internal sealed class CatchUpPromise(World world)
     private static readonly TimeSpan RetryTime = TimeSpan.FromSeconds(1);
 
     private readonly List<(SimulatedSeat Seat, TimeSpan Since)> _locks = [];
+    private readonly HashSet<Disk> _everLocked = [];
 
     /// <summary>Whether the story has seats, and their database has all of its commits.</summary>
     public bool Applies =>
@@ -45,6 +46,9 @@ internal sealed class CatchUpPromise(World world)
     public bool IsLockedSince(TimeSpan time) =>
         Applies && _locks.Exists(held => held.Since < time && !held.Seat.IsDeleted);
 
+    /// <summary>An instance that cannot read its own tables need not become ready.</summary>
+    public bool WasSeatLocked(Instance instance) => _everLocked.Contains(instance.Store.Disk);
+
     /// <summary>Returns what ends the lock. A seat without tables cannot be locked.</summary>
     public Action Lock(SimulatedSeat? seat)
     {
@@ -55,6 +59,7 @@ internal sealed class CatchUpPromise(World world)
 
         var held = (seat, world.Now);
         _locks.Add(held);
+        _everLocked.Add(seat.Disk);
         seat.Locks++;
         return () =>
         {

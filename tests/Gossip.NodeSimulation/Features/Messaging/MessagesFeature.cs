@@ -170,7 +170,8 @@ internal sealed class MessagesFeature : TopicFeature
         await WaitUntilReadyAsync(instance);
         var readyAt = World.Now;
         if (readyAt - startedAt > CatchUpPromise.Timeout + CatchUpPromise.LatenessMax
-            && World.CatchUps.Applies && !World.Accidents.Include(
+            && World.CatchUps.Applies && !World.CatchUps.WasSeatLocked(instance)
+            && !World.Accidents.Include(
                 FaultKinds.Hindrance & ~FaultKinds.SeatLock, instance.Machine, createdAt))
         {
             Fail("ready-too-late", $"{instance} was not ready for {readyAt - startedAt}.");

@@ -51,8 +51,12 @@ internal sealed class OutboxFeature : Feature
 
     public override void Prepare() => SharedDatabase.Create(World);
 
-    /// <summary>The simulation has one thread, so no reader can be in a writer's way.</summary>
+    /// <summary>
+    /// The simulation has one thread, so no reader can be in a writer's way. If two relays create
+    /// a topic's lease at once, EF Core logs the insert that loses.
+    /// </summary>
     public override bool ExpectsWarning(string name, string text) => name == "WriteAheadLogMissing"
+        || (text.Contains("INSERT INTO \"GossipOutboxTopics\"") && World.Database is not null)
         || (name is "RowsFailed" or RowFailed && HasJammed);
 
     public override bool ExpectsProblem(Instance instance, NodeProblem problem) =>
