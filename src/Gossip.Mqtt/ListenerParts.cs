@@ -40,7 +40,6 @@ internal sealed partial class ListenerParts : IConnectionFactory
     {
         Access = access;
         Jobs = jobs;
-        Silence = new(context);
         Steps = steps;
         Peers = peers;
         Context = context;
@@ -57,6 +56,7 @@ internal sealed partial class ListenerParts : IConnectionFactory
         Messages = new(context, topic);
         Clients = new(context.Options.MaxConnections);
         Roster = new(context, clientsTopic) { MemoryTopic = memory?.Topic };
+        Silence = new(context, Roster);
         Records = new(context, clientsTopic)
         {
             FindPassedTime = () => peers.HasMetPeer ? null : Roster.AnnouncedBeforeStartAt,

@@ -14,6 +14,10 @@ internal static class NodeSeats
     public static bool IsCutOff(GossipNode node) =>
         node.SeatView?.IsCutOff(node.NodeClock.Now.Elapsed) == true;
 
+    /// <summary>Lists the connected instances that have lately been unable to reach it.</summary>
+    public static IEnumerable<string> ListCutOffPeers(GossipNode node) =>
+        node.SeatView?.CutOff.Select(seat => $"{seat.Did}") ?? [];
+
     /// <summary>Whether the database has all that the node's members can have.</summary>
     public static bool AreOnlyMembers(GossipNode node) => !node.Options.HasSeatlessMembers;
 

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Gossip.Actors.Packages;
 using Gossip.Mqtt.Context;
+using Gossip.Mqtt.Peers;
 
 namespace Gossip.Mqtt.Upkeep;
 
@@ -8,7 +9,7 @@ namespace Gossip.Mqtt.Upkeep;
 /// Measures for how long nothing has arrived from each listener. That also works between nodes that
 /// have no direct connection, and does not compare their clocks. Thread-safe.
 /// </summary>
-internal sealed class ListenerSilence(ListenerContext context)
+internal sealed class ListenerSilence(ListenerContext context, ListenerRoster roster)
 {
     /// <summary>After a long round of work, a listener may have been heard only a moment ago.
     /// </summary>
@@ -50,7 +51,10 @@ internal sealed class ListenerSilence(ListenerContext context)
         var wasListening = pause == _lastPause && !NodeSeats.IsCutOff(context.Node);
         var step = wasListening ? context.Time.GetElapsedTime(_advancedAt, now) : TimeSpan.Zero;
         (_advancedAt, _lastPause) = (now, pause);
-        foreach (var (listener, silence) in _silences)
+
+        // A connected instance that has lost the database keeps its clients, but cannot say so.
+        var excused = NodeSeats.ListCutOffPeers(context.Node).Select(roster.FindRun).ToList();
+        foreach (var (listener, silence) in _silences.Where(one => !excused.Contains(one.Key)))
         {
             _silences.TryUpdate(listener, silence + (step < StepMax ? step : StepMax), silence);
         }

@@ -57,7 +57,7 @@ internal sealed class SeatKeys : ICase
     /// <summary>Counts the round trips of all three instances in a second.</summary>
     private static async Task<double> CountStatementsAsync(Settings settings)
     {
-        await Task.Delay(TimeSpan.FromSeconds(settings.WarmUpSeconds));
+        await Task.Delay(TimeSpan.FromSeconds(settings.WarmUpSeconds), TimeProvider.System);
         var count = 0;
         using var listener = new ActivityListener
         {
@@ -67,7 +67,8 @@ internal sealed class SeatKeys : ICase
         };
         ActivitySource.AddActivityListener(listener);
         var watch = Stopwatch.StartNew();
-        await Task.Delay(TimeSpan.FromSeconds(settings.Seconds * settings.Repetitions));
+        var period = TimeSpan.FromSeconds(settings.Seconds * settings.Repetitions);
+        await Task.Delay(period, TimeProvider.System);
         return count / watch.Elapsed.TotalSeconds;
     }
 

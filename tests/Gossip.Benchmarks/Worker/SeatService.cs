@@ -42,7 +42,7 @@ public sealed class SeatService : IAsyncDisposable
             while (node.Status().PeersConnected < Instances - 1
                 || !(await node.CheckAsync()).IsEmpty)
             {
-                await Task.Delay(100);
+                await Task.Delay(TimeSpan.FromMilliseconds(100), TimeProvider.System);
             }
         }
     }

@@ -52,6 +52,10 @@ internal sealed record SeatView(SeatList List, Seat Own, TimeSpan AsOf)
 
     public IEnumerable<Seat> Vacant => Others.Where(IsVacant);
 
+    /// <summary>The other seats whose instances are connected, but do not renew them.</summary>
+    public IEnumerable<Seat> CutOff =>
+        Others.Where(seat => IsConnected(seat) && List.StateOf(seat) != SeatState.Held);
+
     private IEnumerable<Seat> Others => List.Seats.Where(seat => seat.Id != Own.Id);
 
     /// <summary>Whether the instance has lately been unable to read the list.</summary>

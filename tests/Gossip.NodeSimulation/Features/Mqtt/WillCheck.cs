@@ -52,10 +52,14 @@ internal sealed class WillCheck(MqttFeature mqtt)
         }
     }
 
-    /// <summary>A partition hides no seat, and an outage of the database is nobody's silence.
+    /// <summary>
+    /// A partition hides no seat, and an outage of the database is nobody's silence. An instance
+    /// that alone has lost the database looks alive only while it keeps its connections.
     /// </summary>
     private bool IsHeardThroughDatabase(Visit visit) => World.CatchUps.Applies
-        && !World.Accidents.Include(Absence | FaultKinds.DatabaseCut, visit.Machine, visit.BeganAt);
+        && !World.Accidents.Include(Absence, visit.Machine, visit.BeganAt)
+        && !(World.Accidents.Include(FaultKinds.DatabaseCut, visit.Machine, visit.BeganAt)
+            && World.Accidents.Include(~FaultKinds.DatabaseCut, since: visit.BeganAt));
 
     private void CheckPublished(Visit visit)
     {
