@@ -25,7 +25,7 @@ internal sealed class ActionGates(
     public required Func<TopicId, bool> AwaitsCopies { get; init; }
 
     /// <summary>Null unless the node has a seat in a shared database.</summary>
-    public required SeatCatchUp? Seats { get; init; }
+    public required ISeatCatchUp? Seats { get; init; }
 
     private TimeSpan Patience => node.Options.Times.CatchUpTimeout;
 

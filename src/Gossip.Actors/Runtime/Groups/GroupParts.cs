@@ -37,7 +37,7 @@ internal sealed class GroupParts
     public required IPeerFloors Peers { get; init; }
 
     /// <summary>Null unless the node has a seat in a shared database.</summary>
-    public SeatCatchUp? Seats { get; init; }
+    public ISeatCatchUp? Seats { get; init; }
 
     public GroupDeadLetters DeadLetters { get; }
 

@@ -6,9 +6,7 @@ using Gossip.Actors.Threading;
 
 namespace Gossip.Actors.Runtime;
 
-/// <summary>
-/// Catches up with the shared database. A node has caught up in a topic when it has delivered all
-/// that any seat had delivered there when the node asked. See docs/internals/seats.md. Thread-safe.
+/// <summary>Catches up by asking the database, and by fetching from other seats what is missing.
 /// </summary>
 /// <remarks>
 /// Callers that can wait catch up themselves. A job does it for the others: for readiness after a
@@ -17,6 +15,7 @@ namespace Gossip.Actors.Runtime;
 internal sealed class SeatCatchUp(
     NodeContext node, SeatLease lease, SeatQuestions questions, SeatGroups groups,
     NodeOutputs outputs, MachineCalls calls, CarriedTopics topics, TopicConditions conditions)
+    : ISeatCatchUp
 {
     /// <summary>Most failures come from a seat that was deleted or trimmed after the question.
     /// </summary>
@@ -34,8 +33,6 @@ internal sealed class SeatCatchUp(
 
     private TimeSpan Timeout => node.Options.Times.CatchUpTimeout;
 
-    /// <summary>Whether the node catches up with other seats in a topic that it has joined.
-    /// </summary>
     public bool Covers(TopicId topic) => _followed.ContainsKey(topic);
 
     /// <summary>Starts a topic, and then its first catch-up.</summary>
@@ -78,9 +75,6 @@ internal sealed class SeatCatchUp(
         stop.ThrowIfCancellationRequested();
     }
 
-    /// <summary>Catches up, as a publish must before it is signed.</summary>
-    /// <returns>False if a seat has been unreadable for the catch-up timeout.</returns>
-    /// <exception cref="GossipException">store-…, topic-unknown, stopped.</exception>
     public Task<bool> CatchUpAsync(TopicId topic) =>
         !_followed.TryGetValue(topic, out var followed) ? Task.FromResult(true)
 
@@ -89,7 +83,6 @@ internal sealed class SeatCatchUp(
             ? Task.FromResult(false)
         : CatchUpAsync(followed);
 
-    /// <summary>The same for a step that cannot be undone, and that is tried again later.</summary>
     public async Task<bool> TryCatchUpAsync(TopicId topic, CancellationToken stop)
     {
         try
@@ -102,8 +95,6 @@ internal sealed class SeatCatchUp(
         }
     }
 
-    /// <inheritdoc cref="SeatGroups.MergeAsync" path="/summary"/>
-    /// <exception cref="GossipException">store-…, stopped.</exception>
     public async Task MergeGroupsAsync(TopicId topic)
     {
         try
@@ -120,13 +111,6 @@ internal sealed class SeatCatchUp(
         }
     }
 
-    /// <summary>
-    /// Returns whether the node has just caught up. If not, the job keeps catching up until the
-    /// caller asks again.
-    /// </summary>
-    /// <param name="topic">The topic.</param>
-    /// <param name="resumedAt">A question from before this time does not count.</param>
-    /// <param name="askInterval">The time within which a caller that waits asks again.</param>
     public bool IsCurrent(TopicId topic, TimeSpan resumedAt, TimeSpan askInterval)
     {
         if (!_followed.TryGetValue(topic, out var followed))

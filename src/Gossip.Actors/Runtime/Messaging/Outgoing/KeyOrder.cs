@@ -12,7 +12,7 @@ namespace Gossip.Actors.Runtime;
 /// The calls that arrive during a commit share one catch-up, and then one commit. If each caught up
 /// at once, callers in a loop would stay in two groups that wait for each other's commits.
 /// </remarks>
-internal sealed class KeyOrder(SeatCatchUp seats, PublishAccumulator accumulator)
+internal sealed class KeyOrder(ISeatCatchUp seats, PublishAccumulator accumulator)
 {
     /// <summary>Has a topic until all its calls have begun their writes.</summary>
     private readonly ConcurrentDictionary<TopicId, List<Call>> _waiting = new();

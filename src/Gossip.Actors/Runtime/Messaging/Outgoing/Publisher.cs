@@ -48,7 +48,7 @@ internal sealed class Publisher
     }
 
     /// <summary>Creates what orders the writes with keys among the seats of a database.</summary>
-    public KeyOrder CreateOrder(SeatCatchUp seats) => new(seats, _accumulator);
+    public KeyOrder CreateOrder(ISeatCatchUp seats) => new(seats, _accumulator);
 
     /// <summary>Commits one payload. Returns null if it would have to wait for a place.</summary>
     public Task<Receipt>? TryPublishAsync(TopicId topic, Payload payload)
