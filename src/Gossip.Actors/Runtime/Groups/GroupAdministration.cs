@@ -198,6 +198,10 @@ internal sealed class GroupAdministration(NodeContext node, GroupParts groups)
         {
             // The work that such a worker has not reported runs again, as after a crash.
         }
+        catch (OperationCanceledException) when (node.Stopping.IsCancellationRequested)
+        {
+            throw CallErrors.Stopped;
+        }
 
         async Task UntilAllFollowAsync()
         {
@@ -205,7 +209,7 @@ internal sealed class GroupAdministration(NodeContext node, GroupParts groups)
             while (groups.Directory.Find(id)?.View is { } view
                 && view.Workers.Any(worker => !worker.State.Epoch.Is(view.State.Epoch)))
             {
-                await changed.ConfigureAwait(false);
+                await changed.WaitAsync(node.Stopping).ConfigureAwait(false);
                 changed = groups.Directory.NextChange;
             }
         }

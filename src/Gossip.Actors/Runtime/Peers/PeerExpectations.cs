@@ -53,10 +53,13 @@ internal sealed class PeerExpectations(
 
     /// <summary>Whether a hub or a member is likely to connect and confirm the clock.</summary>
     public bool ExpectsClockWitness => _options.IsSite
-        || (CanHaveMembers && (HasBootstrap || DiscoversPeers || HasOccupiedSeats))
+        || (CanHaveMembers && (HasBootstrap || DiscoversPeers || HasOtherSeats))
         || facts.FindAwaitedMembers(node).Any();
 
     private bool HasOccupiedSeats => facts.Seats?.Occupied.Any() == true;
+
+    // Vacant seats count too, because all instances may be starting again at the same time.
+    private bool HasOtherSeats => facts.Seats?.List.Seats.Length > 1;
 
     // The file of known peers also has the address of this node.
     private bool SeeksOrRemembersPeers => _options.HasSeat
