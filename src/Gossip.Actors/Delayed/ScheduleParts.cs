@@ -36,7 +36,8 @@ internal sealed record ScheduleParts(
     /// </summary>
     public PublishOptions ChooseAcks(TopicId topic) =>
         !Context.Options.HasSeat
-        && Facts.HasCountedPeer(CompanionTopics.SchedulesOf(topic).Id) && Facts.HasCountedPeer(topic)
+        && Facts.HasCountedPeer(CompanionTopics.SchedulesOf(topic).Id)
+        && Facts.HasCountedPeer(topic)
             ? WithPeer
             : PublishOptions.Default;
 }

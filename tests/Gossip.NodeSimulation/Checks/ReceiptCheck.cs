@@ -19,11 +19,15 @@ internal static class ReceiptCheck
         {
             feature.Fail("receipt-before-flush", $"{instance} has not flushed {marker}.");
         }
-        else if (!world.Copies.HavePeersHeld(instance, marker, peers))
+        else if (!world.Copies.HavePeersHeld(instance, marker, peers) && !WasJustRestored(world))
         {
             feature.Fail("receipt-before-copy", $"{peers} peers of {instance} must have {marker}.");
         }
 
         world.Triggers.Fire(Moment.Receipt, instance.Machine);
     }
+
+    /// <summary>A restore can remove a seat whose confirmation is still on its way.</summary>
+    private static bool WasJustRestored(World world) =>
+        world.Accidents.Include(FaultKinds.DatabaseRestore, since: world.Now - 1.Seconds());
 }

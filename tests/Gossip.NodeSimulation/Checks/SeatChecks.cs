@@ -17,6 +17,7 @@ internal sealed class SeatChecks(World world)
     private readonly Dictionary<Machine, SimulatedSeat> _lastSeats = [];
     private readonly Dictionary<Disk, Instance> _occupants = [];
     private readonly List<Instance> _seated = [];
+    private readonly Dictionary<Instance, List<Accident>> _evictions = [];
     private int _machinesMax;
 
     /// <summary>When the newest seat got its first instance.</summary>
@@ -73,9 +74,26 @@ internal sealed class SeatChecks(World world)
             world.Ledger.Add(new("seats.lost-without-cause", $"{instance} has lost its seat."));
         }
 
-        foreach (var kind in new[] { FaultKinds.DatabaseCut, FaultKinds.Kill })
+        _evictions[instance] =
+        [
+            world.Accidents.Begin(FaultKinds.DatabaseCut, [instance.Machine]),
+            world.Accidents.Begin(FaultKinds.Kill, [instance.Machine]),
+        ];
+        instance.Process.Exited += () => EndEviction(instance);
+    }
+
+    /// <summary>A restore can give a seat back to an instance that has not noticed its loss.
+    /// </summary>
+    public void RecordRestore(SimulatedDatabase database)
+    {
+        var occupants = database.Seats.Select(seat => database.FindClient(seat.Row.Occupant));
+        foreach (var instance in occupants.Select(client => client?.Instance).OfType<Instance>())
         {
-            instance.Process.Exited += world.Accidents.Begin(kind, [instance.Machine]).End;
+            if (instance.IsServing)
+            {
+                instance.HasLostSeat = false;
+                EndEviction(instance);
+            }
         }
     }
 
@@ -87,5 +105,11 @@ internal sealed class SeatChecks(World world)
         {
             world.Ledger.Add(new("seats.deleted-early", $"Seat {seat.Row.Id} was used today."));
         }
+    }
+
+    private void EndEviction(Instance instance)
+    {
+        _evictions.Remove(instance, out var accidents);
+        accidents?.ForEach(accident => accident.End());
     }
 }

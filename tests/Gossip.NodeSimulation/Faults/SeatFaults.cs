@@ -66,6 +66,7 @@ internal sealed class DatabaseRestoreFault()
             var restart = Command.Parse($"database-restart at={fault.Machine} for=2");
             Get(restart.Name).Inject(world, restart);
             world.Copies.ReplaceDisks("database", restore);
+            world.Seats.RecordRestore(database);
         });
     }
 }

@@ -81,7 +81,8 @@ internal sealed class RestraintCheck(DelaysFeature delays)
             ?? node.Instance.CreatedAt;
         var isNew = publication.Message.Attempts.Exists(
             call => call.Holder == node && (call.AcknowledgedAt ?? World.Now) >= contactAt);
-        if (isNew || delays.Holders.Exists(other => HasShutDownSince(other, contactAt)))
+        if (isNew || delays.Holders.Exists(other => HasShutDownSince(other, contactAt))
+            || WasCutAtOnce(node, contactAt))
         {
             return;
         }
@@ -94,6 +95,12 @@ internal sealed class RestraintCheck(DelaysFeature delays)
                 "no-wait-alone", $"{publication}, after at most {waited.TotalSeconds:F3} s alone.");
         }
     }
+
+    /// <summary>A connection that ends before its comparison does not restart the wait.</summary>
+    private bool WasCutAtOnce(ScheduleHolder node, TimeSpan contactAt) =>
+        node.History.Samples.FindLast(sample => sample.IsAlone && sample.At < contactAt) is { } last
+        && World.Accidents.All.Any(
+            accident => accident.From >= last.At && accident.From <= last.At + 1.Seconds());
 
     private static bool HasShutDownSince(ScheduleHolder holder, TimeSpan time) =>
         holder.Instance.Stopping.IsCancellationRequested

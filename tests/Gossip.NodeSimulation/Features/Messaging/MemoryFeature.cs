@@ -24,9 +24,12 @@ internal sealed class MemoryFeature : TopicFeature
 
     public override string PlanSettings(Dice dice) => dice.Pick("", "keep=15");
 
-    /// <summary>The reader that catches up now and then can come too late.</summary>
+    /// <summary>
+    /// The reader that catches up now and then can come too late, and so can a subscription that is
+    /// reopened with unacknowledged messages. The check "gap-without-cause" judges the latter.
+    /// </summary>
     public override bool ExpectsWarning(string name, string text) =>
-        text.StartsWith($"A reader of topic '{Topic}' missed", StringComparison.Ordinal);
+        name == "EntriesMissed" && text.Contains($"topic '{Topic}'", StringComparison.Ordinal);
 
     public override GossipOptions Configure(Machine machine, GossipOptions options)
     {

@@ -19,15 +19,24 @@ internal sealed class NamedSubscription(TopicFeature topic, Inbox inbox)
 
     private readonly List<Message<string>> _unacknowledged = [];
     private CancellationTokenSource? _loop;
+    private Instance? _reader;
 
     private World World => topic.World;
 
     /// <summary>Ends the loop, which the instance then begins again.</summary>
     public void Reopen() => _loop?.Cancel();
 
-    public async Task ReadAsync(Instance instance)
+    /// <summary>Replaces the former reader, which may not know yet that it has lost its seat.
+    /// </summary>
+    public void Start(Instance instance)
     {
-        while (instance.IsServing)
+        _reader = instance;
+        instance.KeepRunningReliably("named subscription", () => ReadAsync(instance));
+    }
+
+    private async Task ReadAsync(Instance instance)
+    {
+        while (instance.IsServing && instance == _reader)
         {
             _owed.InsertRange(0, _unacknowledged);
             _unacknowledged.Clear();

@@ -17,8 +17,7 @@ internal sealed class Subscriptions(TopicFeature topic)
             instance.Store.Disk,
             new(topic, $"The named subscription at {instance}") { Joiner = instance });
         _progress.TryAdd(instance.Store, new(topic, _named[instance.Store.Disk]));
-        var named = _progress[instance.Store];
-        instance.KeepRunningReliably("named subscription", () => named.ReadAsync(instance));
+        _progress[instance.Store].Start(instance);
         instance.KeepRunningReliably("subscription", () => ReadWithoutNameAsync(instance));
     }
 
