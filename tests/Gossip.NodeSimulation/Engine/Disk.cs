@@ -6,6 +6,7 @@ namespace Gossip.NodeSimulation;
 internal sealed class Disk(string directory)
 {
     private readonly Dictionary<(string Path, string Actual), string> _imageAttributes = [];
+    private bool _wasEmptied;
 
     public string Path => directory;
 
@@ -66,7 +67,9 @@ internal sealed class Disk(string directory)
             _imageAttributes[(path, FileIdentity.ChangeOf(path))] = file.Change;
         }
 
-        if (ListFiles() is [])
+        // After a replacement, an image can bring the former node back.
+        _wasEmptied |= ListFiles() is [];
+        if (_wasEmptied)
         {
             Cache.BeginNewNode();
         }

@@ -693,8 +693,8 @@ internal sealed class NodeCore : IVacantSeatNode
         await writes.ConfigureAwait(false);
 
         // A member that has just connected gets the progress of the groups before the goodbye.
-        await Task.WhenAny(FlushGroupsAsync(handoverDeadline.Token), _nodeActors.Ended)
-            .ConfigureAwait(false);
+        var flush = FlushGroupsAsync(handoverDeadline.Token).ObserveFailure();
+        await Task.WhenAny(flush, _nodeActors.Ended).ConfigureAwait(false);
         _router.TellSessions(new Signal.Stopping());
         await _connectionTable.DrainAsync().WaitOrAbandonAsync(deadline.Token)
             .ConfigureAwait(false);

@@ -24,7 +24,13 @@ internal sealed class NamedSubscription(TopicFeature topic, Inbox inbox)
     private World World => topic.World;
 
     /// <summary>Ends the loop, which the instance then begins again.</summary>
-    public void Reopen() => _loop?.Cancel();
+    public void Reopen(Instance instance)
+    {
+        if (instance == _reader)
+        {
+            _loop?.Cancel();
+        }
+    }
 
     /// <summary>Replaces the former reader, which may not know yet that it has lost its seat.
     /// </summary>

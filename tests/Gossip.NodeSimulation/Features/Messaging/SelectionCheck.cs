@@ -51,7 +51,8 @@ internal sealed class SelectionCheck(TopicFeature topic, Instance instance)
         var actual = (await ReadAsync(options)).Select(message => message.Value);
         var wanted = expected.Where(message => !topic.Identify(message).WasRetried);
         if (!actual.Where(known.Contains).SequenceEqual(wanted.Select(message => message.Value))
-            && instance.IsServing && !topic.World.Accidents.Include(FaultKinds.DiskLoss))
+            && instance is { IsServing: true, HasLostSeat: false }
+            && !topic.World.Accidents.Include(FaultKinds.DiskLoss))
         {
             topic.Fail($"selection.{kind}", $"{instance} selects {string.Join(' ', actual)}.");
         }

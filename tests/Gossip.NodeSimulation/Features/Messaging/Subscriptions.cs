@@ -21,7 +21,7 @@ internal sealed class Subscriptions(TopicFeature topic)
         instance.KeepRunningReliably("subscription", () => ReadWithoutNameAsync(instance));
     }
 
-    public void Reopen(Instance instance) => _progress[instance.Store].Reopen();
+    public void Reopen(Instance instance) => _progress[instance.Store].Reopen(instance);
 
     public IEnumerable<Finding> FindUnmet() =>
         Readers.Select(instance => _named[instance.Store.Disk])

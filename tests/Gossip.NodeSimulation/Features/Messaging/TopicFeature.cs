@@ -163,8 +163,12 @@ internal abstract class TopicFeature : Feature
     {
         var hasLostFirstCopy = message.WasRetried
             && (!KeepsAll || World.Accidents.Include(FaultKinds.DiskLoss));
+
+        // The ids of a member count for a day after its last connection, by the reader's clock.
+        var mayIgnoreId = message.WasRetried
+            && World.Machines.Exists(at => at.Hardware.ClockError < -TimeSpan.FromDays(1));
         if (!hasLostFirstCopy && !message.HasDistantTimes && !message.WasRetriedByKeyElsewhere
-            && !World.Accidents.Include(FaultKinds.Fork))
+            && !mayIgnoreId && !World.Accidents.Include(FaultKinds.Fork))
         {
             Fail(
                 message.WasRetried ? "retry-repeated" : "repeated",

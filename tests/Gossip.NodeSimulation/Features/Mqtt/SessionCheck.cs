@@ -45,8 +45,12 @@ internal sealed class SessionCheck(MqttFeature mqtt, Device device)
         // Of two CONNECTs that are under way together, either can win.
         var hasRival = device.Visits.Exists(other => other != visit
             && (other.BeganAt - visit.BeganAt).Duration() < Disturbances.Replication);
+
+        // A clock that jumps ahead looks like a suspension, in which a CONNECT may have waited.
+        var mayHaveJumped =
+            World.Accidents.Include(FaultKinds.Clock, visit.Machine, visit.BeganAt - 5.Seconds());
         if (visit is { EndedBy: Departure.Dismissed, Instance: not null } && !hasRival
-            && !World.WasDisturbed(visit.BeganAt, World.Now))
+            && !mayHaveJumped && !World.WasDisturbed(visit.BeganAt, World.Now))
         {
             mqtt.Fail("disconnected", $"{visit} was refused or disconnected without a cause.");
         }
