@@ -47,7 +47,10 @@ internal sealed class SeatChecks(World world)
         LastCreatedAt = _occupants.ContainsKey(seat.Disk) ? LastCreatedAt : world.Now;
         _occupants[seat.Disk] = instance;
         _seated.Add(instance);
-        _machinesMax = Math.Max(_machinesMax, world.Machines.Count);
+
+        // An instance that ends while this one starts can still hold a seat when this one asks.
+        var overlapping = _seated.Count(other => !(other.ExitedAt < instance.CreatedAt));
+        _machinesMax = Math.Max(_machinesMax, Math.Max(world.Machines.Count, overlapping));
 
         // The seat of a machine without power looks held for a few seconds.
         var hasCause = world.Accidents.Include(Silence)

@@ -33,7 +33,8 @@ internal abstract class RestartingActor(
     protected virtual IEnumerable<Signal> InitialSignals => [];
 
     /// <summary>What logs and the readiness check call the state machine.</summary>
-    protected virtual string DisplayName => Id.ToString();
+    protected virtual string DisplayName =>
+        Id is MachineId.Session ? Id.ToString() : Id.GetType().Name;
 
     /// <summary>
     /// Whether this generation has shown that earlier faults are over, if it also ran for a while.

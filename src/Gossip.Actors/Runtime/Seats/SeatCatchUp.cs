@@ -160,9 +160,11 @@ internal sealed class SeatCatchUp(
         + (others > 0 ? $" and {others} more. " : ". ") + failure.Reason
         + " Steps that cannot be undone wait, and messages with a partition key can be out of "
         + "order.",
-        $"End the session that locks the tables {SeatSchema.Name}."
-        + $"{SeatSchema.PrefixOf(failure.Seat)}*, or repair them. For entries that wait, run: "
-        + ShellCommand.Format("gossip topics show", [topic.Value]))
+        failure.IsOfTables
+            ? $"End the session that locks the tables {SeatSchema.Name}."
+                + $"{SeatSchema.PrefixOf(failure.Seat)}*, or repair them."
+            : "To see which entries wait, run: "
+                + ShellCommand.Format("gossip topics show", [topic.Value]))
     {
         Subject = $"seat {failure.Seat}",
         Area = ProblemArea.Topic,

@@ -154,10 +154,13 @@ internal sealed record SeatAnswer(SeatComparison Found, ImmutableArray<SeatFailu
 /// <param name="Since">When it began, by the node's monotonic clock.</param>
 internal sealed record SeatFailure(long Seat, string Reason, TimeSpan Since)
 {
+    /// <summary>Whether a read has failed. Otherwise, entries are waiting in this node.</summary>
+    public bool IsOfTables { get; private init; }
+
     /// <summary>The store's own advice is about the whole database, so it is left out.</summary>
     public static SeatFailure Of(long seat, StoreException error, TimeSpan since)
     {
         var cause = (error.InnerException ?? error).Message.Split('\n')[0].TrimEnd('.');
-        return new(seat, $"Its tables cannot be read ({cause}).", since);
+        return new(seat, $"Its tables cannot be read ({cause}).", since) { IsOfTables = true };
     }
 }
