@@ -47,7 +47,9 @@ internal sealed class AbsenceWatch(TimeSpan idleTimeout)
             case Signal.Subscribed { IsSubscribed: true } peer:
                 var wasAbsentSinceStart =
                     Awaited?.Keys.Remove(peer.Did) == true && HasConnectedLate(peer.Did, now);
-                return now.Elapsed - Add(peer) > keep || wasAbsentSinceStart || wasPaused;
+                var wasUnreached = WasUnreached(peer.Did, now);
+                return now.Elapsed - Add(peer) > keep
+                    || wasAbsentSinceStart || wasUnreached || wasPaused;
             case Signal.Subscribed peer:
                 _present.Remove(peer.Link);
                 break;
@@ -81,11 +83,14 @@ internal sealed class AbsenceWatch(TimeSpan idleTimeout)
         return since;
     }
 
-    private bool HasConnectedLate(Did member, ClockReading now)
-    {
-        var waited = (Awaited!.FindFirstContact(member) ?? now.Elapsed) - _startedAt;
-        return waited > _pauseLength && waited > idleTimeout;
-    }
+    private bool HasConnectedLate(Did member, ClockReading now) =>
+        IsLong((Awaited!.FindFirstContact(member) ?? now.Elapsed) - _startedAt);
+
+    private bool WasUnreached(Did peer, ClockReading now) =>
+        Awaited?.FindUnreachedSince(peer) is { } since
+        && IsLong(now.Elapsed - since) && IsLong(now.Elapsed - _startedAt);
+
+    private bool IsLong(TimeSpan absence) => absence > _pauseLength && absence > idleTimeout;
 
     private void NoteAbsent(Did peer, TimeSpan since)
     {
@@ -107,4 +112,8 @@ internal sealed class AbsenceWatch(TimeSpan idleTimeout)
 /// <param name="FindFirstContact">
 /// Returns when one first connected. A member that only joins the topic late was not absent.
 /// </param>
-internal sealed record AwaitedMembers(HashSet<Did> Keys, Func<Did, TimeSpan?> FindFirstContact);
+internal sealed record AwaitedMembers(HashSet<Did> Keys, Func<Did, TimeSpan?> FindFirstContact)
+{
+    /// <summary>A shared database also shows the instances that have started since.</summary>
+    public Func<Did, TimeSpan?> FindUnreachedSince { get; init; } = _ => null;
+}

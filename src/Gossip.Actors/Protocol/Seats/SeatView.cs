@@ -47,6 +47,11 @@ internal sealed record SeatView(SeatList List, Seat Own, TimeSpan AsOf)
     public ImmutableDictionary<SeatClaim, (TimeSpan Since, bool WasMet)> Unreached
     { get; private init; } = [];
 
+    /// <summary>The same in the previous view, because a topic learns of a connection later.
+    /// </summary>
+    private ImmutableDictionary<SeatClaim, (TimeSpan Since, bool WasMet)> UnreachedBefore
+    { get; init; } = [];
+
     /// <summary>The other seats in which an instance runs, or may still run.</summary>
     public IEnumerable<Seat> Occupied => Others.Where(seat => !IsVacant(seat));
 
@@ -66,7 +71,14 @@ internal sealed record SeatView(SeatList List, Seat Own, TimeSpan AsOf)
     {
         Unreached = Occupied.Where(seat => !IsConnected(seat)).DistinctBy(seat => seat.Claim)
             .ToImmutableDictionary(seat => seat.Claim, seat => FindAbsence(seat, previous)),
+        UnreachedBefore = previous?.Unreached ?? [],
     };
+
+    /// <summary>Returns since when a peer that has just connected had been running unreached.
+    /// </summary>
+    public TimeSpan? FindUnreachedSince(Did peer) => Unreached.Concat(UnreachedBefore)
+        .Where(absence => absence.Key == List.Find(peer)?.Claim)
+        .Min(absence => (TimeSpan?)absence.Value.Since);
 
     /// <summary>Whether a key is that of a seat with which this node catches up.</summary>
     public bool IsReadable(Did peer) => List.Find(peer) is { } seat && !List.IsTooNew(seat);

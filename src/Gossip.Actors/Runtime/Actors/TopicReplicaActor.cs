@@ -64,6 +64,10 @@ internal sealed class TopicReplicaActor(
         }
 
         var running = facts.Members.Remembered.Where(member => !facts.IsVacant(member));
+        var awaited = new AwaitedMembers([.. running], FindFirstContact)
+        {
+            FindUnreachedSince = peer => facts.Seats?.FindUnreachedSince(peer),
+        };
         return new TopicReplica(record, Node.Self, signer, Node.Options, RandomSource.NextNumber)
         {
             IsNew = () => facts.FirstCopies.ContainsKey(topic.Id),
@@ -73,7 +77,7 @@ internal sealed class TopicReplicaActor(
             // A replay would take empty positions for entries that this node has deleted.
             ReportsMissed = () => !NeedsHistory(),
             WasJoinedEarlier = !rollbacks.IsJoinedInThisRun(topic.Id),
-            AwaitedMembers = topic.Name.IsInMemory ? new([.. running], FindFirstContact) : null,
+            AwaitedMembers = topic.Name.IsInMemory ? awaited : null,
             DeclaredLimits = facts.DeclaredLimits.GetValueOrDefault(topic.Name),
             RollbackRisk = rollbacks.RiskOf(record),
         };

@@ -40,7 +40,8 @@ internal sealed class Removals(RemovalFeature feature)
         var attempt = new Attempt(instance.Store, isPurge: true);
         await RemoveAsync(instance, attempt, () => instance.Node.PurgeTopicAsync(feature.Name));
         World.Ledger.Count(Purged, delivered.Count > 0);
-        if (_attempts.FindLast(other => other.Store == attempt.Store) == attempt)
+        if (_attempts.FindLast(other => other.Store == attempt.Store) == attempt
+            && !instance.HasLostSeat)
         {
             _purged.TryAdd(instance.Store, []);
             _purged[instance.Store].UnionWith(delivered);

@@ -60,11 +60,15 @@ internal sealed class DeliveryChecks(Feature feature)
         }
     }
 
-    /// <summary>Only a fault that began a minute ago can have made a message expire.</summary>
+    /// <summary>
+    /// Only a fault that began a minute ago can have made a message expire. A machine that is
+    /// replaced takes the messages that it has not sent with it.
+    /// </summary>
     public void CheckClosingByHub(Connection connection)
     {
         World.Ledger.Count(Closed);
         if (!World.Accidents.Disturb(~FaultKinds.Clock, connection.OpenedAt, World.Now - Keep)
+            && !World.Accidents.Include(FaultKinds.Replacement, since: connection.OpenedAt)
             && !World.Clocks.MayLookLikeFreeze)
         {
             feature.Fail("closed-early", $"{connection} was closed before anything could expire.");
