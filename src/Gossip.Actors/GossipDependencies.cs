@@ -36,7 +36,8 @@ public sealed record GossipDependencies
     /// <summary>
     /// Replaces <see cref="GossipOptions.SharedDatabase"/>, for example if the password is a token
     /// that rotates. The node opens its own connections with the source's settings and current
-    /// password. The application disposes of the source, after the node.
+    /// password. If those would lack its root certificate or password, it keeps up to 8 connections
+    /// of the source's pool. The application disposes of the source, after the node.
     /// </summary>
     public NpgsqlDataSource? SharedDatabase { get; init; }
 
@@ -80,7 +81,11 @@ public sealed record GossipDependencies
     /// </summary>
     internal string AkkaOfVacantSeats { get; init; } = "";
 
-    /// <summary>Gets the messages from before the node exists.</summary>
+    /// <summary>How long the start waits for PostgreSQL. Tests of refusals shorten it.</summary>
+    internal TimeSpan DatabaseWait { get; init; } = PostgresStart.DefaultWait;
+
+    /// <summary>Gets the messages from before the node exists, and those of its connections.
+    /// </summary>
     internal ILogger StartLogger { get; init; } = NullLogger.Instance;
 
     /// <summary>Is set if the node only lets another one read a vacant seat.</summary>

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Actor.Setup;
 using Akka.Configuration;
+using Gossip.Actors.Diagnostics;
 using Gossip.Actors.Discovery;
 using Gossip.Actors.Platform;
 using Gossip.Actors.Protocol;
@@ -99,8 +100,8 @@ public sealed class GossipSetup : Setup, IAsyncDisposable
         GossipOptions options,
         GossipDependencies parts,
         TimeProvider time,
-        CancellationToken stop) =>
-        PrepareAsync(options, parts, isOwn: false, time, stop);
+        CancellationToken stop) => PrepareAsync(
+        options, parts with { StartLogger = new DeferredLogger() }, isOwn: false, time, stop);
 
     /// <summary>
     /// Closes the node's store, port and directory. Called when the node stops or the system ends.

@@ -1,5 +1,6 @@
 using Akka.Hosting;
 using Gossip.Actors.Runtime;
+using Gossip.Actors.Threading;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
@@ -61,13 +62,34 @@ internal static class GossipHealth
     private static async Task<HealthCheckResult> IsReadyAsync(
         GossipNode node, CancellationToken stop)
     {
-        var reasons = await node.CheckAsync(stop).ConfigureAwait(false);
+        using var deadline = node.Readiness.CreateProbeDeadline();
+        var reasons = await node.Readiness.ProbeAsync(deadline.Token, stop).ConfigureAwait(false);
         if (!reasons.IsEmpty)
         {
             return HealthCheckResult.Unhealthy(string.Join("; ", reasons));
         }
 
         var problems = node.Problems.Read().Where(problem => !problem.HasOwnHealthCheck);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, stop);
+        Dictionary<string, object>? lags = null;
+        try
+        {
+            lags = await ReadLagsAsync(node, either.Token).ObserveFailure().WaitAsync(either.Token)
+                .ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (!stop.IsCancellationRequested)
+        {
+            // The lags do not decide the result, and the probe must be answered.
+        }
+
+        return string.Join(' ', ProblemText.Describe(problems)) is { Length: > 0 } text
+            ? HealthCheckResult.Degraded(node.MakeReadable(text), data: lags)
+            : HealthCheckResult.Healthy(data: lags);
+    }
+
+    private static async Task<Dictionary<string, object>> ReadLagsAsync(
+        GossipNode node, CancellationToken stop)
+    {
         var lags = new Dictionary<string, object>(StringComparer.Ordinal);
         foreach (var actor in node.Actors())
         {
@@ -87,9 +109,7 @@ internal static class GossipHealth
             lags[$"{kind}-lag-seconds:{topic}:{name}"] = backlog.Seconds;
         }
 
-        return string.Join(' ', ProblemText.Describe(problems)) is { Length: > 0 } text
-            ? HealthCheckResult.Degraded(node.MakeReadable(text), data: lags)
-            : HealthCheckResult.Healthy(data: lags);
+        return lags;
     }
 
     private static Task<HealthCheckResult> IsCaughtUpAsync(GossipNode node, CancellationToken stop)

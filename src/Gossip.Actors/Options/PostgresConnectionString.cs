@@ -27,6 +27,9 @@ internal static partial class PostgresConnectionString
 
     private const string TargetSession = "Target Session Attributes";
 
+    /// <summary>Where an exception has the key that its message names.</summary>
+    private const string RefusedKey = nameof(RefusedKey);
+
     /// <summary>The parameters of libpq that have another name in Npgsql.</summary>
     private static readonly Dictionary<string, string> Names = new(StringComparer.OrdinalIgnoreCase)
     {
@@ -69,8 +72,10 @@ internal static partial class PostgresConnectionString
         }
         catch (ArgumentException e)
         {
-            // The rest of a password with a semicolon would be named as a key.
-            return MayHaveSecret().IsMatch(text) ? HiddenError : e.Message;
+            return MayHaveSecret().IsMatch(text)
+                && (e.Data[RefusedKey] is not string key || MayContinuePassword(text, key))
+                ? HiddenError
+                : e.Message;
         }
     }
 
@@ -126,7 +131,7 @@ internal static partial class PostgresConnectionString
             var name = Names.GetValueOrDefault(key, key);
             if (!settings.ContainsKey(name))
             {
-                throw new ArgumentException($"has the key '{key}', which Npgsql does not know");
+                throw Refuse(key, $"has the key '{key}', which Npgsql does not know");
             }
 
             try
@@ -138,7 +143,7 @@ internal static partial class PostgresConnectionString
             }
             catch (ArgumentException)
             {
-                throw new ArgumentException($"has an invalid value for '{key}'");
+                throw Refuse(key, $"has an invalid value for '{key}'");
             }
         }
 
@@ -151,11 +156,34 @@ internal static partial class PostgresConnectionString
         return settings;
     }
 
+    private static ArgumentException Refuse(string key, string reason) =>
+        new(reason) { Data = { [RefusedKey] = key } };
+
+    /// <summary>
+    /// A password with a separator is read as several pairs. Those follow the password's own key,
+    /// or precede the @ of a URL.
+    /// </summary>
+    private static bool MayContinuePassword(string text, string key)
+    {
+        var index = text.LastIndexOf($"{key}=", StringComparison.OrdinalIgnoreCase);
+        return !WellKnownKey().IsMatch(key)
+            && (index < 0 || PasswordKey().IsMatch(text[..index])
+                || (UrlOf(text) is not null && text.IndexOf('@', index) >= 0));
+    }
+
     private static bool IsPassword((string Key, string Value) pair) => pair.Value.Length > 0
         && pair.Key.ToUpperInvariant() is "PASSWORD" or "PWD" or "PSW";
 
     [GeneratedRegex(@"[\s,;&](password|pwd|psw)\s*=", RegexOptions.IgnoreCase)]
     private static partial Regex PasswordInValue();
+
+    [GeneratedRegex(@"(password|pwd|psw)\s*=", RegexOptions.IgnoreCase)]
+    private static partial Regex PasswordKey();
+
+    /// <summary>Matches parameters of libpq and of other clients that providers put into URLs.
+    /// </summary>
+    [GeneratedRegex("^(keepalives(_idle|_interval|_count)?|schema|pgbouncer|sslmode|gssencmode)$")]
+    private static partial Regex WellKnownKey();
 
     [GeneratedRegex(@"password|pwd|psw|://[^@]*:.*@", RegexOptions.IgnoreCase)]
     private static partial Regex MayHaveSecret();

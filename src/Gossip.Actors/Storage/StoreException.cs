@@ -40,6 +40,9 @@ public sealed class StoreException(
     /// <summary>The entry that is damaged, where all else can be read; otherwise null.</summary>
     public DamagedEntry? Entry { get; init; }
 
+    /// <summary>Whether the cause may pass by itself, so that a starting node waits.</summary>
+    internal bool IsTransient { get; init; }
+
     internal static StoreException Newer(string store, long version, int known) => new(
         StoreFault.Newer,
         $"'{store}' has schema version {version} and was written by a newer version of Gossip. "

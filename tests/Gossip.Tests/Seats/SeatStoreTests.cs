@@ -1,6 +1,7 @@
 using Gossip.Actors.Keys;
 using Gossip.Actors.Storage;
 using Gossip.Tests.Storage;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Gossip.Tests.Seats;
 
@@ -28,8 +29,10 @@ public sealed class SeatStoreTests(PostgresServer server)
         {
             using var key = P256Signer.Generate();
             var user = new SeatUser($"{key.Self}", "shop", 1);
+            var connections = new PostgresConnections(new(server.DefaultDatabase));
             _registry = new PostgresSeatRegistry(
-                new(server.DefaultDatabase, null, user.Instance), user, "", TimeProvider.System);
+                new(connections, user.Instance), user, "", TimeProvider.System,
+                NullLogger.Instance);
             await _registry.OpenAsync(Go);
             await _registry.CreateAsync(key.Self, "", Go);
         }

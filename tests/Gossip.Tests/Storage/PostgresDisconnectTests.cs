@@ -11,7 +11,7 @@ public sealed class PostgresDisconnectTests(PostgresServer server) : IClassFixtu
     [StoreFact]
     public async Task A_statement_outside_a_transaction_is_repeated_on_a_new_connection()
     {
-        using var session = new MisreportingDatabase(server.DefaultDatabase).OpenReader();
+        using var session = CreateMisreportingDatabase().OpenReader();
         await DisconnectAsync(session);
 
         Assert.Equal(1, session.Scalar("SELECT 1"));
@@ -20,7 +20,7 @@ public sealed class PostgresDisconnectTests(PostgresServer server) : IClassFixtu
     [StoreFact]
     public async Task A_commit_fails_with_an_error_of_the_store_and_is_not_repeated()
     {
-        var database = new MisreportingDatabase(server.DefaultDatabase);
+        var database = CreateMisreportingDatabase();
         using var session = database.OpenReader();
         session.Begin(writes: true);
         await DisconnectAsync(session);
@@ -44,12 +44,15 @@ public sealed class PostgresDisconnectTests(PostgresServer server) : IClassFixtu
         server.DefaultDatabase,
         $"SELECT pg_terminate_backend({session.Scalar("SELECT pg_backend_pid()")}, 60000)");
 
+    private PostgresDatabase CreateMisreportingDatabase() =>
+        new(new PostgresConnections(new MisreportingConnector(server.DefaultDatabase)));
+
     /// <summary>Has the result of the driver's race, which a test cannot schedule.</summary>
-    private sealed class MisreportingDatabase(string database) : PostgresDatabase(database)
+    private sealed class MisreportingConnector(string database) : PostgresConnector(database)
     {
-        protected override NpgsqlConnection CreateConnection(string settings)
+        protected override NpgsqlConnection OpenWith(NpgsqlConnectionStringBuilder settings)
         {
-            var connection = base.CreateConnection(settings);
+            var connection = base.OpenWith(settings);
             connection.StateChange += (_, _) => ObjectDisposedException.ThrowIf(
                 connection.FullState == ConnectionState.Broken, connection);
             return connection;

@@ -4,7 +4,9 @@ namespace Gossip.Actors.Protocol;
 
 /// <summary>The seats of one network at one moment, and the rules for taking them.</summary>
 /// <param name="Seats">The seats of all applications.</param>
-/// <param name="ServerUptime">For how long the database server has run.</param>
+/// <param name="ServerUptime">
+/// For how long the database server has run, or since this instance's last reconnect to it.
+/// </param>
 /// <param name="Format">The schema version that this release writes.</param>
 internal sealed record SeatList(ImmutableArray<Seat> Seats, TimeSpan ServerUptime, int Format)
 {

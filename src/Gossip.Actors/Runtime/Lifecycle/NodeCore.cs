@@ -511,6 +511,7 @@ internal sealed class NodeCore : IVacantSeatNode
     private async Task BeginAsync(CancellationToken stop)
     {
         await (Seats?.BeginAsync(Jobs, stop) ?? Task.CompletedTask).ConfigureAwait(false);
+        (_setup.Parts.StartLogger as DeferredLogger)?.Attach(_logger);
         _resources.Report(_logger, Time);
         AccessLog.Report(_logger, Options, _connections.IsSecretNew);
         FleetSetupLog.ReportOptions(_logger, Options);

@@ -107,9 +107,9 @@ internal sealed class NodeResources : IAsyncDisposable
                     : KeyFile.LoadOrCreate(directory.Path, PassphraseOf(options, parts)));
             var hasRunBefore = directory is not null && parts.Signer is null && !hasNewKey
                 && !UnusedKeyMark.Applies(directory.Path, own.Self);
-            store = parts.Store
-                ?? await OpenStoreAsync(directory?.Path, options.Database, hasRunBefore, time, stop)
-                    .ConfigureAwait(false);
+            store = parts.Store ?? await OpenStoreAsync(
+                    directory?.Path, options.Database, hasRunBefore, parts, time, stop)
+                .ConfigureAwait(false);
             if (directory is not null)
             {
                 UnusedKeyMark.Remove(directory.Path);
@@ -234,10 +234,8 @@ internal sealed class NodeResources : IAsyncDisposable
         SqlStore? store = null;
         try
         {
-            lease = await SeatSetup
-                .TakeAsync(options, parts, PassphraseOf(options, parts), time, stop)
-                .ConfigureAwait(false);
-            store = await lease.Registry.OpenStoreAsync(lease.Own, SeatUse.Run, stop)
+            (lease, store) = await SeatSetup
+                .OpenAsync(options, parts, PassphraseOf(options, parts), time, stop)
                 .ConfigureAwait(false);
             var transport = parts.CreateTransport(options, lease.Signer, TimesOf(options), time);
             var listener = options.Listen is not { } address ? null
@@ -283,13 +281,16 @@ internal sealed class NodeResources : IAsyncDisposable
     }
 
     private static async Task<IEntryStore> OpenStoreAsync(
-        string? directory, string? database, bool hasRunBefore, TimeProvider time,
-        CancellationToken stop)
+        string? directory, string? database, bool hasRunBefore, GossipDependencies parts,
+        TimeProvider time, CancellationToken stop)
     {
         if (database is not null)
         {
             return directory is null || !File.Exists(Path.Combine(directory, SqliteStore.FileName))
-                ? await PostgresStore.OpenAsync(database, directory, hasRunBefore, time, stop)
+                ? await PostgresStart.RetryAsync(
+                        () => PostgresStore.OpenAsync(
+                            database, directory, hasRunBefore, time, parts.StartLogger, stop),
+                        parts.DatabaseWait, parts.StartLogger, stop)
                     .ConfigureAwait(false)
                 : throw new GossipException(
                     "directory-unusable",

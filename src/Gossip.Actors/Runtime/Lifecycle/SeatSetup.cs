@@ -8,9 +8,10 @@ namespace Gossip.Actors.Runtime;
 /// <summary>Connects a starting instance to its shared database.</summary>
 internal static class SeatSetup
 {
+    /// <summary>Takes a seat and opens its store, waiting briefly for the database.</summary>
     /// <exception cref="GossipException">options-invalid, directory-unusable, key-….</exception>
     /// <exception cref="StoreException">The database cannot be used.</exception>
-    public static Task<SeatLease> TakeAsync(
+    public static Task<(SeatLease Lease, SqlStore Store)> OpenAsync(
         GossipOptions options, GossipDependencies parts, Passphrase? passphrase, TimeProvider time,
         CancellationToken stop)
     {
@@ -20,11 +21,36 @@ internal static class SeatSetup
             ?? throw new GossipException(
                 "options-invalid", "The application has no name. Set application-name.");
         var user = new SeatUser(options.Network, application, (long)RandomSource.NextNumber());
-        var registry = parts.CreateSeatRegistry?.Invoke(user) ?? new PostgresSeatRegistry(
-            new(options.SharedDatabase!, parts.SharedDatabase, user.Instance), user,
-            LatestHolds.OptionsPrefix, time);
-        return SeatLease.TakeAsync(
-            registry, application, passphrase, time, parts.StartLogger, stop);
+        return PostgresStart.RetryAsync(TryOpenAsync, parts.DatabaseWait, parts.StartLogger, stop);
+
+        async Task<(SeatLease, SqlStore)> TryOpenAsync()
+        {
+            var registry =
+                parts.CreateSeatRegistry?.Invoke(user) ?? Connect(options, parts, user, time);
+            var lease = await SeatLease
+                .TakeAsync(registry, application, passphrase, time, parts.StartLogger, stop)
+                .ConfigureAwait(false);
+            try
+            {
+                return (lease, await registry.OpenStoreAsync(lease.Own, SeatUse.Run, stop)
+                    .ConfigureAwait(false));
+            }
+            catch (Exception)
+            {
+                await lease.DisposeAsync().ConfigureAwait(false);
+                throw;
+            }
+        }
+    }
+
+    private static PostgresSeatRegistry Connect(
+        GossipOptions options, GossipDependencies parts, SeatUser user, TimeProvider time)
+    {
+        var connector = parts.SharedDatabase is { } source
+            ? new DataSourceConnector(source)
+            : new PostgresConnector(options.SharedDatabase!);
+        var database = new SharedDatabase(new(connector, parts.StartLogger), user.Instance);
+        return new(database, user, LatestHolds.OptionsPrefix, time, parts.StartLogger);
     }
 
     /// <summary>The node would silently go on without the messages of that store.</summary>

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Gossip.Actors.Storage;
+using Gossip.Actors.Threading;
 
 namespace Gossip.Actors.Runtime;
 
@@ -10,6 +11,9 @@ internal sealed class NodeReadiness(
     StoreAccess storage, SupervisedMachines machines, FileWatch files, DamagedEntries damaged,
     KeyRotationProcess rotation, Publisher publisher, TopicConditions conditions)
 {
+    /// <summary>A probe must be answered within two seconds, also by a busy process.</summary>
+    private static readonly TimeSpan ServerWaitMax = TimeSpan.FromSeconds(1.5);
+
     /// <summary>The reasons that are known without testing the store.</summary>
     public ImmutableArray<string> Known => ReasonsWith(storage.Store.Fault);
 
@@ -34,6 +38,36 @@ internal sealed class NodeReadiness(
         }
 
         return ReasonsWith(fault);
+    }
+
+    /// <summary>Limits how long a probe waits for a database server, in real time.</summary>
+    public CancellationTokenSource CreateProbeDeadline() =>
+        storage.Features.Database?.Writer.HasServer == true
+            ? new(ServerWaitMax, RealTime.Clock)
+            : new();
+
+    /// <summary>
+    /// As <see cref="CheckAsync"/>, but answers at a deadline. A store whose test only waits behind
+    /// other writes is ready, because leaving the load to other instances would overload them.
+    /// </summary>
+    public async Task<ImmutableArray<string>> ProbeAsync(
+        CancellationToken deadline, CancellationToken stop)
+    {
+        var writer = storage.Features.Database?.Writer;
+        var progress = writer?.Progress;
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline, stop);
+        try
+        {
+            return await CheckAsync(either.Token).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (!stop.IsCancellationRequested)
+        {
+            var silence = writer?.Progress == progress
+                ? "The database has not completed a write in time. Check its server, and whether "
+                    + "another session has locked the node's tables."
+                : null;
+            return ReasonsWith(storage.Store.Fault ?? silence);
+        }
     }
 
     private ImmutableArray<string> ReasonsWith(string? storeFault)

@@ -3,6 +3,7 @@ using Akka.Configuration;
 using Gossip.Actors.Storage;
 using Microsoft.Data.Sqlite;
 using Microsoft.Extensions.Logging;
+using Npgsql;
 
 namespace Gossip.Actors.Runtime;
 
@@ -63,11 +64,24 @@ internal sealed class ActorPersistence(GossipOptions options, ActorSystem system
         string persistenceId, ILogger logger, CancellationToken stop) => Task.Run(
         () =>
         {
-            LazyInitializer.EnsureInitialized(ref _tables, () => new(new(Postgres!), logger))
+            LazyInitializer.EnsureInitialized(ref _tables, () => CreateTables(logger))
                 .Prepare(persistenceId);
             ConfigureOnce();
         },
         stop);
+
+    /// <summary>
+    /// Call it when a plugin has failed. Its pool would otherwise keep connections to a server that
+    /// has become read-only or silent.
+    /// </summary>
+    public void RenewConnections()
+    {
+        if (Postgres is { } database)
+        {
+            using var pooled = new NpgsqlConnection(database);
+            NpgsqlConnection.ClearPool(pooled);
+        }
+    }
 
     /// <summary>
     /// Call it before a write. That opens the files by name, and must not begin a second
@@ -100,7 +114,14 @@ internal sealed class ActorPersistence(GossipOptions options, ActorSystem system
     /// <summary>Returns the connection string of the topic actors for a database setting.</summary>
     internal static string WithLimitedPool(string database)
     {
-        var settings = PostgresConnectionString.Parse(database);
+        var settings = PostgresConnector.ParseForWriting(database);
+
+        // The plugins give up on a call after 10 seconds, and a silent one would block them.
+        if (settings.CommandTimeout == 0)
+        {
+            settings.Remove("Command Timeout");
+        }
+
         if (!settings.ShouldSerialize("Maximum Pool Size"))
         {
             settings.MaxPoolSize = Math.Max(PooledConnectionsMax, settings.MinPoolSize);
@@ -120,11 +141,27 @@ internal sealed class ActorPersistence(GossipOptions options, ActorSystem system
         }
     }
 
-    private Task<bool> TryFlushAsync(string persistenceId, long sequenceNr) =>
-        Postgres is { } database
-            ? PostgresEventFlush.TryRunAsync(
-                database, _tables?.Schema, persistenceId, sequenceNr, default)
-            : Task.FromResult(true);
+    private async Task<bool> TryFlushAsync(string persistenceId, long sequenceNr)
+    {
+        try
+        {
+            return Postgres is not { } database || await PostgresEventFlush
+                .TryRunAsync(database, _tables?.Schema, persistenceId, sequenceNr, default)
+                .ConfigureAwait(false);
+        }
+        catch (NpgsqlException)
+        {
+            RenewConnections();
+            throw;
+        }
+    }
+
+    private PostgresActorTables CreateTables(ILogger logger)
+    {
+        var connections =
+            new PostgresConnections(new(Postgres!), logger) { HaveOwnSessions = false };
+        return new(new(connections), logger);
+    }
 
     private void ConfigureOnce()
     {

@@ -116,18 +116,23 @@ internal sealed class TopicActorFeed : ReceivePersistentActor
         }
         else
         {
+            _persistence.RenewConnections();
             base.OnRecoveryFailure(reason, message);
         }
     }
 
     protected override void OnPersistFailure(Exception cause, object @event, long sequenceNr)
     {
+        _persistence.RenewConnections();
         _persisting?.TrySetException(EventRefused(cause));
         base.OnPersistFailure(cause, @event, sequenceNr);
     }
 
-    protected override void OnPersistRejected(Exception cause, object @event, long sequenceNr) =>
+    protected override void OnPersistRejected(Exception cause, object @event, long sequenceNr)
+    {
+        _persistence.RenewConnections();
         _persisting?.TrySetException(EventRefused(cause));
+    }
 
     private void Start(TopicActorMessage.Start start)
     {
@@ -515,6 +520,7 @@ internal sealed class TopicActorFeed : ReceivePersistentActor
     private void EndFailedSave(Exception cause)
     {
         _node.Logger.SnapshotFailed(_progress.Registration.Name, cause.Message);
+        _persistence.RenewConnections();
         if (!_isRunning)
         {
             throw cause;

@@ -1,5 +1,4 @@
 using Microsoft.Extensions.Logging;
-using Npgsql;
 
 namespace Gossip.Actors.Storage;
 
@@ -76,10 +75,10 @@ internal sealed class PostgresActorTables(PostgresDatabase database, ILogger log
             using var connection = database.Connect(_ => { });
             lock (_gate)
             {
-                Query(connection, Begin);
+                connection.Scalar(Begin);
                 var isHome = _isHome ?? ChooseSchema(connection);
                 var from = isHome ? Move(connection, persistenceId) : null;
-                Query(connection, "COMMIT");
+                connection.Scalar("COMMIT");
                 _isHome = isHome;
                 if (from is not null)
                 {
@@ -94,11 +93,11 @@ internal sealed class PostgresActorTables(PostgresDatabase database, ILogger log
     }
 
     /// <summary>Returns the schema from which rows were moved, or null.</summary>
-    private static string? Move(NpgsqlConnection connection, string id)
+    private static string? Move(PostgresConnection connection, string id)
     {
         var sources = Tables
             .Select(table => (Table: table,
-                Schema: (string?)Query(connection, FindTable, table.Name, table.Columns)))
+                Schema: (string?)connection.Scalar(FindTable, table.Name, table.Columns)))
             .Where(source => source.Schema is not null && Has(source.Schema, source.Table))
             .ToList();
         if (sources.Count == 0)
@@ -106,8 +105,8 @@ internal sealed class PostgresActorTables(PostgresDatabase database, ILogger log
             return null;
         }
 
-        Array.ForEach(Tables, table => Query(
-            connection, $"CREATE TABLE IF NOT EXISTS gossip.{table.Name}({table.Definition})"));
+        Array.ForEach(Tables, table => connection.Scalar(
+            $"CREATE TABLE IF NOT EXISTS gossip.{table.Name}({table.Definition})"));
 
         // Two histories of one actor cannot be merged.
         if (Tables.Any(table => Has(PostgresSchema.Name, table)))
@@ -117,8 +116,7 @@ internal sealed class PostgresActorTables(PostgresDatabase database, ILogger log
 
         foreach (var ((name, columns, _), schema) in sources)
         {
-            Query(
-                connection,
+            connection.Scalar(
                 $"WITH moved AS (DELETE FROM {schema}.{name} WHERE persistence_id = $1 "
                 + $"RETURNING {columns}) INSERT INTO gossip.{name}({columns}) "
                 + "SELECT * FROM moved ORDER BY sequence_number",
@@ -127,24 +125,17 @@ internal sealed class PostgresActorTables(PostgresDatabase database, ILogger log
 
         return sources[0].Schema;
 
-        bool Has(string schema, Table table) => Query(
-            connection, $"SELECT 1 FROM {schema}.{table.Name} WHERE persistence_id = $1 LIMIT 1",
+        bool Has(string schema, Table table) => connection.Scalar(
+            $"SELECT 1 FROM {schema}.{table.Name} WHERE persistence_id = $1 LIMIT 1",
             id) is not null;
     }
 
-    private static object? Query(NpgsqlConnection connection, string sql, params string[] values)
-    {
-        using var command = new NpgsqlCommand(sql, connection);
-        Array.ForEach(values, value => command.Parameters.Add(new() { Value = value }));
-        return command.ExecuteScalar();
-    }
-
     /// <summary>Returns false where the tables must stay in the role's default schema.</summary>
-    private bool ChooseSchema(NpgsqlConnection connection)
+    private bool ChooseSchema(PostgresConnection connection)
     {
-        var isBarred = Query(connection, PostgresPlacement.MayUseSchema) is not true;
-        if ((isBarred || Query(connection, WouldHide) is true)
-            && Query(connection, DefaultSchema) is string schema)
+        var isBarred = connection.Scalar(PostgresPlacement.MayUseSchema) is not true;
+        if ((isBarred || connection.Scalar(WouldHide) is true)
+            && connection.Scalar(DefaultSchema) is string schema)
         {
             logger.ActorTablesStay(schema);
             return false;
@@ -158,9 +149,9 @@ internal sealed class PostgresActorTables(PostgresDatabase database, ILogger log
                 + $"{PostgresPlacement.HowToCreate}.");
         }
 
-        if (Query(connection, $"SELECT {HasSchema}") is not true)
+        if (connection.Scalar($"SELECT {HasSchema}") is not true)
         {
-            Query(connection, $"CREATE SCHEMA {PostgresSchema.Name}");
+            connection.Scalar($"CREATE SCHEMA {PostgresSchema.Name}");
         }
 
         return true;

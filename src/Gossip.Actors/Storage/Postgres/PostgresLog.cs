@@ -23,13 +23,36 @@ internal static partial class PostgresLog
 
     [LoggerMessage(582, LogLevel.Warning,
         "The tables of topic actors stay in the schema {schema}, because the schema gossip is "
-        + "missing or closed to this role. To have them moved, run as an administrator: CREATE "
-        + "SCHEMA gossip AUTHORIZATION ROLE_OF_THE_NODE.")]
+        + "missing or closed to this role. They are moved once it can be used. "
+        + PostgresPlacement.HowToCreate + ".")]
     public static partial void ActorTablesStay(this ILogger logger, string schema);
 
     [LoggerMessage(583, LogLevel.Error, "Topic actor '{name}' cannot start yet. {reason}")]
     public static partial void ActorDatabaseUnusable(
         this ILogger logger, string name, string reason);
+
+    [LoggerMessage(585, LogLevel.Warning,
+        "The node is opening new connections to the database '{database}', because {reason}.")]
+    public static partial void ServerLeft(this ILogger logger, string database, string reason);
+
+    [LoggerMessage(586, LogLevel.Warning,
+        "The start waits up to {seconds} seconds for the database. {reason}")]
+    public static partial void WaitingForDatabase(
+        this ILogger logger, double seconds, string reason);
+
+    [LoggerMessage(587, LogLevel.Warning,
+        "The shared database '{database}' has moved, or is a copy or a restore. If it is a copy, "
+        + "as in a staging system, this instance publishes the original's delayed and recurring "
+        + "messages, and handles its unfinished ones. To prevent that, stop the instances and run: "
+        + "DROP SCHEMA gossip_seats CASCADE. If it is the original, nothing needs to be done.")]
+    public static partial void DatabaseMoved(this ILogger logger, string database);
+
+    [LoggerMessage(588, LogLevel.Warning,
+        "The publication {publication} includes the schema gossip_seats. It exports the nodes' "
+        + "keys and the member secret, and the tables of each new seat stop a subscriber that "
+        + "lacks them. Limit it to your own tables: {remedy}")]
+    public static partial void SchemaPublished(
+        this ILogger logger, string publication, string remedy);
 
     private static void ReportTls(ILogger logger, string setting, string? database)
     {

@@ -18,8 +18,9 @@ internal static class PostgresPlacement
     public const string IsFormerSchema =
         "n.nspname <> 'gossip' AND n.nspname = ANY(current_schemas(false) || 'public'::name)";
 
-    public const string HowToCreate =
-        "Have an administrator run: CREATE SCHEMA gossip AUTHORIZATION ROLE_OF_THE_NODE";
+    /// <summary>Only a superuser can give a schema to a role of which it is not a member.</summary>
+    public const string HowToCreate = "Have an administrator run: GRANT ROLE_OF_THE_NODE TO "
+        + "CURRENT_USER; CREATE SCHEMA gossip AUTHORIZATION ROLE_OF_THE_NODE";
 
     private const string Home = PostgresSchema.Name;
 

@@ -189,8 +189,12 @@ internal static class PostgresSchema
         {
             (database.Schema, notice) = PostgresPlacement.Settle(session, database.Name, epoch);
             version = VersionIn(session, database.Schema, database.Name);
+            ThrowIfPartial(session, database, version);
             Upgrade(session, version);
+            session.Execute(PostgresTables.AddReplicaIdentityToStore(""));
         });
+        database.HasTables = true;
+        session.BeginWriteChecks();
         return (new(version, Migrations.Length), notice);
     }
 
@@ -226,6 +230,12 @@ internal static class PostgresSchema
             : throw StoreException.Newer(database, version, Migrations.Length);
     }
 
+    /// <exception cref="StoreException">A table or a key of this version is missing.</exception>
+    public static void ThrowUnlessComplete(
+        PostgresTables tables, int version, PostgresDatabase database) =>
+        tables.ThrowUnlessComplete(
+            PostgresTables.WithKeys(TablesOf(version)), database.Name, HowToGiveUp(database));
+
     /// <summary>Lists the tables that a store of a version has.</summary>
     public static string[] TablesOf(int version) => version == 0
         ? []
@@ -236,4 +246,27 @@ internal static class PostgresSchema
                 .SelectMany(sql => sql.Split("CREATE TABLE ").Skip(1))
                 .Select(definition => definition.Split('(')[0]),
         ];
+
+    /// <summary>A store that is being restored has tables before it has a version.</summary>
+    private static void ThrowIfPartial(SqlSession session, PostgresDatabase database, int version)
+    {
+        var tables = PostgresTables.Read(session, database.Schema);
+        if (version > 0)
+        {
+            ThrowUnlessComplete(tables, version, database);
+        }
+        else if (tables.Parts.Overlaps(TablesOf(Version).Except(["meta"])))
+        {
+            throw tables.DescribeIncomplete("its version", database.Name, HowToGiveUp(database));
+        }
+        else if (session.Scalar(PostgresTables.IsRestoring) is true)
+        {
+            throw PostgresTables.DescribeRestore(database.Name);
+        }
+    }
+
+    /// <summary>Any other schema also has the application's tables.</summary>
+    private static string HowToGiveUp(PostgresDatabase database) => database.Schema == Name
+        ? $"ALTER SCHEMA {Name} RENAME TO {Name}_old"
+        : $"ALTER TABLE {database.Schema}.topics RENAME TO topics_old";
 }

@@ -1,4 +1,3 @@
-using System.Data;
 using System.Data.Common;
 using Npgsql;
 
@@ -11,7 +10,7 @@ namespace Gossip.Actors.Storage;
 internal class PostgresSession(PostgresDatabase database) : SqlSession
 {
     private readonly List<(string Sql, object?[] Values)> _waiting = [];
-    private NpgsqlConnection? _connection;
+    private PostgresConnection? _connection;
     private Transaction _transaction;
 
     private enum Transaction
@@ -29,11 +28,13 @@ internal class PostgresSession(PostgresDatabase database) : SqlSession
     /// <inheritdoc cref="PostgresDatabase.CreateWriteCheck"/>
     protected string? WriteCheck { get; set; }
 
+    /// <summary>Replaces the command timeout of the connection string.</summary>
+    protected virtual int? TimeoutSeconds => null;
+
     public override void Execute(string sql)
     {
         Flush();
-        using var command = new NpgsqlCommand(Translate(sql), Connection);
-        PostgresDisconnect.Detect(command.Connection!, command.ExecuteNonQuery);
+        Connection.Scalar(Translate(sql));
         OnExecuted();
     }
 
@@ -70,14 +71,23 @@ internal class PostgresSession(PostgresDatabase database) : SqlSession
     public override long RowId(string sql, params object?[] values) =>
         (long)Scalar($"{sql} RETURNING number", values)!;
 
-    /// <summary>The driver passes over the statements before it, which return no rows.</summary>
+    /// <summary>The driver skips the statements before it, which are not queries.</summary>
     public override IEnumerable<DbDataReader> Rows(string sql, params object?[] values)
     {
         _waiting.Add((sql, values));
-        using var reader = Send(batch => batch.ExecuteReader());
-        while (reader.Read())
+        var reader = Send(batch => batch.ExecuteReader());
+        var connection = _connection!;
+        Func<bool> readRow = reader.Read;
+        try
         {
-            yield return reader;
+            while (connection.Call(readRow))
+            {
+                yield return reader;
+            }
+        }
+        finally
+        {
+            connection.Call(reader.Dispose);
         }
     }
 
@@ -141,12 +151,12 @@ internal class PostgresSession(PostgresDatabase database) : SqlSession
     protected virtual string Translate(string sql) => database.Translate(sql);
 
     /// <summary>Prepares each new connection; what it throws ends that connection.</summary>
-    protected virtual void OnConnected(NpgsqlConnection connection)
+    protected virtual void OnConnected(PostgresConnection connection)
     {
     }
 
     /// <summary>Called before a transaction, and before each statement outside of one.</summary>
-    protected virtual void OnBeginning(NpgsqlConnection connection)
+    protected virtual void OnBeginning(PostgresConnection connection)
     {
     }
 
@@ -155,9 +165,10 @@ internal class PostgresSession(PostgresDatabase database) : SqlSession
     {
     }
 
-    private bool IsConnected => _connection?.State == ConnectionState.Open;
+    private bool IsConnected => _connection?.IsUsable == true;
 
-    private NpgsqlConnection Connection
+    /// <summary>Opens a new one if that is necessary and possible.</summary>
+    protected PostgresConnection Connection
     {
         get
         {
@@ -165,7 +176,8 @@ internal class PostgresSession(PostgresDatabase database) : SqlSession
             {
                 Dispose();
                 _connection = _transaction == Transaction.Open
-                    ? throw new NpgsqlException("The connection was closed during a transaction")
+                    ? throw new NpgsqlException(
+                        "The connection was closed during a transaction", new IOException())
                     : database.Connect(OnConnected);
             }
 
@@ -202,13 +214,15 @@ internal class PostgresSession(PostgresDatabase database) : SqlSession
 
     private T SendOnce<T>(Func<NpgsqlBatch, T> execute)
     {
-        var batch = Batch();
-        return PostgresDisconnect.Detect(batch.Connection!, () => execute(batch));
+        var connection = Connection;
+        var batch = CreateBatch(connection);
+        return connection.Call(() => execute(batch));
     }
 
-    private NpgsqlBatch Batch()
+    private NpgsqlBatch CreateBatch(PostgresConnection connection)
     {
-        var batch = new NpgsqlBatch(Connection);
+        var batch = new NpgsqlBatch(connection.Driver);
+        batch.Timeout = TimeoutSeconds ?? batch.Timeout;
         foreach (var (sql, values) in _waiting)
         {
             var command = new NpgsqlBatchCommand(Translate(sql).Replace('?', '$'));
@@ -226,13 +240,6 @@ internal class PostgresSession(PostgresDatabase database) : SqlSession
         return batch;
     }
 
-    /// <summary>PostgreSQL's text has no U+0000: it is escaped, so that keys stay distinct.
-    /// </summary>
-    private static NpgsqlParameter ParameterOf(object? value) => new()
-    {
-        Value = value is string text
-            ? text.Replace("\uffff", "\uffff1", StringComparison.Ordinal)
-                .Replace("\0", "\uffff0", StringComparison.Ordinal)
-            : value ?? DBNull.Value,
-    };
+    private static NpgsqlParameter ParameterOf(object? value) =>
+        new() { Value = value is string text ? PostgresText.Escape(text) : value ?? DBNull.Value };
 }

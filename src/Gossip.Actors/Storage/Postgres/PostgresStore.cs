@@ -1,4 +1,5 @@
 using Gossip.Actors.Threading;
+using Microsoft.Extensions.Logging;
 
 namespace Gossip.Actors.Storage;
 
@@ -42,13 +43,18 @@ public sealed class PostgresStore : SqlStore
     /// <exception cref="StoreException">Says what is wrong and what to do.</exception>
     public static Task<PostgresStore> OpenAsync(
         string connectionString, string? dataDirectory, CancellationToken stop) =>
-        OpenAsync(connectionString, dataDirectory, hasRunBefore: false, RealTime.Clock, stop);
+        OpenAsync(
+            connectionString, dataDirectory, hasRunBefore: false, RealTime.Clock, logger: null,
+            stop);
 
     /// <summary>As above. For a node that has run before, a new store is a lost one.</summary>
     internal static Task<PostgresStore> OpenAsync(
         string connectionString, string? dataDirectory, bool hasRunBefore, TimeProvider time,
-        CancellationToken stop) =>
-        Task.Run(() => Open(new(connectionString), dataDirectory, hasRunBefore, time), stop);
+        ILogger? logger, CancellationToken stop) => Task.Run(
+        () => Open(
+            new(new PostgresConnections(new(connectionString), logger)), dataDirectory,
+            hasRunBefore, time),
+        stop);
 
     private protected override Task ConfirmCommitsAsync(CancellationToken stop) =>
         _writing.ConfirmAsync(Writer, stop);

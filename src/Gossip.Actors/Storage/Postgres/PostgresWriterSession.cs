@@ -31,6 +31,11 @@ internal sealed class PostgresWriterSession(PostgresDatabase database) : Postgre
     /// <summary>A transaction waits for standbys only if it has changed a row.</summary>
     private const string TestWrite = "UPDATE meta SET value = value WHERE key = 'schema'";
 
+    /// <summary>The lock waits for a commit that the previous connection has left running.
+    /// </summary>
+    private const string ReadMark =
+        "BEGIN; SELECT value FROM meta WHERE key = 'commit' FOR UPDATE; ROLLBACK";
+
     /// <summary>
     /// How long the failure of a test write also stands for later ones. Otherwise each waiting job
     /// would take a whole command timeout.
@@ -64,6 +69,9 @@ internal sealed class PostgresWriterSession(PostgresDatabase database) : Postgre
     public Task ConfirmAsync(SqlWriter writer, CancellationToken stop) =>
         IsUnconfirmed ? writer.DoAsync((_, _) => Confirm(), stop) : Task.CompletedTask;
 
+    /// <summary>Call it once the tables exist. Later connections do this by themselves.</summary>
+    public void BeginWriteChecks() => WriteCheck = Database.CreateWriteCheck(Connection);
+
     public override void Commit()
     {
         EnsureBegun(); // A reconnect looks for the mark before this one.
@@ -86,7 +94,7 @@ internal sealed class PostgresWriterSession(PostgresDatabase database) : Postgre
         }
     }
 
-    protected override void OnBeginning(NpgsqlConnection connection)
+    protected override void OnBeginning(PostgresConnection connection)
     {
         if (!_isUnconfirmed)
         {
@@ -99,8 +107,7 @@ internal sealed class PostgresWriterSession(PostgresDatabase database) : Postgre
             throw new StoreException(StoreFault.Io, reason);
         }
 
-        using var command = new NpgsqlCommand(Database.Translate(TestWrite), connection);
-        command.ExecuteNonQuery();
+        connection.Scalar(Database.Translate(TestWrite));
         try
         {
             _standbyWait.ThrowIfCanceled();
@@ -121,12 +128,11 @@ internal sealed class PostgresWriterSession(PostgresDatabase database) : Postgre
         _standbyWait.ThrowIfCanceled();
     }
 
-    protected override void OnConnected(NpgsqlConnection connection)
+    protected override void OnConnected(PostgresConnection connection)
     {
         _standbyWait = new();
-        connection.Notice += _standbyWait.OnNotice;
-        using var command = new NpgsqlCommand($"{Setup} {Database.WriterLock}", connection);
-        PostgresDisconnect.Detect(connection, command.ExecuteNonQuery);
+        connection.Driver.Notice += _standbyWait.OnNotice;
+        connection.Scalar($"{Setup} {Database.WriterLock}");
         WriteCheck = Database.CreateWriteCheck(connection);
         if (_committed is null)
         {
@@ -136,18 +142,16 @@ internal sealed class PostgresWriterSession(PostgresDatabase database) : Postgre
         // A node that has been replaced must not report its successor's commits as a rollback.
         if (WriteCheck is not null)
         {
-            command.CommandText = WriteCheck;
-            command.ExecuteNonQuery();
+            connection.Scalar(WriteCheck);
         }
 
         // The previous connection may have ended while a statement waited for a standby.
         _isUnconfirmed = true;
-        command.CommandText = Database.Translate("SELECT value FROM meta WHERE key = 'commit'");
-        var found = (string?)command.ExecuteScalar();
+        var found = (string?)connection.Scalar(Database.Translate(ReadMark));
         var isComplete = found == _committed || found == _tried;
         _hasLostCommits |= !isComplete;
-        command.CommandText = Database.Translate(PostgresRunMark.Query);
-        RunMark?.KeepOnlyFor(isComplete ? command.ExecuteScalar() : null);
+        RunMark?.KeepOnlyFor(
+            isComplete ? connection.Scalar(Database.Translate(PostgresRunMark.Query)) : null);
         _committed = isComplete ? found : throw new StoreException(
             StoreFault.Io,
             $"'{Database.Name}' has changed unexpectedly. It lost commits, as in a failover or a "

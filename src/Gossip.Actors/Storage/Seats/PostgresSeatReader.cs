@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using System.Data.Common;
 using System.Globalization;
 using Gossip.Actors.Protocol;
-using Npgsql;
 
 namespace Gossip.Actors.Storage;
 
@@ -147,10 +146,7 @@ internal sealed class PostgresSeatReader(SharedDatabase database, string network
         protected override string Translate(string sql) =>
             _prefix is null ? sql : SeatDatabase.AddPrefix(sql, _prefix);
 
-        protected override void OnConnected(NpgsqlConnection connection)
-        {
-            using var command = new NpgsqlCommand(Setup, connection);
-            PostgresDisconnect.Detect(connection, command.ExecuteNonQuery);
-        }
+        protected override void OnConnected(PostgresConnection connection) =>
+            connection.Scalar(Setup);
     }
 }

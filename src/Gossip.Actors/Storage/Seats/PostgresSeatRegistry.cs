@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Data.Common;
 using Gossip.Actors.Protocol;
+using Microsoft.Extensions.Logging;
 using Npgsql;
 
 namespace Gossip.Actors.Storage;
@@ -10,28 +11,28 @@ namespace Gossip.Actors.Storage;
 /// <param name="user">The instance.</param>
 /// <param name="latestMark">Begins the subscription with the options of latest values.</param>
 /// <param name="time">The node's clock.</param>
+/// <param name="logger">Gets the warnings about the database.</param>
+/// <remarks>
+/// A restore replaces the list under a running instance. So every change names the object id of
+/// the list that was opened, and changes nothing in another one.
+/// </remarks>
 internal sealed class PostgresSeatRegistry(
-    SharedDatabase database, SeatUser user, string latestMark, TimeProvider time) : ISeatRegistry
+    SharedDatabase database, SeatUser user, string latestMark, TimeProvider time, ILogger logger)
+    : ISeatRegistry
 {
     private const string Seats = $"{SeatSchema.Name}.seats";
     private const string Readings = $"{SeatSchema.Name}.readings";
     private const string LeftTopics = $"{SeatSchema.Name}.left_topics";
 
-    /// <summary>The server shows the key of an advisory lock in two halves.</summary>
-    private const string Columns = """
+    private const string Columns = $"""
         id, did, application, number, holder, occupant, runs, is_released,
-        holder IN (SELECT (classid::bigint << 32) | objid::bigint FROM pg_locks
-            WHERE locktype = 'advisory' AND objsubid = 1 AND granted
-            AND database = (SELECT oid FROM pg_database WHERE datname = current_database())),
+        holder IN (SELECT key FROM ({PostgresSessions.Locks}) AS locks),
         extract(epoch FROM clock_timestamp() - renewed_at)::float8,
         extract(epoch FROM clock_timestamp() - used_at)::float8,
         address, format, topics_version
         """;
 
-    private const string IsHeld = "id = ?1 AND number = ?2 AND holder = ?3";
-
-    private readonly SharedSession<SeatListSession> _turns =
-        new(database, new(database, user.Instance));
+    private readonly SharedSession<SeatListSession> _turns = new(database, new(database));
 
     private readonly PostgresSeatReader _reader = new(database, user.Network);
     private long _list;
@@ -41,12 +42,22 @@ internal sealed class PostgresSeatRegistry(
 
     private SeatListSession Session => _turns.Session;
 
+    private string IsOpenedList => $"'{Seats}'::regclass::oid = {_list}";
+
+    private string IsHeld => $"id = ?1 AND number = ?2 AND holder = ?3 AND {IsOpenedList}";
+
     public Task<byte[]> OpenAsync(CancellationToken stop) => RunAsync(
         () =>
         {
             database.ThrowIfSessionsAreShared();
             database.ThrowUnlessUtf8(Session);
-            (_list, var secret) = SeatSchema.Open(Session, database.Name, user.Network);
+            (_list, var secret, var hasMoved) = SeatSchema.Open(Session, database.Name, user);
+            if (hasMoved)
+            {
+                logger.DatabaseMoved(database.Name);
+            }
+
+            SeatPublications.Report(Session, logger);
             return secret;
         },
         stop);
@@ -74,10 +85,21 @@ internal sealed class PostgresSeatRegistry(
         stop);
 
     public Task<Seat> CreateAsync(Did did, string key, CancellationToken stop) => TransactAsync(
-        () => Session.Rows(
-            $"INSERT INTO {Seats}(network, application, did, private_key, holder, occupant) "
-            + $"VALUES(?1, ?2, ?3, ?4, ?5, ?5) RETURNING {Columns}",
-            user.Network, user.Application, $"{did}", key, user.Instance).Select(SeatOf).Single(),
+        () =>
+        {
+            Session.Run($"LOCK {Seats} IN ACCESS SHARE MODE");
+            if (Session.Scalar($"SELECT {IsOpenedList}") is false)
+            {
+                throw PostgresTables.DescribeRestore(database.Name);
+            }
+
+            return Session.Rows(
+                    $"INSERT INTO {Seats}(id, network, application, did, private_key, holder, "
+                    + $"occupant) VALUES(?1, ?2, ?3, ?4, ?5, ?6, ?6) RETURNING {Columns}",
+                    SeatSchema.DrawSeatId(Session), user.Network, user.Application, $"{did}", key,
+                    user.Instance)
+                .Select(SeatOf).Single();
+        },
         stop);
 
     public Task<Seat?> TryTakeAsync(Seat seen, SeatUse use, CancellationToken stop)
@@ -138,7 +160,7 @@ internal sealed class PostgresSeatRegistry(
         Seat own, long seat, SeatReading reading, CancellationToken stop) => RunAsync(
         () => Session.Change(
             $"INSERT INTO {Readings} SELECT ?1, id, ?3, ?4 FROM {Seats} WHERE id = ?2 "
-            + "ON CONFLICT(reader, seat) DO UPDATE "
+            + $"AND {IsOpenedList} ON CONFLICT(reader, seat) DO UPDATE "
             + "SET occupant = excluded.occupant, topic_names = excluded.topic_names",
             own.Id, seat, reading.Occupant, reading.Topics.Select(name => name.Value).ToArray()),
         stop);
@@ -146,8 +168,10 @@ internal sealed class PostgresSeatRegistry(
     public Task SetLeftAsync(TopicName topic, bool isLeft, CancellationToken stop) => RunAsync(
         () => Session.Change(
             isLeft
-                ? $"INSERT INTO {LeftTopics} VALUES(?1, ?2, ?3) ON CONFLICT DO NOTHING"
-                : $"DELETE FROM {LeftTopics} WHERE network = ?1 AND application = ?2 AND name = ?3",
+                ? $"INSERT INTO {LeftTopics} SELECT ?1, ?2, ?3 WHERE {IsOpenedList} "
+                    + "ON CONFLICT DO NOTHING"
+                : $"DELETE FROM {LeftTopics} WHERE network = ?1 AND application = ?2 AND name = ?3 "
+                    + $"AND {IsOpenedList}",
             user.Network, user.Application, topic.Value),
         stop);
 
@@ -161,7 +185,7 @@ internal sealed class PostgresSeatRegistry(
     private static object?[] KeyOf(Seat seat) => [seat.Id, seat.Claim.Number, seat.Claim.Instance];
 
     private static Seat SeatOf(DbDataReader row) =>
-        new(row.GetInt64(0), Did.Parse(row.GetString(1)), row.GetString(2))
+        new(row.GetInt64(0), Did.Parse(row.GetString(1)), row.GetText(2))
         {
             Claim = new(row.GetInt64(3), row.GetInt64(4)),
             Occupant = row.GetInt64(5),
@@ -170,7 +194,7 @@ internal sealed class PostgresSeatRegistry(
             IsLocked = row.GetBoolean(8),
             SinceRenewal = TimeSpan.FromSeconds(row.GetDouble(9)),
             SinceUse = TimeSpan.FromSeconds(row.GetDouble(10)),
-            Address = row.GetString(11),
+            Address = row.GetText(11),
             Format = row.GetInt32(12),
             TopicsVersion = row.GetInt64(13),
         };
@@ -195,10 +219,14 @@ internal sealed class PostgresSeatRegistry(
                 user.Network, user.Application)
             .Select(row => (row.GetDouble(0), row.GetInt64(1), row.GetFieldValue<string[]>(2)))
             .Single();
-        return new(seats, TimeSpan.FromSeconds(uptime), PostgresSchema.Version)
+
+        // What has interrupted this instance may have kept the others from renewing. A promoted
+        // standby, for example, has run for long.
+        var reachable = Math.Min(uptime, Session.SinceReconnect?.TotalSeconds ?? uptime);
+        return new(seats, TimeSpan.FromSeconds(reachable), PostgresSchema.Version)
         {
             ServerTime = now,
-            Left = [.. left.Select(name => new TopicName(name))],
+            Left = [.. left.Select(name => new TopicName(PostgresText.Unescape(name)))],
         };
     }
 
@@ -224,21 +252,12 @@ internal sealed class PostgresSeatRegistry(
     }
 
     /// <summary>
-    /// Only the login role may end its sessions. Those of another service stay, but can commit
-    /// nothing, and the server ends their open transactions.
+    /// The sessions of another login stay, but can commit nothing, and the server ends their open
+    /// transactions.
     /// </summary>
-    private void EndConnectionsOf(long instance) => Session.Execute($"""
-        DO $$
-        DECLARE former text := current_setting('role');
-        BEGIN
-            PERFORM set_config('role', 'none', true);
-            PERFORM pg_terminate_backend(pid) FROM pg_stat_activity
-                WHERE application_name = '{SharedDatabase.SessionNameOf(instance)}'
-                AND datname = current_database();
-            PERFORM set_config('role', former, true);
-        EXCEPTION WHEN insufficient_privilege THEN NULL;
-        END $$
-        """);
+    private void EndConnectionsOf(long instance) => Session.Execute(PostgresSessions.Terminate(
+        "SELECT pid FROM pg_stat_activity WHERE datname = current_database() "
+        + $"AND application_name = '{SharedDatabase.SessionNameOf(instance)}'"));
 
     /// <summary>The mark of a topic that was left is that of <see cref="SqlLeftTopics"/>.</summary>
     private ImmutableArray<SeatTopic> ReadTopics(Seat seat)
@@ -255,7 +274,7 @@ internal sealed class PostgresSeatRegistry(
             [
                 .. Session
                     .Rows(SeatDatabase.AddPrefix(Sql, SeatSchema.PrefixOf(seat.Id)), latestMark)
-                    .Select(row => new SeatTopic(new(row.GetString(0)), row.GetValue(1) as string))
+                    .Select(row => new SeatTopic(new(row.GetText(0)), row.GetValue(1) as string))
                     .Where(topic => topic.Name is { IsPublic: true, IsInMemory: false }),
             ];
         }

@@ -41,6 +41,8 @@ internal static class SeatCopy
                 CopySequences(writer, seat);
                 PostgresSchema.Upgrade(writer, seat.Format);
                 writer.Execute(SqlActorRows.Definition);
+                writer.Execute(PostgresTables.AddReplicaIdentityToStore(
+                    $"{SeatSchema.Name}.{PrefixOf(seat)}"));
             });
         }
         catch (Exception)

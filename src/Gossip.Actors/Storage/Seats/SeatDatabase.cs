@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Globalization;
 using System.Text.RegularExpressions;
 using Gossip.Actors.Protocol;
-using Npgsql;
 
 namespace Gossip.Actors.Storage;
 
@@ -30,7 +29,7 @@ internal sealed partial class SeatDatabase(SharedDatabase shared, Seat seat, Sea
 
     /// <summary>
     /// With both writers, the list and the <see cref="ISeatReader"/>, an instance has seven
-    /// connections, which leaves one for a connection that is closing.
+    /// connections, which leaves one for the <see cref="PostgresSilenceWatch"/>.
     /// </summary>
     public override int ReadersMax => use == SeatUse.Run ? 2 : 1;
 
@@ -60,10 +59,10 @@ internal sealed partial class SeatDatabase(SharedDatabase shared, Seat seat, Sea
         return translated;
     }
 
-    public override string? CreateWriteCheck(NpgsqlConnection connection) => string.Create(
+    public override string? CreateWriteCheck(PostgresConnection connection) => string.Create(
         CultureInfo.InvariantCulture,
         $"CALL {SeatSchema.Name}.check_seat({seat.Id}, {seat.Claim.Number}, "
-        + $"{seat.Claim.Instance}, {list}, {BackendOf(connection)})");
+        + $"{seat.Claim.Instance}, {list}, {connection.Scalar("SELECT pg_backend_pid()")})");
 
     /// <summary>Finds a name after a keyword that introduces a table, or before a column.</summary>
     [GeneratedRegex(

@@ -1,30 +1,28 @@
-using System.Globalization;
-using Npgsql;
+using Gossip.Actors.Protocol;
+using Gossip.Actors.Threading;
 
 namespace Gossip.Actors.Storage;
 
-/// <summary>
-/// The connection through which an instance uses the list of seats. It holds an advisory lock with
-/// the instance's id, which shows the others that the process is still there.
-/// </summary>
-internal sealed class SeatListSession(SharedDatabase database, long instance)
-    : PostgresSession(database)
+/// <summary>The connection through which an instance uses the list of seats.</summary>
+internal sealed class SeatListSession(SharedDatabase database) : PostgresSession(database)
 {
+    private long _connected;
+
     /// <summary>How many connections it has opened.</summary>
     public int Connections { get; private set; }
 
-    /// <summary>
-    /// The lock is shared, because the server may not yet have noticed that an earlier connection
-    /// of this instance has ended.
+    /// <summary>The time since the last interruption, if there was one.</summary>
+    public TimeSpan? SinceReconnect =>
+        Connections > 1 ? RealTime.Clock.GetElapsedTime(_connected) : null;
+
+    /// <summary>A later renewal is useless, and an earlier timeout would end waits for locks.
     /// </summary>
-    protected override void OnConnected(NpgsqlConnection connection)
+    protected override int? TimeoutSeconds => (int)SeatList.Lease.TotalSeconds;
+
+    protected override void OnConnected(PostgresConnection connection)
     {
-        var sql = string.Create(
-            CultureInfo.InvariantCulture,
-            $"{PostgresWriterSession.Setup} {Database.WriterLock} "
-            + $"SELECT pg_advisory_lock_shared({instance})");
-        using var command = new NpgsqlCommand(sql, connection);
-        PostgresDisconnect.Detect(connection, command.ExecuteNonQuery);
+        connection.Scalar($"{PostgresWriterSession.Setup} {Database.WriterLock}");
+        _connected = RealTime.Clock.GetTimestamp();
         Connections++;
     }
 }

@@ -12,10 +12,6 @@ internal static class SeatSchema
 {
     public const string Name = "gossip_seats";
 
-    public const string HowToCreate = $"Have an administrator run: CREATE SCHEMA {Name} "
-        + "AUTHORIZATION ROLE_OF_THE_SERVICE. The role of a second service must be a member of "
-        + "the role that owns the schema";
-
     /// <summary>
     /// The first half of the advisory lock of a seat is "Goss", and the second is its id. Commits
     /// share the lock, and a taking excludes them. The id 0 stands for the schema.
@@ -33,6 +29,17 @@ internal static class SeatSchema
     private const int Version = 1;
 
     private const int SecretBytes = 32;
+
+    /// <summary>The schema may contain the tables of another program, so it is not dropped.
+    /// </summary>
+    private const string HowToGiveUp = $"ALTER SCHEMA {Name} RENAME TO {Name}_old";
+
+    /// <summary>A restore adds the foreign keys last.</summary>
+    private static readonly string[] ListParts =
+    [
+        "format", .. PostgresTables.WithKeys(["networks", "seats", "readings", "left_topics"]),
+        "check_seat", "readings_reader_fkey", "readings_seat_fkey",
+    ];
 
     /// <summary>
     /// The check compares the table's object id too, which a logical restore changes. Each of its
@@ -80,26 +87,52 @@ internal static class SeatSchema
     public static string PrefixOf(long seat) =>
         string.Create(CultureInfo.InvariantCulture, $"seat{seat}_");
 
-    /// <summary>Creates what is missing. Instances that start together take turns.</summary>
-    /// <returns>The object id of the list, and the member secret of the network.</returns>
-    public static (long List, byte[] Secret) Open(
-        SqlSession session, string database, string network)
+    /// <summary>
+    /// Creates the list if nothing of it exists. Instances that start together take turns.
+    /// </summary>
+    /// <returns>
+    /// The object id of the list, the member secret of the network, and whether the database is not
+    /// where it was.
+    /// </returns>
+    /// <exception cref="StoreException">The schema cannot be used, or is incomplete.</exception>
+    public static (long List, byte[] Secret, bool HasMoved) Open(
+        SqlSession session, string database, SeatUser user)
     {
-        (long List, byte[] Secret) found = default;
+        (long, byte[], bool) found = default;
         session.Transact(() =>
         {
             session.Scalar("SELECT 1 FROM pg_advisory_xact_lock(?1, 0)", LockClass);
-            CreateIfMissing(session);
-            var version = (int)session.Scalar($"SELECT version FROM {Name}.format")!;
-            if (version > Version)
-            {
-                throw StoreException.Newer(database, version, Version);
-            }
-
+            CreateOrCheck(session, database, user.Network);
+            session.Execute(PostgresTables.AddReplicaIdentity($"{Name}.format"));
             var list = (long)session.Scalar($"SELECT '{Name}.seats'::regclass::oid::bigint")!;
-            found = (list, ReadOrCreateSecret(session, network));
+            var secret = ReadOrCreateSecret(session, user.Network);
+            found = (list, secret, SeatPlaces.Record(session, user, database));
         });
         return found;
+    }
+
+    /// <exception cref="StoreException">A table or a key of the seat is missing.</exception>
+    public static void ThrowUnlessComplete(SqlSession session, Seat seat, string database) =>
+        PostgresTables.Read(session, Name).ThrowUnlessComplete(
+            PostgresTables.WithKeys(PostgresSchema.TablesOf(seat.Format), PrefixOf(seat.Id)),
+            database,
+            $"DELETE FROM {Name}.seats WHERE id = {seat.Id}");
+
+    /// <summary>
+    /// Returns an id that has no tables. A restore resets the ids, and leaves the tables of the
+    /// seats that are younger than its dump.
+    /// </summary>
+    public static int DrawSeatId(SqlSession session)
+    {
+        var parts = PostgresTables.Read(session, Name).Parts;
+        while (true)
+        {
+            var id = (int)session.Scalar($"SELECT nextval('{Name}.seats_id_seq')::integer")!;
+            if (!StoreTables.Any(table => parts.Contains(PrefixOf(id) + table)))
+            {
+                return id;
+            }
+        }
     }
 
     /// <summary>Creates or migrates the tables of a seat, through its writer.</summary>
@@ -121,6 +154,7 @@ internal static class SeatSchema
             });
         }
 
+        writer.Execute(PostgresTables.AddReplicaIdentityToStore($"{Name}.{PrefixOf(seat.Id)}"));
         return new(seat.Format, PostgresSchema.Version);
     }
 
@@ -140,22 +174,39 @@ internal static class SeatSchema
     }
 
     /// <summary>
-    /// IF NOT EXISTS would need the right to create the schema, also where it exists. The catalog
-    /// is queried because a lookup by name can use a cache from before the wait for the lock.
+    /// A restore first drops the schema, and a parallel one can complete the list before the seats.
+    /// Only its session shows that it is running then.
     /// </summary>
-    private static void CreateIfMissing(SqlSession session)
+    private static void CreateOrCheck(SqlSession session, string database, string network)
     {
-        if (session.Scalar($"SELECT 1 FROM pg_namespace WHERE nspname = '{Name}'") is null)
+        var tables = PostgresTables.Read(session, Name);
+        var isEmpty = !tables.Parts.Overlaps(ListParts)
+            && !tables.Parts.Any(part => part.EndsWith("_entries", StringComparison.Ordinal)
+                && part.StartsWith("seat", StringComparison.Ordinal));
+        var isRestoring = session.Scalar(PostgresTables.IsRestoring) is true;
+        if (isEmpty && isRestoring)
         {
-            session.Execute($"CREATE SCHEMA {Name}");
+            throw PostgresTables.DescribeRestore(database);
         }
 
-        session.Execute(SharedDatabase.UseOwnerRole);
-        if (session.Scalar(
-            $"SELECT 1 FROM pg_tables WHERE schemaname = '{Name}' AND tablename = 'format'")
-            is null)
+        SeatAccess.Enter(session, database);
+        if (isEmpty)
         {
             session.Execute(Definition);
+            return;
+        }
+
+        tables.ThrowUnlessComplete(ListParts, database, HowToGiveUp);
+        var version = session.Scalar($"SELECT max(version) FROM {Name}.format") as int?
+            ?? throw tables.DescribeIncomplete("its version", database, HowToGiveUp);
+        if (version > Version)
+        {
+            throw StoreException.Newer(database, version, Version);
+        }
+
+        if (isRestoring && !SeatPlaces.IsKnown(session, network))
+        {
+            throw PostgresTables.DescribeRestore(database);
         }
     }
 

@@ -68,6 +68,7 @@ internal sealed class SeatStore : SqlStore
     private static SchemaUpgrade PrepareTables(
         SqlSession session, SeatDatabase database, CancellationToken stop)
     {
+        SeatSchema.ThrowUnlessComplete(session, database.Seat, database.Name);
         SeatCopy.TryDrop(session, database.Seat);
         if (!database.IsCopy)
         {

@@ -3,48 +3,35 @@ using Npgsql;
 
 namespace Gossip.Actors.Storage;
 
-/// <summary>
-/// The application's PostgreSQL database, as one instance connects to it. The connections are the
-/// instance's own, and never those of the application's pool, because they have locks and settings.
-/// </summary>
-/// <param name="connectionString">It may contain a password.</param>
-/// <param name="source">Supplies the current password and the TLS callbacks, if it is set.</param>
+/// <summary>The application's PostgreSQL database, as one instance connects to it.</summary>
+/// <param name="connections">All connections of the instance.</param>
 /// <param name="instance">The random id of the instance.</param>
-internal class SharedDatabase(string connectionString, NpgsqlDataSource? source, long instance)
-    : PostgresDatabase(connectionString)
+internal class SharedDatabase(PostgresConnections connections, long instance)
+    : PostgresDatabase(connections)
 {
-    /// <summary>Services with different roles can use each other's tables if one role owns all.
-    /// </summary>
-    public const string UseOwnerRole = $"""
-        SELECT set_config('role', pg_get_userbyid(nspowner), false) FROM pg_namespace
-        WHERE nspname = '{SeatSchema.Name}' AND pg_has_role(nspowner, 'MEMBER')
-        """;
-
     protected SharedDatabase(SharedDatabase other)
-        : this(other.ConnectionString, other.Source, other.Instance)
+        : this(other.Connections, other.Instance)
     {
     }
 
     /// <summary>
-    /// A writer takes no lock, because the seat is locked by the connection that renews it. Other
-    /// instances hold locks only within transactions, so a wait outlasts even a frozen one.
+    /// A writer takes no lock, because the seat is fenced by its number. Other instances hold locks
+    /// only within transactions, so a wait outlasts even a frozen one.
     /// </summary>
     public override string WriterLock => "SET lock_timeout = '25s';";
 
     /// <summary>
-    /// A frozen instance must not hold row locks for longer than its lease. The checks of a seat
-    /// need statements that see the latest commits.
+    /// The lock shows the others that the process is still there. Every connection shares it, so
+    /// that replacing one does not free the seat. A frozen instance must not hold row locks for
+    /// longer than its lease. The checks of a seat need statements that see the latest commits.
     /// </summary>
-    protected override string SessionSetup => $"""
+    protected override string SessionSetup => string.Create(CultureInfo.InvariantCulture, $"""
+        SELECT pg_advisory_lock_shared({Instance});
         SET application_name = '{SessionNameOf(Instance)}';
         SET idle_in_transaction_session_timeout = '20s';
         SET default_transaction_isolation = 'read committed';
-        DO $$ BEGIN {UseOwnerRole.Replace("SELECT", "PERFORM", StringComparison.Ordinal)}; END $$
-        """;
-
-    private string ConnectionString { get; } = connectionString;
-
-    private NpgsqlDataSource? Source => source;
+        {SeatAccess.UseOwnerRole}
+        """);
 
     private long Instance => instance;
 
@@ -58,11 +45,11 @@ internal class SharedDatabase(string connectionString, NpgsqlDataSource? source,
     /// </summary>
     public void ThrowIfSessionsAreShared()
     {
-        using var first = Open();
-        var backend = BackendOf(first);
-        using var second = Open();
+        using var first = Connections.Connector.Open();
+        var backend = FindBackend(first);
+        using var second = Connections.Connector.Open();
         using var pinned = second.BeginTransaction();
-        if (BackendOf(second) == backend || BackendOf(first) != backend)
+        if (FindBackend(second) == backend || FindBackend(first) != backend)
         {
             throw PoolerRefusal(inner: null);
         }
@@ -77,19 +64,23 @@ internal class SharedDatabase(string connectionString, NpgsqlDataSource? source,
             inner: e),
         PostgresException { SqlState: SeatSchema.SessionChanged } => PoolerRefusal(e),
         PostgresException { SqlState: PostgresErrorCodes.LockNotAvailable } =>
-            Explain(StoreFault.Locked, "has a lock on a seat that was not released in time", e),
-        PostgresException { SqlState: PostgresErrorCodes.InsufficientPrivilege } => Explain(
-            StoreFault.ReadOnly, $"refuses this role. {SeatSchema.HowToCreate}", e),
+            Reword(e, "has a lock on a seat that was not released in time"),
+        PostgresException { SqlState: PostgresErrorCodes.InsufficientPrivilege } =>
+            Reword(e, $"refuses this role. {SeatAccess.HowToCreate}"),
         _ => base.Map(e),
     };
 
-    /// <summary>A clone has the source's current password, and does not come from its pool.
+    /// <summary>Returns the process of the server that runs a connection's next statement.
     /// </summary>
-    protected override NpgsqlConnection CreateConnection(string settings)
+    private static int FindBackend(NpgsqlConnection connection)
     {
-        using var template = source?.CreateConnection();
-        return template?.CloneWith(settings) ?? base.CreateConnection(settings);
+        using var command = new NpgsqlCommand("SELECT pg_backend_pid()", connection);
+        command.CommandTimeout = PostgresConnector.TimeoutSecondsMax;
+        return (int)command.ExecuteScalar()!;
     }
+
+    private StoreException Reword(Exception e, string advice) =>
+        (PostgresErrors.Classify(e) with { Advice = advice }).ToException(Name, e);
 
     private StoreException PoolerRefusal(Exception? inner) => new(
         StoreFault.Io,

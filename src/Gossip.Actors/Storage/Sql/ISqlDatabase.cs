@@ -12,6 +12,10 @@ internal interface ISqlDatabase
 
     int ReadersMax => DefaultReadersMax;
 
+    /// <summary>Why its server is known not to answer; null if it has none, or may answer.
+    /// </summary>
+    string? Fault => null;
+
     /// <summary>
     /// After a commit of unknown outcome, makes sure that all that can be read is durable. False
     /// while that fails: nothing may be written.

@@ -70,7 +70,7 @@ internal static class SqlConsumers
     public static string[] ActorNames(SqlSession session) =>
     [
         .. session.Rows($"SELECT key FROM meta WHERE {session.KeyStartsWith(ActorPrefix)}")
-            .Select(row => row.GetString(0)[ActorPrefix.Length..]),
+            .Select(row => row.GetText(0)[ActorPrefix.Length..]),
     ];
 
     /// <summary>Records that a topic actor has stored something, or removes that record.</summary>
@@ -87,5 +87,5 @@ internal static class SqlConsumers
     }
 
     private static ConsumerOffset Of(DbDataReader row) =>
-        new(row.GetString(0), row.GetInt64(1)) { Payloads = row.GetInt32(2) };
+        new(row.GetText(0), row.GetInt64(1)) { Payloads = row.GetInt32(2) };
 }

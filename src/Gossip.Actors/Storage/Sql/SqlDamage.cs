@@ -16,7 +16,7 @@ internal static class SqlDamage
         .Select(row => (
             Entry: new DamagedEntry(
                 new(SqlRowMapper.Id(row, 5).Hash), new(SqlRowMapper.Log(row, 0), row.GetInt64(4))),
-            Topic: row.GetString(6)))
+            Topic: row.GetText(6)))
         .Select(Exception (found) => new StoreException(
             StoreFault.Corrupt,
             $"{found.Entry.Dot} in '{found.Topic}' is damaged on disk: {damage.Message}. It is "

@@ -13,7 +13,7 @@ internal static class SqlDenylist
             .Select(row => new DenylistEntry(
                 Did.FromKey(row.GetFieldValue<byte[]>(0)),
                 (DenylistKind)row.GetInt32(1),
-                row.GetString(2), row.GetInt64(3), row.IsDBNull(4) ? null : row.GetInt64(4))),
+                row.GetText(2), row.GetInt64(3), row.IsDBNull(4) ? null : row.GetInt64(4))),
     ];
 
     public static void Write(SqlSession session, DenylistEntry entry) => session.Run(

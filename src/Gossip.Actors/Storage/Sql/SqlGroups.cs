@@ -17,7 +17,7 @@ internal static class SqlGroups
                     "SELECT topics.id, consumer_groups.name, state FROM consumer_groups "
                     + "JOIN topics ON topics.number = consumer_groups.topic")
                 .Select(row => (
-                    Id: new GroupId(new(Hash.Read(SqlRowMapper.Bytes(row, 0))), row.GetString(1)),
+                    Id: new GroupId(new(Hash.Read(SqlRowMapper.Bytes(row, 0))), row.GetText(1)),
                     State: SqlRowMapper.Bytes(row, 2)))
                 .Where(group => !left.Contains(group.Id.Topic)),
         ];

@@ -26,7 +26,7 @@ internal static class SqlQueries
     public static ImmutableArray<TopicRef> Topics(SqlSession session) =>
     [
         .. session.Rows("SELECT id, name FROM topics ORDER BY name").Select(row => new TopicRef(
-            new(SqlRowMapper.Id(row, 0).Hash), new(row.GetString(1)))),
+            new(SqlRowMapper.Id(row, 0).Hash), new(row.GetText(1)))),
     ];
 
     public static ImmutableArray<Entry> Read(

@@ -80,7 +80,8 @@ internal abstract class SqlSession : IDisposable
 
     /// <summary>Reads a value that the store keeps about itself; null when there is none.</summary>
     public string? GetMeta(string key) =>
-        (string?)Scalar("SELECT value FROM meta WHERE key = ?1", key);
+        Rows("SELECT value FROM meta WHERE key = ?1", key)
+            .Select(row => row.IsDBNull(0) ? null : row.GetText(0)).FirstOrDefault();
 
     public void SetMeta(string key, string? value) => Run(
         "INSERT INTO meta(key, value) VALUES(?1, ?2) "

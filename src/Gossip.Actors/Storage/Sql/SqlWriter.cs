@@ -42,6 +42,7 @@ internal sealed class SqlWriter
     private readonly IWorkLoop _loop;
     private StoreException? _lost;
     private volatile string? _fault;
+    private volatile int _progress;
 
     public SqlWriter(ISqlDatabase database, SqlSession session, FileWatch watch)
     {
@@ -53,7 +54,14 @@ internal sealed class SqlWriter
     }
 
     /// <summary>The problem; null while writes can succeed.</summary>
-    public string? Fault => _watch.Fault ?? _fault ?? _session.Files?.Fault;
+    public string? Fault => _watch.Fault ?? _fault ?? _database.Fault ?? _session.Files?.Fault;
+
+    /// <summary>Whether the jobs wait for a server, which can stay silent.</summary>
+    public bool HasServer => _database is PostgresDatabase;
+
+    /// <summary>Rises whenever jobs have ended, which tells a busy writer from a blocked one.
+    /// </summary>
+    public int Progress => _progress;
 
     /// <summary>The commits that are durable, but not in the tables yet.</summary>
     public TailView Tail { get; } = new();
@@ -305,6 +313,7 @@ internal sealed class SqlWriter
             Work(job);
         }
 
+        _progress++;
         return TimeSpan.Zero;
     }
 

@@ -108,9 +108,11 @@ internal sealed class NodeRoutes(
     private async Task ReadyAsync(HttpContext context)
     {
         string[] service = serviceNotReady() is { } reason ? [reason] : [];
+        using var deadline = node.Readiness.CreateProbeDeadline();
+        var stop = context.RequestAborted;
         string[] reasons = isStopping()
             ? ["stopping"]
-            : [.. await node.CheckAsync(context.RequestAborted), .. service];
+            : [.. await node.Readiness.ProbeAsync(deadline.Token, stop), .. service];
         string[] problems =
             [.. ProblemText.Describe(node.Problems.Read()).Select(node.MakeReadable)];
         var (code, state, why) = reasons.Length > 0
