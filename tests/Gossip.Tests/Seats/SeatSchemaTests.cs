@@ -48,7 +48,7 @@ public sealed class SeatSchemaTests(PostgresServer server) : IClassFixture<Postg
         await restore.OpenAsync();
 
         var starting = shop.StartAsync(parts: new() { DatabaseWait = TimeSpan.FromMinutes(2) });
-        await UntilAsync(() => shop.Warnings.With("pg_restore is running").Length > 0, "no wait");
+        await UntilAsync(() => shop.Warnings.With("is being restored").Length > 0, "no wait");
         Assert.Equal(0, await shop.CountTablesAsync());
         await restore.CloseAsync();
 

@@ -81,7 +81,7 @@ public sealed class PostgresConnectionTests(PostgresServer server) : IClassFixtu
         await PostgresServer.QueryAsync(database, "ALTER ROLE limited CONNECTION LIMIT -1");
 
         await using var node = await starting;
-        Assert.Empty(await node.CheckAsync());
+        await UntilReadyAsync(node);
     }
 
     [StoreFact]
@@ -113,6 +113,10 @@ public sealed class PostgresConnectionTests(PostgresServer server) : IClassFixtu
         };
         return await GossipNode.StartAsync(options, parts, log ?? new(), TimeProvider.System);
     }
+
+    private static Task UntilReadyAsync(GossipNode node) => Cluster.UntilAsync(
+        async () => (await node.CheckAsync()).IsEmpty,
+        () => string.Join(' ', node.Readiness.Known));
 
     /// <summary>An actor that fails is restarted, perhaps before it has answered.</summary>
     private static async Task UntilStoredAsync(GossipNode node, Akka.Actor.IActorRef actor)
@@ -156,7 +160,8 @@ public sealed class PostgresConnectionTests(PostgresServer server) : IClassFixtu
 
         var expired = new CancellationToken(canceled: true);
         await Cluster.UntilAsync(
-            async () => !(await node.Readiness.ProbeAsync(expired, default)).IsEmpty,
+            async () => (await node.Readiness.ProbeAsync(expired, default))
+                .Any(reason => reason.Contains("not completed a write", StringComparison.Ordinal)),
             () => "The node is still ready.");
         await Cluster.UntilAsync(
             async () => await Record.ExceptionAsync(
@@ -165,7 +170,7 @@ public sealed class PostgresConnectionTests(PostgresServer server) : IClassFixtu
             () => "Publishing still fails.");
         Assert.Equal(["before", "after"], await Cluster.ReadAllAsync(node));
         Assert.NotEmpty(log.With("has not answered for"));
-        Assert.Empty(await node.CheckAsync());
+        await UntilReadyAsync(node);
     }
 
     private Task RunSlowStatementAsync() => Task.Run(() =>

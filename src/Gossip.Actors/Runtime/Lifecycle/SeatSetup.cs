@@ -21,12 +21,14 @@ internal static class SeatSetup
             ?? throw new GossipException(
                 "options-invalid", "The application has no name. Set application-name.");
         var user = new SeatUser(options.Network, application, (long)RandomSource.NextNumber());
+        SharedDatabase? database = null;
         return PostgresStart.RetryAsync(TryOpenAsync, parts.DatabaseWait, parts.StartLogger, stop);
 
         async Task<(SeatLease, SqlStore)> TryOpenAsync()
         {
-            var registry =
-                parts.CreateSeatRegistry?.Invoke(user) ?? Connect(options, parts, user, time);
+            var registry = parts.CreateSeatRegistry?.Invoke(user) ?? new PostgresSeatRegistry(
+                database ??= Describe(options, parts, user), user, LatestHolds.OptionsPrefix, time,
+                parts.StartLogger);
             var lease = await SeatLease
                 .TakeAsync(registry, application, passphrase, time, parts.StartLogger, stop)
                 .ConfigureAwait(false);
@@ -43,14 +45,13 @@ internal static class SeatSetup
         }
     }
 
-    private static PostgresSeatRegistry Connect(
-        GossipOptions options, GossipDependencies parts, SeatUser user, TimeProvider time)
+    private static SharedDatabase Describe(
+        GossipOptions options, GossipDependencies parts, SeatUser user)
     {
         var connector = parts.SharedDatabase is { } source
             ? new DataSourceConnector(source)
             : new PostgresConnector(options.SharedDatabase!);
-        var database = new SharedDatabase(new(connector, parts.StartLogger), user.Instance);
-        return new(database, user, LatestHolds.OptionsPrefix, time, parts.StartLogger);
+        return new(new(connector, parts.StartLogger), user.Instance);
     }
 
     /// <summary>The node would silently go on without the messages of that store.</summary>

@@ -70,6 +70,9 @@ internal class PostgresDatabase(PostgresConnections connections) : ISqlDatabase
 
     public SqlSession OpenReader() => new PostgresSession(this);
 
+    public Task<T> RunAsync<T>(Func<T> work, CancellationToken stop) =>
+        PostgresThreads.RunAsync(work, stop);
+
     /// <param name="prepare">What it throws ends the connection.</param>
     public PostgresConnection Connect(Action<PostgresConnection> prepare)
     {

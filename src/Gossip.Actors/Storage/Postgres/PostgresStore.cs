@@ -50,7 +50,7 @@ public sealed class PostgresStore : SqlStore
     /// <summary>As above. For a node that has run before, a new store is a lost one.</summary>
     internal static Task<PostgresStore> OpenAsync(
         string connectionString, string? dataDirectory, bool hasRunBefore, TimeProvider time,
-        ILogger? logger, CancellationToken stop) => Task.Run(
+        ILogger? logger, CancellationToken stop) => PostgresThreads.RunAsync(
         () => Open(
             new(new PostgresConnections(new(connectionString), logger)), dataDirectory,
             hasRunBefore, time),

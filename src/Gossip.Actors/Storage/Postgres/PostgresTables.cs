@@ -92,8 +92,8 @@ internal sealed class PostgresTables
 
     public static StoreException DescribeRestore(string database) => new(
         StoreFault.Io,
-        $"pg_restore is running in the database '{database}', and the node's tables may be among "
-        + "those that it restores. Start the node when it has finished.")
+        $"The database '{database}' is being restored: pg_restore is connected to it, or the "
+        + "node's schema has just been dropped. Start the node when the restore has finished.")
     {
         IsTransient = true,
     };

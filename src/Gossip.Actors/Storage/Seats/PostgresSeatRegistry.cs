@@ -51,7 +51,7 @@ internal sealed class PostgresSeatRegistry(
         {
             database.ThrowIfSessionsAreShared();
             database.ThrowUnlessUtf8(Session);
-            (_list, var secret, var hasMoved) = SeatSchema.Open(Session, database.Name, user);
+            (_list, var secret, var hasMoved) = SeatSchema.Open(Session, database, user);
             if (hasMoved)
             {
                 logger.DatabaseMoved(database.Name);
@@ -141,7 +141,7 @@ internal sealed class PostgresSeatRegistry(
         stop);
 
     public Task<SqlStore> OpenStoreAsync(Seat taken, SeatUse use, CancellationToken stop) =>
-        Task.Run<SqlStore>(
+        database.RunAsync<SqlStore>(
             () => SeatStore.Open(new(database, taken, use, _list), time, stop), stop);
 
     public Task<ImmutableArray<SeatTopic>> ReadTopicsAsync(Seat seat, CancellationToken stop) =>

@@ -96,7 +96,7 @@ internal static class SeatSchema
     /// </returns>
     /// <exception cref="StoreException">The schema cannot be used, or is incomplete.</exception>
     public static (long List, byte[] Secret, bool HasMoved) Open(
-        SqlSession session, string database, SeatUser user)
+        SqlSession session, SharedDatabase database, SeatUser user)
     {
         (long, byte[], bool) found = default;
         session.Transact(() =>
@@ -106,7 +106,7 @@ internal static class SeatSchema
             session.Execute(PostgresTables.AddReplicaIdentity($"{Name}.format"));
             var list = (long)session.Scalar($"SELECT '{Name}.seats'::regclass::oid::bigint")!;
             var secret = ReadOrCreateSecret(session, user.Network);
-            found = (list, secret, SeatPlaces.Record(session, user, database));
+            found = (list, secret, SeatPlaces.Record(session, user, database.Name));
         });
         return found;
     }
@@ -175,20 +175,22 @@ internal static class SeatSchema
 
     /// <summary>
     /// A restore first drops the schema, and a parallel one can complete the list before the seats.
-    /// Only its session shows that it is running then.
+    /// Only its session, or an earlier attempt, shows that it is running then.
     /// </summary>
-    private static void CreateOrCheck(SqlSession session, string database, string network)
+    private static void CreateOrCheck(SqlSession session, SharedDatabase shared, string network)
     {
+        var database = shared.Name;
         var tables = PostgresTables.Read(session, Name);
         var isEmpty = !tables.Parts.Overlaps(ListParts)
             && !tables.Parts.Any(part => part.EndsWith("_entries", StringComparison.Ordinal)
                 && part.StartsWith("seat", StringComparison.Ordinal));
         var isRestoring = session.Scalar(PostgresTables.IsRestoring) is true;
-        if (isEmpty && isRestoring)
+        if (isEmpty && (isRestoring || shared.HasFoundSchema))
         {
             throw PostgresTables.DescribeRestore(database);
         }
 
+        shared.HasFoundSchema = !isEmpty;
         SeatAccess.Enter(session, database);
         if (isEmpty)
         {

@@ -14,6 +14,10 @@ internal class SharedDatabase(PostgresConnections connections, long instance)
     {
     }
 
+    /// <summary>Whether a start has found parts of the schema, so that it must not create one.
+    /// </summary>
+    public bool HasFoundSchema { get; set; }
+
     /// <summary>
     /// A writer takes no lock, because the seat is fenced by its number. Other instances hold locks
     /// only within transactions, so a wait outlasts even a frozen one.

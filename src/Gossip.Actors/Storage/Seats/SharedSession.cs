@@ -20,7 +20,7 @@ internal sealed class SharedSession<TSession>(SharedDatabase database, TSession 
         {
             return _isClosed
                 ? throw StoreException.Closed(database.Name)
-                : await Task.Run(work, stop).ConfigureAwait(false);
+                : await database.RunAsync(work, stop).ConfigureAwait(false);
         }
         catch (Exception e) when (database.Map(e) is var mapped && mapped != e)
         {

@@ -24,6 +24,9 @@ internal interface ISqlDatabase
 
     SqlSession OpenReader();
 
+    /// <summary>Runs work on another thread, because the database can block it.</summary>
+    Task<T> RunAsync<T>(Func<T> work, CancellationToken stop) => Task.Run(work, stop);
+
     /// <summary>Translates the driver's errors into messages for who runs the node.</summary>
     Exception Map(Exception e);
 

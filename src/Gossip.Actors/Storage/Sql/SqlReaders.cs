@@ -60,7 +60,7 @@ internal sealed class SqlReaders(
         await _room.WaitAsync(stop).ConfigureAwait(false);
         try
         {
-            return await Task.Run(() => Read(read), stop).ConfigureAwait(false);
+            return await database.RunAsync(() => Read(read), stop).ConfigureAwait(false);
         }
         finally
         {

@@ -31,13 +31,14 @@ internal sealed class PostgresSilenceWatch : IDisposable
 
     private readonly PostgresConnections _connections;
     private readonly ITimer _timer;
-    private int _isChecking;
+    private readonly Lock _gate = new();
+    private Task _check = Task.CompletedTask;
     private long _asked;
 
     public PostgresSilenceWatch(PostgresConnections connections)
     {
         _connections = connections;
-        _timer = RealTime.Clock.CreateTimer(_ => CheckUnlessBusy(), null, Tick, Tick);
+        _timer = RealTime.Clock.CreateTimer(_ => CheckIfDue(), null, Tick, Tick);
     }
 
     public void Dispose() => _timer.Dispose();
@@ -45,36 +46,30 @@ internal sealed class PostgresSilenceWatch : IDisposable
     private static bool IsOverdue(long? timestamp) =>
         timestamp is { } then && RealTime.Clock.GetElapsedTime(then) >= Patience;
 
-    private void CheckUnlessBusy()
+    private void CheckIfDue()
     {
-        if (Interlocked.Exchange(ref _isChecking, 1) == 0)
+        List<(PostgresConnection Connection, long? Began)> slow =
+        [
+            .. _connections.List()
+                .Select(connection => (connection, Began: connection.CallBegan))
+                .Where(call => IsOverdue(call.Began)),
+        ];
+        lock (_gate)
         {
-            try
+            if (slow.Count > 0 && _check.IsCompleted && IsOverdue(_asked))
             {
-                Check();
-            }
-            finally
-            {
-                Volatile.Write(ref _isChecking, 0);
+                _asked = RealTime.Clock.GetTimestamp();
+                _check = PostgresThreads.RunAsync(() => LeaveIfSilent(slow), default);
             }
         }
     }
 
-    private void Check()
+    /// <summary>Returns whether it has abandoned connections.</summary>
+    private bool LeaveIfSilent(List<(PostgresConnection Connection, long? Began)> slow)
     {
-        var slow = _connections.List()
-            .Select(connection => (Connection: connection, Began: connection.CallBegan))
-            .Where(call => IsOverdue(call.Began))
-            .ToList();
-        if (slow.Count == 0 || !IsOverdue(_asked))
-        {
-            return;
-        }
-
-        _asked = RealTime.Clock.GetTimestamp();
         if (FindWorking() is not { } working)
         {
-            return;
+            return false;
         }
 
         var silentSince = slow
@@ -86,6 +81,8 @@ internal sealed class PostgresSilenceWatch : IDisposable
             var seconds = (int)RealTime.Clock.GetElapsedTime(began).TotalSeconds;
             _connections.Leave($"its server has not answered for {seconds} seconds", began);
         }
+
+        return silentSince is not null;
     }
 
     /// <summary>Returns the tokens of the sessions that work, or null if that is unknown.</summary>
