@@ -167,7 +167,9 @@ internal static partial class PostgresConnectionString
     {
         var index = text.LastIndexOf($"{key}=", StringComparison.OrdinalIgnoreCase);
         return !WellKnownKey().IsMatch(key)
-            && (index < 0 || PasswordKey().IsMatch(text[..index])
+            && (index < 0 || MayHaveSecret().IsMatch(key)
+                || key.Contains(';', StringComparison.Ordinal)
+                || PasswordKey().IsMatch(text[..index])
                 || (UrlOf(text) is not null && text.IndexOf('@', index) >= 0));
     }
 

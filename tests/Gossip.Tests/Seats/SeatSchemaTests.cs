@@ -101,6 +101,29 @@ public sealed class SeatSchemaTests(PostgresServer server) : IClassFixture<Postg
     }
 
     [StoreFact]
+    public async Task A_start_waits_for_a_restore_that_runs_in_one_transaction()
+    {
+        await using var shop = await CreateAsync(server);
+        await (await shop.StartAsync()).DisposeAsync();
+        await UntilDisconnectedAsync(shop);
+        var dump = await DumpAsync(shop);
+        await using var copy = await CreateAsync(server);
+        await using var restore = new NpgsqlConnection(copy.Database);
+        await restore.OpenAsync();
+        await using var load = new NpgsqlCommand($"BEGIN; {dump}", restore);
+        await load.ExecuteNonQueryAsync();
+
+        var starting = copy.StartAsync(parts: new() { DatabaseWait = TimeSpan.FromMinutes(2) });
+        await Cluster.UntilAsync(
+            async () => await copy.QueryAsync("SELECT 1 FROM pg_locks WHERE NOT granted") is 1,
+            () => "The start does not wait.");
+        await using var commit = new NpgsqlCommand("COMMIT", restore);
+        await commit.ExecuteNonQueryAsync();
+
+        await (await starting).PublishAsync(Topic, new Order(1));
+    }
+
+    [StoreFact]
     public async Task A_publication_of_all_tables_is_reported_and_does_not_stop_deletions()
     {
         await using var shop = await CreateAsync(server);

@@ -99,6 +99,19 @@ public sealed class PostgresConnectionTests(PostgresServer server) : IClassFixtu
         Assert.Equal((false, true), (former.IsUsable, next.IsUsable));
     }
 
+    [StoreFact]
+    public async Task A_timeout_of_a_later_statement_fails_the_call()
+    {
+        var database = await server.CreateDatabaseAsync();
+        using var connection = new PostgresConnections(new(database)).Open("");
+        using var impatient =
+            new PostgresConnections(new($"{database};Command Timeout=5")).Open("");
+        connection.Scalar("SELECT pg_advisory_lock(1)");
+
+        Assert.Throws<NpgsqlException>(
+            () => impatient.Scalar("SELECT 1; SELECT pg_advisory_lock(1)"));
+    }
+
     private static async Task<GossipNode> StartAsync(
         string setting, string database, LoggedWarnings? log = null)
     {

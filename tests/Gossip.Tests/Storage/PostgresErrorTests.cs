@@ -37,6 +37,7 @@ public sealed class PostgresErrorTests
     [InlineData("postgres://u:secret@db/shop?connection_limit=5", "'connection_limit'")]
     [InlineData("postgres://db/shop?password=secret&schema=public", "'schema'")]
     [InlineData("Host=db;Colour=red;Password=secret", "'colour'")]
+    [InlineData("Host=db;Password:secret;Database=shop", "is not shown")]
     [InlineData("Host=db;Password=a;secret=b", "is not shown")]
     [InlineData("postgres://db/shop?password=a&secret=b", "is not shown")]
     [InlineData("postgres://u:1/a?secret=b@db/shop", "is not shown")]

@@ -53,7 +53,7 @@ internal static class PostgresPlacement
             former is null ? (Home, null) : Choose(session, database, former, epoch);
         if (place.Schema == Home)
         {
-            CreateSchema(session);
+            CreateSchema(session, database);
         }
 
         session.Execute($"SET search_path TO {place.Schema}");
@@ -90,7 +90,7 @@ internal static class PostgresPlacement
                 + $"not use or create the schema {Home}. {HowToCreate}.");
         }
 
-        CreateSchema(session);
+        CreateSchema(session, database);
         foreach (var table in PostgresSchema.TablesOf(version))
         {
             session.Execute($"DROP TABLE {Home}.{table}");
@@ -113,11 +113,11 @@ internal static class PostgresPlacement
         + $"UNION ALL SELECT 1 FROM {schema}.exclusions LIMIT 1") is null;
 
     /// <summary>IF NOT EXISTS would need the right to create it, also where it exists.</summary>
-    private static void CreateSchema(SqlSession session)
+    private static void CreateSchema(SqlSession session, string database)
     {
         if (session.Scalar($"SELECT 1 FROM pg_namespace WHERE nspname = '{Home}'") is null)
         {
-            session.Execute($"CREATE SCHEMA {Home}");
+            PostgresTables.CreateSchema(session, $"CREATE SCHEMA {Home}", database);
         }
     }
 }

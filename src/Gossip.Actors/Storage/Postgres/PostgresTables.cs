@@ -1,3 +1,5 @@
+using Npgsql;
+
 namespace Gossip.Actors.Storage;
 
 /// <summary>
@@ -25,6 +27,8 @@ internal sealed class PostgresTables
             UNION ALL SELECT proname::text FROM pg_proc WHERE pronamespace IN (TABLE home)
             UNION ALL SELECT 'the primary key of ' || relname
                 FROM tables JOIN pg_index ON indrelid = tables.oid WHERE indisprimary
+            UNION ALL SELECT relname::text FROM pg_class
+                WHERE relnamespace IN (TABLE home) AND relkind = 'i'
             UNION ALL SELECT conname::text FROM pg_constraint
                 WHERE connamespace IN (TABLE home) AND contype = 'f')
         """;
@@ -41,17 +45,39 @@ internal sealed class PostgresTables
     public PostgresTables(string schema, object? parts) =>
         (_schema, Parts) = (schema, [.. (string[])parts!]);
 
-    /// <summary>The tables, procedures, primary keys and foreign keys.</summary>
+    /// <summary>The tables, procedures, indexes, primary keys and foreign keys.</summary>
     public HashSet<string> Parts { get; }
 
     public static PostgresTables Read(SqlSession session, string schema) =>
         new(schema, session.Scalar(ListParts, schema));
 
-    /// <summary>Lists tables with their primary keys.</summary>
+    /// <summary>Lists tables with their primary keys and unique indexes.</summary>
     public static IEnumerable<string> WithKeys(IEnumerable<string> tables, string prefix = "") =>
-        tables.SelectMany<string, string>(table => table == Keyless
-            ? [prefix + table]
-            : [prefix + table, $"the primary key of {prefix}{table}"]);
+        tables.SelectMany<string, string>(table => table switch
+        {
+            Keyless => [prefix + table],
+            "entries" =>
+            [
+                .. WithKey(prefix + table), $"{prefix}entries_by_slot",
+                $"{prefix}entries_by_position",
+            ],
+            _ => WithKey(prefix + table),
+        });
+
+    /// <summary>A restore in one transaction hides its schema until it has committed.</summary>
+    /// <exception cref="StoreException">Another session is creating the schema.</exception>
+    public static void CreateSchema(SqlSession session, string statement, string database)
+    {
+        try
+        {
+            session.Execute(statement);
+        }
+        catch (PostgresException e) when (e.SqlState is PostgresErrorCodes.UniqueViolation
+            or PostgresErrorCodes.DuplicateSchema or PostgresErrorCodes.LockNotAvailable)
+        {
+            throw DescribeRestore(database);
+        }
+    }
 
     /// <summary>
     /// Returns a statement that fails once the table <c>meta</c> has been replaced, and keeps it
@@ -63,28 +89,21 @@ internal sealed class PostgresTables
         + "END IF; END $$";
 
     /// <summary>
-    /// Returns a statement that changes a table, unless a backup has locked it or the role does not
-    /// own it. The next start then tries again.
+    /// A publication refuses deletions from a table that has no key and no identity. If a backup
+    /// has locked the table, or the role does not own it, the next start tries again.
     /// </summary>
-    public static string TryAlter(string table, string change, string condition) => $"""
+    public static string AddReplicaIdentity(string table) => $"""
         DO $$
         DECLARE former text := current_setting('lock_timeout');
         BEGIN
-            IF {condition} THEN
+            IF (SELECT relreplident = 'd' FROM pg_class WHERE oid = '{table}'::regclass) THEN
                 PERFORM set_config('lock_timeout', '50ms', true);
-                ALTER TABLE {table} {change};
+                ALTER TABLE {table} REPLICA IDENTITY FULL;
                 PERFORM set_config('lock_timeout', former, true);
             END IF;
         EXCEPTION WHEN lock_not_available OR insufficient_privilege THEN NULL;
         END $$
         """;
-
-    /// <summary>A publication refuses deletions from a table that has no key and no identity.
-    /// </summary>
-    public static string AddReplicaIdentity(string table) => TryAlter(
-        table,
-        "REPLICA IDENTITY FULL",
-        $"(SELECT relreplident = 'd' FROM pg_class WHERE oid = '{table}'::regclass)");
 
     /// <summary>As above, for a store whose tables begin with a schema and a prefix.</summary>
     public static string AddReplicaIdentityToStore(string prefix) =>
@@ -92,8 +111,8 @@ internal sealed class PostgresTables
 
     public static StoreException DescribeRestore(string database) => new(
         StoreFault.Io,
-        $"The database '{database}' is being restored: pg_restore is connected to it, or the "
-        + "node's schema has just been dropped. Start the node when the restore has finished.")
+        $"The database '{database}' is being restored: pg_restore is connected to it, or "
+        + "another session is replacing the node's schema. Start the node when that has finished.")
     {
         IsTransient = true,
     };
@@ -122,4 +141,6 @@ internal sealed class PostgresTables
     {
         IsTransient = true,
     };
+
+    private static string[] WithKey(string table) => [table, $"the primary key of {table}"];
 }

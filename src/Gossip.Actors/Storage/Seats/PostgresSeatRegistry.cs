@@ -222,7 +222,7 @@ internal sealed class PostgresSeatRegistry(
 
         // What has interrupted this instance may have kept the others from renewing. A promoted
         // standby, for example, has run for long.
-        var reachable = Math.Min(uptime, Session.SinceReconnect?.TotalSeconds ?? uptime);
+        var reachable = Math.Min(uptime, database.SinceInterruption?.TotalSeconds ?? uptime);
         return new(seats, TimeSpan.FromSeconds(reachable), PostgresSchema.Version)
         {
             ServerTime = now,

@@ -51,7 +51,7 @@ internal static class SeatAccess
     {
         if (session.Scalar($"SELECT 1 FROM pg_namespace WHERE nspname = '{Schema}'") is null)
         {
-            session.Execute(Create);
+            PostgresTables.CreateSchema(session, Create, database);
         }
 
         session.Execute(UseOwnerRole);

@@ -4,56 +4,49 @@ namespace Gossip.Actors.Storage;
 /// Remembers where the seats of a network were used, to notice a copy of the database. A dump gets
 /// other object ids. A physical copy keeps them, and differs only in its address.
 /// </summary>
+/// <remarks>
+/// The places are rows of <c>left_topics</c> without an application, which no instance reads as
+/// topics. A new table or column would stop a subscriber of logical replication that lacks it.
+/// </remarks>
 internal static class SeatPlaces
 {
-    private const string Networks = $"{SeatSchema.Name}.networks";
-
-    /// <summary>Enough for the applications of a network, with a few addresses each.</summary>
-    private const int PlacesMax = 256;
-
-    private const string HasColumn = "EXISTS (SELECT FROM pg_attribute "
-        + $"WHERE attrelid = '{Networks}'::regclass AND attname = 'places')";
-
-    private const string Identify = "SELECT oid || ' ' || "
-        + $"'{Networks}'::regclass::oid FROM pg_database WHERE datname = current_database()";
+    private const string Table = $"{SeatSchema.Name}.left_topics";
+    private const string OfNetwork = "network = ?1 AND application = ''";
 
     /// <summary>Whether the list is the one that an instance has opened before.</summary>
     public static bool IsKnown(SqlSession session, string network) =>
-        Read(session, network)?.Contains((string)session.Scalar(Identify)!) == true;
+        Read(session, network).Contains(Identify(session));
 
     /// <summary>Records this place, and returns whether the seats were last used in another one.
     /// </summary>
     public static bool Record(SqlSession session, SeatUser user, string address)
     {
-        session.Execute(
-            PostgresTables.TryAlter(Networks, "ADD COLUMN places text[]", $"NOT {HasColumn}"));
-        if (Read(session, user.Network) is not { } known)
+        var known = Read(session, user.Network);
+        var identity = Identify(session);
+        var isSame = known.Contains(identity);
+        if (!isSame)
         {
-            return false;
+            session.Run($"DELETE FROM {Table} WHERE {OfNetwork}", user.Network);
         }
 
         // Each application has its own addresses, because one may connect through a pooler.
         var application = $"{Uri.EscapeDataString(user.Application)}@";
-        var identity = (string)session.Scalar(Identify)!;
         var place = application + address;
-        var isSame = known.Contains(identity);
-        if (isSame && known.Contains(place))
-        {
-            return false;
-        }
-
-        var kept = isSame ? known.Except([identity]).TakeLast(PlacesMax) : [];
-        string[] places = [identity, .. kept, place];
-        session.Run($"UPDATE {Networks} SET places = ?2 WHERE name = ?1", user.Network, places);
+        session.InsertNew(
+            $"{Table} VALUES(?1, '', ?2), (?1, '', ?3)", [user.Network, identity, place]);
         return isSame
-            ? known.Any(other => other.StartsWith(application, StringComparison.Ordinal))
-            : known.Length > 0;
+            ? !known.Contains(place)
+                && known.Exists(other => other.StartsWith(application, StringComparison.Ordinal))
+            : known.Count > 0;
     }
 
-    /// <summary>Returns null while the column is missing.</summary>
-    private static string[]? Read(SqlSession session, string network) =>
-        session.Scalar($"SELECT {HasColumn}") is true
-            ? session.Scalar($"SELECT places FROM {Networks} WHERE name = ?1", network) as string[]
-                ?? []
-            : null;
+    private static string Identify(SqlSession session) => (string)session.Scalar(
+        $"SELECT oid || ' ' || '{Table}'::regclass::oid FROM pg_database "
+        + "WHERE datname = current_database()")!;
+
+    private static List<string> Read(SqlSession session, string network) =>
+    [
+        .. session.Rows($"SELECT name FROM {Table} WHERE {OfNetwork}", network)
+            .Select(row => row.GetText(0)),
+    ];
 }

@@ -18,6 +18,9 @@ internal class SharedDatabase(PostgresConnections connections, long instance)
     /// </summary>
     public bool HasFoundSchema { get; set; }
 
+    /// <inheritdoc cref="PostgresConnections.SinceInterruption"/>
+    public TimeSpan? SinceInterruption => Connections.SinceInterruption;
+
     /// <summary>
     /// A writer takes no lock, because the seat is fenced by its number. Other instances hold locks
     /// only within transactions, so a wait outlasts even a frozen one.
@@ -49,9 +52,9 @@ internal class SharedDatabase(PostgresConnections connections, long instance)
     /// </summary>
     public void ThrowIfSessionsAreShared()
     {
-        using var first = Connections.Connector.Open();
+        using var first = Connections.OpenDriver();
         var backend = FindBackend(first);
-        using var second = Connections.Connector.Open();
+        using var second = Connections.OpenDriver();
         using var pinned = second.BeginTransaction();
         if (FindBackend(second) == backend || FindBackend(first) != backend)
         {

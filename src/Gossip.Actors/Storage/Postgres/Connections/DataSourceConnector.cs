@@ -27,6 +27,7 @@ internal sealed class DataSourceConnector(NpgsqlDataSource source)
     {
         Undecided,
         Clone,
+        CloneAsynchronously,
         Borrow,
     }
 
@@ -45,19 +46,26 @@ internal sealed class DataSourceConnector(NpgsqlDataSource source)
         connection.Dispose();
     }
 
+    /// <summary>The first way that gets a password is kept.</summary>
     protected override NpgsqlConnection OpenWith(NpgsqlConnectionStringBuilder settings)
     {
         using var deadline =
             new CancellationTokenSource(TimeSpan.FromSeconds(settings.Timeout), RealTime.Clock);
-        if (TryClone(settings.ConnectionString, deadline.Token) is { } clone)
+        var mode = _mode == Mode.Undecided ? Mode.Clone : _mode;
+        NpgsqlConnection connection;
+        try
         {
-            _mode = Mode.Clone;
-            return OpenOrDispose(clone);
+            connection = Create(mode, settings.ConnectionString, deadline.Token);
+        }
+        catch (NpgsqlException) when (_mode == Mode.Undecided)
+        {
+            // The password provider may be only asynchronous.
+            mode = CloneWithAsync is null ? Mode.Borrow : Mode.CloneAsynchronously;
+            connection = Create(mode, settings.ConnectionString, deadline.Token);
         }
 
-        var borrowed = Borrow(deadline.Token);
-        _mode = Mode.Borrow;
-        return borrowed;
+        _mode = mode;
+        return mode == Mode.Borrow ? connection : OpenOrDispose(connection);
     }
 
     /// <summary>A clone would trust the system's authorities instead of the source's.</summary>
@@ -81,25 +89,16 @@ internal sealed class DataSourceConnector(NpgsqlDataSource source)
         }
     }
 
-    private NpgsqlConnection? TryClone(string settings, CancellationToken stop)
+    private NpgsqlConnection Create(Mode mode, string settings, CancellationToken stop)
     {
-        if (_mode == Mode.Borrow)
-        {
-            return null;
-        }
-
         using var template = source.CreateConnection();
-        try
+        return mode switch
         {
-            return CloneWithAsync is null
-                ? template.CloneWith(settings)
-                : CloneWithAsync(template, settings, stop).AsTask().GetAwaiter().GetResult();
-        }
-        catch (NpgsqlException) when (_mode == Mode.Undecided && CloneWithAsync is null)
-        {
-            // The password provider may be only asynchronous.
-            return null;
-        }
+            Mode.Clone => template.CloneWith(settings),
+            Mode.Borrow => Borrow(stop),
+            _ => CloneWithAsync!(template, settings, stop).AsTask().WaitAsync(stop)
+                .GetAwaiter().GetResult(),
+        };
     }
 
     private NpgsqlConnection Borrow(CancellationToken stop)

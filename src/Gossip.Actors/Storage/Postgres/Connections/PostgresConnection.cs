@@ -45,7 +45,17 @@ internal sealed class PostgresConnection(
     {
         using var command = new NpgsqlCommand(sql, driver);
         Array.ForEach(values, value => command.Parameters.Add(new() { Value = value }));
-        return Call(command.ExecuteScalar);
+        return Call(() =>
+        {
+            using var reader = command.ExecuteReader();
+            var value = reader.Read() && !reader.IsDBNull(0) ? reader.GetValue(0) : null;
+            while (reader.NextResult())
+            {
+                // Closing the reader would also wait for these, but would hide their timeouts.
+            }
+
+            return value;
+        });
     }
 
     /// <summary>Runs a method of the driver that may wait for the server.</summary>

@@ -31,6 +31,7 @@ internal sealed class PostgresConnections(PostgresConnector connector, ILogger? 
     private PostgresSilenceWatch? _watch;
     private string? _server;
     private volatile string? _fault;
+    private long _interrupted;
 
     public PostgresConnector Connector => connector;
 
@@ -43,6 +44,25 @@ internal sealed class PostgresConnections(PostgresConnector connector, ILogger? 
     /// <summary>Why the connections were abandoned, until the server has answered again.</summary>
     public string? Fault => _fault;
 
+    /// <summary>The time since a connection last failed, or could not be opened.</summary>
+    public TimeSpan? SinceInterruption => Volatile.Read(ref _interrupted) is var then and not 0
+        ? RealTime.Clock.GetElapsedTime(then)
+        : null;
+
+    /// <summary>Opens a connection that is neither configured nor watched.</summary>
+    public NpgsqlConnection OpenDriver()
+    {
+        try
+        {
+            return connector.Open();
+        }
+        catch
+        {
+            NoteInterruption();
+            throw;
+        }
+    }
+
     /// <summary>Opens a connection to a server that accepts writes.</summary>
     /// <param name="setup">Statements that configure the session.</param>
     /// <exception cref="NpgsqlException">The server cannot be reached, or refuses.</exception>
@@ -50,7 +70,7 @@ internal sealed class PostgresConnections(PostgresConnector connector, ILogger? 
     public PostgresConnection Open(string setup)
     {
         var connection =
-            new PostgresConnection(this, connector.Open(), HaveOwnSessions ? DrawToken() : null);
+            new PostgresConnection(this, OpenDriver(), HaveOwnSessions ? DrawToken() : null);
         Add(connection);
         try
         {
@@ -82,11 +102,16 @@ internal sealed class PostgresConnections(PostgresConnector connector, ILogger? 
     /// Abandons the connections that have had no answer since a timestamp. The others have shown
     /// that they work, and new ones might be refused.
     /// </summary>
-    public void Leave(string reason, long silentSince)
+    /// <param name="reason">Continues the word "because".</param>
+    /// <param name="silentSince">The timestamp.</param>
+    /// <param name="working">The tokens of sessions that the server is known to be serving.</param>
+    public void Leave(string reason, long silentSince, params long[] working)
     {
         _fault = $"The node is reconnecting to the database '{connector.Name}', because {reason}.";
         (logger ?? NullLogger.Instance).ServerLeft(connector.Name, reason);
-        foreach (var connection in List().Where(connection => connection.Answered <= silentSince))
+        var silent = List().Where(connection => connection.Answered <= silentSince
+            && !working.Any(token => token == connection.Token));
+        foreach (var connection in silent)
         {
             connection.Abandon(reason);
         }
@@ -136,6 +161,9 @@ internal sealed class PostgresConnections(PostgresConnector connector, ILogger? 
     private static long DrawToken() => Random.Shared.NextInt64();
 #pragma warning restore RS0030
 
+    private void NoteInterruption() =>
+        Volatile.Write(ref _interrupted, RealTime.Clock.GetTimestamp());
+
     private void Add(PostgresConnection connection)
     {
         lock (_gate)
@@ -164,6 +192,11 @@ internal sealed class PostgresConnections(PostgresConnector connector, ILogger? 
                 _watch?.Dispose();
                 _watch = null;
             }
+        }
+
+        if (!connection.IsUsable)
+        {
+            NoteInterruption();
         }
 
         connector.End(connection.Driver, hasFailed: connection.IsAbandoned);

@@ -56,11 +56,16 @@ internal static class PostgresErrors
         + "peers",
         StoreFault.Corrupt);
 
+    private static readonly PostgresError Altered = Refuse(
+        "has tables that are not as the node created them. Undo the changes to the node's schema, "
+        + "or restore it from a backup");
+
     public static PostgresError Classify(Exception e) => e switch
     {
         PostgresException { SqlState: var code } => ClassifyCode(code) ?? ClassifyClass(code[..2]),
         StoreException { InnerException: { } cause } => ClassifyOpening(cause),
-        FormatException or InvalidCastException => Damaged,
+        FormatException => Damaged,
+        InvalidCastException => Altered,
         { InnerException: AuthenticationException } => Refuse(
             "has a certificate that the node does not accept, or refuses the node's. Check its "
             + "server and the TLS settings of the connection string"),
@@ -140,9 +145,7 @@ internal static class PostgresErrors
 
         // The statement does not fit the tables, or a trigger or a constraint rejects it.
         "09" or "21" or "22" or "23" or "27" or "2B" or "2F" or "38" or "39" or "42" or "44"
-            or "HV" or "P0" => Refuse(
-            "has tables that are not as the node created them. Undo the changes to the node's "
-            + "schema, or restore it from a backup"),
+            or "HV" or "P0" => Altered,
         "53" => Wait($"is short of memory or another resource. {SeeLog}"),
         "54" => Refuse("cannot store a value this large. Use a shorter name or key"),
         "55" => Wait("is using an object that the node needs. Try again"),

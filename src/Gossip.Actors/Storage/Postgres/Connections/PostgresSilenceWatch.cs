@@ -11,23 +11,24 @@ namespace Gossip.Actors.Storage;
 /// <remarks>It uses real time, because the server does.</remarks>
 internal sealed class PostgresSilenceWatch : IDisposable
 {
-    /// <summary>Ordinary calls take milliseconds, and a question costs a connection.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
-
-    private static readonly TimeSpan Tick = TimeSpan.FromSeconds(1);
-
-    /// <summary>With <see cref="Patience"/>, it is half of a seat's lease.</summary>
+    /// <summary>With <see cref="Patience"/>, it leaves a third of a seat's lease to reconnect.
+    /// </summary>
     private const int QuestionSeconds = 10;
 
-    /// <summary>
-    /// A session is silent if it has waited for this node for 10 seconds, in which even a slow link
-    /// transfers the largest entry. Only the login role can see what its sessions wait for.
-    /// </summary>
+    /// <summary>A session is silent if it has waited for this node throughout the call.</summary>
     private const string ListWorking = $"""
         SELECT array_agg(key) FROM ({PostgresSessions.Locks}) AS locks
         JOIN pg_stat_activity USING (pid)
-        WHERE (wait_event_type = 'Client' AND state_change < now() - interval '10 s') IS NOT TRUE
+        WHERE (wait_event_type = 'Client' AND state_change < now() - interval '9 s') IS NOT TRUE
         """;
+
+    /// <summary>Even a slow link transfers the largest entry in this time.</summary>
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+
+    /// <summary>The longest call about which a full server or pool gives no information.</summary>
+    private static readonly TimeSpan UnexplainedMax = TimeSpan.FromMinutes(1);
+
+    private static readonly TimeSpan Tick = TimeSpan.FromSeconds(1);
 
     private readonly PostgresConnections _connections;
     private readonly ITimer _timer;
@@ -43,20 +44,20 @@ internal sealed class PostgresSilenceWatch : IDisposable
 
     public void Dispose() => _timer.Dispose();
 
-    private static bool IsOverdue(long? timestamp) =>
-        timestamp is { } then && RealTime.Clock.GetElapsedTime(then) >= Patience;
+    private static TimeSpan Since(long timestamp) => RealTime.Clock.GetElapsedTime(timestamp);
 
     private void CheckIfDue()
     {
-        List<(PostgresConnection Connection, long? Began)> slow =
+        List<SlowCall> slow =
         [
-            .. _connections.List()
-                .Select(connection => (connection, Began: connection.CallBegan))
-                .Where(call => IsOverdue(call.Began)),
+            .. from connection in _connections.List()
+               let began = connection.CallBegan
+               where began is not null && Since(began.Value) >= Patience
+               select new SlowCall(connection, began.Value),
         ];
         lock (_gate)
         {
-            if (slow.Count > 0 && _check.IsCompleted && IsOverdue(_asked))
+            if (slow.Count > 0 && _check.IsCompleted && Since(_asked) >= Patience / 2)
             {
                 _asked = RealTime.Clock.GetTimestamp();
                 _check = PostgresThreads.RunAsync(() => LeaveIfSilent(slow), default);
@@ -65,54 +66,57 @@ internal sealed class PostgresSilenceWatch : IDisposable
     }
 
     /// <summary>Returns whether it has abandoned connections.</summary>
-    private bool LeaveIfSilent(List<(PostgresConnection Connection, long? Began)> slow)
+    private bool LeaveIfSilent(List<SlowCall> slow)
     {
-        if (FindWorking() is not { } working)
+        var working = FindWorking();
+        var silent = slow.FindAll(call => call.Connection.CallBegan == call.Began
+            && (working is null
+                ? Since(call.Began) >= UnexplainedMax
+                : !working.Contains(call.Connection.Token!.Value)));
+        if (silent.Count == 0)
         {
             return false;
         }
 
-        var silentSince = slow
-            .Where(call => call.Connection.CallBegan == call.Began)
-            .Where(call => !working.Contains(call.Connection.Token!.Value))
-            .Max(call => call.Began);
-        if (silentSince is { } began)
-        {
-            var seconds = (int)RealTime.Clock.GetElapsedTime(began).TotalSeconds;
-            _connections.Leave($"its server has not answered for {seconds} seconds", began);
-        }
-
-        return silentSince is not null;
+        var began = silent.Max(call => call.Began);
+        var reason = $"its server has not answered for {(int)Since(began).TotalSeconds} seconds";
+        _connections.Leave(reason, began, working ?? []);
+        return true;
     }
 
     /// <summary>Returns the tokens of the sessions that work, or null if that is unknown.</summary>
     private long[]? FindWorking()
     {
+        NpgsqlConnection connection;
         try
         {
-            return Ask();
+            connection = _connections.Connector.Open(QuestionSeconds);
         }
-        catch (Exception e)
+        catch (Exception e) when (e is NpgsqlException or StoreException)
         {
-            // A full server or pool refuses new connections while the open ones work.
-            var isUnreachable = PostgresErrors.Classify(e).Reaction == PostgresReaction.Reconnect
-                && _connections.List().All(connection => IsOverdue(connection.Answered));
+            // A server that refuses a login, or answers other connections, is not silent.
+            var isUnreachable = e is not PostgresException
+                && _connections.List().All(other => Since(other.Answered) >= Patience);
             return isUnreachable ? [] : null;
         }
-    }
 
-    private long[] Ask()
-    {
-        var connection = _connections.Connector.Open(QuestionSeconds);
         try
         {
+            // Only the login role can see what its sessions wait for.
             using var command = new NpgsqlCommand($"SET ROLE NONE; {ListWorking}", connection);
             command.CommandTimeout = QuestionSeconds;
             return command.ExecuteScalar() as long[] ?? [];
+        }
+        catch (Exception)
+        {
+            // A full pooler accepts a connection, and then lets its statements wait.
+            return null;
         }
         finally
         {
             _connections.Connector.End(connection, hasFailed: false);
         }
     }
+
+    private sealed record SlowCall(PostgresConnection Connection, long Began);
 }
