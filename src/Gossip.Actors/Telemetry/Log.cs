@@ -6,7 +6,7 @@ namespace Gossip.Actors.Diagnostics;
 /// <summary>All log messages of a node.</summary>
 internal static partial class Log
 {
-    [LoggerMessage(LogLevel.Information,
+    [LoggerMessage(100, LogLevel.Information,
         "Node {did} listens on {address} and stores entries in {store}.")]
     public static partial void NodeStarted(
         this ILogger logger, string did, string address, string store);
@@ -16,50 +16,50 @@ internal static partial class Log
         + "the process ends. To keep them, set data-directory (DataDirectory).")]
     public static partial void NothingIsKept(this ILogger logger);
 
-    [LoggerMessage(LogLevel.Information,
+    [LoggerMessage(101, LogLevel.Information,
         "The node is starting and has opened {carried} of {all} topics.")]
     public static partial void Starting(this ILogger logger, int carried, int all);
 
-    [LoggerMessage(LogLevel.Information, "The node stopped {reason}.")]
+    [LoggerMessage(102, LogLevel.Information, "The node stopped {reason}.")]
     public static partial void NodeStopped(this ILogger logger, string reason);
 
-    [LoggerMessage(LogLevel.Warning,
+    [LoggerMessage(103, LogLevel.Warning,
         "The Akka cluster removed this node while it was running. Replication continues, although "
         + "connections may pause for some seconds. Restart the node to join the cluster again.")]
     public static partial void RemovedFromCluster(this ILogger logger);
 
-    [LoggerMessage(LogLevel.Warning,
+    [LoggerMessage(104, LogLevel.Warning,
         "The cluster member {member} is in another Akka cluster, which this node can join only "
         + "after a restart. Replication continues, although connections may pause for some "
         + "seconds. If the nodes need no Akka cluster, set cluster to false.")]
     public static partial void InSecondCluster(this ILogger logger, string member);
 
-    [LoggerMessage(LogLevel.Warning,
+    [LoggerMessage(105, LogLevel.Warning,
         "Messages are published without these members of {type}: {members}. Mark a field with "
         + "[JsonInclude], list a derived type in [JsonDerivedType] on its base type, or mark the "
         + "member with [JsonIgnore] if it is not needed.")]
     public static partial void MembersLeftOut(this ILogger logger, string type, string members);
 
-    [LoggerMessage(LogLevel.Warning, "{actor} failed and will restart shortly: {reason}")]
+    [LoggerMessage(106, LogLevel.Warning, "{actor} failed and will restart shortly: {reason}")]
     public static partial void ActorFailed(
         this ILogger logger, string actor, string reason, Exception? fault);
 
-    [LoggerMessage(LogLevel.Debug, "refused ({code}): {detail}")]
+    [LoggerMessage(107, LogLevel.Debug, "refused ({code}): {detail}")]
     public static partial void Refused(this ILogger logger, string code, string detail);
 
-    [LoggerMessage(LogLevel.Warning,
+    [LoggerMessage(108, LogLevel.Warning,
         "The data directory has entries but no {file}, so the node has a new identity without the "
         + "rights of the old one. To keep the old identity, stop the node and restore {file}.")]
     public static partial void KeyLost(this ILogger logger, string file);
 
-    [LoggerMessage(LogLevel.Warning, "{warning}")]
+    [LoggerMessage(109, LogLevel.Warning, "{warning}")]
     public static partial void KeyFileNeedsAttention(this ILogger logger, string warning);
 
-    [LoggerMessage(LogLevel.Warning, "{warning}")]
+    [LoggerMessage(110, LogLevel.Warning, "{warning}")]
     public static partial void TopicNameAmbiguous(this ILogger logger, string warning);
 
     [LoggerMessage(
-        LogLevel.Warning,
+        111, LogLevel.Warning,
         "{reason} The node fetches missing entries from its peers, writes to new logs, and gives "
         + "new entries much higher positions, so that no number is used twice.")]
     public static partial void StoreMoved(this ILogger logger, string reason);
@@ -77,10 +77,11 @@ internal static partial class Log
         }
     }
 
-    [LoggerMessage(LogLevel.Error, "{fault}")]
+    [LoggerMessage(112, LogLevel.Error, "{fault}")]
     private static partial void FileLost(this ILogger logger, string fault);
 
-    [LoggerMessage(LogLevel.Information, "All files of the data directory are in place again.")]
+    [LoggerMessage(113, LogLevel.Information,
+        "All files of the data directory are in place again.")]
     private static partial void FilesBack(this ILogger logger);
 
     /// <summary>Logs the events about logs and peers that a person may have to check.</summary>
@@ -119,113 +120,115 @@ internal static partial class Log
     }
 
     [LoggerMessage(
-        LogLevel.Error,
+        114, LogLevel.Error,
         "Topic actor {name} of {topic} is parked at position {position}. To continue, run: gossip "
         + "actor resume [--skip]")]
     public static partial void TopicActorParked(
         this ILogger logger, string name, string topic, long? position, Exception fault);
 
-    [LoggerMessage(LogLevel.Warning, "Topic actor {name} failed and will restart shortly.")]
+    [LoggerMessage(115, LogLevel.Warning, "Topic actor {name} failed and will restart shortly.")]
     public static partial void TopicActorFailed(
         this ILogger logger, string name, Exception fault);
 
     [LoggerMessage(
-        LogLevel.Warning, "Topic actor {name} is replayed without its snapshot: {reason}")]
+        116, LogLevel.Warning, "Topic actor {name} is replayed without its snapshot: {reason}")]
     public static partial void ActorReplays(this ILogger logger, string name, string reason);
 
     [LoggerMessage(
-        LogLevel.Warning,
+        117, LogLevel.Warning,
         "Topic actor {name} has stored data but was not started. If it was renamed, give it its "
         + "former name: under a new name it starts without its state and publishes its output "
         + "again.")]
     public static partial void ActorAbsent(this ILogger logger, string name);
 
     [LoggerMessage(
-        LogLevel.Warning,
+        118, LogLevel.Warning,
         "Topic {topic} has not caught up with its peers since the store was restored or replaced "
         + "(times.key-recovery-timeout). Publishes continue, but an idempotency key that only "
         + "those peers have is not recognized until their entries arrive.")]
     public static partial void KeysNotRecovered(this ILogger logger, string topic);
 
     [LoggerMessage(
-        LogLevel.Information,
+        119, LogLevel.Information,
         "Topic actor {name} continues from its snapshot of Gossip 228347b at position {position}.")]
     public static partial void FormerStateRestored(this ILogger logger, string name, long position);
 
     [LoggerMessage(
-        LogLevel.Warning,
+        120, LogLevel.Warning,
         "Topic actor {name} missed entries that retention deleted before it read them (count: "
         + "{count}). The oldest remaining entry is at position {oldest}.")]
     public static partial void ActorMisses(
         this ILogger logger, string name, long count, long oldest);
 
     [LoggerMessage(
-        LogLevel.Warning,
+        121, LogLevel.Warning,
         "The snapshot of topic actor {name} was not saved, so a restart will replay more entries: "
         + "{reason}")]
     public static partial void SnapshotFailed(this ILogger logger, string name, string reason);
 
-    [LoggerMessage(LogLevel.Warning,
+    [LoggerMessage(122, LogLevel.Warning,
         "Trust-based access to {topic} could not be updated and will be retried: {reason}")]
     public static partial void GateStuck(this ILogger logger, string topic, string reason);
 
     [LoggerMessage(
-        LogLevel.Warning,
+        123, LogLevel.Warning,
         "A change to the list of bans was not saved and may be lost at the next start: {reason}")]
     public static partial void ExclusionNotKept(this ILogger logger, string reason);
 
-    [LoggerMessage(LogLevel.Warning, "Peer {peer} at {address} is refused because it {advice}")]
+    [LoggerMessage(124, LogLevel.Warning,
+        "Peer {peer} at {address} is refused because it {advice}")]
     public static partial void FirstReleaseRefused(
         this ILogger logger, Did peer, string address, string advice);
 
     [LoggerMessage(
-        LogLevel.Information,
+        125, LogLevel.Information,
         "The ban of {peer} was lifted. The first release of Gossip (commit 228347b) imposed such "
         + "bans when it mistook the greeting of a later release for abuse.")]
     public static partial void FirstReleaseBanDropped(this ILogger logger, Did peer);
 
     [LoggerMessage(
-        LogLevel.Information, "Cannot connect to {address} and will keep trying: {reason}")]
+        126, LogLevel.Information, "Cannot connect to {address} and will keep trying: {reason}")]
     private static partial void DialFailed(this ILogger logger, string address, string reason);
 
-    [LoggerMessage(LogLevel.Warning,
+    [LoggerMessage(127, LogLevel.Warning,
         "A log was closed at slot {slot} because it forked: {log} has two histories.")]
     private static partial void LogForked(this ILogger logger, string log, long slot);
 
-    [LoggerMessage(LogLevel.Warning,
+    [LoggerMessage(128, LogLevel.Warning,
         "The node key of {old} was rotated. Restart the node to run as {next}.")]
     private static partial void KeyReplaced(this ILogger logger, string old, string next);
 
     [LoggerMessage(
-        LogLevel.Information,
+        129, LogLevel.Information,
         "The policy of {topic} withdraws the entries of {log} from slot {slot}.")]
     private static partial void LogRevoked(
         this ILogger logger, string topic, string log, long slot);
 
     [LoggerMessage(
-        LogLevel.Information,
+        130, LogLevel.Information,
         "A revocation in {topic} is void, so {log} counts again from slot {slot}.")]
     private static partial void LogReopened(
         this ILogger logger, string topic, string log, long slot);
 
-    [LoggerMessage(LogLevel.Warning, "Retention by age is suspended: {reason}")]
+    [LoggerMessage(131, LogLevel.Warning, "Retention by age is suspended: {reason}")]
     private static partial void ForgettingSuspended(this ILogger logger, string reason);
 
     [LoggerMessage(
-        LogLevel.Warning,
+        132, LogLevel.Warning,
         "The erased messages of entry {entry} in {topic} were restored from a peer, because the "
         + "successor that erased them is no longer the owner. Erase the entry again if they must "
         + "not be kept.")]
     public static partial void PayloadsRestored(
         this ILogger logger, EntryId entry, TopicName topic);
 
-    [LoggerMessage(LogLevel.Error, "{damage}")]
+    [LoggerMessage(133, LogLevel.Error, "{damage}")]
     public static partial void EntryDamaged(this ILogger logger, string damage);
 
-    [LoggerMessage(LogLevel.Information, "Entry {entry} is intact again.")]
+    [LoggerMessage(134, LogLevel.Information, "Entry {entry} is intact again.")]
     public static partial void EntryRepaired(this ILogger logger, Dot entry);
 
-    [LoggerMessage(LogLevel.Information, "Log {log} was ended by its author before slot {slot}.")]
+    [LoggerMessage(135, LogLevel.Information,
+        "Log {log} was ended by its author before slot {slot}.")]
     private static partial void LogEnded(this ILogger logger, string log, long slot);
 
     [LoggerMessage(1111, LogLevel.Warning,
@@ -254,13 +257,13 @@ internal static partial class Log
     public static partial void OnNetworkFileSystem(this ILogger logger, string warning);
 
     [LoggerMessage(
-        LogLevel.Warning,
+        136, LogLevel.Warning,
         "Another process at {address} uses this node's key. Both continue and write to separate "
         + "logs. Give each node its own key.")]
     private static partial void TwinMet(this ILogger logger, string address);
 
     [LoggerMessage(
-        LogLevel.Warning,
+        137, LogLevel.Warning,
         "Another process uses this node's key and writes to {log}. Give each node its own key.")]
     private static partial void TwinWrites(this ILogger logger, string log);
 }

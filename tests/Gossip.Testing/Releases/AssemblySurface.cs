@@ -10,8 +10,7 @@ internal static partial class AssemblySurface
     private const BindingFlags Declared = BindingFlags.DeclaredOnly | BindingFlags.Static
         | BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic;
 
-    /// <summary>Lists ids and properties. The wording and the level of an event can change.
-    /// </summary>
+    /// <summary>Lists ids, names and properties. The wording and the level can change.</summary>
     public static IEnumerable<string> ListLogEvents(Assembly assembly) =>
         from type in assembly.GetTypes()
         from method in type.GetMethods(Declared)
@@ -29,10 +28,11 @@ internal static partial class AssemblySurface
 
     private static IEnumerable<string> Describe(MethodInfo method, LoggerMessageAttribute message)
     {
-        // The generator derives a missing id from the name of the method.
-        var name = message.EventId < 0 ? $"event {method.Name}" : $"event {message.EventId}";
+        // Releases up to 0.5.0 have events without an id of their own, which are listed by name.
+        string[] names = [$"event {message.EventId}", $"event {message.EventName ?? method.Name}"];
         var properties = PropertyName().Matches(message.Message);
-        return properties.Select(property => $"{name} has {property.Value}").Prepend(name);
+        return names.SelectMany(name =>
+            properties.Select(property => $"{name} has {property.Value}").Prepend(name));
     }
 
     [GeneratedRegex(@"(?<=\{)\w+")]

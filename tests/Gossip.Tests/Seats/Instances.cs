@@ -14,7 +14,7 @@ internal sealed class Instances(string database) : IAsyncDisposable
 
     public string Database => database;
 
-    public LoggedWarnings Warnings { get; } = new();
+    public LoggedWarnings Warnings { get; init; } = new();
 
     public GossipOptions Options => new()
     {

@@ -3,6 +3,7 @@ using Gossip.Actors;
 using Gossip.Actors.Storage;
 using Gossip.Tests.Nodes;
 using Gossip.Tests.Storage;
+using Microsoft.Extensions.Logging;
 using Npgsql;
 using static Gossip.Tests.Seats.Instances;
 
@@ -12,6 +13,28 @@ namespace Gossip.Tests.Seats;
 [Slow]
 public sealed class VacantSeatTests(PostgresServer server) : IClassFixture<PostgresServer>
 {
+    [StoreFact]
+    public async Task Reading_a_vacant_seat_logs_no_connection_to_its_former_instance()
+    {
+        await using var shop = await CreateAsync(server);
+        var vacant = await shop.LeaveInVacantSeatAsync(
+            async node => await node.PublishAsync(Topic, new Order(1)));
+        var log = new LoggedWarnings { Level = LogLevel.Information };
+        await using var later = new Instances(shop.Database) { Warnings = log };
+
+        var reader = await later.StartAsync();
+        await UntilAsync(() => log.With($"vacant seat {vacant}").Length > 0, "the seat is unread");
+        await UntilAsync(() => reader.Peers().IsEmpty, "the vacant seat is still a peer");
+
+        Assert.Empty(log.With("Connected to"));
+        Assert.Empty(log.With("Disconnected from"));
+
+        // The instance that takes the seat has the same key, and is a real peer.
+        var next = await shop.StartAsync();
+        Assert.Equal(vacant, SeatOf(next));
+        await UntilAsync(() => log.With("Connected to").Length > 0, "no connection is logged");
+    }
+
     [StoreFact]
     public async Task A_new_instance_starts_with_the_messages_values_and_progress_of_a_vacant_seat()
     {

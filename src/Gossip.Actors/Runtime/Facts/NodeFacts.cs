@@ -30,6 +30,9 @@ internal sealed class NodeFacts
     /// </summary>
     public SeatView? Seats { get; set; }
 
+    /// <summary>Where this process runs the node of a vacant seat, while it reads one.</summary>
+    public string? VacantSeatAddress { get; set; }
+
     /// <summary>Has the topics in which the node catches up with the other seats.</summary>
     public ConcurrentDictionary<TopicId, SeatStage> SeatStages { get; } = new();
 

@@ -16,7 +16,7 @@ internal sealed class NodeReports(NodeContext node, NodeOutputs outputs, Carried
     private readonly StrangerLog _strangers = new(node);
     private readonly PeerProblemLog _peerLog = new(node);
 
-    public PeerEventLog PeerEvents { get; } = new(node, outputs.PeerHistory);
+    public PeerEventLog PeerEvents { get; } = new(node, outputs.PeerHistory, outputs.Facts);
 
     /// <summary>Is told of each peer that is presumed to be gone for good.</summary>
     public Action<Did>? Vanished { get; set; }

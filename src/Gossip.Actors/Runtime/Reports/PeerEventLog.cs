@@ -1,11 +1,18 @@
+using System.Collections.Concurrent;
 using Gossip.Actors.Protocol;
 using Microsoft.Extensions.Logging;
 
 namespace Gossip.Actors.Runtime;
 
 /// <summary>Logs the events about a peer, with its name if it has one.</summary>
-internal sealed partial class PeerEventLog(NodeContext node, PeerHistory history)
+internal sealed partial class PeerEventLog(NodeContext node, PeerHistory history, NodeFacts facts)
 {
+    /// <summary>
+    /// The connected nodes of vacant seats, with their addresses. They run in this process, so a
+    /// line about one would read as if its instance had returned.
+    /// </summary>
+    private readonly ConcurrentDictionary<Did, string> _vacantSeats = new();
+
     /// <summary>Names a peer that has no name of its own by its role, if it has one.</summary>
     public Func<Did, string?> NameInFleet { get; set; } = _ => null;
 
@@ -14,6 +21,14 @@ internal sealed partial class PeerEventLog(NodeContext node, PeerHistory history
         var logger = node.Logger;
         switch (happened)
         {
+            case NodeEvent.PeerAdded(var did, var address) when address == facts.VacantSeatAddress:
+                _vacantSeats[did] = address;
+                break;
+            case NodeEvent.PeerRemoved(var did, var address, _)
+                when _vacantSeats.TryRemove(did, out var own) && own == address:
+                break;
+            case NodeEvent.PartitionHealed(var did, _) when _vacantSeats.ContainsKey(did):
+                break;
             case NodeEvent.PeerAdded(var did, "") { Name: var name }:
                 DialerAdded(logger, Describe(did, name));
                 break;
@@ -46,29 +61,29 @@ internal sealed partial class PeerEventLog(NodeContext node, PeerHistory history
         "Forgot {peer}, which has no lasting disk and has been away for {seconds:0} s.")]
     private static partial void PeerForgotten(ILogger logger, string peer, double seconds);
 
-    [LoggerMessage(LogLevel.Information, "Connected to {peer} at {address}.")]
+    [LoggerMessage(766, LogLevel.Information, "Connected to {peer} at {address}.")]
     private static partial void PeerAdded(ILogger logger, string peer, string address);
 
     [LoggerMessage(762, LogLevel.Information, "Connected to {peer}.")]
     private static partial void DialerAdded(ILogger logger, string peer);
 
-    [LoggerMessage(LogLevel.Information, "Disconnected from {peer} at {address}: {reason}")]
+    [LoggerMessage(767, LogLevel.Information, "Disconnected from {peer} at {address}: {reason}")]
     private static partial void PeerRemoved(
         ILogger logger, string peer, string address, string reason);
 
     [LoggerMessage(763, LogLevel.Information, "Disconnected from {peer}: {reason}")]
     private static partial void DialerRemoved(ILogger logger, string peer, string reason);
 
-    [LoggerMessage(LogLevel.Warning,
+    [LoggerMessage(768, LogLevel.Warning,
         "Peer {peer} has been unreachable for {seconds:0} s. It is down, or the network is "
         + "partitioned.")]
     private static partial void PartitionSuspected(ILogger logger, string peer, double seconds);
 
-    [LoggerMessage(LogLevel.Information,
+    [LoggerMessage(769, LogLevel.Information,
         "Peer {peer} is in sync again after being unreachable for {seconds:0} s.")]
     private static partial void PartitionHealed(ILogger logger, string peer, double seconds);
 
-    [LoggerMessage(LogLevel.Warning, "The reputation of {peer} is now {standing}: {reason}")]
+    [LoggerMessage(770, LogLevel.Warning, "The reputation of {peer} is now {standing}: {reason}")]
     private static partial void PeerJudged(
         ILogger logger, string peer, ReputationLevel standing, string reason);
 

@@ -138,6 +138,7 @@ internal sealed class VacantSeats(
         Seat seat, string address, ImmutableHashSet<TopicName> names, CancellationToken stop)
     {
         var began = node.Now.Elapsed;
+        outputs.Facts.VacantSeatAddress = address;
         peers.Discover(address, this);
         try
         {
@@ -156,6 +157,7 @@ internal sealed class VacantSeats(
         finally
         {
             peers.Vanish(address, this);
+            outputs.Facts.VacantSeatAddress = null;
         }
     }
 

@@ -75,7 +75,7 @@ internal static partial class ApiErrors
 
     private static partial class Log
     {
-        [LoggerMessage(LogLevel.Error, "{Method} {Path} failed.")]
+        [LoggerMessage(263, LogLevel.Error, "{Method} {Path} failed.")]
         public static partial void RequestFailed(
             ILogger logger, Exception failure, string method, string path);
     }

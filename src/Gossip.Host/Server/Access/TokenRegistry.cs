@@ -151,11 +151,11 @@ internal sealed partial class TokenRegistry
 
     private static partial class Log
     {
-        [LoggerMessage(LogLevel.Information,
+        [LoggerMessage(610, LogLevel.Information,
             "The token file {Path} has changed. The number of tokens is now {Count}.")]
         public static partial void TokensRead(ILogger logger, string path, int count);
 
-        [LoggerMessage(LogLevel.Error,
+        [LoggerMessage(611, LogLevel.Error,
             "The API refuses all tokens until the token file is fixed: {Reason}")]
         public static partial void TokensUnusable(ILogger logger, string reason);
     }

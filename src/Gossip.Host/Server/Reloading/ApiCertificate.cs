@@ -179,11 +179,11 @@ internal sealed partial class ApiCertificate
 
     private static partial class Log
     {
-        [LoggerMessage(LogLevel.Information,
+        [LoggerMessage(612, LogLevel.Information,
             "The node now uses the certificate in {Path}, which expires at {Expiry:u}.")]
         public static partial void Replaced(ILogger logger, string path, DateTime expiry);
 
-        [LoggerMessage(LogLevel.Warning,
+        [LoggerMessage(613, LogLevel.Warning,
             "The node keeps its previous certificate until the files are fixed. {Reason}")]
         public static partial void Kept(ILogger logger, string reason);
     }
