@@ -220,6 +220,15 @@ internal static class NodeProcess
         await (making.IsCompletedSuccessfully ? (await making).DisposeAsync() : default);
     }
 
+    /// <summary>Says where the key and the messages are. A seat has neither in its directory.
+    /// </summary>
+    internal static string DescribeData(GossipOptions options) => options switch
+    {
+        { HasSeat: true } => "in the shared database",
+        { DataDirectory: { } directory } => Path.GetFullPath(directory),
+        _ => "in memory (lost when the node stops)",
+    };
+
     private static void Announce(
         Settings settings, GossipNode node, string api, string[] mqtt, Terminal terminal)
     {
@@ -246,7 +255,7 @@ internal static class NodeProcess
             $"api      {api}",
             $"browser  {api}{DashboardPage.Path}",
             .. mqtt.Select(address => $"mqtt     {address}"),
-            $"data     {data ?? "in memory (lost when the node stops)"}",
+            $"data     {DescribeData(settings.Options)}",
             $"store    {node.StoreDescription}",
             topics.Length == 0
                 ? "topics   those in the store; to add one, run: gossip topics join NAME"

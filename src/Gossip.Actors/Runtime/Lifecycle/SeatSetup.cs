@@ -54,6 +54,14 @@ internal static class SeatSetup
         return new(new(connector, parts.StartLogger), user.Instance);
     }
 
+    /// <summary>Returns the file that shows a node's own store in a directory, if there is one.
+    /// </summary>
+    public static string? FindStoreIn(string directory)
+    {
+        string[] marks = [SqliteStore.FileName, PostgresStore.EpochFileName];
+        return Array.Find(marks, name => File.Exists(Path.Combine(directory, name)));
+    }
+
     /// <summary>The node would silently go on without the messages of that store.</summary>
     private static void ThrowIfStoreExists(GossipOptions options, GossipDependencies parts)
     {
@@ -65,9 +73,7 @@ internal static class SeatSetup
                 + "because the seat supplies the store and the key.");
         }
 
-        string[] marks = [SqliteStore.FileName, PostgresStore.EpochFileName];
-        if (options.DataDirectory is { } directory
-            && Array.Find(marks, name => File.Exists(Path.Combine(directory, name))) is { } mark)
+        if (options.DataDirectory is { } directory && FindStoreIn(directory) is { } mark)
         {
             throw new GossipException(
                 "directory-unusable",

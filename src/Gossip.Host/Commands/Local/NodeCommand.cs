@@ -34,6 +34,7 @@ internal static class NodeCommand
 
             var settings = configuration.Settings with
             {
+                Options = SeatDirectory.DropIfUnusable(configuration),
                 IsJson = result.GetValue(CommandRun.Json),
                 KeyPassphrase = NodeKey.PassphraseOfEnvironment(),
             };
