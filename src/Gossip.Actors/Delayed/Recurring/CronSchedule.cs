@@ -48,8 +48,9 @@ internal sealed class CronSchedule
         TimeZoneInfo.TryFindSystemTimeZoneById(name.Trim(), out var zone)
             ? zone
             : throw new FormatException(
-                $"The time zone '{name}' is unknown. Use a name such as Europe/Oslo, and install "
-                + "the package tzdata in a container.");
+                $"The time zone '{name}' is unknown. Use a name such as Europe/Oslo. In a "
+                + "container, install the package tzdata, or copy /usr/share/zoneinfo into the "
+                + "image.");
 
     /// <summary>Message ids contain this text, so it must never change.</summary>
     public static string FormatUtc(long instant) => DateTimeOffset.FromUnixTimeMilliseconds(instant)
