@@ -20,6 +20,9 @@ ENV GOSSIP_LISTEN=0.0.0.0:7700 \
     GOSSIP_CONFIG=/usr/local/etc/gossip.conf \
     GOSSIP_DATA_DIRECTORY=/var/lib/gossip/node \
     DOTNET_BUNDLE_EXTRACT_BASE_DIR=/var/lib/gossip/.net
+
+# The image has no Kerberos library, so PostgreSQL's driver would print an error at every start.
+ENV PGGSSENCMODE=disable
 USER 7700:7700
 WORKDIR /var/lib/gossip
 VOLUME /var/lib/gossip
