@@ -110,6 +110,7 @@ internal sealed record CrashReport(
 [JsonSerializable(typeof(SeatReport))]
 [JsonSerializable(typeof(PowerCutReport))]
 [JsonSerializable(typeof(EarlyPushReport))]
+[JsonSerializable(typeof(ContainerReport))]
 internal sealed partial class CrashJson : JsonSerializerContext
 {
     public static readonly CrashJson Shared = new(new JsonSerializerOptions

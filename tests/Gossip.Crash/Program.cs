@@ -4,6 +4,7 @@ using Gossip.Crash;
 return args switch
 {
     [ActorRun.Victim, ..] => await ActorRun.SufferAsync(args),
+    [ContainerCommand.Verb, .. var workloads] => await ContainerCommand.RunAsync(workloads),
     [EarlyPushVictim.Verb, var data, var peer] => await EarlyPushVictim.RunAsync(data, peer),
     [EntityRun.Victim, var data] => await EntityRun.SufferAsync(data),
     [FatalMessageVictim.Verb, var data, var life] =>

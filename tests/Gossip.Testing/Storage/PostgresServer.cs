@@ -26,6 +26,9 @@ public sealed class PostgresServer : IAsyncLifetime
     /// <summary>Only benchmarks need it: tests end the server, and never its machine.</summary>
     public bool UsesFsync { get; init; }
 
+    /// <summary>An address on which the server also listens, and trusts its subnet.</summary>
+    public string? Address { get; init; }
+
     /// <summary>The database that the server has from its start.</summary>
     public string DefaultDatabase => ConnectionTo("postgres");
 
@@ -34,6 +37,12 @@ public sealed class PostgresServer : IAsyncLifetime
         if (Programs is not null)
         {
             await RunAsync("initdb", "-U", "gossip", "-E", "UTF8", "--no-locale", "--no-sync");
+            if (Address is not null)
+            {
+                var rule = $"host all all {Address}/24 trust\n";
+                await File.AppendAllTextAsync(Path.Combine(_folder, "pg_hba.conf"), rule);
+            }
+
             await StartAsync();
         }
     }
@@ -90,7 +99,7 @@ public sealed class PostgresServer : IAsyncLifetime
 
     private Task StartWithAsync(string options) => RunAsync(
         "pg_ctl", "start", "-l", $"{_folder}/log",
-        "-o", $"-c fsync={UsesFsync} -h '' -k '{_folder}' {options}");
+        "-o", $"-c fsync={UsesFsync} -h '{Address}' -k '{_folder}' {options}");
 
     private string ConnectionTo(string database) =>
         $"Host={_folder};Database={database};Username=gossip;Timeout=120;Command Timeout=120";
