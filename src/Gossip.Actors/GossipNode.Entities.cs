@@ -31,7 +31,7 @@ public sealed partial class GossipNode
     internal Task<List<(TopicName? Topic, string Text)>> GrowthWarningsAsync(
         CancellationToken stop) => Runtime.GrowthWarnings.ReadAsync(
         DeletesFrom, _node.StoreAccess, _node.Outputs.Status, _node.Outputs.Watermarks,
-        _node.Topics, stop);
+        _node.Topics, _node.Growth, stop);
 
     /// <summary>The one owned topic that a name can mean; null if it is public or unclear.
     /// </summary>

@@ -7,6 +7,8 @@ public sealed partial class GossipNode : IGossipRequester
 {
     internal RequestService Requests { get; }
 
+    internal Storage.DeferredJoins DeferredJoins => _node.DeferredJoins;
+
     /// <inheritdoc/>
     public async Task<TReply> RequestAsync<TRequest, TReply>(
         string topic, TRequest request, GossipRequestOptions? options = null,

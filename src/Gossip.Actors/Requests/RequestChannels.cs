@@ -6,7 +6,7 @@ namespace Gossip.Actors.Requests;
 
 /// <summary>Opens the channel of a topic when a caller or a responder first needs it. Thread-safe.
 /// </summary>
-internal sealed class RequestChannels(RequestParts parts)
+internal sealed class RequestChannels(RequestParts parts, NodeFacts facts)
 {
     /// <summary>Short compared with the minute for which messages are kept by default.</summary>
     private static readonly TimeSpan ExpiryInterval = TimeSpan.FromSeconds(10);
@@ -31,7 +31,22 @@ internal sealed class RequestChannels(RequestParts parts)
 
     /// <exception cref="GossipException">topic-unknown, topics-too-many, store-…, stopped.
     /// </exception>
-    public async ValueTask<RequestChannel> OpenAsync(TopicId source, CancellationToken stop)
+    public ValueTask<RequestChannel> OpenAsync(TopicId source, CancellationToken stop) =>
+        OpenAsync(source, standIn: null, stop);
+
+    /// <summary>
+    /// Opens the channel of a public topic whose join was deferred. The channel still ends when the
+    /// topic is left, because its companion is left with it.
+    /// </summary>
+    /// <exception cref="GossipException">topic-unknown, topics-too-many, stopped.</exception>
+    public ValueTask<RequestChannel> OpenUnjoinedAsync(TopicRef source, CancellationToken stop)
+    {
+        facts.RequestScopes[source.Id] = parts.Context.Options.ScopeOf(source.Name);
+        return OpenAsync(source.Id, new JoinedTopic(source), stop);
+    }
+
+    private async ValueTask<RequestChannel> OpenAsync(
+        TopicId source, JoinedTopic? standIn, CancellationToken stop)
     {
         if (_open.TryGetValue(source, out var open) && !open.IsClosed)
         {
@@ -54,7 +69,7 @@ internal sealed class RequestChannels(RequestParts parts)
         {
             if (!_open.TryGetValue(source, out open) || open.IsClosed)
             {
-                open = new(parts, GetJoined(source), GetJoined(companion.Id), Forget);
+                open = new(parts, standIn ?? GetJoined(source), GetJoined(companion.Id), Forget);
                 _open[source] = open;
                 _expiry ??= parts.Jobs.Start(Job.Every(
                     ExpiryInterval, "request-expiry", "The node cannot delete expired requests",

@@ -29,7 +29,7 @@ internal sealed class RequestService
         _parts = new(
             context, node.Jobs, topics, administration, publisher, node.Incoming, node.Messages,
             access, routes);
-        _channels = new(_parts);
+        _channels = new(_parts, facts);
     }
 
     public RequestCounters Counters => _parts.Counters;
@@ -144,10 +144,28 @@ internal sealed class RequestService
 
     private async Task<RequestChannel> JoinAndOpenAsync(TopicText topic, CancellationToken stop)
     {
+        if (IsNewDurablePublic(topic))
+        {
+            // A request needs only the companion, so it does not depend on the store.
+            var source = TopicRef.Public(topic.Name);
+            if (!await _node.DeferredJoins.TryJoinAsync(source.Id, JoinAsync, stop)
+                .ConfigureAwait(false))
+            {
+                return await _channels.OpenUnjoinedAsync(source, stop).ConfigureAwait(false);
+            }
+        }
+
         await _node.UseAsync(topic, stop).ConfigureAwait(false);
         return await _channels.OpenAsync(_parts.Topics.IdOf(topic.Name), stop)
             .ConfigureAwait(false);
+
+        Task JoinAsync() => _node.UseAsync(topic, _parts.Context.Stopping);
     }
+
+    private bool IsNewDurablePublic(TopicText topic) =>
+        !_parts.Topics.IsReady(topic.Name)
+        && topic is { Id: null, Name: { IsPublic: true, IsInMemory: false } }
+        && !_node.HubTopics.CreatesOnUse(topic.Name);
 
     /// <summary>A join continues after the deadline, so that the next request need not wait.
     /// </summary>

@@ -43,7 +43,7 @@ public sealed class SimulatedDisk(Cluster cluster, int node)
 
     /// <summary>The store with the memory topics of the running process.</summary>
     internal RoutedStore Routed => _routed ??= new(
-        Store, () => cluster.Time.Now.Ticks,
+        Store, new(TimeProvider.System), () => cluster.Time.Now.Ticks,
         since => (long)(cluster.Time.Now - since).TotalMilliseconds);
 
     public DiskMood Mood

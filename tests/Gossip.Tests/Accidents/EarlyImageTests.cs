@@ -94,7 +94,7 @@ public sealed class EarlyImageTests : IAsyncLifetime
     }
 
     private static Task MarkAsCatchingUpAsync(SqliteStore store) =>
-        new CatchUpMarks(store).WriteAsync(TopicId.OfPublic(Cluster.Topic), CatchUpMark.Unfinished);
+        new CatchUpMarks(store).WriteAsync([Cluster.Topic], CatchUpMark.Unfinished);
 
     private static async Task<long> PositionOfLostAsync(GossipNode node) =>
         (await node.SubscribeAsync<string>("news").FirstAsync(message => message.Value == "lost"))

@@ -54,6 +54,6 @@ public sealed class MissedElsewhereTests : IAsyncLifetime
     private async Task MarkAsCaughtUpAsync(string name)
     {
         await using var store = await SqliteStore.OpenAsync(_cluster.DirectoryOf(name), default);
-        await new CatchUpMarks(store).WriteAsync(TopicId.OfPublic(Cluster.Topic), CatchUpMark.None);
+        await new CatchUpMarks(store).WriteAsync([Cluster.Topic], CatchUpMark.None);
     }
 }

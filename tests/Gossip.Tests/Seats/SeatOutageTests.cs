@@ -42,6 +42,35 @@ public sealed class SeatOutageTests(PostgresServer server) : IClassFixture<Postg
     }
 
     [StoreFact]
+    public async Task Memory_topics_and_requests_can_be_used_for_the_first_time_in_an_outage()
+    {
+        await using var shop = await CreateAsync(server);
+        var one = await shop.StartAsync();
+        var other = await shop.StartAsync(options => options with { ApplicationName = "prices" });
+        await other.StartResponderAsync<Order, Order>(
+            "prices", (request, _) => Task.FromResult(request.Value));
+        await UntilAsync(() => one.Seats!.View.Connected.Count > 0, "They are not connected.");
+
+        await server.KillAsync();
+        try
+        {
+            await Assert.ThrowsAsync<GossipException>(() => one.PublishAsync(Topic, new Order(0)));
+            Assert.Equal(new(1), await one.RequestAsync<Order, Order>("prices", new(1)));
+            await one.PublishAsync("memory:live", new Order(2));
+            Assert.Equal([2], await ReadAsync(other, 1, "memory:live"));
+        }
+        finally
+        {
+            await server.StartAsync();
+        }
+
+        var stored = $"SELECT count(*) FROM gossip_seats.seat{SeatOf(one)}_topics "
+            + "WHERE name IN ('prices', 'memory:live')";
+        await Cluster.UntilAsync(
+            async () => await shop.QueryAsync(stored) is 2L, () => "The joins are not stored.");
+    }
+
+    [StoreFact]
     public async Task An_idle_instance_notices_that_the_server_has_lost_its_last_commit()
     {
         await using var shop = await CreateAsync(server);

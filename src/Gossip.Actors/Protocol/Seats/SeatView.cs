@@ -115,9 +115,9 @@ internal sealed record SeatView(SeatList List, Seat Own, TimeSpan AsOf)
 
     /// <summary>
     /// Lists the topics that this node must have: those of its application, and the delayed
-    /// messages of a vacant seat, which a running one would offer. Sources come before companions.
+    /// messages of a vacant seat, which a running one would offer.
     /// </summary>
-    /// <param name="isJoined">Is asked for each companion when its turn has come.</param>
+    /// <param name="isJoined">A companion is listed only if its source is joined.</param>
     public IEnumerable<SeatTopic> FindWanted(Predicate<TopicId> isJoined)
     {
         var offered =
@@ -126,7 +126,6 @@ internal sealed record SeatView(SeatList List, Seat Own, TimeSpan AsOf)
             where seat.Application == Own.Application
                 || CompanionTopics.SourceOfSchedules(topic.Name) is not null
             where !IsLeft(topic.Name)
-            orderby CompanionTopics.SourceOf(topic.Name) is not null
             select topic;
         return offered.Distinct()
             .Where(topic => CompanionTopics.SourceOf(topic.Name) is not { } id || isJoined(id));

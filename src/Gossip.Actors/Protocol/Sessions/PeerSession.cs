@@ -49,6 +49,13 @@ public sealed class PeerSession(
     /// <summary>Reads how far this node is with its first catch-up.</summary>
     internal Func<CatchUpStage> OwnStage { get; init; } = () => CatchUpStage.Established;
 
+    /// <inheritdoc cref="SharedTopics.RequestScopes"/>
+    internal IReadOnlyDictionary<TopicId, TopicScope>? RequestScopes
+    {
+        get => _topics.RequestScopes;
+        init => _topics.RequestScopes = value;
+    }
+
     /// <summary>Reads whether two processes are connected with the peer's key.</summary>
     internal Func<bool> IsPeerKeyShared { get; init; } = () => false;
 

@@ -80,6 +80,10 @@ internal sealed class SharedTopics(Link link, bool isOutbound, int topicsMax)
     /// <inheritdoc cref="Signal.Subscribed.IgnoresPageLimit"/>
     public bool IgnoresPageLimit { get; set; }
 
+    /// <summary>The scopes of public topics whose requests are shared even if they are not carried.
+    /// </summary>
+    public IReadOnlyDictionary<TopicId, TopicScope>? RequestScopes { get; set; }
+
     /// <summary>Where the peer is.</summary>
     public PeerLocality Locality { get; set; }
 
@@ -392,10 +396,17 @@ internal sealed class SharedTopics(Link link, bool isOutbound, int topicsMax)
     /// Whoever gets the requests of a topic can also answer them. Anybody can write to a public
     /// topic, so only cluster members are trusted there, as in consumer groups.
     /// </summary>
-    private bool SharesRequests(TopicId topic, Did peer) =>
-        _carried.TryGetValue(topic, out var carried) && MayRead(carried, peer)
-        && CompanionTopics.SourceOf(carried.Name) is null
-        && (carried.Name.IsPublic ? Locality.IsMember : carried.Writers.Allow(peer));
+    private bool SharesRequests(TopicId topic, Did peer)
+    {
+        if (RequestScopes is not null && RequestScopes.TryGetValue(topic, out var scope))
+        {
+            return Locality.IsMember && Locality.IsWithin(scope);
+        }
+
+        return _carried.TryGetValue(topic, out var carried) && MayRead(carried, peer)
+            && CompanionTopics.SourceOf(carried.Name) is null
+            && (carried.Name.IsPublic ? Locality.IsMember : carried.Writers.Allow(peer));
+    }
 
     /// <summary>
     /// A node publishes the schedules that it holds under its own key. So it exchanges them only

@@ -107,6 +107,14 @@ internal sealed class TopicAdministration(
         topic.Id, () => StoreAndCarryAsync(topic, null, TopicOrigin.Created, stop), stop);
 
     /// <summary>
+    /// Joins a public topic because another seat has it. That is no decision of the application, so
+    /// <see cref="PrepareJoin"/> does not run.
+    /// </summary>
+    /// <exception cref="GossipException">topics-too-many, store-…, stopped.</exception>
+    public Task JoinFollowedAsync(TopicRef topic, CancellationToken stop) => topics.ChangeAsync(
+        topic.Id, () => AddAsync(topic, null, TopicOrigin.Joined, stop), stop);
+
+    /// <summary>
     /// Creates a topic that this node owns; its first entry names it. If peers hold such a topic
     /// from before this node was restored, it takes that one back instead.
     /// </summary>
@@ -167,9 +175,7 @@ internal sealed class TopicAdministration(
     /// <summary>Why topics of a scope would be shared with nobody; null when they are.</summary>
     public string? RefusalOf(TopicScope scope) => node.Options.RefusalOf(scope);
 
-    /// <summary>
-    /// Carries all topics at the start, many at a time, so that they share commits of the store.
-    /// </summary>
+    /// <summary>Carries all topics at the start.</summary>
     /// <param name="remembered">The topics in the store.</param>
     /// <param name="builtIn">Topics that the node needs, in addition to configured ones.</param>
     /// <param name="stop">Cancels the start.</param>
@@ -183,22 +189,35 @@ internal sealed class TopicAdministration(
             .Select(topic => topic.Id).ToHashSet();
         var configured = _labels.ToJoin(remembered).Where(topic => !replaced.Contains(topic.Id));
         TopicRef[] all = [.. remembered.Concat(configured).Concat(builtIn).Distinct()];
-        var (carried, toldAt) = (0, node.Now.Elapsed);
-        foreach (var some in all.Chunk(TopicsAtOnce))
+        await StartManyAsync(all, StartAsync, node.Logger.Starting, stop).ConfigureAwait(false);
+        _labels.Warn(all);
+
+        Task StartAsync(TopicRef topic) =>
+            known.Contains(topic) ? CarryAsync(topic) : StoreAndCarryAsync(topic, null, stop);
+    }
+
+    /// <summary>Starts many topics at a time, so that they share commits of the store.</summary>
+    /// <param name="all">The topics.</param>
+    /// <param name="start">Joins or carries one of them.</param>
+    /// <param name="report">Logs how many are done, and how many there are.</param>
+    /// <param name="stop">Cancels the wait.</param>
+    public async Task StartManyAsync<T>(
+        T[] all, Func<T, Task> start, Action<int, int> report, CancellationToken stop)
+    {
+        for (var (done, toldAt) = (0, node.Now.Elapsed); done < all.Length;)
         {
-            var starts = Task.WhenAll(some.Select(topic => known.Contains(topic)
-                ? CarryAsync(topic)
-                : StoreAndCarryAsync(topic, null, stop)));
-            await starts.ObserveFailure().WaitAsync(stop).ConfigureAwait(false);
-            carried += some.Length;
+            // Joins that run together do not see each other when they check the maximum.
+            var count = Math.Clamp(WireLimits.TopicsMax - topics.Count, 1, TopicsAtOnce);
+            var some = all[done..Math.Min(done + count, all.Length)];
+            await Task.WhenAll(some.Select(start)).ObserveFailure().WaitAsync(stop)
+                .ConfigureAwait(false);
+            done += some.Length;
             if (node.Now.Elapsed - toldAt >= ProgressInterval)
             {
                 toldAt = node.Now.Elapsed;
-                node.Logger.Starting(carried, all.Length);
+                report(done, all.Length);
             }
         }
-
-        _labels.Warn(all);
     }
 
     /// <summary>A topic is offered once on each connection, which can last for weeks.</summary>
@@ -332,17 +351,23 @@ internal sealed class TopicAdministration(
     private async Task<bool> StoreAndCarryAsync(
         TopicRef topic, TopicCommit? first, TopicOrigin origin, CancellationToken stop)
     {
+        if (PrepareJoin is { } prepare && !topics.Has(topic.Id))
+        {
+            await storage.DoAsync(_ => prepare(topic.Name, stop)).ConfigureAwait(false);
+        }
+
+        return await AddAsync(topic, first, origin, stop).ConfigureAwait(false);
+    }
+
+    private async Task<bool> AddAsync(
+        TopicRef topic, TopicCommit? first, TopicOrigin origin, CancellationToken stop)
+    {
         if (topics.Count >= WireLimits.TopicsMax && !topics.Has(topic.Id))
         {
             throw new GossipException(
                 "topics-too-many",
                 $"'{topic.Name}' cannot be joined, because this node already replicates the "
                 + $"maximum of {WireLimits.TopicsMax} topics. Run a second node for more topics.");
-        }
-
-        if (PrepareJoin is { } prepare && !topics.Has(topic.Id))
-        {
-            await storage.DoAsync(_ => prepare(topic.Name, stop)).ConfigureAwait(false);
         }
 
         await storage.DoAsync(_ => conditions.StoreAsync(topic, first, origin, stop))

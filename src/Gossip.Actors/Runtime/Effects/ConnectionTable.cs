@@ -124,6 +124,7 @@ internal sealed class ConnectionTable(NodeContext node, NodeFacts facts)
             connection.IsMember)
         {
             OwnStage = () => facts.Stage,
+            RequestScopes = facts.RequestScopes,
             IsPeerKeyShared = () => facts.SharedKeys.Contains(peer),
         });
     }

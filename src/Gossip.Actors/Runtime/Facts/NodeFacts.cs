@@ -33,6 +33,10 @@ internal sealed class NodeFacts
     /// <summary>Where this process runs the node of a vacant seat, while it reads one.</summary>
     public string? VacantSeatAddress { get; set; }
 
+    /// <summary>The scopes of the public topics whose requests began before they were joined.
+    /// </summary>
+    public ConcurrentDictionary<TopicId, TopicScope> RequestScopes { get; } = new();
+
     /// <summary>Has the topics in which the node catches up with the other seats.</summary>
     public ConcurrentDictionary<TopicId, SeatStage> SeatStages { get; } = new();
 

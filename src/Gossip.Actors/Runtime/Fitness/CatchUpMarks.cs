@@ -47,8 +47,28 @@ internal sealed class CatchUpMarks(IEntryStore store)
         }
     }
 
+    /// <summary>
+    /// Gives topics the same mark. A database removes many in one commit, because all topics of a
+    /// new node catch up together.
+    /// </summary>
     /// <exception cref="StoreException">The store cannot write.</exception>
-    public async Task WriteAsync(TopicId topic, CatchUpMark mark)
+    public async Task WriteAsync(IEnumerable<TopicRef> topics, CatchUpMark mark)
+    {
+        var database = mark == CatchUpMark.None ? StoreFeatures.Of(store).Database : null;
+        var isInDatabase = topics.ToLookup(
+            topic => database is not null && !topic.Name.IsInMemory, topic => topic.Id);
+        foreach (var topic in isInDatabase[false])
+        {
+            await WriteAsync(topic, mark).ConfigureAwait(false);
+        }
+
+        if (isInDatabase.Contains(true))
+        {
+            await database!.RemoveReadersAsync([.. isInDatabase[true]], Name).ConfigureAwait(false);
+        }
+    }
+
+    private async Task WriteAsync(TopicId topic, CatchUpMark mark)
     {
         try
         {

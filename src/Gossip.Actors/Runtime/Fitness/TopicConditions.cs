@@ -502,10 +502,13 @@ internal sealed class TopicConditions(
             changed = [.. _unsaved.Values.Select(tracked => (tracked, tracked.Mark))];
         }
 
-        foreach (var (tracked, mark) in changed)
+        foreach (var same in changed.GroupBy(one => one.Mark, one => one.Tracked))
         {
-            await marks.WriteAsync(tracked.Topic.Id, mark).ConfigureAwait(false);
-            tracked.StoredMark = mark;
+            await marks.WriteAsync(same.Select(t => t.Topic), same.Key).ConfigureAwait(false);
+            foreach (var tracked in same)
+            {
+                tracked.StoredMark = same.Key;
+            }
         }
     }
 }

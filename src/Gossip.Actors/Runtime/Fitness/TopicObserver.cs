@@ -65,6 +65,7 @@ internal sealed class TopicObserver(
         // After the copies, so that it is at least as new as they are.
         var delivery = facts.DeliveryOf(id);
         var isNew = !tracked.Fitness.HasCaughtUp;
+        var needsStore = !name.IsInMemory || !name.IsPublic;
         return new()
         {
             Members = [.. MembersOf(tracked, around).Select(link => CopyAt(link, id, copies))],
@@ -80,7 +81,7 @@ internal sealed class TopicObserver(
             Search = !SearchesMembers(tracked) ? new()
                 : isNew && peers.AwaitsMembers ? around.Search with { MayHaveMembers = true }
                 : around.Search,
-            CannotStore = store.Fault is not null || faults.Of(id) is not null,
+            CannotStore = (needsStore && store.Fault is not null) || faults.Of(id) is not null,
             IsOwned = !name.IsPublic,
             Owner = policy?.Owner,
             LacksPolicy = !name.IsPublic && policy?.Owner is null,

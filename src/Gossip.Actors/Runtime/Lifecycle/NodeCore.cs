@@ -67,9 +67,10 @@ internal sealed class NodeCore : IVacantSeatNode
         // Outputs and effects.
         var node = Context = new NodeContext(
             setup.Self, options, setup.Clock, logger, _stopping.Token);
+        DeferredJoins = new DeferredJoins(node.Time);
         Store = new RoutedStore(
-            _resources.Store, () => SqlPositionGaps.HighAfter(0, node.Time.GetUtcNow()),
-            node.Clock.MeasureAge);
+            _resources.Store, DeferredJoins,
+            () => SqlPositionGaps.HighAfter(0, node.Time.GetUtcNow()), node.Clock.MeasureAge);
         StoreAccess = new StoreAccess(Store);
         Problems = new NodeProblems(node, () => IsStopping, Topics.MakeReadable);
         Jobs = new NodeJobs(node, Problems, () => IsStopping)
@@ -237,6 +238,7 @@ internal sealed class NodeCore : IVacantSeatNode
         Lanes = new LaneReports(Calls, node.Time);
         Readiness = new NodeReadiness(
             StoreAccess, Machines, Files, _damaged, KeyRotation, Publisher, Conditions);
+        Growth = new UnlimitedGrowth(node, StoreAccess, Topics, Latest);
         TopicStatus = new TopicStatusReader(
             StoreAccess, Outputs.Status, Outputs.Watermarks, Topics, Conditions);
         Status = new NodeStatusReader(
@@ -294,6 +296,8 @@ internal sealed class NodeCore : IVacantSeatNode
     public TimeProvider Time => Context.Time;
 
     public IEntryStore Store { get; }
+
+    public DeferredJoins DeferredJoins { get; }
 
     public FileWatch Files => _resources.Files;
 
@@ -382,6 +386,8 @@ internal sealed class NodeCore : IVacantSeatNode
     public DirectRoutes DirectRoutes { get; }
 
     public NodeReadiness Readiness { get; }
+
+    public UnlimitedGrowth Growth { get; }
 
     public TopicStatusReader TopicStatus { get; }
 
@@ -573,6 +579,11 @@ internal sealed class NodeCore : IVacantSeatNode
             Jobs.Start(_unsent.Job);
         }
 
+        if (Seats is not null)
+        {
+            Jobs.Start(Growth.Job);
+        }
+
         var names = _setup.Parts.Transport is null ? BootstrapNames.WantedBy(Context) : [];
         PeerAdministration.FindPeers(_setup.Parts.PeerSources.Concat(names), Jobs);
         WatchProblems();
@@ -647,6 +658,12 @@ internal sealed class NodeCore : IVacantSeatNode
         Jobs.Start(new(
             "left-topics", "The node cannot delete the topics that it has left",
             Removal.Leaving.DeleteLeftAsync));
+        Jobs.Start(new(
+            "deferred-joins", "The node cannot store the topics that it has joined",
+            DeferredJoins.FinishAllAsync)
+        {
+            NextChange = () => DeferredJoins.NextAddition,
+        });
     }
 
     private async Task StartTopicAsync(TopicRef topic, TopicOrigin origin)

@@ -23,4 +23,8 @@ internal static partial class SeatLog
         "The instance in seat {seat} has stopped renewing it. The start waits for up to {seconds} "
         + "seconds, until that instance returns or its seat becomes vacant.")]
     public static partial void WaitingForSeat(this ILogger logger, long seat, double seconds);
+
+    [LoggerMessage(1621, LogLevel.Information,
+        "This instance is joining the topics of its application, and has {joined} of {all}.")]
+    public static partial void JoiningTopics(this ILogger logger, int joined, int all);
 }

@@ -10,6 +10,9 @@ internal sealed class SeatTopics(
     CarriedTopics topics, TopicAdministration administration, TopicLeaving leaving,
     LatestTopics latest)
 {
+    /// <summary>Fewer topics are joined in a moment, and need no log line.</summary>
+    private const int LoggedJoinsMin = 100;
+
     /// <summary>A running instance follows within two renewals, unless it is stalled.</summary>
     private static readonly TimeSpan LeaveTimeout = SeatList.SilenceWaitMax;
 
@@ -18,7 +21,7 @@ internal sealed class SeatTopics(
     private readonly ConcurrentDictionary<TopicName, bool> _beingLeft = new();
 
     /// <summary>An operator who makes one of these an ordinary topic is not overruled.</summary>
-    private readonly HashSet<TopicName> _wereLatest = [];
+    private readonly ConcurrentDictionary<TopicName, bool> _wereLatest = new();
 
     /// <summary>Leaves the topics that the application has left, and joins its others.</summary>
     /// <exception cref="GossipException">topics-too-many, store-…, stopped.</exception>
@@ -29,8 +32,11 @@ internal sealed class SeatTopics(
             await FollowLeaveAsync(name, stop).ConfigureAwait(false);
         }
 
-        await Attempts.RunEachAsync(watch.View.FindWanted(topics.Has), t => JoinAsync(t, stop))
-            .ConfigureAwait(false);
+        if (await JoinWantedAsync(stop).ConfigureAwait(false))
+        {
+            // A companion is wanted only when its source has been joined.
+            await JoinWantedAsync(stop).ConfigureAwait(false);
+        }
     }
 
     /// <summary>Leaves a topic after the other running instances, which can refuse.</summary>
@@ -65,6 +71,33 @@ internal sealed class SeatTopics(
         }
     }
 
+    /// <summary>Returns whether any topic was new. A failure does not keep out the others.
+    /// </summary>
+    private async Task<bool> JoinWantedAsync(CancellationToken stop)
+    {
+        var isNew = watch.View.FindWanted(topics.Has)
+            .OrderBy(wanted => wanted.Latest is null).DistinctBy(wanted => wanted.Name)
+            .ToLookup(wanted => topics.Find(wanted.Name) is null);
+        SeatTopic[] missing = [.. isNew[true]];
+        if (missing.Length >= LoggedJoinsMin)
+        {
+            node.Logger.JoiningTopics(0, missing.Length);
+        }
+
+        List<Task> joins = [];
+        await administration.StartManyAsync(missing, BeginJoin, node.Logger.JoiningTopics, stop)
+            .ConfigureAwait(false);
+        var all = isNew[false].Select(wanted => JoinAsync(wanted, stop)).Concat(joins);
+        await Attempts.RunEachAsync(all, join => join).ConfigureAwait(false);
+        return missing.Length > 0;
+
+        Task BeginJoin(SeatTopic wanted)
+        {
+            joins.Add(JoinAsync(wanted, stop));
+            return Attempts.CatchAsync(joins[^1]);
+        }
+    }
+
     private async Task JoinAsync(SeatTopic wanted, CancellationToken stop)
     {
         var topic = TopicRef.Public(wanted.Name);
@@ -75,8 +108,8 @@ internal sealed class SeatTopics(
 
         if (!topics.Has(topic.Id))
         {
-            _wereLatest.Remove(topic.Name);
-            await administration.JoinAsync(topic, null, stop).ConfigureAwait(false);
+            _wereLatest.TryRemove(topic.Name, out _);
+            await administration.JoinFollowedAsync(topic, stop).ConfigureAwait(false);
             if (CompanionTopics.SourceOfSchedules(topic.Name) is { } source)
             {
                 facts.OfferedSchedules.Writer.TryWrite(source);
@@ -85,7 +118,7 @@ internal sealed class SeatTopics(
 
         // Otherwise retention would delete values that are old, but still the latest.
         if (wanted.Latest is { } options && latest.Find(topic.Id) is null
-            && !_wereLatest.Contains(topic.Name))
+            && !_wereLatest.ContainsKey(topic.Name))
         {
             await latest.OpenAsync(topic, LatestMarks.ParseOptions(options), stop)
                 .ConfigureAwait(false);
@@ -93,7 +126,7 @@ internal sealed class SeatTopics(
 
         if (latest.Find(topic.Id) is not null)
         {
-            _wereLatest.Add(topic.Name);
+            _wereLatest[topic.Name] = true;
         }
     }
 

@@ -9,7 +9,8 @@ internal static class GrowthWarnings
     /// <exception cref="GossipException">store-…, stopped.</exception>
     public static async Task<List<(TopicName? Topic, string Text)>> ReadAsync(
         Func<TopicName, bool> deletesFrom, StoreAccess storage, NodeReadModel readModel,
-        DeliveryWatermarks watermarks, CarriedTopics topics, CancellationToken stop)
+        DeliveryWatermarks watermarks, CarriedTopics topics, UnlimitedGrowth growth,
+        CancellationToken stop)
     {
         var warnings = (readModel.Latest<StatusView.Stored>()?.Overruns ?? [])
             .Select(overrun => (overrun.Topic, overrun.Text)).ToList();
@@ -25,6 +26,11 @@ internal static class GrowthWarnings
                     + "a public topic has no checkpoints. To limit its size, use an owned topic "
                     + "with retention: gossip topics create LABEL --keep-bytes BYTES"));
             }
+        }
+
+        if (await growth.FindAdviceAsync(stop).ConfigureAwait(false) is { } advice)
+        {
+            warnings.Add((null, advice));
         }
 
         return warnings;

@@ -80,6 +80,11 @@ internal class PostgresDatabase(PostgresConnections connections) : ISqlDatabase
         try
         {
             prepare(connection);
+            if (connections.HaveOwnSessions)
+            {
+                connection.Scalar(HotRow.PlannerSetup);
+            }
+
             return connection;
         }
         catch

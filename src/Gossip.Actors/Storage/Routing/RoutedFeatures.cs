@@ -60,6 +60,7 @@ internal static class RoutedFeatures
     {
         public async Task LeaveAsync(TopicRef topic, CancellationToken stop)
         {
+            await store.PrepareLeaveAsync(topic, stop).ConfigureAwait(false);
             await durable.LeaveAsync(topic, stop).ConfigureAwait(false);
             store.Remove(topic.Id);
         }

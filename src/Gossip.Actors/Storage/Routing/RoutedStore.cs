@@ -11,19 +11,23 @@ namespace Gossip.Actors.Storage;
 internal sealed class RoutedStore : DelegatingStore, StoreFeatures.ISource
 {
     private readonly ConcurrentDictionary<TopicId, MemoryStore> _memory = new();
+    private readonly DeferredJoins _joins;
     private readonly Func<long> _firstPosition;
     private readonly Func<TimeSpan, long> _measureAge;
     private readonly StoreFeatures _features;
 
     /// <param name="durable">The node's store, which its owner disposes of.</param>
+    /// <param name="joins">Stores the joins of public memory topics.</param>
     /// <param name="firstPosition">
     /// Returns a position above all that a memory topic can have given out in an earlier process.
     /// </param>
     /// <param name="measureAge">Returns the milliseconds since a monotonic time.</param>
     public RoutedStore(
-        IEntryStore durable, Func<long> firstPosition, Func<TimeSpan, long> measureAge)
+        IEntryStore durable, DeferredJoins joins, Func<long> firstPosition,
+        Func<TimeSpan, long> measureAge)
         : base(durable)
     {
+        _joins = joins;
         _firstPosition = firstPosition;
         _measureAge = measureAge;
         _features = RoutedFeatures.Of(this, StoreFeatures.Of(durable));
@@ -54,6 +58,11 @@ internal sealed class RoutedStore : DelegatingStore, StoreFeatures.ISource
     /// <summary>Drops all that a memory topic holds.</summary>
     public void Remove(TopicId topic) => _memory.TryRemove(topic, out _);
 
+    /// <summary>A store can leave only a topic that it has, and no later join may undo that.
+    /// </summary>
+    public Task PrepareLeaveAsync(TopicRef topic, CancellationToken stop) =>
+        _joins.Cancel(topic.Id) ? Inner.JoinAsync(topic, null, stop) : Task.CompletedTask;
+
     public override async Task JoinAsync(TopicRef topic, TopicCommit? first, CancellationToken stop)
     {
         if (!topic.Name.IsInMemory)
@@ -62,8 +71,12 @@ internal sealed class RoutedStore : DelegatingStore, StoreFeatures.ISource
             return;
         }
 
+        // A public topic has no policy, so only a later run needs anything from the durable store.
         var policy = first is null ? null : first with { NewSubscription = null };
-        await Inner.JoinAsync(topic, policy, stop).ConfigureAwait(false);
+        var joining = topic.Name.IsPublic
+            ? _joins.TryJoinAsync(topic.Id, () => Inner.JoinAsync(topic, null, default), stop)
+            : Inner.JoinAsync(topic, policy, stop);
+        await joining.ConfigureAwait(false);
         var memory = Open(topic);
         if (first?.NewSubscription is { } name)
         {

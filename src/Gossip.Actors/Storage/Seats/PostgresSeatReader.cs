@@ -14,15 +14,23 @@ namespace Gossip.Actors.Storage;
 internal sealed class PostgresSeatReader(SharedDatabase database, string network)
     : ISeatReader, IDisposable
 {
+    private static readonly string AllSeats =
+        HotRow.FindAll($"{SeatSchema.Name}.seats", "true", "id", "network, format");
+
+    private static readonly string LogsOfTopic = HotRow.FindAll(
+        "logs", "topic = t.number", SqlRowMapper.LogColumns,
+        "delivered, floor, lost, policy_end, closed_at");
+
     /// <summary>
     /// The first row has the readable seats. The next ones have the own seat's position in each
     /// topic, and the others have the leads. One statement sees one moment, and takes one trip.
     /// </summary>
-    private const string Head = $"""
-        WITH asked AS (SELECT number, id, position FROM topics WHERE id = ANY(?1))
+    private static readonly string Head = $"""
+        WITH asked AS (SELECT t.* FROM unnest(?1) AS wanted(topic_id) CROSS JOIN LATERAL
+            (SELECT number, id, position FROM topics WHERE {HotRow.Find("id", "topic_id")}) t)
         SELECT 0::bigint, NULL::bytea, NULL::bigint, NULL::bigint, NULL::text, NULL::bigint,
             NULL::bytea, NULL::bigint, NULL::bigint, NULL::bytea,
-            ARRAY(SELECT id::bigint FROM {SeatSchema.Name}.seats
+            ARRAY(SELECT id::bigint FROM ({AllSeats}) s
                 WHERE network = ?2 AND id <> ?3 AND format BETWEEN 1 AND ?4 ORDER BY id)
         UNION ALL
         SELECT 0, id, position, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL FROM asked
@@ -41,23 +49,29 @@ internal sealed class PostgresSeatReader(SharedDatabase database, string network
 
     public void Dispose() => _turns.Dispose();
 
-    /// <summary>The mark of a topic that was left is that of <see cref="SqlLeftTopics"/>.</summary>
+    /// <summary>
+    /// The mark of a topic that was left is that of <see cref="SqlLeftTopics"/>. With NOT EXISTS,
+    /// the planner could read all of <c>meta</c>, which has a <see cref="HotRow"/> too.
+    /// </summary>
     private static string DescribeLeads(Seat own, long seat)
     {
         var ownTables = $"{SeatSchema.Name}.{SeatSchema.PrefixOf(own.Id)}";
         var sql = string.Create(CultureInfo.InvariantCulture, $"""
             SELECT {seat}, t.id, l.delivered, l.floor, l.lost, proven.slot,
                 l.author, l.incarnation, l.admission_seq, l.admission_id, NULL
-            FROM asked JOIN topics t ON t.id = asked.id JOIN logs l ON l.topic = t.number
+            FROM asked CROSS JOIN LATERAL
+                (SELECT number, id FROM topics WHERE {HotRow.Find("id", "asked.id")}) t
+            CROSS JOIN LATERAL ({LogsOfTopic}) l
             CROSS JOIN LATERAL
                 (SELECT CASE WHEN l.policy_end IS NULL THEN l.closed_at END) AS proven(slot)
-            LEFT JOIN {ownTables}logs o ON o.topic = asked.number AND o.author = l.author
-                AND o.incarnation = l.incarnation AND o.admission_seq = l.admission_seq
-                AND o.admission_id = l.admission_id
+            LEFT JOIN LATERAL (SELECT floor, delivered, closed_at FROM {ownTables}logs
+                WHERE topic = asked.number AND author = l.author AND incarnation = l.incarnation
+                AND admission_seq = l.admission_seq
+                AND {HotRow.Find("admission_id", "l.admission_id")}) o ON true
             WHERE (l.delivered >= greatest(l.floor, o.floor, o.delivered + 1)
                 OR proven.slot < coalesce(o.closed_at, {long.MaxValue}))
-            AND NOT EXISTS (
-                SELECT 1 FROM meta m WHERE m.key = '{SqlLeftTopics.Prefix}' || encode(t.id, 'hex'))
+            AND (SELECT 1 FROM meta m WHERE m.key = '{SqlLeftTopics.Prefix}' || encode(t.id, 'hex'))
+                IS NULL
             """);
         return SeatDatabase.AddPrefix(sql, SeatSchema.PrefixOf(seat));
     }
@@ -121,7 +135,6 @@ internal sealed class PostgresSeatReader(SharedDatabase database, string network
         private const string Setup = """
             SET default_transaction_read_only = on;
             SET lock_timeout = '100ms';
-            SET jit = off;
             SELECT set_config(name, 'force_generic_plan', false) FROM pg_settings
                 WHERE name = 'plan_cache_mode'
             """;

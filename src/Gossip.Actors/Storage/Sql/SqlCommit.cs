@@ -5,6 +5,14 @@ namespace Gossip.Actors.Storage;
 /// <summary>Writes a batch to the tables, inside the writer's transaction.</summary>
 internal sealed class SqlCommit(SqlSession session, SqlTopicCache topics)
 {
+    private static readonly HotRow TopicPosition = HotRow.Update("topics", "position = ?2");
+
+    private static readonly HotRow LogProgress = HotRow.Update(
+        "logs",
+        "floor = ?2, head = ?3, head_id = ?4, delivered = ?5, delivered_id = ?6, entries = ?7, "
+        + "payloads = ?8, bytes = ?9, oldest = ?10, newest = ?11, lost = ?12, floor_max = ?13, "
+        + "skipped = ?14, implied_at = ?15");
+
     public void Apply(TopicCommit commit)
     {
         var topic = topics.Get(commit.Topic, commit.Topic);
@@ -208,11 +216,8 @@ internal sealed class SqlCommit(SqlSession session, SqlTopicCache topics)
         {
             unrecorded.Remove(record.Log);
             var log = topic.Logs[record.Log];
-            session.Run(
-                "UPDATE logs SET floor = ?2, head = ?3, head_id = ?4, delivered = ?5, "
-                + "delivered_id = ?6, entries = ?7, payloads = ?8, bytes = ?9, oldest = ?10, "
-                + "newest = ?11, lost = ?12, floor_max = ?13, skipped = ?14, implied_at = ?15 "
-                + "WHERE number = ?1",
+            LogProgress.Write(
+                session,
                 log.Number, record.Floor, record.Head, record.HeadId.Hash.ToArray(),
                 record.Delivered, record.DeliveredId.Hash.ToArray(), log.Tally.Entries,
                 log.Tally.Payloads, log.Tally.Bytes, log.Tally.Oldest, log.Tally.Newest,
@@ -266,8 +271,7 @@ internal sealed class SqlCommit(SqlSession session, SqlTopicCache topics)
         if (!commit.Placements.IsEmpty)
         {
             topic.Position = commit.Placements[^1].Position;
-            session.Run(
-                "UPDATE topics SET position = ?2 WHERE number = ?1", topic.Number, topic.Position);
+            TopicPosition.Write(session, topic.Number, topic.Position);
         }
 
         if (commit.PositionGap is { } gap)

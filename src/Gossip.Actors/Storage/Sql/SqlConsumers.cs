@@ -13,6 +13,9 @@ internal static class SqlConsumers
         "SELECT name, position, payloads FROM subscriptions "
         + $"WHERE topic = {SqlQueries.TopicNumber}";
 
+    private static readonly HotRow Position =
+        HotRow.Upsert("subscriptions", ["topic", "name"], "position", "payloads");
+
     public static ImmutableArray<ConsumerOffset> Read(SqlSession session, TopicId topic) =>
         [.. session.Rows($"{Query} ORDER BY name", topic.Hash.ToArray()).Select(Of)];
 
@@ -22,16 +25,20 @@ internal static class SqlConsumers
         .SingleOrDefault();
 
     public static void Write(SqlSession session, SqlTopic topic, ConsumerOffset reader) =>
-        session.Run(
-            "INSERT INTO subscriptions(topic, name, position, payloads) VALUES(?1, ?2, ?3, ?4) "
-            + "ON CONFLICT(topic, name) DO UPDATE SET position = excluded.position, "
-            + "payloads = excluded.payloads",
-            topic.Number, reader.Name, reader.Position, reader.Payloads);
+        Position.Write(session, topic.Number, reader.Name, reader.Position, reader.Payloads);
 
-    public static void Remove(SqlSession session, TopicId topic, string name) => session.Run(
-        $"DELETE FROM subscriptions WHERE topic = {SqlQueries.TopicNumber} AND name = ?2",
-        topic.Hash.ToArray(),
-        name);
+    public static void Remove(SqlSession session, IEnumerable<TopicId> topics, string name)
+    {
+        var rows = topics.Select(topic => new object?[] { topic.Hash.ToArray() });
+        foreach (var (list, ids) in SqlRowLists.Of(rows))
+        {
+            session.Run(
+                "DELETE FROM subscriptions "
+                + $"WHERE topic IN (SELECT number FROM topics WHERE id IN ({list})) "
+                + $"AND name = ?{ids.Length + 1}",
+                [.. ids, name]);
+        }
+    }
 
     /// <summary>Counts later entries; one by one only up to the last that was removed.</summary>
     public static long CountAfter(SqlSession session, TopicId topic, long position) =>

@@ -6,6 +6,9 @@ namespace Gossip.Actors.Storage;
 /// <summary>Reads and writes the table of <see cref="IGroupStore"/>.</summary>
 internal static class SqlGroups
 {
+    private static readonly HotRow State =
+        HotRow.Upsert("consumer_groups", ["topic", "name"], "state");
+
     /// <summary>Leaves out topics that were left, whose rows may not be deleted yet.</summary>
     public static ImmutableArray<(GroupId Group, byte[] State)> Read(SqlSession session)
     {
@@ -24,10 +27,7 @@ internal static class SqlGroups
     }
 
     public static void Write(SqlSession session, SqlTopic topic, string name, byte[] state) =>
-        session.Run(
-            "INSERT INTO consumer_groups(topic, name, state) VALUES(?1, ?2, ?3) "
-            + "ON CONFLICT(topic, name) DO UPDATE SET state = excluded.state",
-            topic.Number, name, state);
+        State.Write(session, topic.Number, name, state);
 
     public static void Remove(SqlSession session, SqlTopic topic, string name) => session.Run(
         "DELETE FROM consumer_groups WHERE topic = ?1 AND name = ?2", topic.Number, name);

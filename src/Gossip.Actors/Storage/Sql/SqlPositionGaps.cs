@@ -61,16 +61,23 @@ internal static class SqlPositionGaps
             topic, gap.First - 1, gap.Last);
     }
 
-    /// <summary>Adds the gap of a new topic: the lost commits may have joined it too.</summary>
-    public static void AddToNewTopic(SqlSession session, TopicId topic)
+    /// <summary>
+    /// Adds and returns the gap of new topics: the lost commits may have joined them too.
+    /// </summary>
+    public static IntervalSet AddToNewTopics(SqlSession session, List<long> topics)
     {
-        if (LastHigh(session) is { } high)
+        if (topics.Count == 0 || LastHigh(session) is not { } high)
         {
-            session.Run(
-                "INSERT INTO position_gaps(topic, low, high) "
-                + $"VALUES({SqlQueries.TopicNumber}, 0, ?2) ON CONFLICT DO NOTHING",
-                topic.Hash.ToArray(), high);
+            return IntervalSet.Empty;
         }
+
+        var rows = topics.Select(topic => new object?[] { topic, 0L, high });
+        foreach (var (list, values) in SqlRowLists.Of(rows))
+        {
+            session.InsertNew($"position_gaps(topic, low, high) VALUES {list}", values);
+        }
+
+        return IntervalSet.UpTo(high);
     }
 
     public static IntervalSet Read(SqlSession session, long topic) => IntervalSet.Of(session

@@ -7,7 +7,9 @@ namespace Gossip.Actors.Storage;
 internal static class SqlQueries
 {
     /// <summary>The number of the topic whose id is the first parameter.</summary>
-    public const string TopicNumber = "(SELECT number FROM topics WHERE id = ?1)";
+    /// <remarks>It searches like <see cref="HotRow.Find"/>, but must be a constant.</remarks>
+    public const string TopicNumber =
+        "(SELECT number FROM topics WHERE id BETWEEN ?1 AND ?1 ORDER BY id DESC LIMIT 1)";
 
     public const string DeliveredQuery =
         $"SELECT size, position, {SqlRowMapper.EntryColumns}, "
@@ -114,6 +116,15 @@ internal static class SqlQueries
             topic.Hash.ToArray())
         .Select(row => tail[SqlRowMapper.Log(row, 0)]
             .Aggregate(SqlRowMapper.Tally(row, 4), (sum, entry) => sum.Add(entry))));
+
+    public static List<(TopicId Topic, long Bytes)> Sizes(SqlSession session) =>
+    [
+        .. session
+            .Rows(
+                "SELECT t.id, CAST(sum(l.bytes) AS BIGINT) FROM topics t "
+                + "JOIN logs l ON l.topic = t.number WHERE l.entries > 0 GROUP BY t.id")
+            .Select(row => (new TopicId(SqlRowMapper.Id(row, 0).Hash), row.GetInt64(1))),
+    ];
 
     public static object?[] Key(TopicId topic, LogId log, SeqRange slots) =>
         [topic.Hash.ToArray(), .. SqlRowMapper.Key(log), slots.First, slots.Last];

@@ -8,6 +8,8 @@ namespace Gossip.Actors.Storage;
 /// </summary>
 internal abstract class SqlSession : IDisposable
 {
+    private static readonly HotRow Meta = HotRow.Upsert("meta", ["key"], "value");
+
     /// <summary>Null where all payloads are in their rows.</summary>
     public virtual IPayloadFiles? Files => null;
 
@@ -83,10 +85,7 @@ internal abstract class SqlSession : IDisposable
         Rows("SELECT value FROM meta WHERE key = ?1", key)
             .Select(row => row.IsDBNull(0) ? null : row.GetText(0)).FirstOrDefault();
 
-    public void SetMeta(string key, string? value) => Run(
-        "INSERT INTO meta(key, value) VALUES(?1, ?2) "
-        + "ON CONFLICT(key) DO UPDATE SET value = excluded.value",
-        key, value);
+    public void SetMeta(string key, string? value) => Meta.Write(this, key, value);
 
     public abstract void Dispose();
 }

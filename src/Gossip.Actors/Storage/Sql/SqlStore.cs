@@ -84,7 +84,7 @@ public abstract class SqlStore
         _reads.ReadBesideTailAsync(SqlLeftTopics.Joined, stop);
 
     public Task JoinAsync(TopicRef topic, TopicCommit? first, CancellationToken stop) =>
-        Writer.JoinAsync(topic, first, stop);
+        Writer.Joins.JoinAsync(topic, first, stop);
 
     Task ITopicRemovalStore.LeaveAsync(TopicRef topic, CancellationToken stop) =>
         Removal.LeaveAsync(topic, stop);
@@ -325,7 +325,13 @@ public abstract class SqlStore
             stop);
 
     public Task RemoveReaderAsync(TopicId topic, string name, CancellationToken stop) =>
-        Writer.WriteAsync((session, _) => SqlConsumers.Remove(session, topic, name), stop);
+        Writer.WriteAsync((session, _) => SqlConsumers.Remove(session, [topic], name), stop);
+
+    /// <summary>Removes the reader of one name from many topics, in one transaction.</summary>
+    internal Task RemoveReadersAsync(IReadOnlyList<TopicId> topics, string name) =>
+        Writer.WriteAsync(
+            (session, _) => session.Transact(() => SqlConsumers.Remove(session, topics, name)),
+            CancellationToken.None);
 
     Task<ImmutableArray<(GroupId Group, byte[] State)>> IGroupStore.ReadGroupsAsync(
         CancellationToken stop) => _reads.ReadBesideTailAsync(SqlGroups.Read, stop);
@@ -394,6 +400,10 @@ public abstract class SqlStore
 
     public Task<StoreStatistics> StatisticsAsync(TopicId topic, CancellationToken stop) =>
         _reads.ReadAsync(topic, session => SqlQueries.Statistics(session, topic), stop);
+
+    /// <summary>Reads the bytes of all topics that have entries, in one query.</summary>
+    internal Task<List<(TopicId Topic, long Bytes)>> ReadSizesAsync(CancellationToken stop) =>
+        _reads.ReadAsync(SqlQueries.Sizes, stop);
 
     public Task RestoreAsync(Entry entry, CancellationToken stop) =>
         Writer.DoAsync((session, topics) => SqlDamage.Restore(session, topics, entry), stop);

@@ -1,5 +1,4 @@
 using System.Data.Common;
-using Gossip.Actors.Platform;
 using Gossip.Actors.Protocol;
 
 namespace Gossip.Actors.Storage;
@@ -19,6 +18,12 @@ internal sealed class SqlTopicCache(SqlSession session)
     private readonly Dictionary<TopicId, SqlTopic> _known = [];
     private readonly Dictionary<TopicId, long> _generations = [];
 
+    /// <summary>
+    /// The position gaps of the new topics that nothing has written to. Every write looks its topic
+    /// up first, which removes it from here.
+    /// </summary>
+    private readonly Dictionary<TopicId, IntervalSet> _empty = [];
+
     public void Forget(TopicId topic) => _known.Remove(topic);
 
     public void ForgetAll() => _known.Clear();
@@ -31,24 +36,13 @@ internal sealed class SqlTopicCache(SqlSession session)
         }
     }
 
-    public void Join(TopicRef topic)
+    /// <summary>Lets the first load of a topic that was just added do without queries.</summary>
+    public void NoteEmpty(TopicId topic, IntervalSet gaps)
     {
-        var id = topic.Id.Hash.ToArray();
-        var used = SqlLeftTopics.PrepareJoin(session, this, topic);
-        var added = session.Change(
-            "INSERT INTO topics(id, name, history) VALUES(?1, ?2, ?3) ON CONFLICT DO NOTHING",
-            id, topic.Name.Value, RandomSource.NextBytes(8));
-        if (session.Scalar("SELECT name FROM topics WHERE id = ?1", id) is null)
+        if (!_known.ContainsKey(topic))
         {
-            throw CommitValidator.Named(topic);
+            _empty[topic] = gaps;
         }
-
-        if (added > 0)
-        {
-            SqlPositionGaps.AddToNewTopic(session, topic.Id);
-        }
-
-        SqlLeftTopics.SkipPositions(session, topic.Id, used);
     }
 
     /// <summary>As <see cref="Advance"/>, but returns false for a replaced generation.</summary>
@@ -73,6 +67,7 @@ internal sealed class SqlTopicCache(SqlSession session)
             return known;
         }
 
+        _empty.Remove(topic);
         known = session
             .Rows("SELECT number, position FROM topics WHERE id = ?1", topic.Hash.ToArray())
             .Select(row => new SqlTopic(session, row.GetInt64(0)) { Position = row.GetInt64(1) })
@@ -88,6 +83,12 @@ internal sealed class SqlTopicCache(SqlSession session)
     public TopicRecord Load(TopicRef wanted, long generation)
     {
         var (id, name) = wanted;
+        if (_empty.Remove(id, out var gaps))
+        {
+            Advance(id, name, generation);
+            return new() { Topic = id, Name = name, PositionGaps = gaps };
+        }
+
         var topic = Get(id, name);
         Advance(id, name, generation);
         var own = session.Scalar(

@@ -49,6 +49,7 @@ internal sealed class SqlWriter
         (_database, _session, _watch) = (database, session, watch);
         _topics = new(session);
         _commit = new(session, _topics);
+        Joins = new(this, session, _topics, _commit);
         _tail = session is SqliteSession sqlite ? new(sqlite, _topics, Tail) : null;
         _loop = SystemServices.Current.StartLoop(RunNext);
     }
@@ -62,6 +63,8 @@ internal sealed class SqlWriter
     /// <summary>Rises whenever jobs have ended, which tells a busy writer from a blocked one.
     /// </summary>
     public int Progress => _progress;
+
+    public SqlJoins Joins { get; }
 
     /// <summary>The commits that are durable, but not in the tables yet.</summary>
     public TailView Tail { get; } = new();
@@ -154,34 +157,6 @@ internal sealed class SqlWriter
     /// <summary>Writes a random value, since SQLite writes only what changes.</summary>
     public Task TryWriteAsync(CancellationToken stop) =>
         DoAsync(new Job { Work = (_, _) => TryWrite(), NeedsMerge = _ => false }, stop);
-
-    /// <summary>Writes a topic and its first batch together, or neither.</summary>
-    public Task JoinAsync(TopicRef topic, TopicCommit? first, CancellationToken stop) => WriteAsync(
-        (session, topics) =>
-        {
-            try
-            {
-                session.Transact(() =>
-                {
-                    topics.Join(topic);
-                    if (first is not null)
-                    {
-                        _commit.Apply(first);
-                    }
-
-                    if (first?.NewSubscription is { } name)
-                    {
-                        SqlConsumers.Write(session, topics.Get(topic.Id, topic.Id), new(name, 0));
-                    }
-                });
-            }
-            catch
-            {
-                topics.Forget(topic.Id);
-                throw;
-            }
-        },
-        stop);
 
     /// <summary>
     /// Finishes waiting jobs, then does the last work and closes the connection. The last work may

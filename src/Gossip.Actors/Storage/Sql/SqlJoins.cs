@@ -1,0 +1,147 @@
+using System.Collections.Concurrent;
+using Gossip.Actors.Platform;
+using Gossip.Actors.Protocol;
+
+namespace Gossip.Actors.Storage;
+
+/// <summary>
+/// Adds topics to the tables. The joins of new topics that wait for the writer at the same time
+/// share one transaction and its statements.
+/// </summary>
+internal sealed class SqlJoins(
+    SqlWriter writer, SqlSession session, SqlTopicCache topics, SqlCommit commit)
+{
+    private readonly ConcurrentDictionary<TopicId, Join> _waiting = new();
+
+    /// <summary>Writes a topic and its first batch together, or neither.</summary>
+    public async Task JoinAsync(TopicRef topic, TopicCommit? first, CancellationToken stop)
+    {
+        var join = new Join(topic, first);
+        if (first is null || IsOnlySubscription(first))
+        {
+            _waiting.TryAdd(topic.Id, join);
+        }
+
+        try
+        {
+            await writer.WriteAsync((_, _) => Write(join), stop).ConfigureAwait(false);
+        }
+        finally
+        {
+            _waiting.TryRemove(KeyValuePair.Create(topic.Id, join));
+        }
+    }
+
+    private static bool IsOnlySubscription(TopicCommit first) =>
+        first == new TopicCommit
+        {
+            Topic = first.Topic,
+            Number = first.Number,
+            NewSubscription = first.NewSubscription,
+        };
+
+    /// <summary>A join that was taken along in vain is written alone, in its own turn.</summary>
+    private void Write(Join own)
+    {
+        if (own.IsWritten)
+        {
+            return;
+        }
+
+        var together = TakeWaiting();
+        List<(Join Join, long Number)> added = [];
+        var gaps = IntervalSet.Empty;
+        try
+        {
+            session.Transact(() =>
+            {
+                (added, gaps) = Insert(together);
+                AddSubscriptions(added);
+                if (!added.Exists(row => row.Join == own))
+                {
+                    WriteAlone(own);
+                }
+            });
+        }
+        catch
+        {
+            topics.Forget(own.Topic.Id);
+            throw;
+        }
+
+        foreach (var (join, _) in added)
+        {
+            join.IsWritten = true;
+            topics.NoteEmpty(join.Topic.Id, gaps);
+        }
+    }
+
+    private List<Join> TakeWaiting() =>
+        [.. _waiting.Where(_waiting.TryRemove).Select(w => w.Value)];
+
+    /// <summary>Handles a first batch, a topic that exists or was left, and a name in use.
+    /// </summary>
+    private void WriteAlone(Join join)
+    {
+        var (topic, first) = (join.Topic, join.First);
+        var used = SqlLeftTopics.PrepareJoin(session, topics, topic);
+        Insert([join]);
+        var stored = topics.Find(topic.Id) ?? throw CommitValidator.Named(topic);
+        SqlLeftTopics.SkipPositions(session, topic.Id, used);
+        if (first is not null)
+        {
+            commit.Apply(first);
+        }
+
+        if (first?.NewSubscription is { } name)
+        {
+            SqlConsumers.Write(session, stored, new(name, 0));
+        }
+    }
+
+    /// <summary>Returns the topics whose id and name were new, and the gaps that they got.
+    /// </summary>
+    private (List<(Join Join, long Number)> Added, IntervalSet Gaps) Insert(List<Join> joins)
+    {
+        var byId = joins.ToDictionary(join => join.Topic.Id);
+        var rows = joins.Select(join => new object?[]
+        {
+            join.Topic.Id.Hash.ToArray(), join.Topic.Name.Value, RandomSource.NextBytes(8),
+        });
+        List<(Join Join, long Number)> added = [];
+        foreach (var (list, values) in SqlRowLists.Of(rows))
+        {
+            var inserted = session.Rows(
+                $"INSERT INTO topics(id, name, history) VALUES {list} ON CONFLICT DO NOTHING "
+                + "RETURNING id, number",
+                values);
+            added.AddRange(inserted.Select(
+                row => (byId[new(SqlRowMapper.Id(row, 0).Hash)], row.GetInt64(1))));
+        }
+
+        return (added, SqlPositionGaps.AddToNewTopics(session, added.ConvertAll(t => t.Number)));
+    }
+
+    private void AddSubscriptions(List<(Join Join, long Number)> added)
+    {
+        var rows =
+            from topic in added
+            let name = topic.Join.First?.NewSubscription
+            where name is not null
+            select new object?[] { topic.Number, name, 0L };
+        foreach (var (list, values) in SqlRowLists.Of(rows))
+        {
+            session.Run($"INSERT INTO subscriptions(topic, name, position) VALUES {list}", values);
+        }
+    }
+
+    private sealed class Join(TopicRef topic, TopicCommit? first)
+    {
+        public TopicRef Topic => topic;
+
+        public TopicCommit? First => first;
+
+        /// <summary>Only the writer's thread uses it.</summary>
+        public bool IsWritten { get; set; }
+    }
+}

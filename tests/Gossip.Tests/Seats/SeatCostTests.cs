@@ -1,0 +1,157 @@
+using Gossip.Actors;
+using Gossip.Actors.Protocol;
+using Gossip.Tests.Nodes;
+using Gossip.Tests.Storage;
+using Microsoft.Extensions.Logging;
+using Npgsql;
+using static Gossip.Tests.Seats.Instances;
+
+namespace Gossip.Tests.Seats;
+
+/// <summary>Counts what seats cost the server, in blocks, statements and bytes.</summary>
+[Row("G50")]
+[Slow]
+public sealed class SeatCostTests(PostgresServer server) : IClassFixture<PostgresServer>
+{
+    private const string Reset = "SELECT pg_stat_statements_reset()";
+
+    [StoreFact]
+    public async Task A_publish_does_not_read_the_row_versions_that_a_snapshot_keeps()
+    {
+        const int Pages = 150;
+        const int Publishes = 30;
+        await using var shop = await CreateCountedAsync();
+        var (node, other) = (await shop.StartAsync(), await shop.StartAsync());
+        await other.PublishAsync(Topic, new Order(0));
+        await ReadAsync(node, 1);
+
+        // The plans are made, and kept, while each table has one page.
+        await shop.QueryAsync("ANALYZE");
+        await PublishAsync(15);
+        await using var backup = new NpgsqlConnection(shop.Database);
+        await backup.OpenAsync();
+        await using var begin =
+            new NpgsqlCommand("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1", backup);
+        await begin.ExecuteNonQueryAsync();
+        foreach (var seat in new[] { SeatOf(node), SeatOf(other) })
+        {
+            await RewriteAsync($"seat{seat}_logs", "head", "true");
+            await RewriteAsync($"seat{seat}_topics", "position", "true");
+            await RewriteAsync($"seat{seat}_meta", "value", "key = 'commit'");
+        }
+
+        await shop.QueryAsync(Reset);
+        await PublishAsync(Publishes);
+
+        var most = await shop.QueryAsync(
+            "SELECT max((shared_blks_hit + shared_blks_read) / calls) FROM pg_stat_statements "
+            + $"WHERE calls >= {Publishes}");
+        Assert.InRange((long)most!, 1, Pages / 2);
+
+        async Task PublishAsync(int count)
+        {
+            for (var i = 0; i < count; i++)
+            {
+                await node.PublishAsync(Topic, new Order(i), new() { PartitionKey = "k" });
+            }
+        }
+
+        // A search by key would visit all earlier versions, and take quadratic time.
+        Task RewriteAsync(string table, string column, string condition) => shop.QueryAsync($"""
+            DO $$
+            DECLARE places tid[] :=
+                ARRAY(SELECT ctid FROM gossip_seats.{table} WHERE {condition} FOR UPDATE);
+            BEGIN
+                SET LOCAL enable_seqscan = off;
+                WHILE pg_relation_size('gossip_seats.{table}') < {Pages} * 8192 LOOP
+                    WITH moved AS (UPDATE gossip_seats.{table} SET {column} = {column}
+                        WHERE ctid = ANY(places) RETURNING ctid)
+                    SELECT array_agg(ctid) INTO places FROM moved;
+                END LOOP;
+            END $$
+            """);
+    }
+
+    [StoreFact]
+    public async Task A_new_seat_joins_many_topics_together_and_says_so()
+    {
+        const int Topics = 100;
+        await using var shop = await CreateCountedAsync();
+        var first = await shop.StartAsync();
+        var held = new TaskCompletionSource();
+        var store = first.StoreFeatures.Database!;
+        var holding = store.Writer.DoAsync((_, _) => held.Task.GetAwaiter().GetResult(), default);
+        var names = Enumerable.Range(0, Topics).Select(i => new TopicName($"t{i}")).ToList();
+        var joins = Task.WhenAll(names.Select(name => store.JoinAsync(name, null, default)));
+        held.SetResult();
+        await Task.WhenAll(holding, joins);
+        var commits = await shop.QueryAsync(
+            "SELECT count(DISTINCT xmin::text) FROM gossip_seats.seat1_topics WHERE name ~ '^t'");
+        Assert.Equal(1L, commits);
+
+        await shop.QueryAsync(Reset);
+        var log = new LoggedWarnings { Level = LogLevel.Information };
+        await using var second =
+            await GossipNode.StartAsync(shop.Options, new(), log, TimeProvider.System);
+
+        Assert.Empty(names.Except(second.JoinedTopics.Select(topic => topic.Name)));
+        Assert.Single(log.With($"has 0 of {Topics}"));
+        var perTopic = await shop.QueryAsync(
+            "SELECT count(*) FROM pg_stat_statements "
+            + "WHERE query ~ '^(DELETE FROM .*left_topics|SELECT own_incarnation FROM .*seat2)'");
+        Assert.Equal(0L, perTopic);
+    }
+
+    [StoreFact]
+    public async Task A_large_seat_without_retention_is_advice_until_the_remedy_is_applied()
+    {
+        await using var shop = await CreateCountedAsync();
+        var parts = new GossipDependencies
+        {
+            DecorateJob = job => job.Name == "seat-growth"
+                ? job with { FirstDelay = default, Interval = TimeSpan.FromMilliseconds(50) }
+                : job,
+        };
+        var kept = new GossipRetentionOptions { Protected = [new("audit")] };
+        var node = await shop.StartAsync(options => options with { Retention = kept }, parts);
+        foreach (var topic in new[] { Topic, "bills", "audit" })
+        {
+            await node.PublishAsync(topic, new Order(1));
+        }
+
+        await shop.QueryAsync("UPDATE gossip_seats.seat1_logs SET bytes = 500 << 20");
+        Assert.Empty(await node.GrowthWarningsAsync(default));
+
+        await shop.QueryAsync("UPDATE gossip_seats.seat1_logs SET bytes = 600 << 20");
+        var advice = Assert.Single(await node.GrowthWarningsAsync(default)).Text;
+        Assert.Contains("1.2 GiB", advice, StringComparison.Ordinal);
+        Assert.Contains("'orders' (600 MiB)", advice, StringComparison.Ordinal);
+        Assert.DoesNotContain("'audit'", advice, StringComparison.Ordinal);
+        await UntilAsync(() => shop.Warnings.With("1.2 GiB").Length == 1, "It is not logged once.");
+        Assert.Empty(node.Status().Problems);
+
+        await node.DisposeAsync();
+        kept = kept with { Keep = TimeSpan.FromDays(30) };
+        node = await shop.StartAsync(options => options with { Retention = kept });
+        Assert.Equal(1, SeatOf(node));
+        Assert.Empty(await node.GrowthWarningsAsync(default));
+    }
+
+    /// <summary>The server loads <c>pg_stat_statements</c> only at its start.</summary>
+    private async Task<Instances> CreateCountedAsync()
+    {
+        if (await PostgresServer.QueryAsync(
+            server.DefaultDatabase, "SHOW shared_preload_libraries") is "")
+        {
+            await PostgresServer.QueryAsync(
+                server.DefaultDatabase,
+                "ALTER SYSTEM SET shared_preload_libraries = pg_stat_statements");
+            await server.KillAsync();
+            await server.StartAsync();
+        }
+
+        var shop = await CreateAsync(server);
+        await shop.QueryAsync("CREATE EXTENSION pg_stat_statements");
+        return shop;
+    }
+}
