@@ -1,5 +1,4 @@
 using Gossip.Actors;
-using Gossip.Actors.Protocol;
 using Gossip.Actors.Runtime;
 using Gossip.Actors.Storage;
 using Gossip.Tests.Nodes;
