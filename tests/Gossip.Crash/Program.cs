@@ -4,7 +4,7 @@ using Gossip.Crash;
 return args switch
 {
     [ActorRun.Victim, ..] => await ActorRun.SufferAsync(args),
-    [ContainerCommand.Verb, .. var workloads] => await ContainerCommand.RunAsync(workloads),
+    [ContainerCommand.Verb, .. var arguments] => await ContainerCommand.RunAsync(arguments),
     [EarlyPushVictim.Verb, var data, var peer] => await EarlyPushVictim.RunAsync(data, peer),
     [EntityRun.Victim, var data] => await EntityRun.SufferAsync(data),
     [FatalMessageVictim.Verb, var data, var life] =>

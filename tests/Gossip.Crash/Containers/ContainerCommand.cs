@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Runtime.InteropServices;
 using System.Text.Json;
 using Gossip.Host.Contracts;
@@ -10,8 +11,17 @@ internal static class ContainerCommand
 {
     public const string Verb = "containers";
 
-    /// <param name="names">The workloads to run, or none for all.</param>
-    public static async Task<int> RunAsync(string[] names)
+    private const int DefaultRate = 20;
+
+    public static Task<int> RunAsync(string[] arguments) => arguments switch
+    {
+        ["--rate", var rate, .. var names] =>
+            RunAsync(names, int.Parse(rate, CultureInfo.InvariantCulture)),
+        _ => RunAsync(arguments, DefaultRate),
+    };
+
+    /// <summary>Runs the named workloads, or all if there is no name.</summary>
+    private static async Task<int> RunAsync(string[] names, int rate)
     {
         if (names.Except(Workload.Names).Any())
         {
@@ -26,7 +36,7 @@ internal static class ContainerCommand
         var hasPassed = true;
         foreach (var name in names.Length == 0 ? Workload.Names : names)
         {
-            hasPassed &= !stop.IsCancellationRequested && await TryAsync(name, stop.Token);
+            hasPassed &= !stop.IsCancellationRequested && await TryAsync(name, rate, stop.Token);
         }
 
         return hasPassed ? ExitCode.Done : ExitCode.Failed;
@@ -38,9 +48,9 @@ internal static class ContainerCommand
         }
     }
 
-    private static async Task<bool> TryAsync(string name, CancellationToken stop)
+    private static async Task<bool> TryAsync(string name, int rate, CancellationToken stop)
     {
-        var workload = await Workload.ReadAsync(name);
+        var workload = await Workload.ReadAsync(name) with { Rate = rate };
         using var end = CancellationTokenSource.CreateLinkedTokenSource(stop);
         await using var rig = new ContainerRig(name, end.Token);
         try

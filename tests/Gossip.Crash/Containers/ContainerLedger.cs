@@ -12,7 +12,7 @@ internal sealed partial class ContainerLedger(ContainerRig rig, Workload workloa
 {
     private const int Publishers = 4;
     private const int FillerLength = 2_000;
-    private const double PauseSeconds = 0.2;
+    private const double RetrySeconds = 0.2;
 
     private readonly ConcurrentQueue<string> _acknowledged = new();
     private int _messages;
@@ -32,11 +32,11 @@ internal sealed partial class ContainerLedger(ContainerRig rig, Workload workloa
                 var text = $"{name} {RandomNumberGenerator.GetHexString(FillerLength)}";
                 while (!await TryPublishAsync(serving(), name, text))
                 {
-                    await rig.PauseAsync(PauseSeconds);
+                    await rig.PauseAsync(RetrySeconds);
                 }
 
                 _acknowledged.Enqueue(name);
-                await rig.PauseAsync(PauseSeconds);
+                await rig.PauseAsync((double)Publishers / workload.Rate);
             }
         }));
 

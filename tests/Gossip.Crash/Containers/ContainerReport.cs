@@ -22,6 +22,10 @@ internal sealed class ContainerReport(string workload)
     /// <summary>The probes that took longer than their manifest allows.</summary>
     public int LateProbes { get; private set; }
 
+    /// <summary>The pods that became ready without data, because no peer answered in time.
+    /// </summary>
+    public int CatchUpTimeouts { get; private set; }
+
     public int StartSecondsMax { get; private set; }
 
     public int StopSecondsMax { get; private set; }
@@ -53,6 +57,12 @@ internal sealed class ContainerReport(string workload)
         using var held = _lock.EnterScope();
         Probes++;
         LateProbes += isLate ? 1 : 0;
+    }
+
+    public void NoteCatchUpTimeout()
+    {
+        using var held = _lock.EnterScope();
+        CatchUpTimeouts++;
     }
 
     public void NoteMemory(int mebibytes)

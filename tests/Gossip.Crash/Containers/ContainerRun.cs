@@ -6,9 +6,8 @@ namespace Gossip.Crash;
 /// </summary>
 internal sealed class ContainerRun
 {
-    /// <summary>So many messages are acknowledged between two steps, so that each has load.
-    /// </summary>
-    private const int MessagesPerStep = 100;
+    /// <summary>The messages of this many seconds must be acknowledged after each step.</summary>
+    private const int LoadSeconds = 5;
 
     private readonly ContainerRig _rig;
     private readonly Workload _workload;
@@ -65,7 +64,7 @@ internal sealed class ContainerRun
     {
         _rig.Note(name);
         await step();
-        var target = _ledger.Acknowledged.Length + MessagesPerStep;
+        var target = _ledger.Acknowledged.Length + (LoadSeconds * _workload.Rate);
         await _rig.UntilAsync(
             () => Task.FromResult(_ledger.Acknowledged.Length >= target), "publishes still fail");
         await Task.WhenAll(_pods.All.Select(_pods.CheckAsync));

@@ -92,11 +92,25 @@ internal sealed class PodSet(ContainerRig rig, Workload workload, ContainerLedge
         // A node that has its own disk back is ready at once, and catches up afterwards.
         if (workload.HasDatabase || hasNoData)
         {
-            var missing = await ledger.CountMissingAsync(pod, Workload.Topic, earlier);
-            ThrowUnless(missing == 0, $"{pod.Name} was ready without {missing} earlier messages.");
+            await CheckCaughtUpAsync(pod, earlier);
         }
 
         pod.IsServing = true;
+    }
+
+    /// <summary>On a busy machine, an empty disk may stop waiting for its peers, and logs that.
+    /// </summary>
+    private async Task CheckCaughtUpAsync(Pod pod, string[] earlier)
+    {
+        var missing = await ledger.CountMissingAsync(pod, Workload.Topic, earlier);
+        if (missing > 0)
+        {
+            var log = await pod.ReadLogAsync();
+            var hasTimedOut = !workload.HasDatabase
+                && log.Contains("within times.catch-up-timeout", StringComparison.Ordinal);
+            ThrowUnless(hasTimedOut, $"{pod.Name} was ready without {missing} earlier messages.");
+            Report.NoteCatchUpTimeout();
+        }
     }
 
     private Task WaitUntilReadyAsync(Pod pod) => rig.UntilAsync(

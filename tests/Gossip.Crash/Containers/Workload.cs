@@ -12,6 +12,9 @@ internal sealed record Workload(string Name, Manifest Manifest, Uri Api)
 
     private static readonly Uri CommandApi = new("http://127.0.0.1:7780/");
 
+    /// <summary>How many messages the clients publish in a second, at most.</summary>
+    public int Rate { get; init; }
+
     public bool IsApplication => Name == "application";
 
     public bool HasDatabase => !Manifest.IsStateful;
