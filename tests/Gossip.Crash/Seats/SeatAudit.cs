@@ -29,9 +29,9 @@ internal sealed class SeatAudit(SeatRig rig, IReadOnlyList<SeatLoad> loads)
         await CheckAsync(TimeSpan.MaxValue);
         foreach (var delivery in rig.Ledger.Owed)
         {
-            rig.Checks.Judge(
+            rig.Checks.JudgeUnlessLost(
                 SeatCheck.Delivery, rig.Ledger.FindFirst(delivery) is not null,
-                $"{delivery} was never handled");
+                rig.Ledger.MayBeLost(delivery), $"{delivery} was never handled");
         }
     }
 

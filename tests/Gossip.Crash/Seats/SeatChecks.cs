@@ -62,6 +62,18 @@ internal enum SeatCheck
 
     /// <summary>Seats do not pile up.</summary>
     Seats,
+
+    /// <summary>The services work again within a minute of a managed database's recovery.</summary>
+    Recovery,
+
+    /// <summary>The liveness and the readiness probe answer in time.</summary>
+    Probe,
+
+    /// <summary>A restore succeeds, and no instance writes to its partial schema.</summary>
+    Restore,
+
+    /// <summary>No instance has an unhandled exception.</summary>
+    Exception,
 }
 
 /// <summary>Counts the verdicts of each check. Thread-safe.</summary>
@@ -86,6 +98,20 @@ internal sealed class SeatChecks(Action<string> note)
         else
         {
             Fail(check, violation);
+        }
+    }
+
+    /// <summary>Excuses a violation if PostgreSQL may have lost the commit behind the promise.
+    /// </summary>
+    public void JudgeUnlessLost(SeatCheck check, bool isKept, bool mayBeLost, string violation)
+    {
+        if (!isKept && mayBeLost)
+        {
+            Excuse(check);
+        }
+        else
+        {
+            Judge(check, isKept, violation);
         }
     }
 

@@ -23,10 +23,19 @@ internal static class SeatCommand
         "With --seats: fail if a frozen instance makes another service so many seconds late, or "
         + "with 0 only report it");
 
+    private static readonly Option<int> ProbeLimit = CrashCommand.Number("--probe-limit", 0, 0, 15,
+        "With --seats: fail if a probe takes more than so many seconds, or with 0 only report it");
+
     private static readonly Option<string?> Faults = new("--faults")
     {
         HelpName = "KIND,...",
-        Description = $"With --seats: only these kinds of faults, or none. They are: {Kinds}.",
+        Description = "With --seats: only these kinds of faults, none, or managed for those of a "
+            + $"managed database. The kinds are: {Kinds}.",
+    };
+
+    private static readonly Option<bool> Each = new("--each")
+    {
+        Description = "With --seats: each seed continues until it has had each kind of fault.",
     };
 
     private static readonly Option<bool> Release = new("--release")
@@ -41,7 +50,7 @@ internal static class SeatCommand
     };
 
     public static Option[] Options =>
-        [Seats, Seconds, Faults, Release, Upgrade, Patience, LateLimit];
+        [Seats, Seconds, Faults, Each, Release, Upgrade, Patience, LateLimit, ProbeLimit];
 
     private static string Kinds => string.Join(", ", SeatFault.All.Select(fault => fault.Name));
 
@@ -75,17 +84,12 @@ internal static class SeatCommand
     private static SeatSettings ReadSettings(ParseResult result, int seed) => new(seed)
     {
         Duration = TimeSpan.FromSeconds(result.GetValue(Seconds)),
-        FaultsMin = 1,
+        FaultsMin = result.GetValue(Each) ? ReadFaults(result).Count : 1,
         Patience = TimeSpan.FromSeconds(result.GetValue(Patience)),
-        LatenessMax = result.GetValue(LateLimit) is > 0 and var limit
-            ? TimeSpan.FromSeconds(limit)
-            : null,
-        Faults = result.GetValue(Faults) switch
-        {
-            null => SeatFault.All,
-            "none" => [],
-            var names => [.. names.Split(',').Distinct().Select(FindFault)],
-        },
+        LatenessMax = ReadLimit(result, LateLimit),
+        UsesProbes = true,
+        ProbeTimeMax = ReadLimit(result, ProbeLimit),
+        Faults = ReadFaults(result),
         Builds = (result.GetValue(Release), result.GetValue(Upgrade)) switch
         {
             (true, true) => throw CommandException.Usage("Give either --release or --upgrade."),
@@ -94,6 +98,18 @@ internal static class SeatCommand
             _ => SeatBuilds.Current,
         },
     };
+
+    private static TimeSpan? ReadLimit(ParseResult result, Option<int> option) =>
+        result.GetValue(option) is > 0 and var seconds ? TimeSpan.FromSeconds(seconds) : null;
+
+    private static IReadOnlyList<SeatFault> ReadFaults(ParseResult result) =>
+        result.GetValue(Faults) switch
+        {
+            null => SeatFault.Usual,
+            "none" => [],
+            "managed" => SeatFault.Managed,
+            var names => [.. names.Split(',').Distinct().Select(FindFault)],
+        };
 
     private static SeatFault FindFault(string name) =>
         SeatFault.All.FirstOrDefault(fault => fault.Name == name)

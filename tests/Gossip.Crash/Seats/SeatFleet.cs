@@ -18,6 +18,10 @@ internal sealed class SeatFleet(SeatRig rig) : IAsyncDisposable
     /// <summary>Whether new instances run the release.</summary>
     public bool StartsOld { get; set; } = rig.Settings.Builds != SeatBuilds.Current;
 
+    /// <summary>Is set while a <see cref="SeatOrchestrator"/> restarts the instances that end.
+    /// </summary>
+    public TimeSpan? SupervisedSince { get; set; }
+
     public IReadOnlyList<SeatInstance> All => _all;
 
     public SeatInstance[] Running => [.. _all.Where(instance => !instance.Exit.IsCompleted)];
@@ -156,7 +160,8 @@ internal sealed class SeatFleet(SeatRig rig) : IAsyncDisposable
     public async ValueTask DisposeAsync() =>
         await Task.WhenAll(_all.Select(instance => instance.DisposeAsync().AsTask()));
 
-    private SeatInstance Launch(string service)
+    /// <summary>Starts a process, and claims it without waiting for it.</summary>
+    public SeatInstance Launch(string service)
     {
         lock (_gate)
         {

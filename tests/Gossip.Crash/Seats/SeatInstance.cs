@@ -23,6 +23,9 @@ internal sealed class SeatInstance : IAsyncDisposable
     private volatile SeatTimeline.Period? _frozen;
     private volatile SeatTimeline.Period? _ending;
     private volatile string? _did;
+    private volatile string? _refusal;
+    private volatile bool _isListening;
+    private volatile bool _hasLostSeat;
     private long _lastCall;
     private bool _isClosed;
 
@@ -32,8 +35,8 @@ internal sealed class SeatInstance : IAsyncDisposable
         var listen = Ports.FindAddress();
         _proxy = new(listen, () => rig.Links.Of(service));
         Host = new(
-            service, rig.Database, listen, _proxy.Address, Ports.FindAddress(),
-            Ports.FindAddress());
+            service, rig.Servers.ForNodes, rig.Servers.ForTables, listen, _proxy.Address,
+            Ports.FindAddress(), Ports.FindAddress());
         _reachability = new(rig, this);
         _starting = rig.Timeline.Begin(Disturbance.Starting, this);
         var folder = Directory.CreateDirectory(Path.Combine(rig.Folder, $"{this}")).FullName;
@@ -71,6 +74,17 @@ internal sealed class SeatInstance : IAsyncDisposable
 
     public bool IsReady => _did is not null;
 
+    /// <summary>Whether it answers calls, which it does before its node has started.</summary>
+    public bool IsListening => _isListening;
+
+    /// <summary>The error with which its node has refused to start.</summary>
+    public string? Refusal => _refusal;
+
+    public bool HasLostSeat => _hasLostSeat;
+
+    /// <summary>Whether its last liveness probe has failed or was not answered.</summary>
+    public bool FailsLiveness { get; set; }
+
     public TimeSpan StartedAt => _starting.From;
 
     public TimeSpan EndedAt { get; private set; } = TimeSpan.MaxValue;
@@ -102,12 +116,16 @@ internal sealed class SeatInstance : IAsyncDisposable
         }
     }
 
+    public async Task<bool> ProbeAsync(SeatProbe probe) =>
+        await CallAsync($"probe {probe}") is "passed";
+
     /// <summary>Records that the process is expected to end.</summary>
-    public void Doom()
+    /// <param name="since">When the cause began, if that was earlier.</param>
+    public void Doom(TimeSpan? since = null)
     {
         lock (_gate)
         {
-            _ending ??= _rig.Timeline.Begin(Disturbance.Ending, this);
+            _ending ??= _rig.Timeline.Begin(Disturbance.Ending, this, since);
             if (_isClosed)
             {
                 _ending.Dispose();
@@ -220,11 +238,20 @@ internal sealed class SeatInstance : IAsyncDisposable
     private async Task CopyLogAsync(string path)
     {
         await using var file = new StreamWriter(path) { AutoFlush = true };
+        string? unhandled = null;
         while (await _process.StandardError.ReadLineAsync() is { } line)
         {
             _rig.Log.Hear(Number - 1, line);
             await file.WriteLineAsync(line);
+
+            // The runtime, the host and the probes all use these words.
+            if (line.Contains("unhandled exception", StringComparison.OrdinalIgnoreCase))
+            {
+                unhandled ??= line;
+            }
         }
+
+        _rig.Checks.Judge(SeatCheck.Exception, unhandled is null, $"{this} logged: {unhandled}");
     }
 
     private void Hear(string line)
@@ -232,6 +259,17 @@ internal sealed class SeatInstance : IAsyncDisposable
         var ledger = _rig.Ledger;
         switch (line.Split(' '))
         {
+            case ["listening"]:
+                _isListening = true;
+                break;
+            case ["refused", .. var error]:
+                _refusal = string.Join(' ', error);
+                break;
+            case ["seat-lost"] when _rig.Fleet.SupervisedSince is { } since:
+                // The seat was taken at an unknown time before the instance noticed it.
+                _hasLostSeat = true;
+                Doom(since);
+                break;
             case ["ready", var did]:
                 _starting.Dispose();
                 _did = did;

@@ -6,10 +6,10 @@ namespace Gossip.Crash;
 /// Records what the instances have acknowledged, and what their handlers have received. It is in
 /// the trial's process, so no fault touches it. Thread-safe.
 /// </summary>
-internal sealed class SeatLedger
+internal sealed class SeatLedger(SeatTimeline timeline)
 {
-    /// <summary>The messages that must be handled, and from when on that is possible.</summary>
-    private readonly ConcurrentDictionary<Delivery, TimeSpan> _owed = [];
+    /// <summary>The messages that must be handled.</summary>
+    private readonly ConcurrentDictionary<Delivery, Debt> _owed = [];
 
     private readonly ConcurrentDictionary<Delivery, Handling> _first = [];
     private readonly ConcurrentDictionary<string, double> _figures = [];
@@ -29,13 +29,22 @@ internal sealed class SeatLedger
     public long NextNumber() => Interlocked.Increment(ref _lastNumber);
 
     /// <summary>Records that every group of the topic must handle a message.</summary>
-    public void Owe(string topic, long number, TimeSpan delay = default)
+    /// <param name="topic">The topic.</param>
+    /// <param name="number">The number of the message.</param>
+    /// <param name="began">When its call began, or null if no commit made the promise.</param>
+    /// <param name="delay">How long it takes until the message is due.</param>
+    public Delivery[] Owe(string topic, long number, TimeSpan? began, TimeSpan delay = default)
     {
-        foreach (var service in SeatLayout.ConsumersOf(topic))
-        {
-            _owed[new(service, topic, number)] = SeatClock.Now + delay;
-        }
+        var debt = new Debt(SeatClock.Now + delay, began is { } time ? SeatCall.Since(time) : null);
+        Delivery[] deliveries =
+            [.. SeatLayout.ConsumersOf(topic).Select(group => new Delivery(group, topic, number))];
+        Array.ForEach(deliveries, delivery => _owed[delivery] = debt);
+        return deliveries;
     }
+
+    /// <summary>Whether PostgreSQL may have lost the commit of a message that is owed.</summary>
+    public bool MayBeLost(Delivery delivery) =>
+        _owed[delivery].Call is { } call && timeline.MayBeLost(call);
 
     public void RecordHandling(Delivery delivery, Handling handling)
     {
@@ -50,8 +59,9 @@ internal sealed class SeatLedger
     public Handling? FindFirst(Delivery delivery) => _first.GetValueOrDefault(delivery);
 
     public IEnumerable<Delivery> FindUnhandled(TimeSpan dueBy) => _owed
-        .Where(owed => owed.Value <= dueBy && !_first.ContainsKey(owed.Key))
-        .Select(owed => owed.Key);
+        .Where(owed => owed.Value.Due <= dueBy && !_first.ContainsKey(owed.Key))
+        .Select(owed => owed.Key)
+        .Where(delivery => !MayBeLost(delivery));
 
     public void RecordFailedCall(string reason) =>
         FailedCalls.AddOrUpdate(reason, 1, (_, count) => count + 1);
@@ -74,4 +84,6 @@ internal sealed class SeatLedger
 
     /// <summary>A successful run of a handler. The author is the key of a seat.</summary>
     internal sealed record Handling(TimeSpan Time, SeatInstance Instance, string Author);
+
+    private sealed record Debt(TimeSpan Due, SeatCall? Call);
 }

@@ -9,6 +9,9 @@ internal sealed record SeatReport
 
     public required string Builds { get; init; }
 
+    /// <summary>The version of PostgreSQL.</summary>
+    public required string Server { get; init; }
+
     public bool IsFaultless => Failure is null && Violated.Length == 0
         && Checks[SeatChecks.NameOf(SeatCheck.Delivery)].Passed > 0;
 

@@ -1,5 +1,4 @@
 using System.Data.Common;
-using Gossip.Tests.Storage;
 
 namespace Gossip.Crash;
 
@@ -13,9 +12,10 @@ internal sealed class SeatRig
     private readonly Action<string> _log;
     private string? _failure;
 
-    public SeatRig(SeatSettings settings, PostgresServer server, string folder, Action<string> log)
+    public SeatRig(SeatSettings settings, SeatServers servers, string folder, Action<string> log)
     {
-        (Settings, Server, Folder, _log) = (settings, server, folder, log);
+        (Settings, Servers, Folder, _log) = (settings, servers, folder, log);
+        Ledger = new(Timeline);
         Checks = new(Note);
         Links = new(Timeline);
         Fleet = new(this);
@@ -23,19 +23,17 @@ internal sealed class SeatRig
 
     public SeatSettings Settings { get; }
 
-    public PostgresServer Server { get; }
+    public SeatServers Servers { get; }
 
     /// <summary>Held by the fault that works on the server.</summary>
     public SemaphoreSlim ServerTurn { get; } = new(1);
-
-    public string Database => Server.DefaultDatabase;
 
     /// <summary>When the server had started for the first time.</summary>
     public TimeSpan BeganAt { get; } = SeatClock.Now;
 
     public string Folder { get; }
 
-    public SeatLedger Ledger { get; } = new();
+    public SeatLedger Ledger { get; }
 
     public SeatTimeline Timeline { get; } = new();
 
@@ -113,7 +111,7 @@ internal sealed class SeatRig
             var began = SeatClock.Now;
             try
             {
-                result = await PostgresServer.QueryAsync(Database, sql);
+                result = await Servers.Primary.QueryAsync(sql);
                 return true;
             }
             catch (DbException) when (Timeline.Had(Disturbance.ServerDown, began))

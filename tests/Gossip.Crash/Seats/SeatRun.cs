@@ -14,35 +14,28 @@ internal sealed class SeatRun(SeatSettings settings, Action<string> log)
 
     public async Task<SeatReport> RunAsync(CancellationToken stop)
     {
-        var server = new PostgresServer();
-        await server.InitializeAsync();
-        try
+        await using var servers = new SeatServers(settings);
+        await servers.StartAsync();
+        var folder = Directory.CreateTempSubdirectory("gossip-seats-");
+        var rig = new SeatRig(settings, servers, folder.FullName, log);
+        rig.Note($"the logs of seed {settings.Seed} are in {folder} until it has passed");
+        var seeds = new Random(settings.Seed);
+        var loads = SeatLoad.CreateAll(rig, seeds);
+        await using (stop.Register(() => rig.Abort("the trial was interrupted")))
+        await using (rig.Fleet)
         {
-            var folder = Directory.CreateTempSubdirectory("gossip-seats-");
-            var rig = new SeatRig(settings, server, folder.FullName, log);
-            rig.Note($"the logs of seed {settings.Seed} are in {folder} until it has passed");
-            var seeds = new Random(settings.Seed);
-            var loads = SeatLoad.CreateAll(rig, seeds);
-            await using (stop.Register(() => rig.Abort("the trial was interrupted")))
-            await using (rig.Fleet)
-            {
-                await rig.GuardAsync(() => PerformAsync(rig, loads, seeds));
-                rig.End();
-            }
-
-            Array.ForEach(loads, load => load.JudgeHistory());
-            var report = CreateReport(rig);
-            if (report.IsFaultless)
-            {
-                folder.Delete(recursive: true);
-            }
-
-            return report;
+            await rig.GuardAsync(() => PerformAsync(rig, loads, seeds));
+            rig.End();
         }
-        finally
+
+        Array.ForEach(loads, load => load.JudgeHistory());
+        var report = CreateReport(rig);
+        if (report.IsFaultless)
         {
-            await server.DisposeAsync();
+            folder.Delete(recursive: true);
         }
+
+        return report;
     }
 
     private static async Task CreateTablesAsync(string database)
@@ -59,7 +52,7 @@ internal sealed class SeatRun(SeatSettings settings, Action<string> log)
 
     private async Task PerformAsync(SeatRig rig, SeatLoad[] loads, Random seeds)
     {
-        await CreateTablesAsync(rig.Database);
+        await CreateTablesAsync(rig.Servers.ForTables);
         await Task.WhenAll(SeatLayout.Services.Select(service =>
             rig.GuardAsync(() => rig.Fleet.StartAsync(service, SeatLayout.SizeOf(service)))));
         rig.Stop.ThrowIfCancellationRequested();
@@ -72,10 +65,13 @@ internal sealed class SeatRun(SeatSettings settings, Action<string> log)
 
         // The first calls of each kind are slow.
         await rig.PauseAsync(5);
+        var probing = settings.UsesProbes
+            ? rig.GuardAsync(() => new SeatProbes(rig).RunAsync(end.Token))
+            : Task.CompletedTask;
         await PerformFaultsAsync(rig, audit, seeds);
         rig.Note("the load ends");
         await end.CancelAsync();
-        await loading.WaitAsync(rig.Stop);
+        await Task.WhenAll(loading, probing).WaitAsync(rig.Stop);
         await audit.CheckAtEndAsync();
         foreach (var load in loads)
         {
@@ -107,7 +103,7 @@ internal sealed class SeatRun(SeatSettings settings, Action<string> log)
         async Task PerformRoundAsync(SeatFault[] round)
         {
             await Task.WhenAll(round.Select(fault => rig.GuardAsync(
-                () => PerformFaultAsync(fault, new(rig, audit, new(seeds.Next()))))));
+                () => PerformFaultAsync(fault, new(rig, audit, fault.Name, new(seeds.Next()))))));
             rig.Stop.ThrowIfCancellationRequested();
 
             // The load goes on for a moment, because some violations follow the end of a fault.
@@ -128,6 +124,7 @@ internal sealed class SeatRun(SeatSettings settings, Action<string> log)
     {
         Seed = settings.Seed,
         Builds = $"{settings.Builds}".ToLowerInvariant(),
+        Server = rig.Servers.Version,
         Failure = rig.Failure,
         Faults = _performed.CountBy(name => name).ToDictionary(),
         Checks = rig.Checks.Copy(),

@@ -10,7 +10,10 @@ internal sealed record SeatSettings(int Seed)
     /// <summary>Rounds also continue until so many faults were performed.</summary>
     public int FaultsMin { get; init; }
 
-    public IReadOnlyList<SeatFault> Faults { get; init; } = SeatFault.All;
+    public IReadOnlyList<SeatFault> Faults { get; init; } = SeatFault.Usual;
+
+    /// <summary>Whether the instances need a database like that of a provider.</summary>
+    public bool IsManaged => Faults.Intersect(SeatFault.Managed).Any();
 
     public SeatBuilds Builds { get; init; }
 
@@ -19,6 +22,12 @@ internal sealed record SeatSettings(int Seed)
 
     /// <summary>Without it, the lateness beside a frozen instance is only reported.</summary>
     public TimeSpan? LatenessMax { get; init; }
+
+    /// <summary>Whether the probes of the instances are asked, which adds to the load.</summary>
+    public bool UsesProbes { get; init; }
+
+    /// <summary>Without it, the time that the probes take is only reported.</summary>
+    public TimeSpan? ProbeTimeMax { get; init; }
 }
 
 /// <summary>The code that the instances run.</summary>

@@ -13,7 +13,15 @@ internal enum Disturbance
     Frozen,
     SlowLinks,
     BlockedLinks,
+
+    /// <summary>The server does not serve all of its clients, whatever the reason is.</summary>
     ServerDown,
+
+    /// <summary>A failover loses what is committed meanwhile, in all tables.</summary>
+    LostInFailover,
+
+    /// <summary>A restore loses what is committed meanwhile, but only in Gossip's schema.</summary>
+    LostInRestore,
 }
 
 /// <summary>Records when something was disturbed, so that checks can tell what was promised.
@@ -26,9 +34,9 @@ internal sealed class SeatTimeline
 
     /// <summary>Call it before the disturbance begins, and dispose of the result after it.
     /// </summary>
-    public Period Begin(Disturbance kind, SeatInstance? instance = null)
+    public Period Begin(Disturbance kind, SeatInstance? instance = null, TimeSpan? from = null)
     {
-        var period = new Period(kind, instance);
+        var period = new Period(kind, instance, from ?? SeatClock.Now);
         _periods.Enqueue(period);
         return period;
     }
@@ -42,6 +50,13 @@ internal sealed class SeatTimeline
     public bool Had(Disturbance kind, TimeSpan since) =>
         Since(since).Any(period => period.Kind == kind);
 
+    /// <summary>Returns how PostgreSQL may have lost what a call has committed, or null.</summary>
+    public Disturbance? FindLoss(SeatCall call) => Between(call.Began, call.Returned)
+        .FirstOrDefault(period =>
+            period.Kind is Disturbance.LostInFailover or Disturbance.LostInRestore)?.Kind;
+
+    public bool MayBeLost(SeatCall call) => FindLoss(call) is not null;
+
     /// <summary>Returns the time and what was disturbed shortly before it, for a violation.
     /// </summary>
     public string Describe(TimeSpan time)
@@ -50,7 +65,8 @@ internal sealed class SeatTimeline
         return $"{SeatClock.Format(time)} [{string.Join(", ", kinds.Distinct())}]";
     }
 
-    internal sealed class Period(Disturbance kind, SeatInstance? instance) : IDisposable
+    internal sealed class Period(Disturbance kind, SeatInstance? instance, TimeSpan from)
+        : IDisposable
     {
         private long _to = long.MaxValue;
 
@@ -58,7 +74,7 @@ internal sealed class SeatTimeline
 
         public SeatInstance? Instance => instance;
 
-        public TimeSpan From { get; } = SeatClock.Now;
+        public TimeSpan From => from;
 
         public TimeSpan To => new(Volatile.Read(ref _to));
 

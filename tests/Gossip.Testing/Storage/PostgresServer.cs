@@ -16,9 +16,13 @@ public sealed class PostgresServer : IAsyncLifetime
 
     private int _databases;
 
-    /// <summary>The folder of the server's programs; null when there is none.</summary>
+    /// <summary>
+    /// The folder of the server's programs; null when there is none. The environment variable
+    /// POSTGRES_PROGRAMS chooses another installation than the system's.
+    /// </summary>
     public static string? Programs { get; } =
-        (Directory.Exists(Debian) ? Directory.GetDirectories(Debian) : [])
+        Environment.GetEnvironmentVariable("POSTGRES_PROGRAMS") is { Length: > 0 } chosen ? chosen
+        : (Directory.Exists(Debian) ? Directory.GetDirectories(Debian) : [])
         .Select(version => Path.Combine(version, "bin"))
         .Concat((Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator))
         .FirstOrDefault(folder => File.Exists(Path.Combine(folder, "initdb")));
@@ -31,6 +35,8 @@ public sealed class PostgresServer : IAsyncLifetime
 
     /// <summary>The database that the server has from its start.</summary>
     public string DefaultDatabase => ConnectionTo("postgres");
+
+    public EndPoint Socket => new UnixDomainSocketEndPoint($"{_folder}/.s.PGSQL.5432");
 
     public async Task InitializeAsync()
     {
@@ -51,7 +57,8 @@ public sealed class PostgresServer : IAsyncLifetime
     {
         if (Programs is not null)
         {
-            await KillAsync();
+            var isRunning = File.Exists($"{_folder}/postmaster.pid");
+            await (isRunning ? KillAsync() : Task.CompletedTask);
             Directory.Delete(_folder, recursive: true);
         }
     }
@@ -81,6 +88,33 @@ public sealed class PostgresServer : IAsyncLifetime
 
     /// <summary>Ends all its processes at once: the next start is a recovery.</summary>
     public Task KillAsync() => RunAsync("pg_ctl", "stop", "-m", "immediate");
+
+    /// <summary>Starts a copy of this server that follows it by streaming replication.</summary>
+    public async Task<PostgresServer> CreateStandbyAsync()
+    {
+        var standby = new PostgresServer();
+        await standby.RunAsync(
+            "pg_basebackup", "-h", _folder, "-U", "gossip", "--write-recovery-conf",
+            "--checkpoint=fast", "--no-sync");
+
+        // The copy includes the lock of this server's socket, which names a running process.
+        File.Delete($"{standby._folder}/.s.PGSQL.5432.lock");
+        await standby.StartAsync();
+        return standby;
+    }
+
+    /// <summary>Makes a standby writable, after it has replayed all that it has received.</summary>
+    public Task PromoteAsync() => RunAsync("pg_ctl", "promote");
+
+    /// <summary>Changes a setting. Open sessions get it a moment later.</summary>
+    public async Task ConfigureAsync(string setting, string value)
+    {
+        await QueryAsync($"ALTER SYSTEM SET {setting} = '{value}'");
+        await QueryAsync("SELECT pg_reload_conf()");
+    }
+
+    /// <summary>Runs a statement as the administrator, in the default database.</summary>
+    public Task<object?> QueryAsync(string sql) => QueryAsync(DefaultDatabase, sql);
 
     /// <summary>Returns the connection string of a new, empty database.</summary>
     public async Task<string> CreateDatabaseAsync()

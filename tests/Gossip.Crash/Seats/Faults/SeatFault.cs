@@ -7,7 +7,7 @@ internal sealed record SeatFault(string Name, Func<SeatStage, Task> PerformAsync
 
     public static readonly SeatFault Upgrade = new("upgrade", DeploymentFaults.UpgradeAsync);
 
-    public static readonly IReadOnlyList<SeatFault> All =
+    public static readonly IReadOnlyList<SeatFault> Usual =
     [
         new("kill", DeploymentFaults.KillAsync),
         new("kill-all", DeploymentFaults.KillAllAsync),
@@ -25,6 +25,22 @@ internal sealed record SeatFault(string Name, Func<SeatStage, Task> PerformAsync
         new("restart", stage => ServerFaults.RestartAsync(stage, 0, 3)),
         new("long-restart", stage => ServerFaults.RestartAsync(stage, 40, 45)),
     ];
+
+    /// <summary>The faults of a managed database. A <see cref="SeatRecovery"/> follows each.
+    /// </summary>
+    public static readonly IReadOnlyList<SeatFault> Managed =
+    [
+        new("failover", FailoverFaults.FailOverAsync) { RunsAlone = true },
+        new("lossy-failover", FailoverFaults.LoseCommitsAsync) { RunsAlone = true },
+        new("read-only", FailoverFaults.TurnReadOnlyAsync) { RunsAlone = true },
+        new("silent-sockets", ConnectionFaults.SilenceSocketsAsync) { RunsAlone = true },
+        new("silent-server", ConnectionFaults.SilenceServerAsync) { RunsAlone = true },
+        new("full-server", ConnectionFaults.FillServerAsync) { RunsAlone = true },
+        new("clean-restore", RestoreFault.CleanAsync) { RunsAlone = true },
+        new("drop-and-restore", RestoreFault.DropAsync) { RunsAlone = true },
+    ];
+
+    public static readonly IReadOnlyList<SeatFault> All = [.. Usual, .. Managed];
 
     public bool RunsAlone { get; init; }
 

@@ -11,12 +11,12 @@ internal static class ServerFaults
         try
         {
             using var period = rig.Timeline.Begin(Disturbance.ServerDown);
-            await rig.Server.KillAsync();
+            await rig.Servers.Primary.KillAsync();
 
             // A cancellation must not leave the server stopped, because its disposal stops it too.
             await stage.PauseAsync(secondsMin, secondsMax)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            await rig.Server.StartAsync();
+            await rig.Servers.Primary.StartAsync();
         }
         finally
         {
@@ -38,13 +38,13 @@ internal static class ServerFaults
         }
 
         var topic = SeatLayout.FirstTopicOf(instance.Service);
-        var number = rig.Ledger.NextNumber();
+        var (number, began) = (rig.Ledger.NextNumber(), SeatClock.Now);
         if (await instance.CallAsync($"publish {topic} {number}") is null)
         {
             return false;
         }
 
-        rig.Ledger.Owe(topic, number);
+        rig.Ledger.Owe(topic, number, began);
         return true;
     }
 }

@@ -33,7 +33,7 @@ internal sealed class CancellationLoad(SeatRig rig, Random seeds) : SeatLoad(rig
                 throw new SeatTrialException($"{instance} has refused the last delayed message");
             }
 
-            Ledger.Owe(Topic, number, due - SeatClock.Now);
+            Ledger.Owe(Topic, number, began: null, due - SeatClock.Now);
         }
 
         static long Until(TimeSpan time) => (long)(time - SeatClock.Now).TotalMilliseconds;
@@ -41,8 +41,9 @@ internal sealed class CancellationLoad(SeatRig rig, Random seeds) : SeatLoad(rig
 
     public override void JudgeHistory()
     {
-        foreach (var (number, instance, returned, due) in _cancellations)
+        foreach (var (number, instance, call, due) in _cancellations)
         {
+            var returned = call.Returned;
             var first = Ledger.FindFirst(new(Shop, Topic, number));
             if (returned + Tolerance > due || due > SeatClock.Now
                 || (first is not null && MayBeFromRelease(first, due)))
@@ -51,8 +52,8 @@ internal sealed class CancellationLoad(SeatRig rig, Random seeds) : SeatLoad(rig
                 continue;
             }
 
-            Checks.Judge(
-                SeatCheck.Cancellation, first is null,
+            Checks.JudgeUnlessLost(
+                SeatCheck.Cancellation, first is null, Rig.Timeline.MayBeLost(call),
                 $"{instance} canceled {number} at {Rig.Timeline.Describe(returned)}, "
                 + $"{(due - returned).TotalSeconds:F1} s before it was due, and {first?.Instance} "
                 + $"handled it at {Rig.Timeline.Describe(first?.Time ?? due)}");
@@ -76,13 +77,14 @@ internal sealed class CancellationLoad(SeatRig rig, Random seeds) : SeatLoad(rig
         }
 
         await Rig.PauseAsync(random, 0.1, Math.Max(0.1, (due - SeatClock.Now).TotalSeconds));
+        var began = SeatClock.Now;
         if (Rig.Fleet.Pick(Shop, random) is { } instance
             && await instance.CallAsync($"cancel {Topic} {number}") is not null)
         {
-            _cancellations.Enqueue(new(number, instance, SeatClock.Now, due));
+            _cancellations.Enqueue(new(number, instance, SeatCall.Since(began), due));
         }
     }
 
     private sealed record Cancellation(
-        long Number, SeatInstance Instance, TimeSpan Returned, TimeSpan Due);
+        long Number, SeatInstance Instance, SeatCall Call, TimeSpan Due);
 }

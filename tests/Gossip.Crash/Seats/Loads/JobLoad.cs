@@ -54,7 +54,7 @@ internal sealed class JobLoad(SeatRig rig, Random seeds) : SeatLoad(rig, seeds)
             : $"save {topic} {number}";
         if (await TryAsync(service, call, random))
         {
-            Ledger.Owe(topic, number, delay);
+            Ledger.Owe(topic, number, began, delay);
             _jobs.Enqueue(
                 new(service, number, milliseconds > 0, began + delay, SeatClock.Now + delay));
         }

@@ -58,7 +58,7 @@ internal sealed class OrderLoad(SeatRig rig, Random seeds) : SeatLoad(rig, seeds
                 if (instance is not null
                     && await instance.CallAsync($"publish {Orders} {number} {key}") is not null)
                 {
-                    Ledger.Owe(Orders, number);
+                    Ledger.Owe(Orders, number, began);
                     publishes.Add(new(number, instance, began));
                 }
 
@@ -85,8 +85,9 @@ internal sealed class OrderLoad(SeatRig rig, Random seeds) : SeatLoad(rig, seeds
             }
             else if (latest.Publish is { } earlier)
             {
-                Checks.Judge(
+                Checks.JudgeUnlessLost(
                     SeatCheck.Order, first.Time >= latest.Time,
+                    Ledger.MayBeLost(new(service, Orders, earlier.Number)),
                     $"{first.Instance} handled {publish.Number}, which {publish.Instance} got at "
                     + $"{Rig.Timeline.Describe(publish.Began)}, before {earlier.Number} of "
                     + $"{earlier.Instance}");

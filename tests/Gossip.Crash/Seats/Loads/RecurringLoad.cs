@@ -21,7 +21,9 @@ internal sealed class RecurringLoad(SeatRig rig, Random seeds) : SeatLoad(rig, s
             for (; next <= UnixTime; next += TickSeconds)
             {
                 _expected.Add(next);
-                Ledger.Owe(Ticks, next);
+
+                // An occurrence that PostgreSQL loses counts as missed, and is published again.
+                Ledger.Owe(Ticks, next, began: null);
             }
         }
     }

@@ -18,10 +18,10 @@ internal sealed class SessionLoad(SeatRig rig, Random seeds) : SeatLoad(rig, see
     /// <summary>A recent filter is the most likely one to be lost.</summary>
     private const int RecentFilters = 3;
 
-    private readonly ImmutableList<string>[] _filters =
-        [.. Enumerable.Repeat(ImmutableList<string>.Empty, Sessions)];
+    private readonly ImmutableList<Filter>[] _filters =
+        [.. Enumerable.Repeat(ImmutableList<Filter>.Empty, Sessions)];
 
-    private readonly ConcurrentDictionary<long, (string Name, TimeSpan Time)> _acknowledged = [];
+    private readonly ConcurrentDictionary<long, Publish> _acknowledged = [];
     private readonly ConcurrentDictionary<long, bool> _received = [];
 
     public override bool IsWarm => !_received.IsEmpty && _filters.All(each => each.Count > 0);
@@ -30,16 +30,19 @@ internal sealed class SessionLoad(SeatRig rig, Random seeds) : SeatLoad(rig, see
         [.. Enumerable.Range(0, Sessions).Select(i => SubscribeAsync(i, end)), PublishAsync(end)]);
 
     public override Task<IEnumerable<string>> FindUnmetAsync(TimeSpan dueBy) => Task.FromResult(
-        _acknowledged.Where(each => each.Value.Time <= dueBy && !_received.ContainsKey(each.Key))
-            .Select(each => $"MQTT message {each.Key} to {each.Value.Name} has not arrived"));
+        _acknowledged
+            .Where(each => each.Value.Call.Returned <= dueBy && !_received.ContainsKey(each.Key))
+            .Where(each => !MayBeLost(each.Value))
+            .Select(each => $"MQTT message {each.Key} to {each.Value.To.Name} has not arrived"));
 
     public override Task JudgeAsync()
     {
-        foreach (var (number, (name, time)) in _acknowledged)
+        foreach (var (number, publish) in _acknowledged)
         {
-            Checks.Judge(
-                SeatCheck.MqttMessage, _received.ContainsKey(number),
-                $"{number} to {name}, acknowledged at {Rig.Timeline.Describe(time)}, is lost");
+            var time = Rig.Timeline.Describe(publish.Call.Returned);
+            Checks.JudgeUnlessLost(
+                SeatCheck.MqttMessage, _received.ContainsKey(number), MayBeLost(publish),
+                $"{number} to {publish.To.Name}, acknowledged at {time}, is lost");
         }
 
         return Task.CompletedTask;
@@ -52,6 +55,9 @@ internal sealed class SessionLoad(SeatRig rig, Random seeds) : SeatLoad(rig, see
         await request.WaitAsync(end).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return request.IsCompletedSuccessfully && !end.IsCancellationRequested;
     }
+
+    private bool MayBeLost(Publish publish) =>
+        Rig.Timeline.MayBeLost(publish.Call) || Rig.Timeline.MayBeLost(publish.To.Call);
 
     private async Task SubscribeAsync(int session, CancellationToken end)
     {
@@ -66,13 +72,13 @@ internal sealed class SessionLoad(SeatRig rig, Random seeds) : SeatLoad(rig, see
         var random = NewRandom();
         for (var count = 0; count < FiltersMax; count++)
         {
-            var filter = $"data/{session}/{count}";
+            var (filter, began) = ($"data/{session}/{count}", SeatClock.Now);
             if (!await IsAnsweredAsync(client.SubscribeAsync(filter), end))
             {
                 return;
             }
 
-            _filters[session] = _filters[session].Add(filter);
+            _filters[session] = _filters[session].Add(new(filter, SeatCall.Since(began)));
             await Rig.PauseAsync(random, 2, 6);
         }
 
@@ -102,19 +108,25 @@ internal sealed class SessionLoad(SeatRig rig, Random seeds) : SeatLoad(rig, see
         _ = Rig.GuardAsync(() => roaming.StayConnectedAsync());
         for (var random = NewRandom(); !end.IsCancellationRequested; await Rig.PauseAsync(0.4))
         {
-            if (_filters[random.Next(Sessions)] is not { Count: > 0 } filters)
+            var filters = _filters[random.Next(Sessions)]
+                .RemoveAll(each => Rig.Timeline.MayBeLost(each.Call));
+            if (filters.IsEmpty)
             {
                 continue;
             }
 
             var choices = random.Next(4) == 0 ? filters.Count : RecentFilters;
-            var name = filters[^(1 + random.Next(Math.Min(choices, filters.Count)))];
-            var number = Ledger.NextNumber();
-            var request = client.PublishAsync(name, BitConverter.GetBytes(number));
+            var filter = filters[^(1 + random.Next(Math.Min(choices, filters.Count)))];
+            var (number, began) = (Ledger.NextNumber(), SeatClock.Now);
+            var request = client.PublishAsync(filter.Name, BitConverter.GetBytes(number));
             if (await IsAnsweredAsync(request, end))
             {
-                _acknowledged[number] = (name, SeatClock.Now);
+                _acknowledged[number] = new(filter, SeatCall.Since(began));
             }
         }
     }
+
+    private sealed record Filter(string Name, SeatCall Call);
+
+    private sealed record Publish(Filter To, SeatCall Call);
 }

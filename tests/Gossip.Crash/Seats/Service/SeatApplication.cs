@@ -24,7 +24,7 @@ internal sealed class SeatApplication(IServiceProvider services)
     {
         using var host = SeatHost.Parse(arguments).Build();
         var application = new SeatApplication(host.Services);
-        new Thread(application.Serve) { IsBackground = true }.Start();
+        await application.ListenAsync();
         try
         {
             await host.StartAsync();
@@ -33,14 +33,37 @@ internal sealed class SeatApplication(IServiceProvider services)
         {
             // An unhandled exception could leave a core dump.
             await Console.Error.WriteLineAsync($"The start failed: {e}");
+            if (e is GossipException refusal)
+            {
+                Console.WriteLine($"refused {refusal.Code} {e.Message.ReplaceLineEndings(" ")}");
+            }
+
             return 2;
         }
 
         await application.ReportAsync();
         await host.WaitForShutdownAsync();
-
-        // The node sets it when it loses its seat.
         return Environment.ExitCode;
+    }
+
+    /// <summary>Answers calls from now on, so that a starting instance can be probed too.</summary>
+    private async Task ListenAsync()
+    {
+        new Thread(Serve) { IsBackground = true }.Start();
+        Lifetime.ApplicationStopping.Register(ReportLostSeat);
+
+        // The first probe would otherwise measure the compilation of its code.
+        await _calls.ProbeAsync(SeatProbe.Liveness);
+        Console.WriteLine("listening");
+    }
+
+    /// <summary>The node sets the exit code when it loses its seat, and stops the host.</summary>
+    private static void ReportLostSeat()
+    {
+        if (Environment.ExitCode != 0)
+        {
+            Console.WriteLine("seat-lost");
+        }
     }
 
     /// <summary>Announces readiness, and then reports whether seats seem unreachable.</summary>

@@ -3,6 +3,7 @@ using Gossip.Actors;
 using Gossip.EntityFrameworkCore;
 using Microsoft.AspNetCore.SignalR;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 using ZiggyCreatures.Caching.Fusion;
 
 namespace Gossip.Crash;
@@ -71,6 +72,8 @@ internal sealed class SeatCalls(IServiceProvider services)
                 return "";
             case ["cached", var key]:
                 return (await Cache.TryGetAsync<string>(key)).HasValue ? "yes" : "no";
+            case ["probe", var probe]:
+                return await ProbeAsync(Enum.Parse<SeatProbe>(probe)) ? "passed" : "failed";
             case ["peers"]:
                 return $"{Node.Peers().Length}";
             case ["lag", var topic, var group]:
@@ -83,6 +86,21 @@ internal sealed class SeatCalls(IServiceProvider services)
             default:
                 throw new ArgumentException("The call is unknown.", nameof(call));
         }
+    }
+
+    public async Task<bool> ProbeAsync(SeatProbe probe)
+    {
+        var report = await services.GetRequiredService<HealthCheckService>()
+            .CheckHealthAsync(_ => probe == SeatProbe.Readiness);
+        foreach (var (name, entry) in report.Entries)
+        {
+            if (entry.Exception is { } thrown)
+            {
+                await Console.Error.WriteLineAsync($"Unhandled exception in {name}. {thrown}");
+            }
+        }
+
+        return report.Status != HealthStatus.Unhealthy;
     }
 
     private static long Parse(string text) => long.Parse(text, CultureInfo.InvariantCulture);

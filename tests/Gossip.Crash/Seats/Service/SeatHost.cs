@@ -19,16 +19,18 @@ namespace Gossip.Crash;
 /// <summary>Configures an instance of a service. All of Gossip's timeouts keep their defaults.
 /// </summary>
 internal sealed record SeatHost(
-    string Service, string Database, string Listen, string Advertise, string Mqtt, string Http)
+    string Service, string Database, string Tables, string Listen, string Advertise, string Mqtt,
+    string Http)
 {
     /// <summary>A long outage of the database must not cause dead letters.</summary>
     private static readonly ConsumerGroupOptions Persistent =
         new() { MaxAttempts = int.MaxValue, MaxRetryDelay = TimeSpan.FromSeconds(2) };
 
-    public static SeatHost Parse(string[] arguments) =>
-        new(arguments[0], arguments[1], arguments[2], arguments[3], arguments[4], arguments[5]);
+    public static SeatHost Parse(string[] arguments) => new(
+        arguments[0], arguments[1], arguments[2], arguments[3], arguments[4], arguments[5],
+        arguments[6]);
 
-    public string[] ToArguments() => [Service, Database, Listen, Advertise, Mqtt, Http];
+    public string[] ToArguments() => [Service, Database, Tables, Listen, Advertise, Mqtt, Http];
 
     public IHost Build() => Service == Shop ? BuildShop() : BuildWorker();
 
@@ -94,7 +96,7 @@ internal sealed record SeatHost(
         if (WithTables.Contains(Service))
         {
             builder.Services.AddDbContext<SeatContext>(
-                db => db.UseNpgsql($"{Database};Search Path={Service};Maximum Pool Size=5"));
+                db => db.UseNpgsql($"{Tables};Search Path={Service};Maximum Pool Size=5"));
             builder.Services.AddGossipOutbox<SeatContext>();
         }
 
