@@ -13,14 +13,19 @@ internal static class SeatLossShutdown
     {
         if (node.Seats is { } seats && services.GetService<IHostApplicationLifetime>() is { } host)
         {
-            _ = StopAfterAsync(seats.Lost, host);
+            _ = StopAfterAsync(seats.Lost, node, host);
         }
     }
 
-    private static async Task StopAfterAsync(Task loss, IHostApplicationLifetime host)
+    private static async Task StopAfterAsync(
+        Task loss, GossipNode node, IHostApplicationLifetime host)
     {
         await loss.ConfigureAwait(false);
         Environment.ExitCode = 1;
         host.StopApplication();
+
+        // The node can neither store nor send anything more. While it ran, each package would wait
+        // in turn for its last writes, and so delay the restart by the host's whole timeout.
+        await node.DisposeAsync().AsTask().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 }
