@@ -42,8 +42,10 @@ internal sealed class OutboxClock(DbOutbox outbox)
     public long Earliest => Math.Min(DueBy, LocalNow);
 
     /// <summary>By how much the database's clock is ahead; null unless they disagree.</summary>
+    /// <remarks>Without a sample it reads no clock, because that would wait for the node.</remarks>
     public long? DatabaseOffset =>
-        _sample?.Origin + Elapsed - LocalNow is { } offset && Math.Abs(offset) > Tolerance
+        _sample is { } sample && sample.Origin + Elapsed - LocalNow is var offset
+        && Math.Abs(offset) > Tolerance
             ? offset
             : null;
 

@@ -5,6 +5,7 @@ using Gossip.Tests;
 using Gossip.Tests.Nodes;
 using Gossip.Tests.Storage;
 using Microsoft.EntityFrameworkCore;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace Gossip.EntityFrameworkCore.Tests;
 
@@ -165,6 +166,16 @@ public sealed class RelayTests(PostgresServer server) : DatabaseTests(server)
         Assert.Single(
             app.Log.With("cannot read its table"),
             line => !line.StartsWith("Health check", StringComparison.Ordinal));
+    }
+
+    [Theory, On(Provider.Sqlite)]
+    public async Task The_health_check_does_not_need_the_node(Provider provider)
+    {
+        await using var shop = await CreateShopAsync(provider);
+        var app = shop.Add(services: services => services.AddSingleton<GossipNode>(
+            _ => throw new InvalidOperationException("This would wait for the node's start.")));
+
+        await WaitForHealthAsync(app, "^Healthy");
     }
 
     [Theory, On(Provider.Sqlite)]
