@@ -26,6 +26,9 @@ internal static class SeatCommand
     private static readonly Option<int> ProbeLimit = CrashCommand.Number("--probe-limit", 0, 0, 15,
         "With --seats: fail if a probe takes more than so many seconds, or with 0 only report it");
 
+    private static readonly Option<int> Slowdown = CrashCommand.Number("--slowdown", 1, 1, 100,
+        "With --seats: send so many times fewer calls, for a busy machine");
+
     private static readonly Option<string?> Faults = new("--faults")
     {
         HelpName = "KIND,...",
@@ -50,7 +53,7 @@ internal static class SeatCommand
     };
 
     public static Option[] Options =>
-        [Seats, Seconds, Faults, Each, Release, Upgrade, Patience, LateLimit, ProbeLimit];
+        [Seats, Seconds, Faults, Each, Release, Upgrade, Patience, LateLimit, ProbeLimit, Slowdown];
 
     private static string Kinds => string.Join(", ", SeatFault.All.Select(fault => fault.Name));
 
@@ -87,6 +90,7 @@ internal static class SeatCommand
         FaultsMin = result.GetValue(Each) ? ReadFaults(result).Count : 1,
         Patience = TimeSpan.FromSeconds(result.GetValue(Patience)),
         LatenessMax = ReadLimit(result, LateLimit),
+        Slowdown = result.GetValue(Slowdown),
         UsesProbes = true,
         ProbeTimeMax = ReadLimit(result, ProbeLimit),
         Faults = ReadFaults(result),

@@ -20,6 +20,9 @@ internal sealed record SeatSettings(int Seed)
     /// <summary>How long the audit waits for a promise while nothing is disturbed.</summary>
     public TimeSpan Patience { get; init; } = TimeSpan.FromMinutes(3);
 
+    /// <summary>Divides the rate of the calls, for a machine that cannot keep up.</summary>
+    public int Slowdown { get; init; } = 1;
+
     /// <summary>Without it, the lateness beside a frozen instance is only reported.</summary>
     public TimeSpan? LatenessMax { get; init; }
 

@@ -63,7 +63,7 @@ internal sealed class OrderLoad(SeatRig rig, Random seeds) : SeatLoad(rig, seeds
                 }
 
                 // Without a pause, a publish races with the replication of the previous one.
-                await Rig.PauseAsync(random, 0, random.Next(2) == 0 ? 0 : 2);
+                await PaceAsync(random, 0, random.Next(2) == 0 ? 0 : 2);
             }
         }
     }

@@ -60,11 +60,15 @@ internal abstract class SeatLoad(SeatRig rig, Random seeds)
         {
             running.RemoveAll(task => task.IsCompleted);
             running.Add(rig.GuardAsync(() => step(new(random.Next()))));
-            await rig.PauseAsync(random, seconds / 2, seconds * 3 / 2);
+            await PaceAsync(random, seconds / 2, seconds * 3 / 2);
         }
 
         await Task.WhenAll(running);
     }
+
+    /// <summary>Waits between two calls.</summary>
+    protected Task PaceAsync(Random random, double secondsMin, double secondsMax) => rig.PauseAsync(
+        random, secondsMin * rig.Settings.Slowdown, secondsMax * rig.Settings.Slowdown);
 
     /// <summary>Returns whether a random instance of the service has acknowledged the call.
     /// </summary>

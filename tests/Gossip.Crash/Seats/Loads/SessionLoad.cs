@@ -79,7 +79,7 @@ internal sealed class SessionLoad(SeatRig rig, Random seeds) : SeatLoad(rig, see
             }
 
             _filters[session] = _filters[session].Add(new(filter, SeatCall.Since(began)));
-            await Rig.PauseAsync(random, 2, 6);
+            await PaceAsync(random, 2, 6);
         }
 
         // The first CONNACK has acknowledged the session itself.
@@ -106,7 +106,8 @@ internal sealed class SessionLoad(SeatRig rig, Random seeds) : SeatLoad(rig, see
         var client = new PlainMqttClient("publisher");
         var roaming = new RoamingClient(Rig, client, NewRandom());
         _ = Rig.GuardAsync(() => roaming.StayConnectedAsync());
-        for (var random = NewRandom(); !end.IsCancellationRequested; await Rig.PauseAsync(0.4))
+        var random = NewRandom();
+        for (; !end.IsCancellationRequested; await PaceAsync(random, 0.4, 0.4))
         {
             var filters = _filters[random.Next(Sessions)]
                 .RemoveAll(each => Rig.Timeline.MayBeLost(each.Call));
