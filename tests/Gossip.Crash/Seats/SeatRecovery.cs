@@ -46,71 +46,58 @@ internal sealed class SeatRecovery(SeatRig rig, string fault)
     /// <summary>The attempts overlap, so that a call that hangs does not add to the time.</summary>
     private async Task<SeatInstance[]> AwaitWorkingAsync(TimeSpan deadline)
     {
-        using var end = CancellationTokenSource.CreateLinkedTokenSource(rig.Stop);
-        List<Task<SeatInstance[]?>> attempts = [];
-        try
+        List<Task<Attempt?>> attempts = [];
+        for (; SeatClock.Now < deadline; await rig.PauseAsync(1))
         {
-            while (SeatClock.Now < deadline)
+            var finished = await Task.WhenAll(attempts.Where(attempt => attempt.IsCompleted));
+            if (finished.FirstOrDefault(attempt => attempt is not null) is not { } accepted)
             {
-                attempts.Add(TryAllAsync(end.Token));
-                await rig.PauseAsync(1);
-                foreach (var attempt in attempts.Where(attempt => attempt.IsCompleted))
-                {
-                    if (await attempt is { } working)
-                    {
-                        return working;
-                    }
-                }
+                attempts.Add(TryAllAsync());
             }
-        }
-        finally
-        {
-            await end.CancelAsync();
+            else if (accepted.Owed.All(delivery => rig.Ledger.FindFirst(delivery) is not null))
+            {
+                return accepted.Instances;
+            }
         }
 
         rig.Checks.Fail(SeatCheck.Recovery, $"the services do not work again after {fault}");
         throw new SeatTrialException($"the services have not recovered from {fault}");
     }
 
-    /// <summary>Returns the instances if each service has its usual size, and all of them work.
+    /// <summary>Succeeds if each service has its usual size, and all instances take messages.
     /// </summary>
-    private async Task<SeatInstance[]?> TryAllAsync(CancellationToken end)
+    private async Task<Attempt?> TryAllAsync()
     {
         var instances = Array.FindAll(rig.Fleet.Serving, instance => !instance.IsDoomed);
-        if (instances.Length < Services.Sum(SizeOf))
+        var probes = await Task.WhenAll(
+            instances.Select(instance => instance.ProbeAsync(SeatProbe.Readiness)));
+        if (probes.Count(isReady => isReady) < Services.Sum(SizeOf))
         {
             return null;
         }
 
-        var results = await Task.WhenAll(instances.Select(instance => WorksAsync(instance, end)));
-        return results.All(works => works) ? instances : null;
+        var publishes = instances
+            .Select(instance => TrySendAsync(instance, "publish", FirstTopicOf(instance.Service)));
+
+        // A sale passes through both outboxes, the inbox and all three services.
+        var sales = instances.Where(instance => instance.Service == Shop)
+            .Select(shop => TrySendAsync(shop, "save", Sales, Invoices));
+        var owed = await Task.WhenAll(publishes.Concat(sales));
+        return owed.Any(deliveries => deliveries.Length == 0)
+            ? null
+            : new(instances, [.. owed.SelectMany(deliveries => deliveries)]);
     }
 
-    /// <summary>A sale passes through both outboxes, the inbox and all three services.</summary>
-    private async Task<bool> WorksAsync(SeatInstance instance, CancellationToken end) =>
-        await instance.ProbeAsync(SeatProbe.Readiness)
-        && await IsHandledAsync(instance, "publish", [FirstTopicOf(instance.Service)], end)
-        && (instance.Service != Shop
-            || await IsHandledAsync(instance, "save", [Sales, Invoices], end));
-
-    /// <summary>Sends a message to the first topic, and waits for its handlers in all of them.
+    /// <summary>Sends a message to the first topic, and returns what is owed in all of them.
     /// </summary>
-    private async Task<bool> IsHandledAsync(
-        SeatInstance instance, string verb, string[] topics, CancellationToken end)
+    private async Task<SeatLedger.Delivery[]> TrySendAsync(
+        SeatInstance instance, string verb, params string[] topics)
     {
         var (number, began) = (rig.Ledger.NextNumber(), SeatClock.Now);
-        if (end.IsCancellationRequested
-            || await instance.CallAsync($"{verb} {topics[0]} {number}") is null)
-        {
-            return false;
-        }
-
-        var owed = topics.SelectMany(topic => rig.Ledger.Owe(topic, number, began)).ToArray();
-        while (owed.Any(delivery => rig.Ledger.FindFirst(delivery) is null))
-        {
-            await Task.Delay(TimeSpan.FromMilliseconds(200), TimeProvider.System, end);
-        }
-
-        return true;
+        return await instance.CallAsync($"{verb} {topics[0]} {number}") is null
+            ? []
+            : [.. topics.SelectMany(topic => rig.Ledger.Owe(topic, number, began))];
     }
+
+    private sealed record Attempt(SeatInstance[] Instances, SeatLedger.Delivery[] Owed);
 }
