@@ -47,6 +47,7 @@ internal sealed class SeatRecovery(SeatRig rig, string fault)
     private async Task<SeatInstance[]> AwaitWorkingAsync(TimeSpan deadline)
     {
         List<Task<Attempt?>> attempts = [];
+        var obstacle = "not all instances are ready and take messages";
         for (; SeatClock.Now < deadline; await rig.PauseAsync(1))
         {
             var finished = await Task.WhenAll(attempts.Where(attempt => attempt.IsCompleted));
@@ -54,15 +55,21 @@ internal sealed class SeatRecovery(SeatRig rig, string fault)
             {
                 attempts.Add(TryAllAsync());
             }
-            else if (accepted.Owed.All(delivery => rig.Ledger.FindFirst(delivery) is not null))
+            else if (Array.FindAll(accepted.Owed, IsUnhandled) is [var delivery, ..])
+            {
+                obstacle = $"{delivery} is not handled";
+            }
+            else
             {
                 return accepted.Instances;
             }
         }
 
-        rig.Checks.Fail(SeatCheck.Recovery, $"the services do not work again after {fault}");
+        rig.Checks.Fail(SeatCheck.Recovery, $"long after {fault}, {obstacle}");
         throw new SeatTrialException($"the services have not recovered from {fault}");
     }
+
+    private bool IsUnhandled(SeatLedger.Delivery each) => rig.Ledger.FindFirst(each) is null;
 
     /// <summary>Succeeds if each service has its usual size, and all instances take messages.
     /// </summary>
