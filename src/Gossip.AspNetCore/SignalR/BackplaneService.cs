@@ -16,9 +16,11 @@ internal sealed class BackplaneService : IHostedLifecycleService, IDisposable
 
     private readonly Lazy<Task<Backplane>> _backplane;
     private readonly CancellationTokenSource _disposed = new();
+    private readonly IHostApplicationLifetime? _host;
 
     public BackplaneService(IServiceProvider services, IOptions<GossipBackplaneOptions> options)
     {
+        _host = services.GetService<IHostApplicationLifetime>();
         var stop = _disposed.Token;
         _backplane = new(() =>
         {
@@ -33,6 +35,8 @@ internal sealed class BackplaneService : IHostedLifecycleService, IDisposable
         _backplane is { IsValueCreated: true, Value: { IsCompletedSuccessfully: true } started }
             ? started.Result
             : null;
+
+    public bool IsHostStopping => _host is { ApplicationStopping.IsCancellationRequested: true };
 
     public Task<Backplane> GetAsync(CancellationToken stop) => _backplane.Value.WaitAsync(stop);
 

@@ -30,8 +30,17 @@ internal sealed class GossipHubLifetimeManager<THub>(
     {
         var backplane = await service.GetAsync(CancellationToken.None).ConfigureAwait(false);
         var context = backplane.Context;
-        backplane.Hubs.Open(HubName).Add(
-            new(connection, context.Now, options.Value.ClientBufferBytes, context.Logger));
+        var client = new LocalClient(
+            connection, context.Now, options.Value.ClientBufferBytes, context.Logger);
+        backplane.Hubs.Open(HubName).Add(client);
+        if (service.IsHostStopping)
+        {
+            // SignalR closes its connections only once, and the web server accepts more while the
+            // node's handlers finish. It would then wait for them until the host's timeout.
+            client.TryClose();
+            return;
+        }
+
         await backplane.Introduced.ConfigureAwait(false);
     }
 

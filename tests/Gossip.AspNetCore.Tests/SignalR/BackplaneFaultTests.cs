@@ -3,6 +3,7 @@ using Gossip.AspNetCore.SignalR.Messages;
 using Gossip.Tests;
 using Gossip.Tests.Nodes;
 using Microsoft.AspNetCore.SignalR;
+using Microsoft.AspNetCore.SignalR.Client;
 
 namespace Gossip.AspNetCore.Tests.SignalR;
 
@@ -13,6 +14,24 @@ public sealed class BackplaneFaultTests
 {
     /// <summary>Separates old from new messages by more than any delay of a slow machine.</summary>
     private static readonly TimeSpan Pause = TimeSpan.FromMinutes(10);
+
+    [Fact]
+    public async Task A_client_that_connects_to_a_stopping_instance_is_disconnected()
+    {
+        await using var rig = new BackplaneRig();
+        var a = await rig.StartAsync("a");
+        await using var client = new HubConnectionBuilder().WithUrl($"{a.Address}/chat").Build();
+
+        a.BeginStop();
+
+        // The server can close the connection before the client has finished its start.
+        await client.StartAsync().ConfigureAwait(
+            ConfigureAwaitOptions.SuppressThrowing
+            | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        await BackplaneRig.UntilAsync(
+            () => client.State == HubConnectionState.Disconnected, "The client is disconnected.");
+        Assert.True(a.Backplane.Hubs.HaveHadClients);
+    }
 
     [Fact]
     public async Task After_a_partition_each_client_gets_what_was_sent_while_it_was_there()

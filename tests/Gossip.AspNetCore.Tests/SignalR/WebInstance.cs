@@ -67,6 +67,10 @@ internal sealed class WebInstance(Application app, GossipNode node) : IAsyncDisp
         return client;
     }
 
+    /// <summary>Announces the shutdown. The web server runs until <see cref="StopAsync"/>.
+    /// </summary>
+    public void BeginStop() => app.App.Lifetime.StopApplication();
+
     public async Task StopAsync()
     {
         while (_clients.TryDequeue(out var client))
