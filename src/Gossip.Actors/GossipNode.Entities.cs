@@ -21,7 +21,7 @@ public sealed partial class GossipNode
 
     /// <summary>A topic with an owner is not found by its name: it must be carried.</summary>
     internal Task JoinByNameAsync(TopicName topic, CancellationToken stop) =>
-        JoinAsync(topic.IsPublic ? topic : new TopicRef(IdOf(topic), topic), stop);
+        JoinForUseAsync(topic.IsPublic ? topic : new TopicRef(IdOf(topic), topic), stop);
 
     /// <inheritdoc cref="Runtime.OnDemandActors.Add"/>
     internal void NoteOnDemand(TopicName topic, string name, Action stopped) =>

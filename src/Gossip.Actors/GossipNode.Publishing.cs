@@ -163,7 +163,7 @@ public sealed partial class GossipNode : IGossipPublisher
     internal Task UseAsync(TopicText topic, CancellationToken stop) =>
         _node.Topics.IsReady(topic.Name) && (topic.Id is not { } id || id == IdOf(topic.Name))
             ? Task.CompletedTask
-            : topic.Id is { } given ? JoinAsync(new(given, topic.Name), stop)
+            : topic.Id is { } given ? JoinForUseAsync(new(given, topic.Name), stop)
             : HubTopics.CreatesOnUse(topic.Name) ? CreateFleetTopicAsync(topic.Name).WaitAsync(stop)
             : JoinByNameAsync(topic.Name, stop);
 

@@ -182,10 +182,8 @@ public sealed partial class GossipNode : IAsyncDisposable
     /// topic-ambiguous: the name is the label of an owned topic here (see
     /// <see cref="JoinPublicAsync"/>); store-named: another topic has this name here; store-….
     /// </exception>
-    public async Task<bool> JoinAsync(TopicRef topic, CancellationToken stop = default) =>
-        _node.Topics.IsOnlyLabel(topic.Name)
-            ? throw new GossipException("topic-ambiguous", _node.Topics.Labels.Advice(topic.Name))
-            : await _node.TopicAdministration.JoinAsync(topic, null, stop).ConfigureAwait(false);
+    public Task<bool> JoinAsync(TopicRef topic, CancellationToken stop = default) =>
+        WaitUntilStoredAsync(JoinForUseAsync(topic, stop), topic, stop);
 
     /// <summary>
     /// Joins a public topic even if its name is the label of an owned topic on this node. The name
@@ -193,8 +191,12 @@ public sealed partial class GossipNode : IAsyncDisposable
     /// </summary>
     /// <exception cref="FormatException">The name has an owner.</exception>
     /// <exception cref="GossipException">store-….</exception>
-    public Task<bool> JoinPublicAsync(TopicName topic, CancellationToken stop = default) =>
-        _node.TopicAdministration.JoinAsync(TopicRef.Public(topic), null, stop);
+    public Task<bool> JoinPublicAsync(TopicName topic, CancellationToken stop = default)
+    {
+        var joined = TopicRef.Public(topic);
+        return WaitUntilStoredAsync(
+            _node.TopicAdministration.JoinAsync(joined, null, stop), joined, stop);
+    }
 
     /// <summary>
     /// Returns a warning for users if this is the name of a public topic on this node and also the
@@ -457,4 +459,24 @@ public sealed partial class GossipNode : IAsyncDisposable
     internal string MakeReadable(string text) => _node.Topics.MakeReadable(text);
 
     private TopicId IdOf(TopicName topic) => _node.Topics.IdOf(topic);
+
+    private async Task<bool> JoinForUseAsync(TopicRef topic, CancellationToken stop) =>
+        _node.Topics.IsOnlyLabel(topic.Name)
+            ? throw new GossipException("topic-ambiguous", _node.Topics.Labels.Advice(topic.Name))
+            : await _node.TopicAdministration.JoinAsync(topic, null, stop).ConfigureAwait(false);
+
+    /// <summary>Unlike a first use, an explicit join promises that a restart remembers it.
+    /// </summary>
+    private async Task<bool> WaitUntilStoredAsync(
+        Task<bool> join, TopicRef topic, CancellationToken stop)
+    {
+        var isNew = await join.ConfigureAwait(false);
+        if (topic.Name.IsInMemory)
+        {
+            await _node.StoreAccess.DoAsync(_ => DeferredJoins.FinishAsync(topic.Id, stop))
+                .ConfigureAwait(false);
+        }
+
+        return isNew;
+    }
 }

@@ -36,7 +36,7 @@ internal static class NodeSeats
 
         if (node.Find(name) is null)
         {
-            await node.JoinPublicAsync(name, stop).ConfigureAwait(false);
+            await node.JoinByNameAsync(name, stop).ConfigureAwait(false);
         }
 
         await node.Seats.CatchUp.CatchUpAsync(TopicRef.Public(name).Id).ObserveFailure()

@@ -54,7 +54,7 @@ internal sealed class RequestChannels(RequestParts parts, NodeFacts facts)
         }
 
         // While a topic is being left, joining its companion would leave that one behind.
-        if (parts.Topics.IsStopped(source))
+        if (parts.Topics.IsStopped(source) && (standIn is null || parts.Topics.Has(source)))
         {
             throw CallErrors.TopicLeft;
         }

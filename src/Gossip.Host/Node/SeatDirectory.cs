@@ -25,7 +25,7 @@ internal static class SeatDirectory
     private static bool IsUnusable(string directory)
     {
         // The start must still refuse a directory with a store, whose messages it would not read.
-        if (SeatSetup.FindStoreIn(directory) is not null)
+        if (SeatSetup.FindStoreIn(directory) is not null || IsClosed(directory))
         {
             return false;
         }
@@ -38,6 +38,20 @@ internal static class SeatDirectory
         catch (GossipException e)
         {
             return e.Code == GossipErrorCodes.DirectoryUnusable;
+        }
+    }
+
+    /// <summary>A directory of another user would hide its store.</summary>
+    private static bool IsClosed(string directory)
+    {
+        try
+        {
+            _ = Directory.GetFiles(directory);
+            return false;
+        }
+        catch (Exception e) when (e is UnauthorizedAccessException or IOException)
+        {
+            return e is UnauthorizedAccessException && Directory.Exists(directory);
         }
     }
 }

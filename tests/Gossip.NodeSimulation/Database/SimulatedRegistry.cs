@@ -148,8 +148,11 @@ internal sealed class SimulatedRegistry : ISeatRegistry
         },
         stop);
 
-    public Task SetLeftAsync(TopicName topic, bool isLeft, CancellationToken stop) =>
-        RunAsync(() => isLeft ? _database.Left.Add(topic) : _database.Left.Remove(topic), stop);
+    public Task AddLeftAsync(TopicName topic, CancellationToken stop) =>
+        RunAsync(() => _database.Left.Add(topic), stop);
+
+    public Task RemoveLeftAsync(IReadOnlyList<TopicName> topics, CancellationToken stop) =>
+        RunAsync(() => _database.Left.ExceptWith(topics), stop);
 
     public ValueTask DisposeAsync()
     {

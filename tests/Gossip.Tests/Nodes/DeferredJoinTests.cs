@@ -55,6 +55,20 @@ public sealed class DeferredJoinTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task An_explicit_join_succeeds_only_when_it_is_stored()
+    {
+        var node = await _cluster.StartAsync("node", null, _store);
+        var topic = TopicRef.Public(new(Live));
+        _store.Fail(hangs: false);
+
+        await Assert.ThrowsAsync<GossipException>(() => node.JoinAsync(topic));
+        _store.Recover();
+        await node.JoinAsync(topic);
+
+        Assert.Contains(Live, await ListStoredAsync());
+    }
+
+    [Fact]
     public async Task A_topic_that_is_left_before_its_join_is_stored_stays_left()
     {
         var parts = new GossipDependencies

@@ -398,12 +398,13 @@ internal sealed class SharedTopics(Link link, bool isOutbound, int topicsMax)
     /// </summary>
     private bool SharesRequests(TopicId topic, Did peer)
     {
-        if (RequestScopes is not null && RequestScopes.TryGetValue(topic, out var scope))
+        if (!_carried.TryGetValue(topic, out var carried))
         {
-            return Locality.IsMember && Locality.IsWithin(scope);
+            return RequestScopes is not null && RequestScopes.TryGetValue(topic, out var scope)
+                && Locality.IsMember && Locality.IsWithin(scope);
         }
 
-        return _carried.TryGetValue(topic, out var carried) && MayRead(carried, peer)
+        return MayRead(carried, peer)
             && CompanionTopics.SourceOf(carried.Name) is null
             && (carried.Name.IsPublic ? Locality.IsMember : carried.Writers.Allow(peer));
     }

@@ -107,8 +107,8 @@ internal sealed class TopicAdministration(
         topic.Id, () => StoreAndCarryAsync(topic, null, TopicOrigin.Created, stop), stop);
 
     /// <summary>
-    /// Joins a public topic because another seat has it. That is no decision of the application, so
-    /// <see cref="PrepareJoin"/> does not run.
+    /// Joins a public topic because another seat has it. The caller does the work of
+    /// <see cref="PrepareJoin"/>, for many topics at once.
     /// </summary>
     /// <exception cref="GossipException">topics-too-many, store-…, stopped.</exception>
     public Task JoinFollowedAsync(TopicRef topic, CancellationToken stop) => topics.ChangeAsync(
@@ -189,7 +189,9 @@ internal sealed class TopicAdministration(
             .Select(topic => topic.Id).ToHashSet();
         var configured = _labels.ToJoin(remembered).Where(topic => !replaced.Contains(topic.Id));
         TopicRef[] all = [.. remembered.Concat(configured).Concat(builtIn).Distinct()];
-        await StartManyAsync(all, StartAsync, node.Logger.Starting, stop).ConfigureAwait(false);
+        await StartManyAsync(
+                all, some => Task.WhenAll(some.Select(StartAsync)), node.Logger.Starting, stop)
+            .ConfigureAwait(false);
         _labels.Warn(all);
 
         Task StartAsync(TopicRef topic) =>
@@ -198,19 +200,18 @@ internal sealed class TopicAdministration(
 
     /// <summary>Starts many topics at a time, so that they share commits of the store.</summary>
     /// <param name="all">The topics.</param>
-    /// <param name="start">Joins or carries one of them.</param>
+    /// <param name="start">Joins or carries some of them.</param>
     /// <param name="report">Logs how many are done, and how many there are.</param>
     /// <param name="stop">Cancels the wait.</param>
     public async Task StartManyAsync<T>(
-        T[] all, Func<T, Task> start, Action<int, int> report, CancellationToken stop)
+        T[] all, Func<T[], Task> start, Action<int, int> report, CancellationToken stop)
     {
         for (var (done, toldAt) = (0, node.Now.Elapsed); done < all.Length;)
         {
             // Joins that run together do not see each other when they check the maximum.
             var count = Math.Clamp(WireLimits.TopicsMax - topics.Count, 1, TopicsAtOnce);
             var some = all[done..Math.Min(done + count, all.Length)];
-            await Task.WhenAll(some.Select(start)).ObserveFailure().WaitAsync(stop)
-                .ConfigureAwait(false);
+            await start(some).ObserveFailure().WaitAsync(stop).ConfigureAwait(false);
             done += some.Length;
             if (node.Now.Elapsed - toldAt >= ProgressInterval)
             {
@@ -351,6 +352,7 @@ internal sealed class TopicAdministration(
     private async Task<bool> StoreAndCarryAsync(
         TopicRef topic, TopicCommit? first, TopicOrigin origin, CancellationToken stop)
     {
+        ThrowIfFull(topic);
         if (PrepareJoin is { } prepare && !topics.Has(topic.Id))
         {
             await storage.DoAsync(_ => prepare(topic.Name, stop)).ConfigureAwait(false);
@@ -359,8 +361,7 @@ internal sealed class TopicAdministration(
         return await AddAsync(topic, first, origin, stop).ConfigureAwait(false);
     }
 
-    private async Task<bool> AddAsync(
-        TopicRef topic, TopicCommit? first, TopicOrigin origin, CancellationToken stop)
+    private void ThrowIfFull(TopicRef topic)
     {
         if (topics.Count >= WireLimits.TopicsMax && !topics.Has(topic.Id))
         {
@@ -369,7 +370,12 @@ internal sealed class TopicAdministration(
                 $"'{topic.Name}' cannot be joined, because this node already replicates the "
                 + $"maximum of {WireLimits.TopicsMax} topics. Run a second node for more topics.");
         }
+    }
 
+    private async Task<bool> AddAsync(
+        TopicRef topic, TopicCommit? first, TopicOrigin origin, CancellationToken stop)
+    {
+        ThrowIfFull(topic);
         await storage.DoAsync(_ => conditions.StoreAsync(topic, first, origin, stop))
             .ConfigureAwait(false);
         return await CarryAsync(topic, origin).ConfigureAwait(false);

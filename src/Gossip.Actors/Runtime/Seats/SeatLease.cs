@@ -147,7 +147,7 @@ internal sealed class SeatLease : ISeatAdmission, IAsyncDisposable
             + "rights would belong to one seat, in which no instance may be running. Use a public "
             + "topic, which only cluster members can reach."),
         { IsInMemory: true } => Task.CompletedTask,
-        _ => Registry.SetLeftAsync(topic, isLeft: false, stop),
+        _ => Registry.RemoveLeftAsync([topic], stop),
     };
 
     /// <summary>Gives a seat back, without waiting long for a database that is unreachable.

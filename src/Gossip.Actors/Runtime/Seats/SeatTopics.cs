@@ -85,11 +85,20 @@ internal sealed class SeatTopics(
         }
 
         List<Task> joins = [];
-        await administration.StartManyAsync(missing, BeginJoin, node.Logger.JoiningTopics, stop)
+        await administration.StartManyAsync(missing, JoinSomeAsync, node.Logger.JoiningTopics, stop)
             .ConfigureAwait(false);
         var all = isNew[false].Select(wanted => JoinAsync(wanted, stop)).Concat(joins);
         await Attempts.RunEachAsync(all, join => join).ConfigureAwait(false);
         return missing.Length > 0;
+
+        // A topic that stayed on the list of left ones would be deleted with its later messages.
+        async Task JoinSomeAsync(SeatTopic[] some)
+        {
+            TopicName[] names =
+                [.. some.Select(topic => topic.Name).Where(name => !_beingLeft.ContainsKey(name))];
+            await lease.Registry.RemoveLeftAsync(names, stop).ConfigureAwait(false);
+            await Task.WhenAll(some.Select(BeginJoin)).ConfigureAwait(false);
+        }
 
         Task BeginJoin(SeatTopic wanted)
         {
@@ -140,7 +149,7 @@ internal sealed class SeatTopics(
         {
             if (!watch.View.FindHolders(name).Any())
             {
-                await lease.Registry.SetLeftAsync(name, false, stop).ConfigureAwait(false);
+                await lease.Registry.RemoveLeftAsync([name], stop).ConfigureAwait(false);
             }
 
             return;
@@ -155,7 +164,7 @@ internal sealed class SeatTopics(
         }
         catch (GossipException e) when (e.Code is "topic-in-use" or "removal-refused")
         {
-            await lease.Registry.SetLeftAsync(name, false, stop).ConfigureAwait(false);
+            await lease.Registry.RemoveLeftAsync([name], stop).ConfigureAwait(false);
             node.Logger.TopicKept(name, e.Message);
         }
     }
@@ -179,7 +188,7 @@ internal sealed class SeatTopics(
     {
         // The others keep the request only while they see a seat that has the topic.
         await watch.RefreshAsync(stop).ConfigureAwait(false);
-        await lease.Registry.SetLeftAsync(topic, true, stop).ConfigureAwait(false);
+        await lease.Registry.AddLeftAsync(topic, stop).ConfigureAwait(false);
         for (var deadline = node.Now.Elapsed + LeaveTimeout; ;)
         {
             await watch.RefreshAsync(readsAllTopics: true, stop).ConfigureAwait(false);
@@ -191,7 +200,7 @@ internal sealed class SeatTopics(
 
             if (!view.List.Left.Contains(topic) || node.Now.Elapsed > deadline)
             {
-                await lease.Registry.SetLeftAsync(topic, false, stop).ConfigureAwait(false);
+                await lease.Registry.RemoveLeftAsync([topic], stop).ConfigureAwait(false);
                 throw new GossipException(
                     "topic-in-use",
                     $"Topic '{topic}' was not left, because the instance in seat {holder.Id} still "

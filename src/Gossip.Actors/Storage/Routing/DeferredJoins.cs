@@ -61,10 +61,21 @@ internal sealed class DeferredJoins(TimeProvider time)
         }
     }
 
+    /// <summary>Returns when a topic's join is no longer deferred.</summary>
+    /// <exception cref="StoreException">It still cannot be stored.</exception>
+    public async Task FinishAsync(TopicId topic, CancellationToken stop)
+    {
+        if (Attempt(() => _deferred.GetValueOrDefault(topic)) is { } deferred)
+        {
+            await deferred.Attempt.WaitAsync(stop).ConfigureAwait(false);
+            Remove(deferred);
+        }
+    }
+
     /// <summary>Finishes the deferred joins in their order, and throws the first failure.</summary>
     public async Task FinishAllAsync(CancellationToken stop)
     {
-        while (AttemptFirst() is { } first)
+        while (Attempt(() => _deferred.Values.FirstOrDefault()) is { } first)
         {
             try
             {
@@ -85,17 +96,17 @@ internal sealed class DeferredJoins(TimeProvider time)
         e is StoreException or GossipException { InnerException: StoreException };
 
     /// <summary>An attempt begins under the lock, so none begins after a cancellation.</summary>
-    private Deferred? AttemptFirst()
+    private Deferred? Attempt(Func<Deferred?> choose)
     {
         lock (_gate)
         {
-            var first = _deferred.Values.FirstOrDefault();
-            if (first is { Attempt.IsFaulted: true })
+            var chosen = choose();
+            if (chosen is { Attempt.IsFaulted: true })
             {
-                first.Attempt = first.Join().ObserveFailure();
+                chosen.Attempt = chosen.Join().ObserveFailure();
             }
 
-            return first;
+            return chosen;
         }
     }
 

@@ -68,6 +68,9 @@ internal sealed class RoutedStore : DelegatingStore, StoreFeatures.ISource
         if (!topic.Name.IsInMemory)
         {
             await Inner.JoinAsync(topic, first, stop).ConfigureAwait(false);
+
+            // A deferred join that was repeated later could undo a leave.
+            _joins.Cancel(topic.Id);
             return;
         }
 

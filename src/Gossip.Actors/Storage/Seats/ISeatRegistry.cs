@@ -49,8 +49,10 @@ internal interface ISeatRegistry : IAsyncDisposable
 
     Task WriteReadingAsync(Seat own, long seat, SeatReading reading, CancellationToken stop);
 
-    /// <summary>Adds a topic to <see cref="SeatList.Left"/>, or removes it.</summary>
-    Task SetLeftAsync(TopicName topic, bool isLeft, CancellationToken stop);
+    /// <summary>Adds a topic to <see cref="SeatList.Left"/>.</summary>
+    Task AddLeftAsync(TopicName topic, CancellationToken stop);
+
+    Task RemoveLeftAsync(IReadOnlyList<TopicName> topics, CancellationToken stop);
 }
 
 /// <summary>Why an instance takes a seat.</summary>

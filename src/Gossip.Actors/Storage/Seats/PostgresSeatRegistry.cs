@@ -165,15 +165,23 @@ internal sealed class PostgresSeatRegistry(
             own.Id, seat, reading.Occupant, reading.Topics.Select(name => name.Value).ToArray()),
         stop);
 
-    public Task SetLeftAsync(TopicName topic, bool isLeft, CancellationToken stop) => RunAsync(
+    public Task AddLeftAsync(TopicName topic, CancellationToken stop) => RunAsync(
         () => Session.Change(
-            isLeft
-                ? $"INSERT INTO {LeftTopics} SELECT ?1, ?2, ?3 WHERE {IsOpenedList} "
-                    + "ON CONFLICT DO NOTHING"
-                : $"DELETE FROM {LeftTopics} WHERE network = ?1 AND application = ?2 AND name = ?3 "
-                    + $"AND {IsOpenedList}",
+            $"INSERT INTO {LeftTopics} SELECT ?1, ?2, ?3 WHERE {IsOpenedList} "
+            + "ON CONFLICT DO NOTHING",
             user.Network, user.Application, topic.Value),
         stop);
+
+    public Task RemoveLeftAsync(IReadOnlyList<TopicName> topics, CancellationToken stop)
+    {
+        string[] names = [.. topics.Select(topic => PostgresText.Escape(topic.Value))];
+        return RunAsync(
+            () => Session.Change(
+                $"DELETE FROM {LeftTopics} WHERE network = ?1 AND application = ?2 "
+                + $"AND name = ANY(?3) AND {IsOpenedList}",
+                user.Network, user.Application, names),
+            stop);
+    }
 
     public ValueTask DisposeAsync()
     {

@@ -13,8 +13,8 @@ internal sealed class HotRow
     /// The planner does not count old versions, and would read all of them in a table that has few
     /// rows. The scans that it cannot avoid then look so expensive that it would compile them.
     /// </summary>
-    public const string PlannerSetup =
-        "SET enable_seqscan = off; SET enable_bitmapscan = off; SET jit = off";
+    public const string PlannerSetup = "SET enable_seqscan = off; SET enable_bitmapscan = off; "
+        + "SELECT set_config('jit', 'off', false) WHERE current_setting('jit', true) IS NOT NULL";
 
     private readonly string _plain;
     private readonly string _forVersions;
