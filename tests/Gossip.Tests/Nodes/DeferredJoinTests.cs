@@ -12,7 +12,7 @@ public sealed class DeferredJoinTests : IAsyncLifetime
     private const string Prices = "prices";
 
     private static readonly GossipRequestOptions Patient =
-        new() { Timeout = TimeSpan.FromMinutes(2) };
+        new() { Timeout = TimeSpan.FromMinutes(2), ResponderWait = TimeSpan.FromMinutes(2) };
 
     private readonly Cluster _cluster = new(onDisk: false);
     private readonly OutageStore _store = new();

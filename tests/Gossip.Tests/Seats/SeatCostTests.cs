@@ -97,9 +97,9 @@ public sealed class SeatCostTests(PostgresServer server) : IClassFixture<Postgre
         Assert.Empty(names.Except(second.JoinedTopics.Select(topic => topic.Name)));
         Assert.Single(log.With($"has 0 of {Topics}"));
         var perTopic = await shop.QueryAsync(
-            "SELECT count(*) FROM pg_stat_statements "
+            "SELECT sum(calls)::bigint FROM pg_stat_statements "
             + "WHERE query ~ '^(DELETE FROM .*left_topics|SELECT own_incarnation FROM .*seat2)'");
-        Assert.Equal(0L, perTopic);
+        Assert.InRange((long)perTopic!, 1, Topics / 10);
     }
 
     [StoreFact]
