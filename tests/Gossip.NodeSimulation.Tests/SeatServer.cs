@@ -2,6 +2,7 @@ using Gossip.Actors.Keys;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Storage;
 using Gossip.Tests.Storage;
+using Microsoft.Extensions.Logging.Abstractions;
 using Npgsql;
 
 namespace Gossip.NodeSimulation.Tests;
@@ -47,8 +48,9 @@ internal abstract class SeatServer : IAsyncDisposable
 
     public sealed class Real(string database) : SeatServer
     {
-        private readonly PostgresSeatRegistry _registry =
-            new(new(database, null, 1), new("test", "shop", 1), "", TimeProvider.System);
+        private readonly PostgresSeatRegistry _registry = new(
+            new(new(new(database)), 1), new("test", "shop", 1), "", TimeProvider.System,
+            NullLogger.Instance);
 
         public override ISeatReader Reader => _registry.Reader;
 

@@ -56,8 +56,9 @@ internal sealed class PostgresConnections(PostgresConnector connector, ILogger? 
         {
             return connector.Open();
         }
-        catch
+        catch (Exception e) when (e is not PostgresException)
         {
+            // A server that refuses a new connection, as a full one does, serves the open ones.
             NoteInterruption();
             throw;
         }
