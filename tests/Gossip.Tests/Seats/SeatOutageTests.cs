@@ -23,6 +23,7 @@ public sealed class SeatOutageTests(PostgresServer server) : IClassFixture<Postg
         await server.KillAsync();
         try
         {
+            await UntilAsync(() => !other.Readiness.Known.IsEmpty, "An idle instance is ready.");
             await Assert.ThrowsAsync<GossipException>(() => one.PublishAsync(Topic, new Order(2)));
             await one.PublishAsync("memory:live", new Order(3));
             Assert.Contains(3, await ReadAsync(other, 2, "memory:live"));

@@ -41,7 +41,7 @@ internal sealed class PostgresConnections(PostgresConnector connector, ILogger? 
     /// </summary>
     public bool HaveOwnSessions { get; init; } = true;
 
-    /// <summary>Why the connections were abandoned, until the server has answered again.</summary>
+    /// <summary>Why the server was left or cannot be reached, until it has answered again.</summary>
     public string? Fault => _fault;
 
     /// <summary>The time since a connection last failed, or could not be opened.</summary>
@@ -60,6 +60,9 @@ internal sealed class PostgresConnections(PostgresConnector connector, ILogger? 
         {
             // A server that refuses a new connection, as a full one does, serves the open ones.
             NoteInterruption();
+            _fault = e is StoreException
+                ? e.Message
+                : PostgresErrors.Classify(e).ToException(connector.Name, e).Message;
             throw;
         }
     }
