@@ -68,6 +68,10 @@ public sealed record GossipDependencies
         CreateTransport
     { get; init; } = BuiltInTransport.Create;
 
+    /// <summary>Secures links through the database. A simulated node has no TLS.</summary>
+    internal Func<GossipOptions, P256Signer, TimeProvider, ILinkSecurity> CreateLinkSecurity
+    { get; init; } = (options, keys, time) => new LinkTls(keys, options.TlsVersion, time);
+
     /// <summary>The default of <see cref="GossipOptions.ApplicationName"/>, if there is a host.
     /// </summary>
     internal string? HostName { get; init; }

@@ -50,8 +50,8 @@ public sealed class GossipSetup : Setup, IAsyncDisposable
             HasNoDisk = options.EphemeralDisk || StoreFeatures.Of(resources.Store).IsInMemory,
         };
         Connections = new(
-            resources.Transport,
-            resources.Listener,
+            resources.DialingTransport,
+            resources.JoinListeners(),
             new(Self.Did, Self.ListenAddress, RandomSource.NextInRange(1, ushort.MaxValue))
             {
                 Network = options.Network,

@@ -37,6 +37,7 @@ internal static class OptionKeys
         Preset,
         SharedDatabase,
         new("application-name", Name(SeatSettings.ApplicationNameBytesMax).OrNull("the host's")),
+        new("database-link", Switch),
         new("network", Name(ProtocolLimits.NetworkBytesMax)),
         new("node-name", Name(NodeName.BytesMax).OrNull("none")),
         new("data-directory", Folder.OrNull("nothing is kept on disk")),

@@ -100,6 +100,12 @@ public sealed record GossipOptions
     public string? ApplicationName { get; init; }
 
     /// <summary>
+    /// Whether instances of a <see cref="SharedDatabase"/> that cannot dial each other connect
+    /// through that database. If it is off, they are partitioned.
+    /// </summary>
+    public bool DatabaseLink { get; init; } = true;
+
+    /// <summary>
     /// Name of the network. Hellos and entries carry it, so a test entry never enters production.
     /// </summary>
     public string Network { get; init; } = "default";

@@ -346,6 +346,12 @@ public sealed record PeerView(
     /// </summary>
     public long? ClockOffset { get; init; }
 
+    /// <summary>
+    /// Whether the connection passes through the shared database, because neither instance can dial
+    /// the other.
+    /// </summary>
+    public bool ViaDatabase { get; init; }
+
     internal PeerPresence? Presence => EnumText<PeerPresence>.Parse(State);
 
     internal bool IsConnected => Presence == PeerPresence.Connected;

@@ -107,6 +107,13 @@ internal sealed class PeerConnections(
         .Where(association => association.IsOpen).Select(association => association.Seat)
         .OfType<SeatClaim>();
 
+    /// <summary>Whether a peer is connected through the shared database.</summary>
+    public bool IsLinked(Did peer) =>
+        _associations.Values.Any(association => association.IsOpen && IsLink(association, peer));
+
+    public Task CloseLinksAsync(Did peer, string reason) =>
+        CloseAsync(association => IsLink(association, peer), reason);
+
     /// <summary>The key of the member that is connected with this address; else null.</summary>
     public Did? MemberAt(AkkaAddress address) => _associations.Values.FirstOrDefault(
         association => association is { IsOpen: true, IsMember: true }
@@ -245,6 +252,9 @@ internal sealed class PeerConnections(
         _refusal = reason;
         return CloseAsync(_ => true, reason);
     }
+
+    private static bool IsLink(Association association, Did peer) =>
+        association.Peer == peer && LinkAddress.TryParse(association.SocketAddress) is not null;
 
     private Task CloseAsync(Func<Association, bool> selects, string reason) => Task.WhenAll(
         _associations.Values.Concat(_unclaimed.Values).Where(selects)

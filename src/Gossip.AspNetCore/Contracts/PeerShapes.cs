@@ -8,12 +8,12 @@ namespace Gossip.AspNetCore.Contracts;
 /// the region that it says it is in (null: none).
 /// Standing is good, quarantined, banned or blocked; times are Unix milliseconds. ClockOffset is
 /// the number of milliseconds by which its clock is ahead (null: unknown). Name is chosen by the
-/// peer, and proves nothing.
+/// peer, and proves nothing. ViaDatabase is true for a connection through the shared database.
 /// </summary>
 internal sealed record PeerShape(
     string? Did, string Address, string State, long LastSeen, int Attempts, int Successes,
     string? LastError, ReputationShape Reputation, ClusterMemberView? Member,
-    string? Region, long? ClockOffset = null, string? Name = null)
+    string? Region, long? ClockOffset = null, string? Name = null, bool? ViaDatabase = null)
 {
     /// <summary>It is internal so that it does not become a JSON field.</summary>
     internal bool IsConnected => State == "connected";
@@ -21,7 +21,8 @@ internal sealed record PeerShape(
     public static PeerShape Of(PeerView peer) => new(
         peer.Did, peer.Address, peer.State, peer.LastSeen, peer.Attempts, peer.Successes,
         peer.LastError, Of(peer.Reputation), peer.Member,
-        peer.Region.Length > 0 ? peer.Region : null, peer.ClockOffset, peer.Name);
+        peer.Region.Length > 0 ? peer.Region : null, peer.ClockOffset, peer.Name,
+        peer.ViaDatabase ? true : null);
 
     public static ReputationShape Of(PeerReputation reputation) => new(
         ApiJson.NameOf(reputation.Level),

@@ -61,6 +61,9 @@ internal sealed class SimulatedRegistry : ISeatRegistry
 
     public Task<byte[]> OpenAsync(CancellationToken stop) => RunAsync(() => new byte[32], stop);
 
+    public Task<IPacketChannel> OpenChannelAsync(Action<byte[]> received) =>
+        Task.FromException<IPacketChannel>(new StoreException(StoreFault.Io, "It has no links."));
+
     public Task<SeatList> ListAsync(CancellationToken stop) => RunAsync(_database.List, stop);
 
     public Task<bool> RenewAsync(SeatRenewal renewal, CancellationToken stop) => RunAsync(

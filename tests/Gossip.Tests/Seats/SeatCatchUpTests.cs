@@ -272,7 +272,8 @@ public sealed class SeatCatchUpTests(PostgresServer server) : IClassFixture<Post
         return connection;
     }
 
-    private static GossipOptions Apart(GossipOptions options) => options with { Listen = null };
+    private static GossipOptions Apart(GossipOptions options) =>
+        options with { Listen = null, DatabaseLink = false };
 
     private static async Task<List<int>> HandleAllAsync(GossipNode node)
     {

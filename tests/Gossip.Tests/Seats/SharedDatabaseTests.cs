@@ -139,7 +139,8 @@ public sealed class SharedDatabaseTests(PostgresServer server) : IClassFixture<P
     public async Task Instances_that_cannot_connect_report_their_addresses()
     {
         await using var shop = await CreateAsync(server);
-        await shop.StartAsync(options => options with { Advertise = "127.0.0.1:1" });
+        await shop.StartAsync(
+            options => options with { Advertise = "127.0.0.1:1", DatabaseLink = false });
         var dialer = await shop.StartAsync(options => options with
         {
             Listen = null,

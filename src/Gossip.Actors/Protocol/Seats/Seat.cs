@@ -7,6 +7,12 @@ namespace Gossip.Actors.Protocol;
 /// <param name="Application">The only application whose instances may run as this node.</param>
 internal sealed record Seat(long Id, Did Did, string Application)
 {
+    /// <summary>
+    /// The address of an occupant that accepts only links through the database. Release 0.5.0 does
+    /// not dial it, because it has no port.
+    /// </summary>
+    public const string LinkOnly = "none";
+
     /// <summary>Who has taken the seat last, to run in it or to read it.</summary>
     public SeatClaim Claim { get; init; }
 
@@ -28,8 +34,13 @@ internal sealed record Seat(long Id, Did Did, string Application)
     /// <summary>The time since the occupant's last renewal, by the database's clock.</summary>
     public TimeSpan SinceUse { get; init; }
 
-    /// <summary>Where the occupant can be dialed; empty if it accepts no connections.</summary>
+    /// <summary>
+    /// Where the occupant can be dialed, or <see cref="LinkOnly"/>. It is empty while the occupant
+    /// accepts no connections.
+    /// </summary>
     public string Address { get; init; } = "";
+
+    public bool Listens => Address is not ("" or LinkOnly);
 
     /// <summary>The schema version of the seat's tables; 0 until they exist.</summary>
     public int Format { get; init; }

@@ -106,7 +106,10 @@ internal sealed class NodeCore : IVacantSeatNode
         // Peers, and whether the topics have caught up with them.
         PeerAdministration = new PeerAdministration(
             node, StoreAccess, Outputs.Calls, Outputs.Facts, Outputs.PeerHistory, Outputs.Status,
-            _router, Topics, _system.Remove);
+            _router, Topics, _system.Remove)
+        {
+            IsLinked = _connections.IsLinked,
+        };
         PeerExpectations = new PeerExpectations(
             node, PeerAdministration, Outputs.Facts, Outputs.PeerHistory, _knownPeers,
             setup.Parts.PeerSources.Any(), _connections.IsSecretNew);
@@ -501,7 +504,10 @@ internal sealed class NodeCore : IVacantSeatNode
         {
             StartNode = StartVacantSeatAsync,
         };
-        var peers = new SeatPeers(node, PeerAdministration, _connections);
+        var links = _resources.SeatTransport is { } transport
+            ? new SeatLinks(node, transport, _connections)
+            : null;
+        var peers = new SeatPeers(node, PeerAdministration, _connections, links);
         return new(node, Problems, watch, peers, topics, vacant, _seatCatchUp!);
     }
 
@@ -796,6 +802,6 @@ internal sealed class NodeCore : IVacantSeatNode
         new("messages-expired", Incoming.Expiry.Passed),
         .. Trust.Counters,
         .. Limits.Counters,
-        .. _resources.Transport.Counters,
+        .. _resources.DialingTransport.Counters,
     ];
 }

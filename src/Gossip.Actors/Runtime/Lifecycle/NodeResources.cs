@@ -67,6 +67,19 @@ internal sealed class NodeResources : IAsyncDisposable
 
     public IListener? Listener { get; }
 
+    /// <summary>Null unless the node has a seat, and may connect through its database.</summary>
+    public SeatTransport? SeatTransport { get; private init; }
+
+    /// <summary>The transport with all routes to peers.</summary>
+    public ITransport DialingTransport => SeatTransport ?? Transport;
+
+    private IListener? LinkListener { get; init; }
+
+    /// <summary>Returns a listener for all routes from peers; null if there is none.</summary>
+    public IListener? JoinListeners() => Listener is not null && LinkListener is not null
+        ? new JoinedListener(Listener, LinkListener)
+        : Listener ?? LinkListener;
+
     /// <exception cref="GossipException">directory-…, key-…, store-…, address-…: with what to do.
     /// </exception>
     public static async Task<NodeResources> PrepareAsync(
@@ -204,11 +217,8 @@ internal sealed class NodeResources : IAsyncDisposable
             await _fileChecks.DisposeAsync().ConfigureAwait(false);
         }
 
-        if (Listener is not null)
-        {
-            await Listener.DisposeAsync().ConfigureAwait(false);
-        }
-
+        await CloseAsync(Listener).ConfigureAwait(false);
+        await CloseAsync(LinkListener).ConfigureAwait(false);
         if (_ownsStore)
         {
             await Store.DisposeAsync().ConfigureAwait(false);
@@ -244,8 +254,14 @@ internal sealed class NodeResources : IAsyncDisposable
                         .ConfigureAwait(false)
                 : await ListenAsync(transport, address, null, isOwn, time, stop)
                     .ConfigureAwait(false);
+            var links = !options.DatabaseLink ? null : new LinkTransport(
+                lease.Own.Occupant, lease.Registry.OpenChannelAsync,
+                parts.CreateLinkSecurity(options, lease.Signer, time), TimesOf(options),
+                options.Sizes, time);
             return new(directory, lease.Signer, null, store, true, transport, listener)
             {
+                SeatTransport = links is null ? null : new(transport, links, time),
+                LinkListener = links?.Listen(),
                 Lease = lease,
                 HasNewKey = lease.IsNew,
             };

@@ -22,6 +22,9 @@ internal sealed class PeerAdministration(
     private readonly ConcurrentDictionary<(string Address, object Source), bool> _discovered =
         new();
 
+    /// <summary>Whether a peer is connected through the shared database.</summary>
+    public Predicate<Did> IsLinked { get; init; } = _ => false;
+
     /// <summary>Addresses that were found by other means than the options.</summary>
     public IEnumerable<string> Discovered => _discovered.Keys.Select(k => k.Address).Distinct();
 
@@ -35,7 +38,9 @@ internal sealed class PeerAdministration(
             var remembered = peerHistory.At(now)
                 .UnionBy(invited.Awaited, peer => peer.Did)
                 .Where(peer => peer.Did != node.Self.Did);
-            return List([.. remembered], peer => peer.IsExpected(invited.Contains(peer.Did), now));
+            var peers =
+                List([.. remembered], peer => peer.IsExpected(invited.Contains(peer.Did), now));
+            return node.Options.HasSeat ? [.. peers.Select(MarkIfLinked)] : peers;
         }
     }
 
@@ -195,6 +200,11 @@ internal sealed class PeerAdministration(
             isExpected,
             readModel.Reputations.ToDictionary(p => p.Key.ToString(), p => Now(p.Value)));
     }
+
+    private PeerView MarkIfLinked(PeerView peer) =>
+        peer is { IsConnected: true, Did: { } did } && IsLinked(Did.Parse(did))
+            ? peer with { ViaDatabase = true }
+            : peer;
 
     private PeerReputation Now(PeerReputation reputation) =>
         reputation.At(node.Now.UnixMilliseconds, node.Options.Reputation.HalfLife);

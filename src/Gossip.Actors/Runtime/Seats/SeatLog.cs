@@ -24,6 +24,11 @@ internal static partial class SeatLog
         + "seconds, until that instance returns or its seat becomes vacant.")]
     public static partial void WaitingForSeat(this ILogger logger, long seat, double seconds);
 
+    [LoggerMessage(1610, LogLevel.Information,
+        "This instance is connected to seat {seat} through the database, because neither can dial "
+        + "the other. Everything works that way, and a direct connection would be faster.")]
+    public static partial void SeatLinked(this ILogger logger, long seat);
+
     [LoggerMessage(1621, LogLevel.Information,
         "This instance is joining the topics of its application, and has {joined} of {all}.")]
     public static partial void JoiningTopics(this ILogger logger, int joined, int all);

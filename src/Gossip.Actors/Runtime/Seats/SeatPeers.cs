@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Remoting;
 using Gossip.Actors.Transport;
@@ -9,7 +10,7 @@ namespace Gossip.Actors.Runtime;
 /// and disconnects an instance that has lost its seat.
 /// </summary>
 internal sealed class SeatPeers(
-    NodeContext node, PeerAdministration peers, PeerConnections connections)
+    NodeContext node, PeerAdministration peers, PeerConnections connections, SeatLinks? links)
 {
     private HashSet<string> _dialed = [];
     private HashSet<(long Seat, SeatClaim Claim)> _forgotten = [];
@@ -17,10 +18,14 @@ internal sealed class SeatPeers(
     private string OwnAddress =>
         node.Self.ListenAddress is { Length: > 0 } address ? address : "not listening";
 
+    /// <summary>Null if the link through the database is turned off.</summary>
+    public SeatLinks? Links => links;
+
     public async Task FollowAsync(SeatView view)
     {
         await connections.CloseSupersededAsync(view.List).ConfigureAwait(false);
-        DialOccupied(view);
+        var routes = links is null ? [] : await links.FollowAsync(view).ConfigureAwait(false);
+        DialOccupied(view, routes);
         ForgetVacant(view);
     }
 
@@ -34,14 +39,16 @@ internal sealed class SeatPeers(
             + $"database, but has no connection with this one ({OwnAddress}), "
             + "so each gets the other's messages only when it catches up.",
             "Allow connections between these addresses, or set listen and advertise to addresses "
-            + "that the instances can reach.")
+            + "that the instances can reach. Or let both run 0.6.0 or later with database-link on, "
+            + "so that they connect through the database.")
         {
             Subject = $"seat {seat.Id}",
         };
 
-    private void DialOccupied(SeatView view)
+    private void DialOccupied(SeatView view, ImmutableDictionary<string, SeatRoute> routes)
     {
-        var addresses = view.Occupied.Select(seat => seat.Address)
+        var addresses = view.Occupied.ExceptBy(routes.Values.Select(r => r.Seat.Id), s => s.Id)
+            .Select(seat => seat.Address).Concat(routes.Keys.Order(StringComparer.Ordinal))
             .Where(address => Address.TryParse(address) is not null).ToHashSet();
         _dialed.Except(addresses).ToList().ForEach(address => peers.Vanish(address, this));
         addresses.Except(_dialed).ToList().ForEach(address => peers.Discover(address, this));

@@ -68,6 +68,17 @@ internal sealed class SeatUpkeep(
         {
             NextChange = () => watch.NextView,
         });
+        if (peers.Links is { } links)
+        {
+            jobs.Start(new(
+                "seat-routes", "The node cannot try the direct routes to the other instances",
+                late => links.MoveToDirectRoutesAsync(watch.View, late))
+            {
+                FirstDelay = SeatLinks.DirectRetryInterval,
+                Interval = SeatLinks.DirectRetryInterval,
+            });
+        }
+
         await Attempts.RepeatAsync(() => watch.RefreshAsync(stop), StartAttempts, PauseAsync)
             .ConfigureAwait(false);
         catchUp.Start(jobs, () => watch.NextView);

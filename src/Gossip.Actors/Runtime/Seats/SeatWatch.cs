@@ -110,7 +110,9 @@ internal sealed class SeatWatch(
     /// </summary>
     private async Task RenewAsync(CancellationToken stop)
     {
-        var address = IsAccepting ? node.Self.ListenAddress : "";
+        var address = !IsAccepting ? ""
+            : node.Self.ListenAddress is "" && node.Options.DatabaseLink ? Seat.LinkOnly
+            : node.Self.ListenAddress;
         var renewal = new SeatRenewal(lease.Own, Read, address, HashTopics());
         _mustTestStore |= await lease.Registry.RenewAsync(renewal, stop).ConfigureAwait(false);
         if (_mustTestStore)

@@ -15,14 +15,16 @@ namespace Gossip.Actors.Storage;
 /// </remarks>
 internal sealed class PostgresWriterSession(PostgresDatabase database) : PostgresSession(database)
 {
-    /// <summary>
-    /// The wait for a lock lets the server notice a node that was just killed. The keep-alives free
-    /// the lock within 20 s when a node's machine vanishes.
-    /// </summary>
-    public const string Setup = $"""
-        {PostgresStandbyWait.EnableWarning};
+    /// <summary>Ends a session within 20 s when a node's machine vanishes.</summary>
+    public const string KeepAlive = """
         SET tcp_keepalives_idle = 10; SET tcp_keepalives_interval = 3; SET tcp_keepalives_count = 3;
         SET tcp_user_timeout = 20000;
+        """;
+
+    /// <summary>The wait for a lock lets the server notice a node that was just killed.</summary>
+    public const string Setup = $"""
+        {PostgresStandbyWait.EnableWarning};
+        {KeepAlive}
         SELECT set_config('synchronous_commit', 'on', false)
             WHERE current_setting('synchronous_commit') = 'off';
         SET lock_timeout = '3s';
@@ -43,6 +45,7 @@ internal sealed class PostgresWriterSession(PostgresDatabase database) : Postgre
     private static readonly TimeSpan TestPause = TimeSpan.FromSeconds(1);
 
     private PostgresStandbyWait _standbyWait = new();
+    private bool _writes;
     private volatile bool _isUnconfirmed;
     private volatile bool _hasLostCommits;
     private (long Time, string Reason)? _failedTest;
@@ -72,8 +75,20 @@ internal sealed class PostgresWriterSession(PostgresDatabase database) : Postgre
     /// <summary>Call it once the tables exist. Later connections do this by themselves.</summary>
     public void BeginWriteChecks() => WriteCheck = Database.CreateWriteCheck(Connection);
 
+    public override void Begin(bool writes)
+    {
+        _writes = writes;
+        base.Begin(writes);
+    }
+
     public override void Commit()
     {
+        if (!_writes)
+        {
+            base.Commit();
+            return;
+        }
+
         EnsureBegun(); // A reconnect looks for the mark before this one.
         SetMeta("commit", _tried = EpochFile.Draw());
         try

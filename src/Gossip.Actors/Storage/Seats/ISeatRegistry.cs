@@ -49,6 +49,9 @@ internal interface ISeatRegistry : IAsyncDisposable
 
     Task WriteReadingAsync(Seat own, long seat, SeatReading reading, CancellationToken stop);
 
+    /// <inheritdoc cref="PacketChannelOpener"/>
+    Task<IPacketChannel> OpenChannelAsync(Action<byte[]> received);
+
     /// <summary>Adds a topic to <see cref="SeatList.Left"/>.</summary>
     Task AddLeftAsync(TopicName topic, CancellationToken stop);
 

@@ -36,6 +36,7 @@ internal sealed class PostgresSeatRegistry(
 
     private readonly PostgresSeatReader _reader = new(database, user.Network);
     private long _list;
+    private byte[] _secret = [];
     private int _renewedOn = 1;
 
     public ISeatReader Reader => _reader;
@@ -51,14 +52,14 @@ internal sealed class PostgresSeatRegistry(
         {
             database.ThrowIfSessionsAreShared();
             database.ThrowUnlessUtf8(Session);
-            (_list, var secret, var hasMoved) = SeatSchema.Open(Session, database, user);
+            (_list, _secret, var hasMoved) = SeatSchema.Open(Session, database, user);
             if (hasMoved)
             {
                 logger.DatabaseMoved(database.Name);
             }
 
             SeatPublications.Report(Session, logger);
-            return secret;
+            return _secret;
         },
         stop);
 
@@ -164,6 +165,9 @@ internal sealed class PostgresSeatRegistry(
             + "SET occupant = excluded.occupant, topic_names = excluded.topic_names",
             own.Id, seat, reading.Occupant, reading.Topics.Select(name => name.Value).ToArray()),
         stop);
+
+    public Task<IPacketChannel> OpenChannelAsync(Action<byte[]> received) =>
+        PostgresPacketChannel.OpenAsync(database, _secret, user.Instance, received);
 
     public Task AddLeftAsync(TopicName topic, CancellationToken stop) => RunAsync(
         () => Session.Change(

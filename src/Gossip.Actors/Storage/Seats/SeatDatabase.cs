@@ -28,10 +28,10 @@ internal sealed partial class SeatDatabase(SharedDatabase shared, Seat seat, Sea
     public bool IsCopy => use == SeatUse.Read && seat.Format < PostgresSchema.Version;
 
     /// <summary>
-    /// With both writers, the list and the <see cref="ISeatReader"/>, an instance has seven
-    /// connections, which leaves one for the <see cref="PostgresSilenceWatch"/>.
+    /// With both writers, the list, the <see cref="ISeatReader"/> and the two of the
+    /// <see cref="PostgresPacketChannel"/>, an instance has eight connections.
     /// </summary>
-    public override int ReadersMax => use == SeatUse.Run ? 2 : 1;
+    public override int ReadersMax => use == SeatUse.Run ? 2 : 0;
 
     /// <summary>A statement that names a table in another way fails, because there is none.
     /// </summary>

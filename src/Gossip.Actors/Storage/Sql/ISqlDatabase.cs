@@ -10,6 +10,7 @@ internal interface ISqlDatabase
     /// <summary>Where it is, for people.</summary>
     string Name { get; }
 
+    /// <summary>With none, the writer's connection also reads.</summary>
     int ReadersMax => DefaultReadersMax;
 
     /// <summary>Why its server is known not to answer; null if it has none, or may answer.

@@ -48,6 +48,7 @@ internal static class PeersCommand
         call.Terminal.Table(answer.Peers,
             ("STATE", p => p.State), ("SINCE", SinceOf), (Unless("CLUSTER", "-"), ClusterOf),
             (Wide("REGION"), p => p.Region ?? "-"), (Unless("ADDRESS", ""), p => p.Address),
+            (Unless("ROUTE", "direct"), p => p.ViaDatabase == true ? "database" : "direct"),
             (Wide("TRIES"), p => p.Attempts), (Wide("OK"), p => p.Successes),
             ("CLOCK", ClockText.OffsetOf), (Unless("STANDING", "good"), p => p.Reputation.Standing),
             (Wide("SCORE"), p => $"{p.Reputation.Score:0.#}"), ("NAME", p => NameOf(p, call)),

@@ -10,6 +10,7 @@ using Gossip.Host.Node;
 using Gossip.Host.Server;
 using Gossip.Tests.Hostile;
 using Gossip.Tests.Nodes;
+using Gossip.Tests.Storage;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -60,6 +61,27 @@ internal static class NodeRows
             var refusal = await Record.ExceptionAsync(
                 () => GossipSetup.PrepareAsync(options, parts, TimeProvider.System, default));
             return refusal.Message;
+        }),
+        new("database-link", "off", "partitioned", async s =>
+        {
+            if (PostgresServer.Programs is null)
+            {
+                return s.Options.DatabaseLink ? "linked" : "partitioned";
+            }
+
+            var server = new PostgresServer();
+            await server.InitializeAsync();
+            try
+            {
+                var options = s.Options with { SharedDatabase = server.DefaultDatabase };
+                await using var setup = await GossipSetup.PrepareAsync(
+                    options, new GossipDependencies(), TimeProvider.System, default);
+                return setup.Resources.SeatTransport is null ? "partitioned" : "linked";
+            }
+            finally
+            {
+                await server.DisposeAsync();
+            }
         }),
         new("listen", "null", "nowhere", s => NodeAsync(s, node =>
             Task.FromResult(node.Address is null ? "nowhere" : "somewhere"))),

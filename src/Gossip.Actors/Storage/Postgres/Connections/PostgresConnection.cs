@@ -104,6 +104,20 @@ internal sealed class PostgresConnection(
         return true;
     });
 
+    /// <summary>Lets the driver raise its event for a notification, if one comes in time.</summary>
+    /// <exception cref="NpgsqlException">The connection was lost.</exception>
+    public void WaitForNotification(int milliseconds)
+    {
+        try
+        {
+            driver.Wait(milliseconds);
+        }
+        catch (Exception e) when (e is not NpgsqlException && !IsUsable)
+        {
+            throw new NpgsqlException("The connection was lost", e);
+        }
+    }
+
     /// <summary>Ends the running call, and makes the connection unusable. Thread-safe.</summary>
     public void Abandon(string reason)
     {

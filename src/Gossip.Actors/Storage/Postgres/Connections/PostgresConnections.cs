@@ -12,6 +12,9 @@ namespace Gossip.Actors.Storage;
 /// </summary>
 internal sealed class PostgresConnections(PostgresConnector connector, ILogger? logger = null)
 {
+    /// <summary>What the manual asks an administrator to allow for each node.</summary>
+    public const int CountMax = 8;
+
     private const string Standby = "standby";
     private const string ReadOnly = "read-only";
 

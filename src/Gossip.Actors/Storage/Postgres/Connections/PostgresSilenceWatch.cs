@@ -87,6 +87,11 @@ internal sealed class PostgresSilenceWatch : IDisposable
     /// <summary>Returns the tokens of the sessions that work, or null if that is unknown.</summary>
     private long[]? FindWorking()
     {
+        if (_connections.List().Length >= PostgresConnections.CountMax)
+        {
+            return HasAnyAnswered() ? null : [];
+        }
+
         NpgsqlConnection connection;
         try
         {
@@ -95,9 +100,7 @@ internal sealed class PostgresSilenceWatch : IDisposable
         catch (Exception e) when (e is NpgsqlException or StoreException)
         {
             // A server that refuses a login, or answers other connections, is not silent.
-            var isUnreachable = e is not PostgresException
-                && _connections.List().All(other => Since(other.Answered) >= Patience);
-            return isUnreachable ? [] : null;
+            return e is PostgresException || HasAnyAnswered() ? null : [];
         }
 
         try
@@ -117,6 +120,9 @@ internal sealed class PostgresSilenceWatch : IDisposable
             _connections.Connector.End(connection, hasFailed: false);
         }
     }
+
+    private bool HasAnyAnswered() =>
+        _connections.List().Any(connection => Since(connection.Answered) < Patience);
 
     private sealed record SlowCall(PostgresConnection Connection, long Began);
 }

@@ -53,7 +53,7 @@ export class Nodes {
     remark(name.firstChild, state);
     say(name.lastChild, model.name(idOf(peer)));
     say(how, standing !== 'good' ? standing
-      : state !== 'away' ? words[state]
+      : state !== 'away' ? `${words[state]}${peer.viaDatabase ? ', through the database' : ''}`
       : peer.lastSeen ? `${model.absenceOf(peer)} for ${span(model.now - peer.lastSeen)}`
       : 'never connected');
     const wasHere = state === 'away' && peer.lastSeen > 0;

@@ -1,0 +1,214 @@
+using Gossip.Actors.Platform;
+using Gossip.Actors.Storage;
+
+namespace Gossip.Actors.Transport;
+
+/// <summary>
+/// Connects instances through their shared database. An instance has one address, which
+/// <see cref="LinkAddress"/> derives from its id. Thread-safe.
+/// </summary>
+internal sealed class LinkTransport(
+    long instance, PacketChannelOpener openChannel, ILinkSecurity security,
+    GossipTimeoutOptions times, GossipLimitOptions sizes, TimeProvider time) : ITransport
+{
+    /// <summary>The peer begins to listen within a second of seeing this instance's seat.</summary>
+    private static readonly TimeSpan AnswerWaitMax = TimeSpan.FromSeconds(5);
+
+    private static readonly TimeSpan OpenInterval = TimeSpan.FromMilliseconds(250);
+
+    /// <summary>Only seats dial, and few of them at a time.</summary>
+    private const int HandshakesMax = 64;
+
+    private readonly Lock _gate = new();
+    private LinkExchange? _exchange;
+    private Listener? _listener;
+    private int _handshakes;
+    private long _refused;
+
+    public IEnumerable<KeyValuePair<string, long>> Counters =>
+        [new("database-link.refused", Interlocked.Read(ref _refused))];
+
+    /// <summary>Listens at the instance's own address, whichever valid one is asked for.</summary>
+    public async Task<IListener> ListenAsync(string address, CancellationToken stop)
+    {
+        Address.Parse(address);
+        var listener = Listen();
+        await Open().Opened.WaitAsync(stop).ConfigureAwait(false);
+        return listener;
+    }
+
+    /// <summary>As above, but nothing arrives until <see cref="KeepOpen"/> or a dial.</summary>
+    public IListener Listen()
+    {
+        var listener = new Listener(this, LinkAddress.Of(instance));
+        return Interlocked.CompareExchange(ref _listener, listener, null) is null
+            ? listener
+            : throw new TransportException($"The address {listener.Address} is in use.");
+    }
+
+    /// <summary>
+    /// Opens the channel if a peer may need it, also again after a failure. Otherwise it closes the
+    /// channel once it has no links, because each listener costs the server's other notifications.
+    /// </summary>
+    public void KeepOpen(bool isNeeded)
+    {
+        lock (_gate)
+        {
+            if (isNeeded && _listener is not null)
+            {
+                Open();
+            }
+            else if (_exchange is { HasLinks: false })
+            {
+                Close();
+            }
+        }
+    }
+
+    public async Task<IConnection> DialAsync(string address, CancellationToken stop)
+    {
+        var peer = LinkAddress.TryParse(address)
+            ?? throw new TransportException($"'{address}' is not the address of an instance.");
+        stop.ThrowIfCancellationRequested();
+        var exchange = Open();
+        var link = exchange.Add(peer, (long)RandomSource.NextNumber());
+        try
+        {
+            await RequestAsync(exchange, link, address, stop).ConfigureAwait(false);
+            return await HandshakeAsync(link, isDialing: true, stop).ConfigureAwait(false);
+        }
+        catch (Exception)
+        {
+            await link.DisposeAsync().ConfigureAwait(false);
+            if (Volatile.Read(ref _listener) is null)
+            {
+                // The node may have stopped before this dial opened the channel again.
+                KeepOpen(isNeeded: false);
+            }
+
+            throw;
+        }
+    }
+
+    private LinkExchange Open()
+    {
+        lock (_gate)
+        {
+            if (_exchange is not { Failure: null })
+            {
+                _exchange = new(instance, TryAccept);
+                _exchange.Start(openChannel);
+            }
+
+            return _exchange;
+        }
+    }
+
+    private void Close()
+    {
+        lock (_gate)
+        {
+            _exchange?.Dispose();
+            _exchange = null;
+        }
+    }
+
+    private async Task RequestAsync(
+        LinkExchange exchange, LinkStream link, string address, CancellationToken stop)
+    {
+        await exchange.Opened.WaitAsync(stop).ConfigureAwait(false);
+        for (var waited = TimeSpan.Zero;
+            waited < AnswerWaitMax && !link.Answered.IsCompleted;
+            waited += OpenInterval)
+        {
+            exchange.Send(link.Peer, new(LinkPacketKind.Open, instance, link.Id));
+            await link.Answered.WaitAsync(OpenInterval, time, stop)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            stop.ThrowIfCancellationRequested();
+        }
+
+        var failure = link.Answered.IsCompleted
+            ? link.Failure
+            : "it does not answer. It may run release 0.5.0, or have database-link turned off";
+        if (failure is not null)
+        {
+            throw new TransportException(
+                $"There is no link through the database to {address}: {failure.TrimEnd('.')}.");
+        }
+    }
+
+    private async Task<IConnection> HandshakeAsync(
+        LinkStream link, bool isDialing, CancellationToken stop)
+    {
+        using var late = new CancellationTokenSource(times.HandshakeTimeout, time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(late.Token, stop);
+        var remote = LinkAddress.Of(link.Peer);
+        try
+        {
+            var secured = await security
+                .HandshakeAsync(new(link, link.EndWritingAsync), remote, isDialing, either.Token)
+                .ConfigureAwait(false);
+            return new FramedConnection(secured, times, sizes, time);
+        }
+        catch (OperationCanceledException e) when (!stop.IsCancellationRequested)
+        {
+            throw new TransportException(
+                $"{remote} did not complete its handshake within {times.HandshakeTimeout}.", e);
+        }
+    }
+
+    /// <summary>One thread at a time calls it.</summary>
+    private bool TryAccept(LinkStream link)
+    {
+        if (Volatile.Read(ref _listener) is not { } listener
+            || Volatile.Read(ref _handshakes) >= HandshakesMax)
+        {
+            Interlocked.Increment(ref _refused);
+            return false;
+        }
+
+        Interlocked.Increment(ref _handshakes);
+        link.Accept();
+        _ = AdmitAsync(link, listener.Ready);
+        return true;
+    }
+
+    private async Task AdmitAsync(LinkStream link, AcceptQueue ready)
+    {
+        try
+        {
+            var connection =
+                await HandshakeAsync(link, isDialing: false, default).ConfigureAwait(false);
+            if (!ready.TryAdd(connection))
+            {
+                await connection.DisposeAsync().ConfigureAwait(false);
+            }
+        }
+        catch (Exception)
+        {
+            // It is not a Gossip node, is too slow, or this node stops.
+            Interlocked.Increment(ref _refused);
+            await link.DisposeAsync().ConfigureAwait(false);
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _handshakes);
+        }
+    }
+
+    private sealed class Listener(LinkTransport transport, string address) : IListener
+    {
+        public AcceptQueue Ready { get; } = new(HandshakesMax);
+
+        public string Address => address;
+
+        public Task<IConnection> AcceptAsync(CancellationToken stop) => Ready.TakeAsync(stop);
+
+        public async ValueTask DisposeAsync()
+        {
+            Interlocked.CompareExchange(ref transport._listener, null, this);
+            await Ready.DisposeAsync().ConfigureAwait(false);
+            transport.Close();
+        }
+    }
+}

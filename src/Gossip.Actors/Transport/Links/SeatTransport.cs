@@ -1,0 +1,132 @@
+using System.Collections.Immutable;
+using Gossip.Actors.Protocol;
+using Gossip.Actors.Threading;
+
+namespace Gossip.Actors.Transport;
+
+/// <summary>
+/// The transport of an instance in a seat. It dials another seat directly, and through the database
+/// if neither side gets through soon. All other addresses are only dialed directly.
+/// </summary>
+internal sealed class SeatTransport(ITransport direct, LinkTransport links, TimeProvider time)
+    : ITransport
+{
+    /// <summary>The peer sees this instance's seat within a second, and then dials it.</summary>
+    private static readonly TimeSpan WaitForPeer = TimeSpan.FromSeconds(1.5);
+
+    /// <summary>A first handshake on a busy machine can take this long.</summary>
+    private static readonly TimeSpan WaitForDial = TimeSpan.FromSeconds(3);
+
+    public LinkTransport Links => links;
+
+    /// <summary>The routes to the other seats, by the addresses under which they are dialed.
+    /// </summary>
+    public ImmutableDictionary<string, SeatRoute> Routes { get; set; } = [];
+
+    /// <summary>Whether a seat has a connection that does not pass through the database.</summary>
+    public Predicate<Seat> IsConnectedDirectly { get; set; } = _ => false;
+
+    public IEnumerable<KeyValuePair<string, long>> Counters =>
+        direct.Counters.Concat(links.Counters);
+
+    public Task<IListener> ListenAsync(string address, CancellationToken stop) =>
+        direct.ListenAsync(address, stop);
+
+    public Task<IConnection> DialAsync(string address, CancellationToken stop) =>
+        Routes.TryGetValue(address, out var route)
+            ? DialSeatAsync(route, stop)
+            : direct.DialAsync(address, stop);
+
+    /// <summary>Returns whether a seat's instance answers at its own address.</summary>
+    public async Task<bool> CanDialDirectlyAsync(Seat seat, CancellationToken stop)
+    {
+        try
+        {
+            var connection = await DialDirectlyAsync(seat, stop).ConfigureAwait(false);
+            await connection.DisposeAsync().ConfigureAwait(false);
+            return true;
+        }
+        catch (TransportException)
+        {
+            return false;
+        }
+    }
+
+    private static async Task DiscardAsync(Task<IConnection> dial)
+    {
+        await dial.IgnoreFailureAsync().ConfigureAwait(false);
+        if (dial.IsCompletedSuccessfully)
+        {
+            await dial.Result.DisposeAsync().ConfigureAwait(false);
+        }
+    }
+
+    private async Task<IConnection> DialSeatAsync(SeatRoute route, CancellationToken stop)
+    {
+        var seat = route.Seat;
+        var dial = DialDirectlyAsync(seat, stop);
+        if (route.MayBeDirect)
+        {
+            await WaitForDirectRouteAsync(dial, stop).ConfigureAwait(false);
+        }
+
+        if (dial.IsCompletedSuccessfully || IsConnectedDirectly(seat))
+        {
+            return await dial.ConfigureAwait(false);
+        }
+
+        var link = links.DialAsync(LinkAddress.Of(seat.Occupant), stop);
+        var first = await Task.WhenAny(dial, link).ConfigureAwait(false);
+        var second = first == dial ? link : dial;
+        if (first.IsCompletedSuccessfully)
+        {
+            _ = DiscardAsync(second);
+            return await first.ConfigureAwait(false);
+        }
+
+        try
+        {
+            return await second.ConfigureAwait(false);
+        }
+        catch (TransportException e) when (first.Exception?.InnerException is { } other)
+        {
+            throw new TransportException($"{other.Message} {e.Message}", e);
+        }
+    }
+
+    private async Task WaitForDirectRouteAsync(Task dial, CancellationToken stop)
+    {
+        var began = time.GetTimestamp();
+        await dial.WaitAsync(WaitForDial, time, stop)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        var rest = WaitForPeer - time.GetElapsedTime(began);
+        if (!dial.IsCompletedSuccessfully && rest > TimeSpan.Zero)
+        {
+            await Task.Delay(rest, time, stop)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    /// <summary>Instances in separate networks can have the same private address.</summary>
+    private async Task<IConnection> DialDirectlyAsync(Seat seat, CancellationToken stop)
+    {
+        if (!seat.Listens)
+        {
+            throw new TransportException($"The instance in seat {seat.Id} does not listen.");
+        }
+
+        var connection = await direct.DialAsync(seat.Address, stop).ConfigureAwait(false);
+        if (connection.Peer != seat.Did)
+        {
+            await connection.DisposeAsync().ConfigureAwait(false);
+            throw new TransportException(
+                $"Another node than that of seat {seat.Id} answers at {seat.Address}.");
+        }
+
+        return connection;
+    }
+}
+
+/// <param name="Seat">A seat whose instance is running.</param>
+/// <param name="MayBeDirect">Whether either of the two instances listens.</param>
+internal sealed record SeatRoute(Seat Seat, bool MayBeDirect);
