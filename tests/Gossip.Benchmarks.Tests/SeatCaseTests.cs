@@ -11,6 +11,7 @@ public sealed class SeatCaseTests
     [PostgresTheory]
     [InlineData("deployments --count 12 --nodes 2", "seats", 2)]
     [InlineData("seat-keys --only rates", "per_second", 7)]
+    [InlineData("seat-link --count 3", "request_p50_ms", 2)]
     [InlineData("seat-start --count 10", "ratio", 2)]
     [InlineData("compare --against wolverine --only 4 --count 20 --rate 20", "p50_ms", 2)]
     public async Task A_case_prints_its_figures(string arguments, string field, int rows)

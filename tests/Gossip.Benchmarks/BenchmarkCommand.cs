@@ -17,6 +17,7 @@ internal static class BenchmarkCommand
         ["slow-link"] = () => new SlowLink(),
         ["restart"] = () => new Restart(),
         ["seat-keys"] = () => new SeatKeys(),
+        ["seat-link"] = () => new SeatLink(),
         ["seat-start"] = () => new SeatStart(),
         ["deployments"] = () => new Deployments(),
         ["many-logs"] = () => new ManyLogs(),

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Text.Json.Nodes;
 using Gossip.Benchmarks.Cluster;
 using Gossip.Benchmarks.Worker;
@@ -47,29 +46,11 @@ internal sealed class SeatKeys : ICase
             foreach (var build in builds)
             {
                 await using var service = await StartAsync(server, build, topics);
-                rates.Add(await CountStatementsAsync(settings));
+                rates.Add(await IdleStatements.CountAsync(settings));
             }
 
             report.Add(Describe($"idle statements, {topics} topics", [[.. rates]]));
         }
-    }
-
-    /// <summary>Counts the round trips of all three instances in a second.</summary>
-    private static async Task<double> CountStatementsAsync(Settings settings)
-    {
-        await Task.Delay(TimeSpan.FromSeconds(settings.WarmUpSeconds), TimeProvider.System);
-        var count = 0;
-        using var listener = new ActivityListener
-        {
-            ShouldListenTo = source => source.Name == "Npgsql",
-            Sample = (ref _) => ActivitySamplingResult.AllData,
-            ActivityStopped = _ => Interlocked.Increment(ref count),
-        };
-        ActivitySource.AddActivityListener(listener);
-        var watch = Stopwatch.StartNew();
-        var period = TimeSpan.FromSeconds(settings.Seconds * settings.Repetitions);
-        await Task.Delay(period, TimeProvider.System);
-        return count / watch.Elapsed.TotalSeconds;
     }
 
     /// <summary>Each round has the rate of the present build, and then that of the other.</summary>

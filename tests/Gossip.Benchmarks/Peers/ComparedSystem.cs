@@ -59,6 +59,13 @@ internal sealed record ComparedSystem(
             HasOneSubscriber = true,
             Postgres = PostgresUse.Shared,
         },
+        new("gossip-link", "Gossip: a shared database, no route",
+            () => new ServiceWorker(hasSeat: true) { Listens = false })
+        {
+            HasNodeRuntime = true,
+            HasOneSubscriber = true,
+            Postgres = PostgresUse.Shared,
+        },
         new("gossip-postgres", "Gossip: a database for each node",
             () => new ServiceWorker(hasSeat: false))
         {

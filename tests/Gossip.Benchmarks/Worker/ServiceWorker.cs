@@ -17,6 +17,9 @@ internal sealed class ServiceWorker(bool hasSeat) : WorkerLoop
 
     private GossipNode _node = null!;
 
+    /// <summary>Without a port, an instance in a seat is connected through its database.</summary>
+    public bool Listens { get; init; } = true;
+
     public static GossipOptions OptionsOfSeat(string database) => new()
     {
         SharedDatabase = database,
@@ -63,14 +66,15 @@ internal sealed class ServiceWorker(bool hasSeat) : WorkerLoop
             Topics = [new(Topic)],
         };
         _node = await GossipNode.StartAsync(
-            options, NullLoggerFactory.Instance, TimeProvider.System);
+            Listens ? options : options with { Listen = null }, NullLoggerFactory.Instance,
+            TimeProvider.System);
         await WaitUntilReadyAsync(_node);
         if (Subscribes(question))
         {
             await _node.Groups.JoinAsync<ReadOnlyMemory<byte>>(Topic, "workers", HandleAsync);
         }
 
-        return _node.Address!;
+        return _node.Address ?? "";
     }
 
     private Task HandleAsync(Message<ReadOnlyMemory<byte>> message, CancellationToken stop)
