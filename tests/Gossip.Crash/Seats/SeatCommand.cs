@@ -36,6 +36,11 @@ internal static class SeatCommand
             + $"managed database. The kinds are: {Kinds}.",
     };
 
+    private static readonly Option<SeatRoutes> Routes = new("--routes")
+    {
+        Description = "With --seats: how the instances can reach each other.",
+    };
+
     private static readonly Option<bool> Each = new("--each")
     {
         Description = "With --seats: each seed continues until it has had each kind of fault.",
@@ -53,7 +58,10 @@ internal static class SeatCommand
     };
 
     public static Option[] Options =>
-        [Seats, Seconds, Faults, Each, Release, Upgrade, Patience, LateLimit, ProbeLimit, Slowdown];
+    [
+        Seats, Seconds, Faults, Routes,
+        Each, Release, Upgrade, Patience, LateLimit, ProbeLimit, Slowdown,
+    ];
 
     private static string Kinds => string.Join(", ", SeatFault.All.Select(fault => fault.Name));
 
@@ -94,6 +102,7 @@ internal static class SeatCommand
         UsesProbes = true,
         ProbeTimeMax = ReadLimit(result, ProbeLimit),
         Faults = ReadFaults(result),
+        Routes = result.GetValue(Routes),
         Builds = (result.GetValue(Release), result.GetValue(Upgrade)) switch
         {
             (true, true) => throw CommandException.Usage("Give either --release or --upgrade."),

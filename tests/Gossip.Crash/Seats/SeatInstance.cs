@@ -33,10 +33,10 @@ internal sealed class SeatInstance : IAsyncDisposable
     {
         (_rig, Number, IsOld) = (rig, number, isOld);
         var listen = Ports.FindAddress();
-        _proxy = new(listen, () => rig.Links.Of(service));
+        _proxy = new(listen, () => rig.Links.Of(service, number));
         Host = new(
             service, rig.Servers.ForNodes, rig.Servers.ForTables, listen, _proxy.Address,
-            Ports.FindAddress(), Ports.FindAddress());
+            Ports.FindAddress(), Ports.FindAddress(), rig.Settings.Routes != SeatRoutes.NoLink);
         _reachability = new(rig, this);
         _starting = rig.Timeline.Begin(Disturbance.Starting, this);
         var folder = Directory.CreateDirectory(Path.Combine(rig.Folder, $"{this}")).FullName;

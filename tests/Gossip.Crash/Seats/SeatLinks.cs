@@ -4,18 +4,22 @@ namespace Gossip.Crash;
 
 /// <summary>The present faults of the links, which also apply to new instances. Thread-safe.
 /// </summary>
-internal sealed class SeatLinks(SeatTimeline timeline)
+internal sealed class SeatLinks(SeatTimeline timeline, SeatSettings settings)
 {
     private ImmutableList<Condition> _conditions = [];
 
-    /// <summary>Returns what happens to the connections that others open to a service.</summary>
-    public IEnumerable<Condition> Of(string service) =>
-        _conditions.Where(condition => condition.Service is null || condition.Service == service);
+    /// <summary>Returns what happens to the connections that others open to an instance.</summary>
+    public IEnumerable<Condition> Of(string service, int number) =>
+        settings.Routes == SeatRoutes.None
+        || (settings.Routes == SeatRoutes.OneWay && int.IsOddInteger(number))
+            ? [new() { IsBlocked = true, Resets = int.IsOddInteger(settings.Seed) }]
+            : _conditions.Where(fault => fault.Service is null || fault.Service == service);
 
     public async Task DisturbAsync(Condition condition, Func<Task> meanwhile)
     {
-        using var period =
-            timeline.Begin(condition.IsBlocked ? Disturbance.BlockedLinks : Disturbance.SlowLinks);
+        // Without routes, the fault changes nothing, and so excuses nothing.
+        using var period = settings.Routes == SeatRoutes.None ? null : timeline.Begin(
+            condition.IsBlocked ? Disturbance.BlockedLinks : Disturbance.SlowLinks);
         ImmutableInterlocked.Update(ref _conditions, all => all.Add(condition));
         try
         {

@@ -17,7 +17,7 @@ internal sealed class SeatRig
         (Settings, Servers, Folder, _log) = (settings, servers, folder, log);
         Ledger = new(Timeline);
         Checks = new(Note);
-        Links = new(Timeline);
+        Links = new(Timeline, settings);
         Fleet = new(this);
     }
 

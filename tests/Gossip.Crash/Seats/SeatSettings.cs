@@ -17,6 +17,8 @@ internal sealed record SeatSettings(int Seed)
 
     public SeatBuilds Builds { get; init; }
 
+    public SeatRoutes Routes { get; init; }
+
     /// <summary>How long the audit waits for a promise while nothing is disturbed.</summary>
     public TimeSpan Patience { get; init; } = TimeSpan.FromMinutes(3);
 
@@ -43,4 +45,21 @@ internal enum SeatBuilds
 
     /// <summary>Release 0.5.0, until a rolling deployment has replaced it.</summary>
     Upgrade,
+}
+
+/// <summary>How the instances can reach each other while there is no fault.</summary>
+internal enum SeatRoutes
+{
+    /// <summary>Directly. While a fault blocks the routes, they connect through the database.
+    /// </summary>
+    All,
+
+    /// <summary>Only through the database.</summary>
+    None,
+
+    /// <summary>Every other instance cannot be dialed, so most pairs have one direction.</summary>
+    OneWay,
+
+    /// <summary>Only directly, so a fault that blocks the routes is a partition.</summary>
+    NoLink,
 }

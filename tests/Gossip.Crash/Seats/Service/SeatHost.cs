@@ -20,7 +20,7 @@ namespace Gossip.Crash;
 /// </summary>
 internal sealed record SeatHost(
     string Service, string Database, string Tables, string Listen, string Advertise, string Mqtt,
-    string Http)
+    string Http, bool HasLink)
 {
     /// <summary>A long outage of the database must not cause dead letters.</summary>
     private static readonly ConsumerGroupOptions Persistent =
@@ -28,9 +28,10 @@ internal sealed record SeatHost(
 
     public static SeatHost Parse(string[] arguments) => new(
         arguments[0], arguments[1], arguments[2], arguments[3], arguments[4], arguments[5],
-        arguments[6]);
+        arguments[6], bool.Parse(arguments[7]));
 
-    public string[] ToArguments() => [Service, Database, Tables, Listen, Advertise, Mqtt, Http];
+    public string[] ToArguments() =>
+        [Service, Database, Tables, Listen, Advertise, Mqtt, Http, $"{HasLink}"];
 
     public IHost Build() => Service == Shop ? BuildShop() : BuildWorker();
 
@@ -73,14 +74,16 @@ internal sealed record SeatHost(
             .AddFilter("Microsoft", LogLevel.None)
             .AddFilter("Microsoft.Extensions.Hosting", LogLevel.Warning)
             .AddFilter("ZiggyCreatures", LogLevel.Warning);
-        var gossip = builder.Services
-            .AddGossip(new GossipOptions
-            {
-                SharedDatabase = Database,
-                Listen = Listen,
-                Advertise = Advertise,
-            })
-            .AddMessage<SeatMessage>("numbered");
+        var options = new GossipOptions
+        {
+            SharedDatabase = Database,
+            Listen = Listen,
+            Advertise = Advertise,
+        };
+
+        // Release 0.5.0 has no such option.
+        typeof(GossipOptions).GetProperty("DatabaseLink")?.SetValue(options, HasLink);
+        var gossip = builder.Services.AddGossip(options).AddMessage<SeatMessage>("numbered");
         foreach (var (_, topic) in Groups.Where(group => group.Service == Service))
         {
             if (topic == Sales)
