@@ -26,15 +26,8 @@ internal sealed class SeatLinks
     }
 
     /// <summary>Returns the routes to the seats, which the transport uses from now on.</summary>
-    public async Task<ImmutableDictionary<string, SeatRoute>> FollowAsync(SeatView view)
+    public ImmutableDictionary<string, SeatRoute> Follow(SeatView view)
     {
-        // No reset arrives from a process that has ended, but its lock ends with it.
-        foreach (var seat in FindLinked(view).Where(seat => !seat.IsLocked || seat.IsReleased))
-        {
-            await _connections.CloseLinksAsync(seat.Did, "its instance has left the database")
-                .ConfigureAwait(false);
-        }
-
         var running = view.Occupied
             .Where(seat => seat.Address.Length > 0 && view.List.StateOf(seat) == SeatState.Held)
             .ToList();
@@ -43,6 +36,13 @@ internal sealed class SeatLinks
         LogOnce(view);
         return _transport.Routes;
     }
+
+    /// <summary>No reset arrives from a process that has ended, but its lock ends with it.
+    /// </summary>
+    public Task CloseDeadAsync(SeatView view) => Task.WhenAll(
+        from seat in FindLinked(view)
+        where !seat.IsLocked || seat.IsReleased
+        select _connections.CloseLinksAsync(seat.Did, "its instance has left the database"));
 
     /// <summary>Closes the links to seats that answer directly, so that they are dialed again.
     /// </summary>

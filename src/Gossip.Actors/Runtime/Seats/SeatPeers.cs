@@ -14,6 +14,7 @@ internal sealed class SeatPeers(
 {
     private HashSet<string> _dialed = [];
     private HashSet<(long Seat, SeatClaim Claim)> _forgotten = [];
+    private HashSet<SeatClaim> _named = [];
 
     private string OwnAddress =>
         node.Self.ListenAddress is { Length: > 0 } address ? address : "not listening";
@@ -23,9 +24,14 @@ internal sealed class SeatPeers(
 
     public async Task FollowAsync(SeatView view)
     {
-        await connections.CloseSupersededAsync(view.List).ConfigureAwait(false);
-        var routes = links is null ? [] : await links.FollowAsync(view).ConfigureAwait(false);
+        // A dead peer takes a second to close, after which the view may be wrong about the next.
+        await Task.WhenAll(
+                connections.CloseSupersededAsync(view.List),
+                links?.CloseDeadAsync(view) ?? Task.CompletedTask)
+            .ConfigureAwait(false);
+        var routes = links?.Follow(view) ?? [];
         DialOccupied(view, routes);
+        NameHolders(view, routes);
         ForgetVacant(view);
     }
 
@@ -53,6 +59,19 @@ internal sealed class SeatPeers(
         _dialed.Except(addresses).ToList().ForEach(address => peers.Vanish(address, this));
         addresses.Except(_dialed).ToList().ForEach(address => peers.Discover(address, this));
         _dialed = addresses;
+    }
+
+    /// <summary>
+    /// If only the peer can dial, its address never answers. Unless it is known whose address that
+    /// is, it is dialed forever, and listed beside the peer's connection.
+    /// </summary>
+    private void NameHolders(SeatView view, ImmutableDictionary<string, SeatRoute> routes)
+    {
+        var met = view.Occupied.Where(seat => view.IsConnected(seat)
+            && routes.ContainsKey(seat.Address) && peers.IsConnected(seat.Address)).ToList();
+        met.FindAll(seat => !_named.Contains(seat.Claim))
+            .ForEach(seat => peers.Discover(seat.Address, this, seat.Did));
+        _named = [.. met.Select(seat => seat.Claim)];
     }
 
     /// <summary>A reading connects with the seat's key, so each taking is forgotten again.

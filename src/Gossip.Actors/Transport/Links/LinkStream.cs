@@ -69,14 +69,15 @@ internal sealed class LinkStream(LinkExchange exchange, long peer, long id) : Se
         lock (_gate)
         {
             _incoming.Arrived += packet.Cost;
-            _outgoing.Consumed = packet.Consumed;
             isValid = packet.Number == _numbers.Received++
-                && _incoming.Arrived - _incoming.Consumed <= WindowBytes;
+                && _incoming.Arrived - _incoming.Consumed <= WindowBytes
+                && packet.Consumed >= 0 && packet.Consumed <= _outgoing.Written;
+            _outgoing.Consumed = isValid ? packet.Consumed : _outgoing.Consumed;
         }
 
         if (!isValid)
         {
-            Break("a packet was lost", tellsPeer: true);
+            Break("a packet was lost or forged", tellsPeer: true);
             return;
         }
 

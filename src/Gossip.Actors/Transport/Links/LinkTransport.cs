@@ -116,7 +116,15 @@ internal sealed class LinkTransport(
     private async Task RequestAsync(
         LinkExchange exchange, LinkStream link, string address, CancellationToken stop)
     {
-        await exchange.Opened.WaitAsync(stop).ConfigureAwait(false);
+        // A database that hangs must not keep the caller from trying the direct route again.
+        await exchange.Opened.WaitAsync(AnswerWaitMax, time, stop)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        stop.ThrowIfCancellationRequested();
+        if (!exchange.Opened.IsCompleted)
+        {
+            link.Break("the database does not answer", tellsPeer: false);
+        }
+
         for (var waited = TimeSpan.Zero;
             waited < AnswerWaitMax && !link.Answered.IsCompleted;
             waited += OpenInterval)

@@ -37,14 +37,19 @@ internal sealed class SeatTransport(ITransport direct, LinkTransport links, Time
             ? DialSeatAsync(route, stop)
             : direct.DialAsync(address, stop);
 
-    /// <summary>Returns whether a seat's instance answers at its own address.</summary>
+    /// <summary>
+    /// Returns whether a seat's instance answers at its own address, and soon enough. A slower
+    /// route would lose against a new link after each move.
+    /// </summary>
     public async Task<bool> CanDialDirectlyAsync(Seat seat, CancellationToken stop)
     {
+        var began = time.GetTimestamp();
         try
         {
             var connection = await DialDirectlyAsync(seat, stop).ConfigureAwait(false);
+            var isPrompt = time.GetElapsedTime(began) < WaitForPeer;
             await connection.DisposeAsync().ConfigureAwait(false);
-            return true;
+            return isPrompt;
         }
         catch (TransportException)
         {
@@ -84,11 +89,13 @@ internal sealed class SeatTransport(ITransport direct, LinkTransport links, Time
             return await first.ConfigureAwait(false);
         }
 
+        // Reading the failure keeps it from being reported as unobserved.
+        var other = first.Exception?.InnerException;
         try
         {
             return await second.ConfigureAwait(false);
         }
-        catch (TransportException e) when (first.Exception?.InnerException is { } other)
+        catch (TransportException e) when (other is not null)
         {
             throw new TransportException($"{other.Message} {e.Message}", e);
         }
