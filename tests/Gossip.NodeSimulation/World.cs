@@ -25,6 +25,7 @@ internal sealed class World : IDisposable
         Hygiene = new(this);
         Seats = new(this);
         CatchUps = new(this);
+        Separations = new(this);
         Triggers = new(this);
         Database = story.HasSeats ? new(this) : null;
         Machines = [.. story.Nodes.Select(name => new Machine(this, name))];
@@ -57,6 +58,8 @@ internal sealed class World : IDisposable
     public SeatChecks Seats { get; }
 
     public CatchUpPromise CatchUps { get; }
+
+    public Separations Separations { get; }
 
     public Triggers Triggers { get; }
 

@@ -7,19 +7,28 @@ internal sealed class Accidents(EventLoop loop)
     public static readonly TimeSpan Aftermath = TimeSpan.FromSeconds(45);
 
     private readonly List<Accident> _all = [];
+    private readonly List<Accident> _harmless = [];
 
     public IReadOnlyList<Accident> All => _all;
 
     /// <summary>The kinds that have begun so far, on any machine.</summary>
     public FaultKinds Kinds { get; private set; }
 
-    public bool IsAnyActive => _all.Exists(accident => accident.Until is null);
+    public bool IsAnyActive => _all.Concat(_harmless).Any(accident => accident.Until is null);
 
     public Accident Begin(FaultKinds kind, IReadOnlyList<Machine> machines)
     {
         Kinds |= kind;
         _all.Add(new(loop, kind, machines));
         return _all[^1];
+    }
+
+    /// <summary>Begins a fault that excuses nothing by itself. The story only waits for its end.
+    /// </summary>
+    public Accident BeginHarmless(FaultKinds kind, IReadOnlyList<Machine> machines)
+    {
+        _harmless.Add(new(loop, kind, machines));
+        return _harmless[^1];
     }
 
     /// <summary>The shutdown after a story excuses what a stop does, but is not its fault.

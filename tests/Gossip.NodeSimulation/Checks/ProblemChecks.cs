@@ -86,7 +86,7 @@ internal sealed class ProblemChecks(World world)
             yield return NodeProblemCodes.KeyShared;
         }
 
-        if (world.Database is not null
+        if (world.Story is { HasSeats: true, HasLink: false }
             && FindLasting(instance, PartitionNoticeTime)?.Kind == FaultKinds.Partition)
         {
             yield return NodeProblemCodes.SeatUnreachable;
@@ -119,8 +119,7 @@ internal sealed class ProblemChecks(World world)
             NodeProblemCodes.TopicNotStored => instance.HasLostSeat
                 || accidents.Include(FaultKinds.Hindrance, machine, world.Now - StoreErrorAge),
             NodeProblemCodes.TopicBehind => accidents.Include(~FaultKinds.Clock, since: recently),
-            NodeProblemCodes.SeatUnreachable =>
-                accidents.Include(FaultKinds.Partition, since: recently),
+            NodeProblemCodes.SeatUnreachable => world.Separations.WereUnreachable(recently),
             NodeProblemCodes.SeatUnreadable => !world.CatchUps.Applies
                 || (!world.CatchUps.Covers(instance.CreatedAt)
                     && accidents.Include(FaultKinds.Hindrance, machine, world.Now - RetryTime)),

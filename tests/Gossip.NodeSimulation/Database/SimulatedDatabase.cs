@@ -14,6 +14,7 @@ internal sealed class SimulatedDatabase(World world)
 
     private readonly List<SimulatedRegistry> _clients = [];
     private readonly Dictionary<string, int> _cuts = [];
+    private readonly List<Machine> _deaf = [];
     private TimeSpan _startedAt = -TimeSpan.FromHours(1);
     private int _stops;
     private long _lastSeat;
@@ -37,8 +38,40 @@ internal sealed class SimulatedDatabase(World world)
         return _clients[^1];
     }
 
+    /// <summary>Waits for as long as a statement or its answer takes.</summary>
+    public static Task TravelAsync(Instance instance, Dice dice) =>
+        Task.Delay(dice.Seconds(0.001, 0.003).Seconds(), instance.Process.Clock);
+
     public bool IsReachableFrom(Hardware hardware) =>
         _stops == 0 && _cuts.GetValueOrDefault(hardware.Location) == 0;
+
+    public void ThrowIfUnreachableFrom(Instance instance)
+    {
+        if (!IsReachableFrom(instance.Machine.Hardware))
+        {
+            throw new StoreException(StoreFault.Io, "The database cannot be reached.");
+        }
+    }
+
+    public void Notify(IEnumerable<AddressedPacket> packets)
+    {
+        foreach (var (instance, bytes) in packets)
+        {
+            FindClient(instance)?.Channel?.Deliver(bytes);
+        }
+    }
+
+    /// <summary>Breaks a machine's listening connection, and returns what allows a new one.
+    /// </summary>
+    public Action BreakListener(Machine machine, bool isSilent)
+    {
+        _deaf.Add(machine);
+        _clients.FindAll(client => client.Instance.Machine == machine)
+            .ForEach(client => client.Channel?.Break(isSilent));
+        return () => _deaf.Remove(machine);
+    }
+
+    public bool MayListen(Machine machine) => !_deaf.Contains(machine);
 
     /// <summary>Breaks the connections from a location, whose locks last for a while.</summary>
     public void Cut(string location, TimeSpan lockTime)

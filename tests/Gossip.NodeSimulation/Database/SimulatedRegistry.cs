@@ -18,6 +18,7 @@ internal sealed class SimulatedRegistry : ISeatRegistry
     private readonly List<SimulatedSession> _sessions = [];
     private TimeSpan _lockedUntil;
     private int _connections;
+    private int _channels;
     private int _renewedOn = 1;
     private bool _isClosed;
 
@@ -38,12 +39,16 @@ internal sealed class SimulatedRegistry : ISeatRegistry
 
     public ISeatReader Reader { get; }
 
+    /// <summary>The newest one. An instance opens another only after that has ended.</summary>
+    public SimulatedChannel? Channel { get; private set; }
+
     public bool HasLock => _world.Now < _lockedUntil;
 
     public void Disconnect(TimeSpan lockTime)
     {
         _lockedUntil = TimeSpan.FromTicks(
             Math.Min(_lockedUntil.Ticks, (_world.Now + lockTime).Ticks));
+        Channel?.Break(isSilent: lockTime > TimeSpan.Zero);
 
         // The files of a process that has ended are closed already.
         if (!Instance.Process.HasExited)
@@ -61,8 +66,20 @@ internal sealed class SimulatedRegistry : ISeatRegistry
 
     public Task<byte[]> OpenAsync(CancellationToken stop) => RunAsync(() => new byte[32], stop);
 
-    public Task<IPacketChannel> OpenChannelAsync(Action<byte[]> received) =>
-        Task.FromException<IPacketChannel>(new StoreException(StoreFault.Io, "It has no links."));
+    public async Task<IPacketChannel> OpenChannelAsync(Action<byte[]> received)
+    {
+        var number = ++_channels;
+        await TravelAsync();
+        if (!_database.MayListen(Instance.Machine))
+        {
+            throw new StoreException(StoreFault.Io, "The database has too many connections.");
+        }
+
+        var channel = new SimulatedChannel(
+            _world, Instance, $"{Instance} {Instance.Number} channel {number}", received);
+        Channel = number == _channels ? channel : Channel;
+        return channel;
+    }
 
     public Task<SeatList> ListAsync(CancellationToken stop) => RunAsync(_database.List, stop);
 
@@ -217,13 +234,7 @@ internal sealed class SimulatedRegistry : ISeatRegistry
         return _database.List().Find(seat.Row.Id)!;
     }
 
-    private void ThrowIfUnreachable()
-    {
-        if (!_database.IsReachableFrom(Instance.Machine.Hardware))
-        {
-            throw new StoreException(StoreFault.Io, "The database cannot be reached.");
-        }
-    }
+    private void ThrowIfUnreachable() => _database.ThrowIfUnreachableFrom(Instance);
 
     private Task<bool> RunAsync(Action work, CancellationToken stop) => RunAsync(
         () =>
@@ -257,7 +268,7 @@ internal sealed class SimulatedRegistry : ISeatRegistry
 
     private async Task TravelAsync()
     {
-        await Task.Delay(_dice.Seconds(0.001, 0.003).Seconds(), Instance.Process.Clock);
+        await SimulatedDatabase.TravelAsync(Instance, _dice);
         if (_isClosed)
         {
             throw StoreException.Closed("the shared database");

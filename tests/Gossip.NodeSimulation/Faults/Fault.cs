@@ -13,7 +13,7 @@ internal abstract class Fault(string name, FaultKinds kind)
         new ReplacementFault(), new BackupFault(), new ImageFault(), new CloneFault(),
         new SiteRemovalFault(), new DatabaseCutFault(), new DatabaseRestartFault(),
         new DatabaseRestoreFault(), new DatabaseClockFault(), new ScaleUpFault(),
-        new SeatLockFault(),
+        new SeatLockFault(), new ListenerLossFault(),
     ];
 
     public string Name => name;
@@ -44,9 +44,12 @@ internal abstract class Fault(string name, FaultKinds kind)
                     other.Overlapped, world.Accidents.Include(other.Kind, machine, world.Now));
             }
 
-            Begin(new(world, machine, step, kind));
+            Begin(new(world, machine, step, kind, IsHarmlessIn(world.Story)));
         }
     }
+
+    /// <summary>Whether it excuses only what <see cref="Separations"/> derives from it.</summary>
+    protected virtual bool IsHarmlessIn(Story story) => false;
 
     /// <summary>Begins the fault on one machine, and arranges for its end.</summary>
     protected abstract void Begin(Injection fault);

@@ -26,6 +26,7 @@ internal enum FaultKinds
     DatabaseClock = 1 << 17,
     ScaleUp = 1 << 18,
     SeatLock = 1 << 19,
+    ListenerLoss = 1 << 20,
     Any = ~None,
 
     DatabaseOutage = DatabaseCut | DatabaseRestart,

@@ -4,13 +4,14 @@ namespace Gossip.NodeSimulation;
 internal sealed class Injection
 {
     private readonly List<Machine> _involved;
-    private readonly Accident _accident;
 
-    public Injection(World world, Machine machine, Command step, FaultKinds kind)
+    public Injection(World world, Machine machine, Command step, FaultKinds kind, bool isHarmless)
     {
         (World, Machine, Step) = (world, machine, step);
         _involved = [machine];
-        _accident = world.Accidents.Begin(kind, _involved);
+        Accident = isHarmless
+            ? world.Accidents.BeginHarmless(kind, _involved)
+            : world.Accidents.Begin(kind, _involved);
     }
 
     public World World { get; }
@@ -18,6 +19,8 @@ internal sealed class Injection
     public Machine Machine { get; }
 
     public Command Step { get; }
+
+    public Accident Accident { get; }
 
     public TimeSpan Duration => Step.Duration("for");
 
@@ -46,7 +49,7 @@ internal sealed class Injection
 
     public void End()
     {
-        _accident.End();
+        Accident.End();
         World.Trace.Add("story", $"{Step.Name} at {Machine} has ended");
     }
 }

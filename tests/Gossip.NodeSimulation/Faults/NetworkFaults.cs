@@ -20,11 +20,14 @@ internal sealed class PartitionFault() : Fault("partition", FaultKinds.Partition
         return $"at={string.Join(',', side)} from={string.Join(',', others)} {manner}";
     }
 
+    protected override bool IsHarmlessIn(Story story) => story.HasLink;
+
     protected override void Begin(Injection fault)
     {
         var (network, own) = (fault.World.Network, fault.Machine.Hardware);
         var others = fault.Step.List("from").Select(fault.World.GetMachine).ToList();
         fault.Involve(others);
+        fault.World.Separations.RecordRouteFault(fault);
         List<Route> routes = [];
         foreach (var other in others.Select(machine => machine.Hardware))
         {
@@ -51,6 +54,8 @@ internal sealed class DelayFault() : Fault("delay", FaultKinds.Delay)
     public override string Plan(Planner plan) =>
         $"{base.Plan(plan)} by={plan.Dice.Pick(0.05, 0.3, 1, 2.5)}";
 
+    protected override bool IsHarmlessIn(Story story) => story.HasNoRoutes;
+
     protected override void Begin(Injection fault)
     {
         var (network, own) = (fault.World.Network, fault.Machine.Hardware);
@@ -59,6 +64,7 @@ internal sealed class DelayFault() : Fault("delay", FaultKinds.Delay)
             .SelectMany(peer => new[] { network.GetRoute(own, peer), network.GetRoute(peer, own) })
             .Distinct()
             .ToList();
+        fault.World.Separations.RecordRouteFault(fault);
         routes.ForEach(route => route.Delay += delay);
         fault.UndoLater(() => routes.ForEach(route => route.Delay -= delay));
     }

@@ -33,9 +33,29 @@ internal sealed class DatabaseCutFault() : SeatFault("database-cut", FaultKinds.
     protected override void Begin(Injection fault, SimulatedDatabase database)
     {
         var location = fault.Machine.Hardware.Location;
+        fault.World.Separations.RecordLinkFault(fault);
         database.Cut(
             location, fault.Step.Has("reset") ? TimeSpan.Zero : SimulatedDatabase.KeepAliveTime);
         fault.UndoLater(() => database.Heal(location));
+    }
+}
+
+/// <summary>
+/// Breaks only the connection on which an instance receives the packets of its links, and refuses a
+/// new one. If it is "silent", the instance needs some seconds to notice that.
+/// </summary>
+internal sealed class ListenerLossFault() : SeatFault("listener-loss", FaultKinds.ListenerLoss, 4)
+{
+    public override int WeightIn(Planner plan) => plan.HasLink ? base.WeightIn(plan) : 0;
+
+    public override string Plan(Planner plan) => $"{base.Plan(plan)} {plan.Maybe(0.5, "silent")}";
+
+    protected override bool IsHarmlessIn(Story story) => true;
+
+    protected override void Begin(Injection fault, SimulatedDatabase database)
+    {
+        fault.World.Separations.RecordLinkFault(fault);
+        fault.UndoLater(database.BreakListener(fault.Machine, fault.Step.Has("silent")));
     }
 }
 
@@ -46,6 +66,7 @@ internal sealed class DatabaseRestartFault()
     protected override void Begin(Injection fault, SimulatedDatabase database)
     {
         fault.Involve(fault.World.Machines);
+        fault.World.Separations.RecordLinkFault(fault);
         database.Stop();
         fault.UndoLater(database.Start);
     }

@@ -1,19 +1,15 @@
-using System.Text;
 using Gossip.Actors;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Transport;
 
 namespace Gossip.NodeSimulation;
 
-/// <summary>
-/// The node's framing and deadlines over simulated sockets. In place of TLS, the two sides state
-/// their DIDs, which also needs both directions and both processes to work.
-/// </summary>
+/// <summary>The node's framing and deadlines over simulated sockets.</summary>
 internal sealed class SimulatedTransport(
     Network network, Did self, GossipTimeoutOptions times, GossipLimitOptions sizes,
     TimeProvider time) : ITransport
 {
-    private readonly byte[] _self = Encoding.ASCII.GetBytes(self.ToString());
+    private readonly SimulatedTls _tls = new(self);
 
     public Task<IListener> ListenAsync(string address, CancellationToken stop)
     {
@@ -24,13 +20,13 @@ internal sealed class SimulatedTransport(
     }
 
     public Task<IConnection> DialAsync(string address, CancellationToken stop) =>
-        ShakeHandsAsync(network.Connect(address), speaksFirst: false, stop);
+        ShakeHandsAsync(network.Connect(address), isDialing: true, stop);
 
     private async Task AcceptAsync(SimulatedSocket socket, Listener listener)
     {
         try
         {
-            var connection = await ShakeHandsAsync(socket, speaksFirst: true, listener.Closed);
+            var connection = await ShakeHandsAsync(socket, isDialing: false, listener.Closed);
             if (!listener.Ready.TryAdd(connection))
             {
                 await connection.DisposeAsync();
@@ -43,35 +39,21 @@ internal sealed class SimulatedTransport(
     }
 
     private async Task<IConnection> ShakeHandsAsync(
-        SimulatedSocket socket, bool speaksFirst, CancellationToken stop)
+        SimulatedSocket socket, bool isDialing, CancellationToken stop)
     {
         using var timeout = new CancellationTokenSource(times.HandshakeTimeout, time);
         using var stopping = stop.Register(timeout.Cancel);
-        var peer = new byte[_self.Length];
         try
         {
-            if (speaksFirst)
-            {
-                socket.Write(_self);
-            }
-
-            await socket.ReadExactlyAsync(peer, timeout.Token);
-            if (!speaksFirst)
-            {
-                socket.Write(_self);
-            }
+            var carried = new CarriedStream(socket, _ => Task.CompletedTask);
+            var secured =
+                await _tls.HandshakeAsync(carried, socket.RemoteAddress, isDialing, timeout.Token);
+            return new FramedConnection(secured, times, sizes, time);
         }
-        catch (Exception e) when (e is IOException or OperationCanceledException)
+        catch (OperationCanceledException e) when (!stop.IsCancellationRequested)
         {
-            await socket.DisposeAsync();
-            stop.ThrowIfCancellationRequested();
-            throw new TransportException($"{socket.RemoteAddress} does not answer.", e);
+            throw SimulatedTls.Unanswered(socket.RemoteAddress, e);
         }
-
-        var did = Did.Parse(Encoding.ASCII.GetString(peer));
-        return new FramedConnection(
-            new(did, socket.RemoteAddress, socket, socket, socket.DisposeAsync),
-            times, sizes, time);
     }
 
     private sealed class Listener(Network network, string address, AcceptQueue ready) : IListener

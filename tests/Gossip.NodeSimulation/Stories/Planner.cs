@@ -29,6 +29,8 @@ internal sealed class Planner(Story story, double duration, Dice dice, string pr
 
     public bool HasSeats => story.HasSeats;
 
+    public bool HasLink => story.HasLink;
+
     /// <summary>The settings of the feature that is being planned.</summary>
     public Command Settings => story.Features[^1];
 

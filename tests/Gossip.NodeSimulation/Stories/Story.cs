@@ -28,7 +28,20 @@ internal sealed record Story
     /// <summary>The checks that the story fails, because of a fault that is not fixed.</summary>
     public IReadOnlyList<KnownFault> Expected { get; init; } = [];
 
-    public bool HasSeats => Features.Any(feature => feature.Name == SeatsFeature.FeatureName);
+    public bool HasSeats => Seats is not null;
+
+    /// <summary>Whether seats that cannot dial each other must connect through the database.
+    /// </summary>
+    public bool HasLink => Seats?.Has("link") == true;
+
+    /// <summary>Whether some seats can never dial each other.</summary>
+    public bool NeedsLink => HasLink && Seats!.Find("routes") is not (null or "from-first");
+
+    /// <summary>Whether no two seats can ever dial each other.</summary>
+    public bool HasNoRoutes => NeedsLink && Seats!.Text("routes") != "to-first";
 
     public IReadOnlyList<string> Nodes => [.. Members, .. Sites];
+
+    private Command? Seats =>
+        Features.FirstOrDefault(feature => feature.Name == SeatsFeature.FeatureName);
 }

@@ -45,7 +45,7 @@ internal sealed record StoryGenerator(IReadOnlyList<string> Features, IReadOnlyL
             Seed = seed,
             Members = MemberNames[..members],
             Sites = hasSites ? SiteNames[..dice.Next(1, 4)] : [],
-            Features = [.. features.OfType<DeploymentFeature>().Select(f => Command.Parse(f.Name))],
+            Features = [.. features.OfType<DeploymentFeature>().Select(PlanDeployment)],
         };
         var plot = ChoosePlot(kind, story);
         var duration = plot?.LoadEnd ?? dice.Pick(60, 90, 120);
@@ -73,6 +73,9 @@ internal sealed record StoryGenerator(IReadOnlyList<string> Features, IReadOnlyL
         }
 
         return story;
+
+        Command PlanDeployment(Feature feature) =>
+            Command.Parse($"{feature.Name} {feature.PlanSettings(new(seed, feature.Name))}");
     }
 
     private List<Feature> ChooseFeatures(Dice dice)

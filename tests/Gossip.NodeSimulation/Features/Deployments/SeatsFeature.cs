@@ -7,24 +7,58 @@ namespace Gossip.NodeSimulation;
 /// Lets the members run without disks, in the seats of a shared database. The load and most checks
 /// are those of the story's other features.
 /// </summary>
+/// <remarks>
+/// With "link", they connect through the database where they must, and "routes" limits the direct
+/// connections for the whole story. "link=broken" expects the link but turns it off, which shows
+/// that the checks notice its absence.
+/// </remarks>
 internal sealed class SeatsFeature : DeploymentFeature
 {
     public const string FeatureName = "seats";
 
+    private const int ClosedPort = 7000;
+
     private readonly Dictionary<Machine, string[]> _peers = [];
 
     public override string Name => FeatureName;
+
+    public override string PlanSettings(Dice dice) => dice.Chance(0.5) ? ""
+        : dice.Chance(0.4) ? "link"
+        : $"link routes={dice.Pick("none", "blocked", "refused", "to-first", "from-first")}";
+
+    public override void Prepare()
+    {
+        if (Settings.Find("routes") == "blocked")
+        {
+            var all = World.Machines.ConvertAll(machine => machine.Hardware);
+            all.ForEach(from => all.ForEach(to => World.Network.GetRoute(from, to).Cut()));
+        }
+    }
 
     /// <summary>Each start has a new address, which only the database tells the others.</summary>
     public override GossipOptions Configure(Machine machine, GossipOptions options) => options with
     {
         SharedDatabase = "Host=simulated",
         ApplicationName = "shop",
-        Listen = $"{machine.Host}:{7700 + machine.Starts}",
+        DatabaseLink = Settings.Find("link") == "",
+        Listen = Listens(machine) ? $"{machine.Host}:{7700 + machine.Starts}" : null,
+        Advertise = IsRefusing(machine) ? $"{World.Machines[0].Host}:{ClosedPort}" : null,
         DataDirectory = null,
         Bootstrap = [],
         MemberSecretFile = null,
     };
+
+    public override void OnStarted(Instance instance)
+    {
+        if (World.Story.HasLink)
+        {
+            instance.Start(new LinkWatch(this, instance).RunAsync);
+        }
+    }
+
+    /// <summary>Whether one of two machines can dial the other while there is no fault.</summary>
+    public bool HaveRoute(Machine one, Machine other) => !World.Story.HasNoRoutes
+        && new[] { one, other }.Any(machine => Listens(machine) && !IsRefusing(machine));
 
     public override Task AuditAsync(Instance instance)
     {
@@ -50,4 +84,18 @@ internal sealed class SeatsFeature : DeploymentFeature
             select Describe("never-deleted", $"Seat {seat.Id} has been vacant for a day.");
         return peers.Concat(old);
     }
+
+    private bool Listens(Machine machine) => Settings.Find("routes") switch
+    {
+        "none" => false,
+        "to-first" => machine == World.Machines[0],
+        _ => true,
+    };
+
+    private bool IsRefusing(Machine machine) => Settings.Find("routes") switch
+    {
+        "refused" => true,
+        "from-first" => machine == World.Machines[0],
+        _ => false,
+    };
 }

@@ -50,17 +50,6 @@ internal sealed class WorkerGroup(TopicFeature topic)
 
     private Accidents Accidents => topic.World.Accidents;
 
-    /// <summary>Whether nothing has happened but wrong clocks and a rolling restart.</summary>
-    private bool IsUndisturbed
-    {
-        get
-        {
-            var stops = Accidents.All.Where(accident => accident.Kind == FaultKinds.Stop).ToList();
-            return !_hasRetriedInHaste && !Accidents.Include(~(FaultKinds.Stop | FaultKinds.Clock))
-                && stops.Zip(stops.Skip(1)).All(s => s.First.Until + Handover < s.Second.From);
-        }
-    }
-
     public void Start(Instance instance) => instance.KeepRunningReliably("worker", () =>
         instance.Node.Groups.JoinAsync<string>(
             topic.Topic, Group, (delivery, _) => HandleAsync(instance, topic.Identify(delivery)),
@@ -115,7 +104,7 @@ internal sealed class WorkerGroup(TopicFeature topic)
         }
 
         var reopened = listed.Where(message => _handled.Contains(message) && !message.WasRetried);
-        foreach (var message in IsUndisturbed ? reopened : [])
+        foreach (var message in reopened.Where(IsUndisturbed))
         {
             yield return topic.Describe("letter-stays", $"{message} is handled, but still listed.");
         }
@@ -126,7 +115,8 @@ internal sealed class WorkerGroup(TopicFeature topic)
         var letters =
             await instance.Node.Groups.ReadDeadLettersAsync(topic.Topic, Group).ToListAsync();
         topic.World.Ledger.Count(DeadLetter, letters.Count > 0);
-        if (IsUndisturbed && letters.Find(letter => !IsGivenUp(Identify(letter))) is { } early)
+        if (letters.Find(letter => Identify(letter) is var message
+            && IsUndisturbed(message) && !IsGivenUp(message)) is { } early)
         {
             topic.Fail("group-gave-up-early", $"{Identify(early)} is a dead letter: {early.Error}");
         }
@@ -136,6 +126,19 @@ internal sealed class WorkerGroup(TopicFeature topic)
 
     private SentMessage Identify(GroupDeadLetter letter) =>
         topic.Publisher.Messages[Encoding.UTF8.GetString(letter.Copy.Value.Span)];
+
+    /// <summary>
+    /// Whether nothing has happened but wrong clocks, a rolling restart, and partitions that a link
+    /// had overcome before the message was published.
+    /// </summary>
+    private bool IsUndisturbed(SentMessage message)
+    {
+        var harmless = FaultKinds.Stop | FaultKinds.Clock
+            | topic.World.Separations.FindOvercome(message.Attempts[0].At);
+        var stops = Accidents.All.Where(accident => accident.Kind == FaultKinds.Stop).ToList();
+        return !_hasRetriedInHaste && !Accidents.Include(~harmless)
+            && stops.Zip(stops.Skip(1)).All(s => s.First.Until + Handover < s.Second.From);
+    }
 
     private bool IsGivenUp(SentMessage message) =>
         _failures.GetValueOrDefault(message) >= AttemptsMax;
@@ -149,7 +152,7 @@ internal sealed class WorkerGroup(TopicFeature topic)
         }
 
         _runs[message] = _runs.GetValueOrDefault(message) + 1;
-        if (IsUndisturbed && !message.WasRetried)
+        if (IsUndisturbed(message) && !message.WasRetried)
         {
             CheckTurn(instance, message);
         }

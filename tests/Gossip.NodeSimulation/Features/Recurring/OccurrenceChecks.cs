@@ -73,8 +73,9 @@ internal sealed class OccurrenceChecks(RecurringFeature feature, string name)
     /// <summary>After other faults, a group may repeat a message.</summary>
     public void CheckHandling(TimeSpan at)
     {
+        var harmless = FaultKinds.Stop | World.Separations.FindOvercome(at);
         var mayRepeat = !CanOwe || World.IsFinished
-            || World.Accidents.Include(~FaultKinds.Stop, since: at - Accidents.Aftermath);
+            || World.Accidents.Include(~harmless, since: at - Accidents.Aftermath);
         FailIf(!_handled.Add(at) && !mayRepeat, "repeated", at, "was handled twice");
     }
 
