@@ -26,12 +26,12 @@ internal sealed class SeatLinks
     }
 
     /// <summary>Returns the routes to the seats, which the transport uses from now on.</summary>
-    public ImmutableDictionary<string, SeatRoute> Follow(SeatView view)
+    public ImmutableDictionary<string, Seat> Follow(SeatView view)
     {
         var running = view.Occupied
             .Where(seat => seat.Address.Length > 0 && view.List.StateOf(seat) == SeatState.Held)
             .ToList();
-        _transport.Routes = FindRoutes(running);
+        _transport.Routes = FindRoutes(running, view.Own);
         _transport.Links.KeepOpen(isNeeded: !running.TrueForAll(IsConnectedDirectly));
         LogOnce(view);
         return _transport.Routes;
@@ -63,22 +63,21 @@ internal sealed class SeatLinks
         _connections.Seats.Contains(seat.Claim) && !_connections.IsLinked(seat.Did);
 
     /// <summary>
-    /// A seat is dialed under its own address if no other has it. One without an address needs no
-    /// route while it has dialed this instance directly.
+    /// A seat is dialed under its own address if no other has it. One that does not listen dials
+    /// this instance, and of two such seats only the later one dials. Akka.Remote cannot answer on
+    /// a connection while it recovers from the failure of its own, so they would fail in turns.
     /// </summary>
-    private ImmutableDictionary<string, SeatRoute> FindRoutes(List<Seat> running)
+    private ImmutableDictionary<string, Seat> FindRoutes(List<Seat> running, Seat ownSeat)
     {
         var own = _node.Self.ListenAddress;
         var uses = running.Select(seat => seat.Address).Append(own).CountBy(address => address)
             .ToDictionary();
         return running
-            .Where(seat => seat.Listens || !IsConnectedDirectly(seat))
+            .Where(seat => seat.Listens || (own.Length == 0 && seat.Id < ownSeat.Id))
             .DistinctBy(seat => seat.Occupant)
-            .ToImmutableDictionary(
-                seat => seat.Listens && uses[seat.Address] == 1
-                    ? seat.Address
-                    : LinkAddress.Of(seat.Occupant),
-                seat => new SeatRoute(seat, MayBeDirect: seat.Listens || own.Length > 0));
+            .ToImmutableDictionary(seat => seat.Listens && uses[seat.Address] == 1
+                ? seat.Address
+                : LinkAddress.Of(seat.Occupant));
     }
 
     private void LogOnce(SeatView view)

@@ -51,9 +51,9 @@ internal sealed class SeatPeers(
             Subject = $"seat {seat.Id}",
         };
 
-    private void DialOccupied(SeatView view, ImmutableDictionary<string, SeatRoute> routes)
+    private void DialOccupied(SeatView view, ImmutableDictionary<string, Seat> routes)
     {
-        var addresses = view.Occupied.ExceptBy(routes.Values.Select(r => r.Seat.Id), s => s.Id)
+        var addresses = view.Occupied.ExceptBy(routes.Values.Select(s => s.Id), s => s.Id)
             .Select(seat => seat.Address).Concat(routes.Keys.Order(StringComparer.Ordinal))
             .Where(address => Address.TryParse(address) is not null).ToHashSet();
         _dialed.Except(addresses).ToList().ForEach(address => peers.Vanish(address, this));
@@ -65,7 +65,7 @@ internal sealed class SeatPeers(
     /// If only the peer can dial, its address never answers. Unless it is known whose address that
     /// is, it is dialed forever, and listed beside the peer's connection.
     /// </summary>
-    private void NameHolders(SeatView view, ImmutableDictionary<string, SeatRoute> routes)
+    private void NameHolders(SeatView view, ImmutableDictionary<string, Seat> routes)
     {
         var met = view.Occupied.Where(seat => view.IsConnected(seat)
             && routes.ContainsKey(seat.Address) && peers.IsConnected(seat.Address)).ToList();

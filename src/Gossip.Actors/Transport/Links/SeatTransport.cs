@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Threading;
@@ -17,11 +18,14 @@ internal sealed class SeatTransport(ITransport direct, LinkTransport links, Time
     /// <summary>A first handshake on a busy machine can take this long.</summary>
     private static readonly TimeSpan WaitForDial = TimeSpan.FromSeconds(3);
 
+    /// <summary>When a wait for the direct route to an instance has last ended in vain.</summary>
+    private readonly ConcurrentDictionary<long, long> _waitedAt = new();
+
     public LinkTransport Links => links;
 
-    /// <summary>The routes to the other seats, by the addresses under which they are dialed.
+    /// <summary>The running seats that this instance dials, by the addresses that it uses.
     /// </summary>
-    public ImmutableDictionary<string, SeatRoute> Routes { get; set; } = [];
+    public ImmutableDictionary<string, Seat> Routes { get; set; } = [];
 
     /// <summary>Whether a seat has a connection that does not pass through the database.</summary>
     public Predicate<Seat> IsConnectedDirectly { get; set; } = _ => false;
@@ -33,8 +37,8 @@ internal sealed class SeatTransport(ITransport direct, LinkTransport links, Time
         direct.ListenAsync(address, stop);
 
     public Task<IConnection> DialAsync(string address, CancellationToken stop) =>
-        Routes.TryGetValue(address, out var route)
-            ? DialSeatAsync(route, stop)
+        Routes.TryGetValue(address, out var seat)
+            ? DialSeatAsync(seat, stop)
             : direct.DialAsync(address, stop);
 
     /// <summary>
@@ -66,13 +70,16 @@ internal sealed class SeatTransport(ITransport direct, LinkTransport links, Time
         }
     }
 
-    private async Task<IConnection> DialSeatAsync(SeatRoute route, CancellationToken stop)
+    private async Task<IConnection> DialSeatAsync(Seat seat, CancellationToken stop)
     {
-        var seat = route.Seat;
         var dial = DialDirectlyAsync(seat, stop);
-        if (route.MayBeDirect)
+        if (seat.Listens && !HasJustWaitedFor(seat))
         {
             await WaitForDirectRouteAsync(dial, stop).ConfigureAwait(false);
+            if (!dial.IsCompletedSuccessfully)
+            {
+                _waitedAt[seat.Occupant] = time.GetTimestamp();
+            }
         }
 
         if (dial.IsCompletedSuccessfully || IsConnectedDirectly(seat))
@@ -99,6 +106,20 @@ internal sealed class SeatTransport(ITransport direct, LinkTransport links, Time
         {
             throw new TransportException($"{other.Message} {e.Message}", e);
         }
+    }
+
+    /// <summary>
+    /// Akka.Remote often dials a connection of its own in order to answer on a new one. A second
+    /// wait would double the time without a connection.
+    /// </summary>
+    private bool HasJustWaitedFor(Seat seat)
+    {
+        foreach (var old in _waitedAt.Where(wait => time.GetElapsedTime(wait.Value) > WaitForPeer))
+        {
+            _waitedAt.TryRemove(old);
+        }
+
+        return _waitedAt.ContainsKey(seat.Occupant);
     }
 
     private async Task WaitForDirectRouteAsync(Task dial, CancellationToken stop)
@@ -133,7 +154,3 @@ internal sealed class SeatTransport(ITransport direct, LinkTransport links, Time
         return connection;
     }
 }
-
-/// <param name="Seat">A seat whose instance is running.</param>
-/// <param name="MayBeDirect">Whether either of the two instances listens.</param>
-internal sealed record SeatRoute(Seat Seat, bool MayBeDirect);
