@@ -50,6 +50,29 @@ public sealed class FaultTests(SharedWorker worker)
         Assert.Empty(outcome.Findings);
     }
 
+    [Theory]
+    [InlineData("routes=none\n3 listener-loss at=A for=4", "listening connection", "cannot renew")]
+    [InlineData("routes=none\n3 partition at=A from=B reset for=9", "~: ok", "acks-missing")]
+    [InlineData("\n3 partition at=A from=B for=20", "a direct connection is possible", "seat-unr")]
+    public void A_fault_has_its_effect_on_links(string story, string expected, string unexpected)
+    {
+        var outcome = Run($"feature seats link {story}");
+
+        var trace = string.Join('\n', outcome.Trace);
+        Assert.Matches(expected, trace);
+        Assert.DoesNotMatch(unexpected, trace);
+        Assert.Empty(outcome.Findings);
+    }
+
+    [Fact]
+    public void A_partition_is_no_excuse_in_a_story_that_expects_the_link()
+    {
+        var outcome = Run("feature seats link=broken\n3 partition at=A from=B reset for=50");
+
+        Assert.True(outcome.Fails("seats.unconnected"));
+        Assert.True(outcome.Fails("node.problem-without-cause.seat-unreachable"));
+    }
+
     [Fact]
     public void A_loss_of_power_undoes_only_the_writes_that_were_not_flushed()
     {
