@@ -51,7 +51,7 @@ internal sealed class LinkStream(LinkExchange exchange, long peer, long id) : Se
     /// <summary>Tells the dialing side that the link exists.</summary>
     public void Accept() => SendControl(LinkPacketKind.Data);
 
-    public Task EndWritingAsync(CancellationToken stop)
+    public Task EndWritingAsync(CancellationToken _)
     {
         SendControl(LinkPacketKind.End);
         return Task.CompletedTask;
