@@ -79,10 +79,13 @@ internal sealed class Handover(DbOutbox outbox, string topic)
         }
     }
 
-    /// <summary>An instance with a disk that has run beside this one is probably restarting.
+    /// <summary>
+    /// Messages that no seat has were lost in a restore, unless a member has a disk. An instance
+    /// with a disk that has run beside this one is probably restarting.
     /// </summary>
-    private bool IsGoneForGood(string? owner) => StopMark.Matches(owner)
-        && !NodePeers.ListMet(outbox.Node).Any(peer => owner == StopMark.Naming(peer));
+    private bool IsGoneForGood(string? owner) => NodeSeats.AreOnlyMembers(outbox.Node)
+        || (StopMark.Matches(owner)
+            && !NodePeers.ListMet(outbox.Node).Any(peer => owner == StopMark.Naming(peer)));
 
     /// <summary>Until then, the messages can still come from a member that has a copy.</summary>
     private bool HasCaughtUp() => IrreversibleActions.AreAllowed(
