@@ -75,8 +75,8 @@ internal sealed class SeatTransport(ITransport direct, LinkTransport links, Time
         var dial = DialDirectlyAsync(seat, stop);
         if (seat.Listens && !HasJustWaitedFor(seat))
         {
-            await WaitForDirectRouteAsync(dial, stop).ConfigureAwait(false);
-            if (!dial.IsCompletedSuccessfully)
+            await WaitForDirectRouteAsync(seat, dial, stop).ConfigureAwait(false);
+            if (!dial.IsCompletedSuccessfully && !IsConnectedDirectly(seat))
             {
                 _waitedAt[seat.Occupant] = time.GetTimestamp();
             }
@@ -122,13 +122,13 @@ internal sealed class SeatTransport(ITransport direct, LinkTransport links, Time
         return _waitedAt.ContainsKey(seat.Occupant);
     }
 
-    private async Task WaitForDirectRouteAsync(Task dial, CancellationToken stop)
+    private async Task WaitForDirectRouteAsync(Seat seat, Task dial, CancellationToken stop)
     {
         var began = time.GetTimestamp();
         await dial.WaitAsync(WaitForDial, time, stop)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         var rest = WaitForPeer - time.GetElapsedTime(began);
-        if (!dial.IsCompletedSuccessfully && rest > TimeSpan.Zero)
+        if (!dial.IsCompletedSuccessfully && rest > TimeSpan.Zero && !IsConnectedDirectly(seat))
         {
             await Task.Delay(rest, time, stop)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
