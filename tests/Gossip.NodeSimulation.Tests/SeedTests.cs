@@ -5,7 +5,8 @@ namespace Gossip.NodeSimulation.Tests;
 [Collection(nameof(SharedWorker))]
 public sealed class SeedTests(SharedWorker worker)
 {
-    private static readonly long[] Seeds = [1, 2, 3, 4, 5, 6, 7, 8, 9, 52, 69, 81, 90, 158, 174];
+    private static readonly long[] Seeds =
+        [1, 2, 3, 4, 5, 6, 7, 8, 9, 52, 69, 81, 90, 158, 174, 243];
 
     public static TheoryData<long> FixedSeeds => [.. Seeds];
 
