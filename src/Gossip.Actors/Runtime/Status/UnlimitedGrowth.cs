@@ -10,6 +10,8 @@ namespace Gossip.Actors.Runtime;
 internal sealed partial class UnlimitedGrowth(
     NodeContext node, StoreAccess storage, CarriedTopics topics, LatestTopics latest)
 {
+    private const string JobName = "seat-growth";
+
     private const double GiB = 1 << 30;
 
     /// <summary>The largest topics show the cause, and a seat can have thousands.</summary>
@@ -18,7 +20,7 @@ internal sealed partial class UnlimitedGrowth(
     private bool _isLogged;
 
     /// <summary>Its first delay lets libraries declare the limits of their topics.</summary>
-    public Job Job => new("seat-growth", "The node cannot measure its seat", LogOnceAsync)
+    public Job Job => new(JobName, "The node cannot measure its seat", LogOnceAsync)
     {
         FirstDelay = TimeSpan.FromMinutes(1),
         Interval = TimeSpan.FromHours(1),

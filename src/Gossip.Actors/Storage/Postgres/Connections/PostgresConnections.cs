@@ -44,7 +44,7 @@ internal sealed class PostgresConnections(PostgresConnector connector, ILogger? 
     /// </summary>
     public bool HaveOwnSessions { get; init; } = true;
 
-    /// <summary>Why the server was left or cannot be reached, until it has answered again.</summary>
+    /// <summary>Why the server was left or cannot be reached, until it answers again.</summary>
     public string? Fault => _fault;
 
     /// <summary>The time since a connection last failed, or could not be opened.</summary>
