@@ -148,6 +148,12 @@ internal sealed class RequestsFeature : Feature
         {
             return (SentRequest.Canceled, e.Message);
         }
+        catch (OperationCanceledException e) when (e.InnerException is GossipException cause
+            && request.Caller.Node?.Seats?.Lost.IsCompleted == true)
+        {
+            // A node that has lost its seat stops before the application's services.
+            return (cause.Code, cause.Message);
+        }
     }
 
     private async Task<SentRequest> AskAsync(Instance instance, Command step)
