@@ -40,6 +40,9 @@ public sealed partial class GossipNode
 
     internal Transport.ITransport PeerTransport => _node.PeerTransport;
 
+    /// <summary>Null unless the node has a seat in a shared database.</summary>
+    internal Remoting.ISeatAdmission? SeatAdmission => _node.SeatAdmission;
+
     internal SeatView? SeatView => _node.Outputs.Facts.Seats;
 
     internal MemberContact Contact => _node.Outputs.Facts.Contact.Read(NodeClock.Pauses);

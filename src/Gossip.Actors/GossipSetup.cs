@@ -58,7 +58,7 @@ public sealed class GossipSetup : Setup, IAsyncDisposable
                 Time = clock.Source,
                 Seat = resources.Lease?.Own.Claim ?? parts.VacantSeat,
             },
-            Membership.Of(options, resources.Lease, resources.Lease?.Secret),
+            Membership.Of(options, resources.Lease),
             options,
             clock)
         {

@@ -61,6 +61,7 @@ internal static class OptionKeys
         new("cluster", Switch),
         new("members", ListOf<Did>(Identity)),
         new("member-secret-file", FileName.OrNull("there is no secret")),
+        new("member-secret", Secret.OrNull("there is no secret")),
         new("members-only", Switch),
         new("admit-invited", Switch),
         new("join-offers-from", ListOf<Did>(Identity)),

@@ -57,6 +57,11 @@ internal static class SettingTypes
         Show = value => Quote(PostgresConnectionString.WithoutSecrets((string)value!)),
     };
 
+    /// <summary>The options check its form, because a refusal here would quote the value.
+    /// </summary>
+    public static readonly SettingType Secret =
+        Of<string>(SecretText.Form, text => text, _ => Quote(SecretText.Hidden));
+
     public static readonly SettingType Identity = Of<Did>(
         "a key, did:key:z…",
         text => PastedText.TryParseDid(text, out var did, out var reason)

@@ -128,4 +128,12 @@ public static class NodeProblemCodes
 
     /// <summary>A vacant seat was written by a newer release, and cannot be read.</summary>
     public const string SeatTooNew = "seat-too-new";
+
+    /// <summary>An instance with a seat dials a node, and one of the two refuses the other.
+    /// </summary>
+    public const string PeerRefused = "peer-refused";
+
+    /// <summary>An application with a shared database has never reached a bootstrap address.
+    /// </summary>
+    public const string BootstrapUnanswered = "bootstrap-unanswered";
 }

@@ -212,6 +212,17 @@ public sealed record GossipOptions
     public string? MemberSecretFile { get; init; }
 
     /// <summary>
+    /// The same secret as a value, in Base64, instead of <see cref="MemberSecretFile"/>. Services
+    /// with a <see cref="SharedDatabase"/> each need one of the two to exchange messages. It is
+    /// never sent, stored or shown. Null or empty: none.
+    /// </summary>
+    public string? MemberSecret
+    {
+        get;
+        init => field = string.IsNullOrWhiteSpace(value) ? null : value;
+    }
+
+    /// <summary>
     /// Whether the node connects only to cluster members. Other nodes are disconnected before they
     /// learn anything about its topics, peers or entries. Set it on every member.
     /// </summary>
@@ -322,12 +333,14 @@ public sealed record GossipOptions
     /// <summary>Whether to push entries; off only to test convergence without push.</summary>
     public bool Push { get; init; } = true;
 
-    /// <summary>Lists the options, without the password of the shared database.</summary>
+    /// <summary>Lists the options, without the database's password and the member secret.
+    /// </summary>
     public override string ToString()
     {
         var shown = SharedDatabase is { } database
             ? this with { SharedDatabase = PostgresConnectionString.WithoutSecrets(database) }
             : this;
+        shown = MemberSecret is null ? shown : shown with { MemberSecret = SecretText.Hidden };
         var members = new System.Text.StringBuilder();
         shown.PrintMembers(members);
         return $"{nameof(GossipOptions)} {{ {members} }}";
@@ -376,6 +389,10 @@ public sealed record GossipOptions
         CheckEach("members", Members, did => did != Did.Invalid, "a DID (did:key:z…)");
         CheckEach(
             "join-offers-from", JoinOffersFrom, did => did != Did.Invalid, "a DID (did:key:z…)");
+        Check(MemberSecret is null || SecretText.TryDecode(MemberSecret) is not null,
+            $"member-secret: must be {SecretText.Form}. {SecretText.HowToCreate}");
+        Check(MemberSecret is null || MemberSecretFile is null,
+            "member-secret: cannot be combined with member-secret-file");
         Check(Enum.IsDefined(Preset), "preset: must be none, hub or site");
         Check(!MembersOnly || HasMembers || AdmitInvited, $"members-only: {NoMembers}");
         Check(!MembersOnly || !TrustsLoopback || Advertise is null
@@ -432,7 +449,7 @@ public sealed record GossipOptions
     /// Whether every peer on this machine is a member. Not by WebSocket: a reverse proxy brings the
     /// whole world to loopback. Nor with guests, which must stay guests on one machine too.
     /// </summary>
-    internal bool TrustsLoopback => Members.Count == 0 && MemberSecretFile is null && !HasSeat
+    internal bool TrustsLoopback => Members.Count == 0 && !HasMemberSecret && !HasSeat
         && Transport != TransportKind.WebSocket && !AdmitInvited
         && Listen is not null && Address.TryParse(Listen) is { IsOnLoopback: true };
 
@@ -451,10 +468,13 @@ public sealed record GossipOptions
 
     /// <summary>Whether a member can be a node that has no seat in this node's database.</summary>
     internal bool HasSeatlessMembers =>
-        !HasSeat || Bootstrap.Count > 0 || Members.Count > 0 || MemberSecretFile is not null;
+        !HasSeat || Bootstrap.Count > 0 || Members.Count > 0 || HasMemberSecret;
 
-    internal bool HasMembers =>
-        Members.Count > 0 || MemberSecretFile is not null || TrustsLoopback || HasSeat;
+    internal bool HasMembers => Members.Count > 0 || HasMemberSecret || TrustsLoopback || HasSeat;
+
+    /// <summary>Whether the settings give a secret, unlike the one that a database stores.
+    /// </summary>
+    internal bool HasMemberSecret => MemberSecret is not null || MemberSecretFile is not null;
 
     /// <summary>Whether members can know this node's address before it has started.</summary>
     internal bool IsKnownToMembers => HasMembers && HasSeatlessMembers && Listen is not null

@@ -79,6 +79,9 @@ internal sealed class Association : AssociationHandle
     /// <inheritdoc cref="Greeting.Seat"/>
     public SeatClaim? Seat { get; init; }
 
+    /// <inheritdoc cref="Greeting.Service"/>
+    public ServiceId? Service { get; init; }
+
     /// <summary>Whether the peer opened the connection.</summary>
     public required bool IsAccepted { get; init; }
 

@@ -36,6 +36,9 @@ internal sealed record Greeting(AkkaAddress Address, bool IsMember)
     /// <summary>The seat that this node's database has confirmed for the peer.</summary>
     public SeatClaim? Seat { get; init; }
 
+    /// <inheritdoc cref="Peer.Service"/>
+    public ServiceId? Service { get; init; }
+
     /// <exception cref="TransportException">The peer disconnected, or does not greet.</exception>
     public static Task<Greeting> ExchangeAsync(
         IConnection connection, LocalGreeting self, Membership members, CancellationToken stop) =>
@@ -51,9 +54,10 @@ internal sealed record Greeting(AkkaAddress Address, bool IsMember)
         bool isAccepted, CancellationToken stop)
     {
         var own = new Membership.Party(self.Did, RandomSource.NextBytes(NonceBytes));
+        var ownGreeting = self.Encode(own.Nonce, members.DatabaseId);
         if (!readsFirst)
         {
-            await connection.SendAsync([self.Encode(own.Nonce)], stop).ConfigureAwait(false);
+            await connection.SendAsync([ownGreeting], stop).ConfigureAwait(false);
         }
 
         var greeting = await ReceiveAsync(connection, Wire.Proto.Greeting.Parser, stop)
@@ -78,7 +82,7 @@ internal sealed record Greeting(AkkaAddress Address, bool IsMember)
 
         if (readsFirst)
         {
-            await connection.SendAsync([self.Encode(own.Nonce)], stop).ConfigureAwait(false);
+            await connection.SendAsync([ownGreeting], stop).ConfigureAwait(false);
         }
 
         var address = AddressIn(greeting, connection);
@@ -86,8 +90,10 @@ internal sealed record Greeting(AkkaAddress Address, bool IsMember)
         var place = isAccepted && RemoteAddress.ListenAddressOf(address) is { } listen
             ? listen
             : connection.RemoteAddress;
+        var rules = members.ForDatabase(greeting.Database.Span);
+        var seats = new SeatHandshake(connection, rules, greeting.Database, isAccepted);
         return await ProveAsync(
-            connection, self, members, (own, peer), (address, place), isAccepted, stop)
+            connection, self, rules, seats, (own, peer), (address, place), isAccepted, stop)
             .ConfigureAwait(false);
     }
 
@@ -98,12 +104,16 @@ internal sealed record Greeting(AkkaAddress Address, bool IsMember)
         [new Wire.Proto.Greeting { Refusal = ByteString.CopyFromUtf8(reason) }.ToByteArray()],
         stop);
 
+    /// <summary>Removes control characters, since a peer chose the text.</summary>
+    public static string Show(ByteString text) =>
+        new([.. text.ToStringUtf8().Where(c => !char.IsControl(c))]);
+
     /// <summary>
     /// Exchanges the proofs, and decides whether the peer is a member. A node that accepts only
     /// members reads the proof of the dialing side first, so that it can answer with a refusal.
     /// </summary>
     private static async Task<Greeting> ProveAsync(
-        IConnection connection, LocalGreeting self, Membership members,
+        IConnection connection, LocalGreeting self, Membership members, SeatHandshake seats,
         (Membership.Party Own, Membership.Party Peer) parties,
         (AkkaAddress Remote, string Shown) address, bool isAccepted, CancellationToken stop)
     {
@@ -118,6 +128,7 @@ internal sealed record Greeting(AkkaAddress Address, bool IsMember)
             ExplainsRefusal = self.Evidence is not null,
             SeatNumber = (ulong)(self.Seat?.Number ?? 0),
             SeatInstance = self.Seat?.Instance ?? 0,
+            Application = seats.OwnApplication,
         };
         if (!answers)
         {
@@ -131,18 +142,13 @@ internal sealed record Greeting(AkkaAddress Address, bool IsMember)
 
         // A node without a secret may be a site of this peer, and must not be told to copy one.
         var mayBeGuest = received.ExplainsRefusal && !members.HasSecret;
-        if (received.SeatRefused)
-        {
-            throw new TransportException(
-                $"{connection.RemoteAddress} does not find this node's seat in its database. This "
-                + "node has lost the seat, or the two use different databases, such as a copy.");
-        }
-
+        var seat = await seats.ConfirmAsync(received, answers, stop).ConfigureAwait(false);
         if (received.Refused)
         {
             await ExchangeEvidenceAsync(isRefusedHere: false).ConfigureAwait(false);
             var why = ProblemOf(
-                isInvited is not null || mayBeGuest ? PeerProblemKind.NotInvitedByPeer
+                members.IsForOtherDatabase ? FindMissingSecret(members, received)
+                : isInvited is not null || mayBeGuest ? PeerProblemKind.NotInvitedByPeer
                 : members.HasSecret ? PeerProblemKind.NotAccepted
                 : PeerProblemKind.SecretRequired);
             throw new TransportException($"{connection.RemoteAddress} {why.Advice}")
@@ -150,9 +156,6 @@ internal sealed record Greeting(AkkaAddress Address, bool IsMember)
                 Problem = why,
             };
         }
-
-        var seat = await ConfirmSeatAsync(connection, members, received, answers, stop)
-            .ConfigureAwait(false);
 
         // A connection to the node's own address must get far enough to be recognized as such.
         var isMember = seat is not null
@@ -162,7 +165,12 @@ internal sealed record Greeting(AkkaAddress Address, bool IsMember)
         if (answers)
         {
             var answer = isRefused
-                ? new() { Refused = true, ExplainsRefusal = proof.ExplainsRefusal }
+                ? new()
+                {
+                    Refused = true,
+                    ExplainsRefusal = proof.ExplainsRefusal,
+                    LacksSecret = members is { IsForOtherDatabase: true, HasSecret: false },
+                }
                 : proof;
             await connection.SendAsync([answer.ToByteArray()], stop).ConfigureAwait(false);
             if (isRefused)
@@ -195,6 +203,7 @@ internal sealed record Greeting(AkkaAddress Address, bool IsMember)
         return new(address.Remote, isMember)
         {
             Seat = seat,
+            Service = isMember && seat is null ? seats.FindService(received) : null,
             KnownMembers = self.KnownMembers is { } known && received.ListsMembers
                 ? await ExchangeMembersAsync(connection, isMember, known, stop)
                     .ConfigureAwait(false)
@@ -211,41 +220,18 @@ internal sealed record Greeting(AkkaAddress Address, bool IsMember)
             : RefusalExchange.RunAsync(connection, evidence, isRefusedHere, stop);
 
         PeerProblem ProblemOf(PeerProblemKind cause, string detail = "") =>
-            new(peer.Did, address.Shown, cause, detail) { IsIncoming = isAccepted };
+            new(peer.Did, address.Shown, cause, detail)
+            {
+                IsIncoming = isAccepted,
+                IsOtherDatabase = members.IsForOtherDatabase,
+            };
     }
 
-    /// <summary>
-    /// Returns the peer's seat, or null if either side has none. A copy of the database has the
-    /// same keys and the same secret, so only the claim tells its instances from the real ones.
-    /// </summary>
-    private static async Task<SeatClaim?> ConfirmSeatAsync(
-        IConnection connection, Membership members, Wire.Proto.MembershipProof received,
-        bool answers, CancellationToken stop)
-    {
-        if (members.Seats is not { } seats)
-        {
-            return null;
-        }
-
-        SeatClaim? claim = received.SeatNumber == 0
-            ? null
-            : new((long)received.SeatNumber, received.SeatInstance);
-        var verdict = await seats.JudgeAsync(connection.Peer, claim, stop).ConfigureAwait(false);
-        if (verdict != SeatVerdict.Refused)
-        {
-            return claim;
-        }
-
-        if (answers)
-        {
-            var refusal = new Wire.Proto.MembershipProof { Refused = true, SeatRefused = true };
-            await connection.SendAsync([refusal.ToByteArray()], stop).ConfigureAwait(false);
-        }
-
-        throw new TransportException(
-            $"{connection.RemoteAddress} does not hold its seat in this node's database. It has "
-            + "lost the seat, or it uses another database, such as a copy.");
-    }
+    private static PeerProblemKind FindMissingSecret(
+        Membership members, Wire.Proto.MembershipProof refusal) =>
+        !members.HasSecret ? PeerProblemKind.NoOwnSecret
+        : refusal.LacksSecret ? PeerProblemKind.PeerHasNoSecret
+        : PeerProblemKind.DifferentSecret;
 
     /// <summary>A stranger gets an empty list, and its own list is ignored.</summary>
     private static async Task<List<KeyValuePair<Did, long>>> ExchangeMembersAsync(
@@ -257,10 +243,6 @@ internal sealed record Greeting(AkkaAddress Address, bool IsMember)
         var frame = await ReceiveAsync(connection, stop).ConfigureAwait(false);
         return isMember ? KnownMemberList.Decode(frame.Span) : [];
     }
-
-    /// <summary>Removes control characters, since a peer chose the text.</summary>
-    private static string Show(ByteString reason) =>
-        new([.. reason.ToStringUtf8().Where(c => !char.IsControl(c))]);
 
     private static async Task<ReadOnlyMemory<byte>> ReceiveAsync(
         IConnection connection, CancellationToken stop) =>
@@ -342,10 +324,11 @@ internal sealed record LocalGreeting(Did Did, string ListenAddress, int Process)
 
     public long? Now() => Time?.GetUtcNow().ToUnixTimeMilliseconds();
 
-    public byte[] Encode(byte[] nonce) => new Wire.Proto.Greeting
+    public byte[] Encode(byte[] nonce, byte[]? database = null) => new Wire.Proto.Greeting
     {
         ListenAddress = ByteString.CopyFromUtf8(ListenAddress),
         Nonce = ByteString.CopyFrom(nonce),
         Process = (uint)Process,
+        Database = ByteString.CopyFrom(database ?? []),
     }.ToByteArray();
 }

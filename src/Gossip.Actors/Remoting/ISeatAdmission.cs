@@ -2,20 +2,23 @@ using Gossip.Actors.Protocol;
 
 namespace Gossip.Actors.Remoting;
 
-/// <summary>Checks the seat that a peer claims against this node's own database.</summary>
+/// <summary>What a handshake needs to know of this node's shared database.</summary>
 internal interface ISeatAdmission
 {
-    Task<SeatVerdict> JudgeAsync(Did peer, SeatClaim? claim, CancellationToken stop);
-}
+    /// <summary>The member secret that the database stores.</summary>
+    byte[] Secret { get; }
 
-internal enum SeatVerdict
-{
-    /// <summary>The peer has a disk, so the rules for keys and secrets apply.</summary>
-    NoSeat,
+    string Application { get; }
 
-    /// <summary>The peer holds its seat, which makes it a member.</summary>
-    Confirmed,
+    /// <summary>This node's own seat; null for a check from outside the node.</summary>
+    SeatClaim? Claim { get; }
 
-    /// <summary>The peer has lost its seat, or uses a copy of the database.</summary>
-    Refused,
+    bool Lists(Did peer);
+
+    /// <summary>Whether another instance is renewing this key's seat, as none does in a copy.
+    /// </summary>
+    bool IsRunning(Did peer);
+
+    /// <summary>Whether a peer holds the seat that it claims.</summary>
+    Task<bool> ConfirmAsync(Did peer, SeatClaim claim, CancellationToken stop);
 }

@@ -41,6 +41,12 @@ internal static class MemberSecret
         }
     }
 
+    /// <summary>Returns the secret that the settings give, as a value or in a file.</summary>
+    /// <exception cref="GossipException">member-secret: the file cannot be used.</exception>
+    public static byte[]? Of(GossipOptions options) => options.MemberSecret is { } text
+        ? SecretText.TryDecode(text)
+        : Read(options.MemberSecretFile);
+
     /// <returns>The secret; null without a path.</returns>
     /// <exception cref="GossipException">member-secret: the file cannot be used.</exception>
     public static byte[]? Read(string? path)
@@ -52,12 +58,8 @@ internal static class MemberSecret
 
         try
         {
-            var secret = Convert.FromBase64String(PrivateFile.Read(path, FileBytesMax).Trim());
-            return secret.Length >= Membership.SecretBytesMin
-                ? secret
-                : throw new FormatException(
-                    $"It must have at least {Membership.SecretBytesMin} bytes, not "
-                    + $"{secret.Length}.");
+            return SecretText.TryDecode(PrivateFile.Read(path, FileBytesMax))
+                ?? throw new FormatException($"It must be {SecretText.Form}.");
         }
         catch (Exception e) when (e is FormatException or IOException
             or UnauthorizedAccessException)

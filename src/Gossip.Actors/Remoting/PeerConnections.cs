@@ -310,6 +310,7 @@ internal sealed class PeerConnections(
                 IsAccepted = isAccepted,
                 KnownMembers = greeting.KnownMembers,
                 Seat = greeting.Seat,
+                Service = greeting.Service,
             };
         }
         catch (Exception e)

@@ -89,7 +89,7 @@ internal sealed class RequestAccess(
     /// <summary>A peer on loopback can count as a member here, but not the other way around.
     /// </summary>
     private bool MayLackSecret(JoinedTopic topic) => topic.Name.IsPublic
-        && node.Options is { MemberSecretFile: null, HasSeat: false } && !facts.Connected.IsEmpty
+        && node.Options is { HasMemberSecret: false, HasSeat: false } && !facts.Connected.IsEmpty
         && facts.ComparisonsOf(CompanionTopics.RequestsOf(topic.Id).Id).IsEmpty;
 
     private string AdviceFor(JoinedTopic topic) => DescribePeers(topic) + (MayLackSecret(topic)

@@ -29,11 +29,18 @@ internal static class NetworkCheck
         }
     }
 
-    public static Task<Finding[]> BootstrapAsync(
-        Settings settings, TimeProvider time, CancellationToken stop) =>
-        Task.WhenAll(settings.Options.Bootstrap.Select(async peer =>
+    public static async Task<Finding[]> BootstrapAsync(
+        Settings settings, TimeProvider time, CancellationToken stop)
+    {
+        var options = settings.Options;
+        var seats = options is { HasSeat: true, Bootstrap.Count: > 0 }
+            ? await ListedSeats.ReadAsync(options, stop)
+            : null;
+        var peers = await Task.WhenAll(options.Bootstrap.Select(async peer =>
             (UsesUdp(settings) ? null : await ConnectAsync(peer, stop))
-            ?? await PeerCheck.RunAsync(peer, settings.Options, time, stop)));
+            ?? await PeerCheck.RunAsync(peer, options, seats, time, stop)));
+        return seats?.Warning is { } warning ? [warning, .. peers] : peers;
+    }
 
     private static bool UsesUdp(Settings settings) =>
         settings.Options.Transport == TransportKind.Quic;

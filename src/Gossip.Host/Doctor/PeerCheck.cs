@@ -11,10 +11,11 @@ namespace Gossip.Host.Doctor;
 internal static class PeerCheck
 {
     public static async Task<Finding> RunAsync(
-        string address, GossipOptions options, TimeProvider time, CancellationToken stop)
+        string address, GossipOptions options, ListedSeats? seats, TimeProvider time,
+        CancellationToken stop)
     {
         // Without a secret, only its own key can get the node admitted.
-        var needsKey = options.MemberSecretFile is null || BootstrapCheck.IsAdmittedByKey(options);
+        var needsKey = !options.HasMemberSecret || BootstrapCheck.IsAdmittedByKey(options);
         using var own = needsKey ? LoadKey(options) : null;
         using var temporary = P256Signer.Generate();
         var key = own ?? temporary;
@@ -23,6 +24,7 @@ internal static class PeerCheck
         var check = new BootstrapCheck(options, transport, key.Self, time)
         {
             HasTemporaryKey = own is null,
+            Seats = seats,
         };
         return await check.RunAsync(address, stop);
     }

@@ -24,6 +24,9 @@ internal sealed class SimulatedDatabase(World world)
     /// <summary>The topics that the application has left.</summary>
     public HashSet<TopicName> Left { get; } = [];
 
+    /// <summary>What the application has met outside this database.</summary>
+    public SortedSet<string> Notes { get; } = new(StringComparer.Ordinal);
+
     /// <summary>The server's wall clock.</summary>
     public TimeSpan Now => world.Now + ClockError;
 

@@ -168,6 +168,16 @@ internal sealed class SimulatedRegistry : ISeatRegistry
         },
         stop);
 
+    public Task<ImmutableArray<string>> ChangeNotesAsync(
+        NoteChanges changes, CancellationToken stop) => RunAsync<ImmutableArray<string>>(
+        () =>
+        {
+            _database.Notes.ExceptWith(changes.Removed);
+            _database.Notes.UnionWith(changes.Added);
+            return [.. _database.Notes];
+        },
+        stop);
+
     public Task AddLeftAsync(TopicName topic, CancellationToken stop) =>
         RunAsync(() => _database.Left.Add(topic), stop);
 

@@ -14,7 +14,7 @@ internal sealed record TopicObservation
     /// </summary>
     public ImmutableArray<MemberCopy> Seats { get; init; } = [];
 
-    /// <summary>The keys of the seats whose entries come from the database.</summary>
+    /// <summary>The seats whose entries come from a database, or from their successors.</summary>
     public ImmutableArray<Did> Unawaited { get; init; } = [];
 
     public SeatStage SeatStage { get; init; }

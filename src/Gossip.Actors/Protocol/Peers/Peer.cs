@@ -24,6 +24,13 @@ public sealed record Peer(Did Did, ulong Instance, string ListenAddress, string?
     /// <summary>Whether its connection proved that it is a cluster member.</summary>
     internal bool IsMember { get; init; }
 
+    /// <summary>Whether it holds a seat in this node's shared database.</summary>
+    internal bool HasSeatHere { get; init; }
+
+    /// <summary>Null unless it is a member whose seat is in another database than this node's.
+    /// </summary>
+    internal ServiceId? Service { get; init; }
+
     /// <summary>Whether it says that another process is connected with this node's key.</summary>
     internal bool SeesTwin { get; init; }
 

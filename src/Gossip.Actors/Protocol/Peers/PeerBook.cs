@@ -153,7 +153,12 @@ public sealed class PeerBook(
     private void ForgetVanished(ClockReading now, Outbox outbox)
     {
         _isAbsenceCheckDue = false;
-        Array.ForEach(_departures.TakeVanished(now), did => Forget(did, outbox, isPresumed: true));
+        var diskless = _departures.Absent.Where(peer => peer.HasNoDisk).Select(peer => peer.Did);
+        foreach (var did in _departures.TakeVanished(now))
+        {
+            Forget(did, outbox, isPresumed: true, hasNoDisk: diskless.Contains(did));
+        }
+
         CheckAbsencesLater(now, outbox);
     }
 
@@ -162,6 +167,9 @@ public sealed class PeerBook(
     {
         if (!_isAbsenceCheckDue && _departures.FindNextVanishing() - now.Elapsed is { } wait)
         {
+            // The timer cannot be moved, and an instance of another service can vanish sooner.
+            var waitMax = options.Times.PartitionThreshold / 3;
+            wait = options.HasSeat && wait > waitMax ? waitMax : wait;
             _isAbsenceCheckDue = true;
             outbox.After(
                 wait > GossipTimeoutOptions.Shortest ? wait : GossipTimeoutOptions.Shortest,
@@ -173,7 +181,7 @@ public sealed class PeerBook(
     /// Forgets a peer. Its address is dialled on only if the settings name it. A peer that is only
     /// presumed to be gone may be behind a partition, so a discovered address stays as well.
     /// </summary>
-    private void Forget(Did peer, Outbox outbox, bool isPresumed = false)
+    private void Forget(Did peer, Outbox outbox, bool isPresumed = false, bool hasNoDisk = false)
     {
         foreach (var target in _targets.Values.Where(t => peer.Equals(t.Peer?.Did)).ToArray())
         {
@@ -186,7 +194,7 @@ public sealed class PeerBook(
 
         _candidates.Known = _candidates.Known.RemoveAll(k => k.Did.Equals(peer));
         outbox.Tell(new Signal.PeerForgotten(peer));
-        outbox.Add(new Effect.Show(new StatusView.Departure(peer) { IsPresumed = isPresumed }));
+        outbox.Add(new Effect.Show(new StatusView.Departure(peer) { IsPresumed = hasNoDisk }));
     }
 
     private bool IsInUse(string address) => _links.Values.Any(

@@ -4,8 +4,8 @@ namespace Gossip.Actors.Protocol;
 
 /// <summary>
 /// Decides which absent peers are gone for good: those that an operator removed on any cluster
-/// member, those whose address another node has taken over, and those without a lasting disk that
-/// have been away for long.
+/// member, those whose address another node has taken over, those without a lasting disk that have
+/// been away for long, and the instances of another service while others of it are connected.
 /// </summary>
 internal sealed class PeerDepartures(LocalNode self, GossipTimeoutOptions times)
 {
@@ -75,7 +75,7 @@ internal sealed class PeerDepartures(LocalNode self, GossipTimeoutOptions times)
            select new PeerRemoval(removal.Id, removal.Peer, now.Elapsed - removal.At),
     ];
 
-    /// <summary>Returns the peers without a lasting disk that have been away too long.</summary>
+    /// <summary>Returns the peers that have been away for too long to be expected back.</summary>
     public Did[] TakeVanished(ClockReading now) => Take(visit => VanishesAt(visit) <= now.Elapsed);
 
     /// <summary>When <see cref="TakeVanished"/> will find the next peer; null if there is none.
@@ -85,8 +85,21 @@ internal sealed class PeerDepartures(LocalNode self, GossipTimeoutOptions times)
     /// <summary>Whether a peer has been connected here, and no decision has removed it.</summary>
     public bool Expects(Did peer) => _visits.ContainsKey(peer);
 
-    private TimeSpan? VanishesAt(Visit visit) =>
-        visit.Peer.HasNoDisk ? visit.Ended + times.ForgetEphemeral : null;
+    /// <summary>
+    /// Another service reads the seat of an instance that has ended, so that instance is forgotten
+    /// before it could be reported as unreachable.
+    /// </summary>
+    private TimeSpan? VanishesAt(Visit visit) => visit switch
+    {
+        { Ended: { } ended, Peer.Service: { } service } when IsConnected(service) =>
+            ended + (times.PartitionThreshold / 2),
+        { Peer: { HasNoDisk: true } or { Service: not null } } =>
+            visit.Ended + times.ForgetEphemeral,
+        _ => null,
+    };
+
+    private bool IsConnected(ServiceId service) =>
+        _visits.Values.Any(visit => visit.Ended is null && visit.Peer.Service == service);
 
     /// <summary>
     /// Nodes notice the loss of a peer up to an idle timeout apart. One that stayed connected for

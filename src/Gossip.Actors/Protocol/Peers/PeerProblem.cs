@@ -28,6 +28,12 @@ internal enum PeerProblemKind
 
     /// <summary>The peer has refused this node, which is part of a fleet.</summary>
     NotInvitedByPeer,
+
+    /// <summary>The two databases have the same id or keys, but not the same seats.</summary>
+    DatabaseCopy,
+
+    /// <summary>The peer has a seat elsewhere, and its release presents no database id.</summary>
+    EarlierSeat,
 }
 
 /// <summary>A problem that was seen on a connection with a peer.</summary>
@@ -48,10 +54,14 @@ internal sealed record PeerProblem(
     /// </summary>
     public bool IsIncoming { get; init; }
 
+    /// <summary>Whether the peer is an instance of a service with another database.</summary>
+    public bool IsOtherDatabase { get; init; }
+
     public bool IsAboutSecret => Kind is PeerProblemKind.DifferentSecret
         or PeerProblemKind.PeerHasNoSecret or PeerProblemKind.NoOwnSecret
         or PeerProblemKind.SecretRequired or PeerProblemKind.NotAccepted
-        or PeerProblemKind.NotInvited or PeerProblemKind.NotInvitedByPeer;
+        or PeerProblemKind.NotInvited or PeerProblemKind.NotInvitedByPeer
+        or PeerProblemKind.DatabaseCopy or PeerProblemKind.EarlierSeat;
 
     /// <summary>Whether it cannot be intended. An open network has nodes without a secret.
     /// </summary>
@@ -60,6 +70,20 @@ internal sealed record PeerProblem(
     /// <summary>What is wrong and what to do, to follow the peer's name.</summary>
     public string Advice => Kind switch
     {
+        PeerProblemKind.NoOwnSecret when IsOtherDatabase =>
+            $"uses another database, and this service has no member secret. {GiveBoth}",
+        PeerProblemKind.PeerHasNoSecret when IsOtherDatabase =>
+            $"uses another database, and has no member secret. {GiveBoth}",
+        PeerProblemKind.DifferentSecret when IsOtherDatabase =>
+            $"uses another database, and has a different member secret. {GiveBoth}",
+        PeerProblemKind.DatabaseCopy =>
+            "does not share its seats with this node, although their databases have the same "
+            + "origin: one is a copy of the other. A copy for testing must stay apart. To start a "
+            + "new service from a copy, stop that service, and run this in the copy: DROP SCHEMA "
+            + "gossip_seats CASCADE",
+        PeerProblemKind.EarlierSeat =>
+            "uses another database with Gossip 0.5.0, which accepts only the instances of its own. "
+            + "Upgrade that service, and give both the same member-secret.",
         PeerProblemKind.WrongNetwork =>
             $"uses another network name ({Shown}). Set the same gossip.network on both nodes.",
         PeerProblemKind.BarredByPeer =>
@@ -86,6 +110,10 @@ internal sealed record PeerProblem(
             + $"fleet add there with this node's DID. {ShareIt}",
         _ => $"accepts only cluster members, and refused this node's member secret. {CopyIt}",
     };
+
+    private static string GiveBoth =>
+        "If the two services should exchange messages, give both the same member-secret "
+        + "(Gossip:MemberSecret). Never give production's secret to a copy for testing.";
 
     private static string CopyIt =>
         "Copy the member-secret-file of a working cluster member to the node that differs, and "

@@ -46,6 +46,12 @@ public sealed class PeerSession(
     private KeyUse _toldKeyUse;
     private KeyUse _heardKeyUse;
 
+    /// <inheritdoc cref="Peer.HasSeatHere"/>
+    internal bool HasSeatHere { get; init; }
+
+    /// <inheritdoc cref="Peer.Service"/>
+    internal ServiceId? Service { get; init; }
+
     /// <summary>Reads how far this node is with its first catch-up.</summary>
     internal Func<CatchUpStage> OwnStage { get; init; } = () => CatchUpStage.Established;
 
@@ -333,6 +339,8 @@ public sealed class PeerSession(
             Clock = _clock.Sample,
             Name = hello.Name,
             IsMember = isMember,
+            HasSeatHere = HasSeatHere,
+            Service = Service,
             RemovesPeers = isMember && hello.RemovesPeers,
             ReadsAnchoredCursors = hello.ReadsAnchoredCursors,
             HasNoDisk = hello.HasNoDisk,

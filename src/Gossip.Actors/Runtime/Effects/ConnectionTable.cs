@@ -123,6 +123,8 @@ internal sealed class ConnectionTable(NodeContext node, NodeFacts facts)
             id, peer, dialedAddress, nonce, node.Self, node.Options, connection.Allowance,
             connection.IsMember)
         {
+            HasSeatHere = connection.Seat is not null,
+            Service = connection.Service,
             OwnStage = () => facts.Stage,
             RequestScopes = facts.RequestScopes,
             IsPeerKeyShared = () => facts.SharedKeys.Contains(peer),

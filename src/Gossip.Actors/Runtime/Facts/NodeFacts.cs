@@ -30,6 +30,9 @@ internal sealed class NodeFacts
     /// </summary>
     public SeatView? Seats { get; set; }
 
+    /// <summary>Null unless the node has a seat, and can have members without one there.</summary>
+    public OutsideContacts? Outside { get; set; }
+
     /// <summary>Where this process runs the node of a vacant seat, while it reads one.</summary>
     public string? VacantSeatAddress { get; set; }
 
@@ -50,6 +53,9 @@ internal sealed class NodeFacts
 
     /// <inheritdoc cref="StatusView.Peers.Connected"/>
     public ImmutableArray<Peer> Connected { get; private set; } = [];
+
+    /// <inheritdoc cref="StatusView.Peers.Absent"/>
+    public ImmutableArray<Peer> Absent { get; private set; } = [];
 
     /// <summary>The keys with which two running processes were last found connected.</summary>
     public IReadOnlySet<Did> SharedKeys { get; set; } = ImmutableHashSet<Did>.Empty;
@@ -144,7 +150,7 @@ internal sealed class NodeFacts
         switch (view)
         {
             case StatusView.Peers(var all) peers:
-                (Peers, Connected) = (all, peers.Connected);
+                (Peers, Connected, Absent) = (all, peers.Connected, peers.Absent);
                 ConnectedAddresses =
                     [.. all.Where(p => p.IsConnected).Select(p => p.Address)];
                 break;

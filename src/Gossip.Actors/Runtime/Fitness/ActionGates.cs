@@ -123,8 +123,10 @@ internal sealed class ActionGates(
         var writers = isPublic ? ReadAccess.Everyone : topics.WritersOf(topic);
         var isReceiving = conditions.Check(topic).IsReceiving;
         var all = facts.Contact.Read(node.Clock.Pauses);
-        var contact = all.Among(member => IsAwaited(member) && !facts.IsVacant(member));
         var copies = facts.HoldingsOf(topic)?.Copies ?? [];
+        var isPrivate =
+            facts.Outside?.IsPrivate(topic) == true && copies.All(copy => HasSeatHere(copy.Did));
+        var contact = all.Among(member => IsAwaited(member) && !facts.IsVacant(member));
         var clock = node.Clock.Judge();
         var unnamed = connections.All
             .Where(link => link.ProbeAnswer is null && contact.Links.ContainsKey(link.Id));
@@ -143,7 +145,10 @@ internal sealed class ActionGates(
             AwaitsCopies = AwaitsCopies(topic),
         };
 
-        bool IsAwaited(Did member) => writers.Allow(member) && !facts.IsReadDirectly(member, topic);
+        bool IsAwaited(Did member) => writers.Allow(member) && !facts.IsReadDirectly(member, topic)
+            && (!isPrivate || HasSeatHere(member));
+
+        bool HasSeatHere(Did member) => facts.Seats?.List.Find(member) is not null;
     }
 
     /// <summary>An instance of this application has the topic, also without a connection.

@@ -42,17 +42,18 @@ internal sealed class TopicObserver(
         var hasJustStarted = peers.AwaitsMembers && uptime < times.RedialWait;
         var mayBeDialed =
             hasJustStarted && (peers.DiscoversPeers || !_expected.AreAllConnected(byTrust[true]));
+        var search = new MemberSearch
+        {
+            MayHaveMembers = peers.KnowsOrSeeksPeers,
+            HasSilentAddress = silent.Count > 0,
+            IsDialing = isStarting && silent.Exists(peer => peer.Attempts == 0),
+            HasJustStarted = hasJustStarted,
+            ExpectsMore = isStarting && (silent.Count > 0 || mayBeDialed),
+        };
         return new(
             [.. byTrust[true]],
             byTrust[false].ToLookup(link => link.Peer),
-            new()
-            {
-                MayHaveMembers = peers.KnowsOrSeeksPeers,
-                HasSilentAddress = silent.Count > 0,
-                IsDialing = isStarting && silent.Exists(peer => peer.Attempts == 0),
-                HasJustStarted = hasJustStarted,
-                ExpectsMore = isStarting && (silent.Count > 0 || mayBeDialed),
-            },
+            facts.Outside?.AreAllServices == true ? LimitToFirstDials(search, uptime) : search,
             new(() => Actors().ToLookup(actor => actor.Topic)));
     }
 
@@ -76,6 +77,7 @@ internal sealed class TopicObserver(
                 .. from seat in facts.Seats?.List.Seats ?? []
                    where facts.IsVacant(seat.Did) || facts.IsReadDirectly(seat.Did, id)
                    select seat.Did,
+                .. facts.Absent.Where(peer => peer.Service is not null).Select(peer => peer.Did),
             ],
             SeatStage = facts.SeatStages.GetValueOrDefault(id),
             Search = !SearchesMembers(tracked) ? new()
@@ -108,10 +110,24 @@ internal sealed class TopicObserver(
         }
     }
 
-    /// <summary>A seat waits for absent members with disks only if it may lack much.</summary>
+    /// <summary>A service that does not answer the first dial is probably scaled to zero.</summary>
+    private MemberSearch LimitToFirstDials(MemberSearch search, TimeSpan uptime)
+    {
+        var isAboutToDial =
+            peers.HasBootstrap && facts.Peers.IsEmpty && uptime < node.Options.Times.RedialWait;
+        var isDialing = search.IsDialing || isAboutToDial;
+        return new() { MayHaveMembers = isDialing, IsDialing = isDialing, ExpectsMore = isDialing };
+    }
+
+    /// <summary>Whether no other service had a topic when this seat last caught up in it.</summary>
+    private bool IsPrivate(TrackedTopic tracked) =>
+        tracked.RepeatsCatchUp && facts.Outside?.IsPrivate(tracked.Topic.Id) == true;
+
+    /// <summary>A seat waits for absent members of other kinds only if it may lack much.</summary>
     private bool SearchesMembers(TrackedTopic tracked) =>
         facts.SeatStages.ContainsKey(tracked.Topic.Id)
-            ? node.Options.HasSeatlessMembers && (!tracked.RepeatsCatchUp || IsSeatOutdated)
+            ? node.Options.HasSeatlessMembers && !IsPrivate(tracked)
+                && (!tracked.RepeatsCatchUp || IsSeatOutdated)
             : !IsKeptFromGuests(tracked.Topic.Name) || peers.CanHaveOlderMembers;
 
     private IEnumerable<PeerLink> MembersOf(TrackedTopic tracked, Surroundings around) =>

@@ -308,6 +308,8 @@ internal sealed class NodeCore : IVacantSeatNode
 
     public ITransport PeerTransport => _resources.Transport;
 
+    public ISeatAdmission? SeatAdmission => _resources.Lease;
+
     public StoreAccess StoreAccess { get; }
 
     public NodeProblems Problems { get; }
@@ -508,7 +510,8 @@ internal sealed class NodeCore : IVacantSeatNode
             ? new SeatLinks(node, transport, _connections)
             : null;
         var peers = new SeatPeers(node, PeerAdministration, _connections, links);
-        return new(node, Problems, watch, peers, topics, vacant, _seatCatchUp!);
+        var services = new OtherServices(node, lease, facts, Topics, Outputs.PeerProblems);
+        return new(node, Problems, watch, peers, topics, vacant, _seatCatchUp!, services);
     }
 
     private async Task<IVacantSeatNode> StartVacantSeatAsync(

@@ -18,7 +18,9 @@ internal sealed class PeerExpectations(
     public bool CanHaveOlderMembers =>
         CanHaveMembers && (!isSecretNew || _options.Members.Count > 0);
 
-    public bool AwaitsMembers => CanHaveOlderMembers && _isKnownToMembers;
+    // Another service may be scaled to zero, so no instance waits to be dialed by one.
+    public bool AwaitsMembers =>
+        CanHaveOlderMembers && _isKnownToMembers && facts.Outside?.AreAllServices != true;
 
     /// <summary>Whether the settings let any peer replicate a public topic.</summary>
     public bool CanSharePublicTopics => CanHaveMembers || !_options.HasGuests;

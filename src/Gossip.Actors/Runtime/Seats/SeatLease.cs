@@ -49,8 +49,11 @@ internal sealed class SeatLease : ISeatAdmission, IAsyncDisposable
     /// <summary>The seat as it was taken, with the time for which it had been unused.</summary>
     public Seat Own { get; }
 
-    /// <summary>The member secret of the network.</summary>
     public byte[] Secret { get; }
+
+    public string Application => Own.Application;
+
+    public SeatClaim? Claim => Own.Claim;
 
     public required P256Signer Signer { get; init; }
 
@@ -113,25 +116,24 @@ internal sealed class SeatLease : ISeatAdmission, IAsyncDisposable
     public Task<P256Signer?> ReadKeyAsync(Seat seat, CancellationToken stop) =>
         ReadKeyAsync(Registry, seat, _passphrase, stop);
 
-    /// <summary>Instances that know each other can reconnect without the database.</summary>
-    public async Task<SeatVerdict> JudgeAsync(Did peer, SeatClaim? claim, CancellationToken stop)
-    {
-        if (claim is null)
-        {
-            return List.Find(peer) is null ? SeatVerdict.NoSeat : SeatVerdict.Refused;
-        }
+    public bool Lists(Did peer) => List.Find(peer) is not null;
 
+    public bool IsRunning(Did peer) =>
+        peer != Own.Did && List.Find(peer) is { } seat && List.StateOf(seat) == SeatState.Held;
+
+    /// <summary>Instances that know each other can reconnect without the database.</summary>
+    public async Task<bool> ConfirmAsync(Did peer, SeatClaim claim, CancellationToken stop)
+    {
         try
         {
-            var isHeld = List.Find(peer)?.Claim == claim
+            return List.Find(peer)?.Claim == claim
                 || (await LookUpAsync().WaitAsync(stop).ConfigureAwait(false)).Find(peer)?.Claim
                     == claim;
-            return isHeld ? SeatVerdict.Confirmed : SeatVerdict.Refused;
         }
         catch (StoreException)
         {
             // The renewal reports the failure, and the peer dials again.
-            return SeatVerdict.Refused;
+            return false;
         }
     }
 

@@ -29,6 +29,17 @@ internal static partial class SeatLog
         + "the other. Everything works that way, and a direct connection would be faster.")]
     public static partial void SeatLinked(this ILogger logger, long seat);
 
+    [LoggerMessage(1630, LogLevel.Information,
+        "This instance of '{application}' exchanges messages with these applications: {others}.")]
+    public static partial void ApplicationsReached(
+        this ILogger logger, string application, string others);
+
+    [LoggerMessage(1631, LogLevel.Information,
+        "This instance of '{application}' reaches no other application. Services exchange messages "
+        + "if they use the same database, or if they have the same MemberSecret and each other's "
+        + "address in Bootstrap.")]
+    public static partial void NoApplicationReached(this ILogger logger, string application);
+
     [LoggerMessage(1621, LogLevel.Information,
         "This instance is joining the topics of its application, and has {joined} of {all}.")]
     public static partial void JoiningTopics(this ILogger logger, int joined, int all);

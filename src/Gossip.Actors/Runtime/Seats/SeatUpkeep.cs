@@ -7,7 +7,7 @@ namespace Gossip.Actors.Runtime;
 /// <summary>Runs the work of an instance that has a seat, at its start and then as jobs.</summary>
 internal sealed class SeatUpkeep(
     NodeContext node, NodeProblems problems, SeatWatch watch, SeatPeers peers, SeatTopics topics,
-    VacantSeats vacant, SeatCatchUp catchUp)
+    VacantSeats vacant, SeatCatchUp catchUp, OtherServices services)
 {
     /// <summary>Enough for a connection that has broken. After that, the start fails.</summary>
     private const int StartAttempts = 3;
@@ -41,6 +41,7 @@ internal sealed class SeatUpkeep(
             Interval = SeatLease.RenewalInterval,
             RetryDelay = SeatLease.RenewalInterval,
         });
+        await services.BeginAsync(stop).ConfigureAwait(false);
     }
 
     /// <summary>Joins the application's topics. Call it before peers can connect.</summary>
@@ -68,6 +69,7 @@ internal sealed class SeatUpkeep(
         {
             NextChange = () => watch.NextView,
         });
+        jobs.Start(services.Job);
         if (peers.Links is { } links)
         {
             jobs.Start(new(
@@ -97,7 +99,7 @@ internal sealed class SeatUpkeep(
     public IEnumerable<NodeProblem> FindProblems() => watch.Lost.IsCompleted
         ? [DescribeLoss()]
         : peers.FindProblems(watch.View).Concat(vacant.FindProblems())
-            .Concat(catchUp.FindProblems());
+            .Concat(catchUp.FindProblems()).Concat(services.FindProblems());
 
     /// <summary>Reading the problems logs the reason, before a stop silences them.</summary>
     private async Task LogLossAsync()

@@ -49,6 +49,10 @@ internal interface ISeatRegistry : IAsyncDisposable
 
     Task WriteReadingAsync(Seat own, long seat, SeatReading reading, CancellationToken stop);
 
+    /// <summary>Changes the notes of the application's <see cref="OutsideContacts"/>, and returns
+    /// all of them.</summary>
+    Task<ImmutableArray<string>> ChangeNotesAsync(NoteChanges changes, CancellationToken stop);
+
     /// <inheritdoc cref="PacketChannelOpener"/>
     Task<IPacketChannel> OpenChannelAsync(Action<byte[]> received);
 

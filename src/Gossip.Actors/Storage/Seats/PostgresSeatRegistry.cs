@@ -166,6 +166,32 @@ internal sealed class PostgresSeatRegistry(
             own.Id, seat, reading.Occupant, reading.Topics.Select(name => name.Value).ToArray()),
         stop);
 
+    /// <summary>The notes are rows beside those of <see cref="SeatPlaces"/>, for the same reason.
+    /// </summary>
+    public Task<ImmutableArray<string>> ChangeNotesAsync(
+        NoteChanges changes, CancellationToken stop) => RunAsync<ImmutableArray<string>>(
+        () =>
+        {
+            const string OfNetwork = "network = ?1 AND application = ''";
+            var prefix = $"note {Uri.EscapeDataString(user.Application)} ";
+            if (!changes.IsEmpty)
+            {
+                Session.Change(
+                    $"WITH removed AS (DELETE FROM {LeftTopics} WHERE {OfNetwork} "
+                    + $"AND name = ANY(?3) AND {IsOpenedList}) INSERT INTO {LeftTopics} "
+                    + $"SELECT ?1, '', unnest(?2) WHERE {IsOpenedList} ON CONFLICT DO NOTHING",
+                    user.Network, NamesOf(changes.Added), NamesOf(changes.Removed));
+            }
+
+            var rows = Session.Rows(
+                $"SELECT name FROM {LeftTopics} WHERE {OfNetwork} AND starts_with(name, ?2)",
+                user.Network, prefix);
+            return [.. rows.Select(row => row.GetString(0)[prefix.Length..])];
+
+            string[] NamesOf(ImmutableArray<string> notes) => [.. notes.Select(n => prefix + n)];
+        },
+        stop);
+
     public Task<IPacketChannel> OpenChannelAsync(Action<byte[]> received) =>
         PostgresPacketChannel.OpenAsync(database, _secret, user.Instance, received);
 

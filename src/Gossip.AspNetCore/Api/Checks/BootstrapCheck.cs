@@ -18,6 +18,9 @@ internal sealed class BootstrapCheck(
     /// <summary>Whether the transport has another key than the node.</summary>
     public bool HasTemporaryKey { get; init; }
 
+    /// <summary>Null unless the node uses a shared database.</summary>
+    public ISeatAdmission? Seats { get; init; }
+
     private bool IsSite => options.Preset == GossipPreset.Site;
 
     /// <summary>Whether the node is set up like a site, with or without the preset.</summary>
@@ -28,14 +31,22 @@ internal sealed class BootstrapCheck(
 
     public async Task<Finding> RunAsync(string address, CancellationToken stop)
     {
+        Did? peer = null;
         try
         {
             await using var connection = await transport.DialAsync(address, stop);
+            peer = connection.Peer;
             var greeting = await GreetAsync(connection, stop);
             var isAtHub = IsGuest && !greeting.IsMember && options.IsHubOfSite(connection.Peer);
             return (IsSite || isAtHub) && greeting.Problem?.Kind != PeerProblemKind.WrongNetwork
                 ? JudgeAsSite(address, connection.Peer, greeting)
                 : Judge(address, greeting);
+        }
+        catch (TransportException) when (peer is { } key && Seats is { Claim: null } seats
+            && seats.IsRunning(key))
+        {
+            // It refuses a check that has no seat.
+            return new(Name, FindingLevel.Ok, $"{address} is reachable, and uses this database.");
         }
         catch (TransportException e)
         {
@@ -58,11 +69,13 @@ internal sealed class BootstrapCheck(
             Network = options.Network,
             Time = time,
             IsProbe = true,
+            Seat = Seats?.Claim,
         };
         var members = new Membership(
             [self, .. options.Members], MembershipCheck.Secret(options), options.TrustsLoopback)
         {
             IsInvited = IsGuest ? options.IsHubOfSite : null,
+            Seats = Seats,
         };
         using var late = new CancellationTokenSource(options.Times.HandshakeTimeout, time);
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(stop, late.Token);
@@ -109,6 +122,9 @@ internal sealed class BootstrapCheck(
                 $"{address} is not listed in members, so this node refuses it."),
             _ when ClockOffsets.Warning(address, greeting.ClockOffset) is { } warning =>
                 new(Name, FindingLevel.Warning, warning),
+            { Service: { } service } => new(Name, FindingLevel.Ok,
+                $"{address} is reachable, and is a cluster member: '{service.Application}' in "
+                + "another database."),
             { IsMember: true } when !options.TrustsLoopback =>
                 new(Name, FindingLevel.Ok, $"{address} is reachable, and is a cluster member."),
             _ => new(Name, FindingLevel.Ok, $"{address} is reachable."),

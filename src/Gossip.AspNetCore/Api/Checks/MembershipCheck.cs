@@ -31,7 +31,7 @@ internal static class MembershipCheck
     {
         try
         {
-            return MemberSecret.Read(options.MemberSecretFile);
+            return MemberSecret.Of(options);
         }
         catch (GossipException)
         {

@@ -19,7 +19,10 @@ internal static class SetupChecks
     /// <summary>Also greets the bootstrap peers, with the node's own key and transport.</summary>
     public static async Task<FindingsShape> RunAsync(GossipNode node, CancellationToken stop)
     {
-        var bootstrap = new BootstrapCheck(node.Options, node.PeerTransport, node.Did, node.Time);
+        var bootstrap = new BootstrapCheck(node.Options, node.PeerTransport, node.Did, node.Time)
+        {
+            Seats = node.SeatAdmission,
+        };
         var peers = await Task.WhenAll(
             node.Options.Bootstrap.Select(address => bootstrap.RunAsync(address, stop)));
         return new([.. Run(node.Options, node.Time), .. FleetCheck.CheckSitesOf(node), .. peers]);

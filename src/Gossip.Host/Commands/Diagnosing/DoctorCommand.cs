@@ -120,7 +120,7 @@ internal static class DoctorCommand
         var application = running is null ? DescribeApplication(options.DataDirectory) : null;
 
         // Peers would blame the application's node for a greeting that lacks its credentials.
-        var mayGreet = application is null || options.MemberSecretFile is not null
+        var mayGreet = application is null || options.HasMemberSecret
             || BootstrapCheck.IsAdmittedByKey(options);
         return
         [

@@ -143,6 +143,8 @@ internal static class NodeRows
                 File.Delete(Secret);
             }
         }),
+        new("member-secret", "\"c2VydmljZXMgc2hhcmUgdGhpcyBzZWNyZXQ=\"", "has a secret", s =>
+            Membership.Of(s.Options).HasSecret ? "has a secret" : "none"),
         new("members-only", "on", "refuses", async s =>
         {
             var options = s.Options with { Members = [Bench.Theirs.Self] };

@@ -1,0 +1,90 @@
+using System.Collections.Immutable;
+using System.Globalization;
+
+namespace Gossip.Actors.Protocol;
+
+/// <summary>
+/// What the instances of an application have met outside their database. An absent member with a
+/// disk may have the only copy of something, so an instance waits for it. Another service may just
+/// be scaled to zero. A silent address does not show which it is, so the database remembers that.
+/// </summary>
+/// <remarks>Each note is the number of a day, followed by what was seen on that day.</remarks>
+internal sealed class OutsideContacts
+{
+    /// <summary>A member that has been away for this many days is no longer expected.</summary>
+    private const int DaysKept = 7;
+
+    private const string Disk = "disk";
+    private const string Service = "service";
+
+    private readonly ILookup<string, (long Day, string Note)> _notes;
+    private readonly IReadOnlyList<string> _bootstrap;
+
+    public OutsideContacts(IEnumerable<string> notes, GossipOptions options)
+    {
+        _bootstrap = options.Bootstrap;
+        _notes = (
+                from note in notes
+                let parts = note.Split(' ', 2)
+                where parts.Length == 2 && long.TryParse(parts[0], out _)
+                let day = long.Parse(parts[0], CultureInfo.InvariantCulture)
+                select (Seen: parts[1], Row: (day, note)))
+            .ToLookup(note => note.Seen, note => note.Row, StringComparer.Ordinal);
+        AreAllServices = _notes.Contains(Service) && !_notes.Contains(Disk)
+            && options.Members.Count == 0
+            && _bootstrap.All(address => _notes.Contains(SeatAt(address)));
+    }
+
+    /// <summary>Whether the members outside this database are known to be other services.</summary>
+    public bool AreAllServices { get; }
+
+    /// <summary>Describes a member that has no seat in this database.</summary>
+    public static string Describe(Peer member) => member.Service is null ? Disk : Service;
+
+    /// <summary>Describes who has answered at a bootstrap address; null is this node itself.
+    /// </summary>
+    public static string Describe(string address, Peer? peer) =>
+        peer is { HasSeatHere: false, Service: null } ? DiskAt(address) : SeatAt(address);
+
+    /// <summary>Describes a topic that another service has.</summary>
+    public static string Describe(TopicId topic) =>
+        $"topic {Convert.ToHexStringLower(topic.Hash.ToArray())}";
+
+    public bool HasAnswered(string address) =>
+        _notes.Contains(SeatAt(address)) || _notes.Contains(DiskAt(address));
+
+    /// <summary>Whether only the seats of this database are known to have a topic.</summary>
+    public bool IsPrivate(TopicId topic) => AreAllServices && !_notes.Contains(Describe(topic));
+
+    /// <summary>Returns the changes that record what is seen today, and drop what is outdated.
+    /// </summary>
+    public NoteChanges Plan(IReadOnlySet<string> seen, long today)
+    {
+        var lasting = _bootstrap.Select(SeatAt).Concat(_bootstrap.Select(DiskAt)).Append(Service);
+        var added =
+            from one in seen
+            where !_notes[one].Any(row => row.Day >= today)
+            select string.Create(CultureInfo.InvariantCulture, $"{today} {one}");
+        var removed =
+            from rows in _notes
+            let firstKept = seen.Contains(rows.Key) ? today
+                : lasting.Contains(rows.Key) ? 0
+                : today - DaysKept
+            from row in rows
+            where row.Day < firstKept
+            select row.Note;
+        return new([.. added.Order(StringComparer.Ordinal)], [.. removed]);
+    }
+
+    private static string SeatAt(string address) => $"seat at {address}";
+
+    private static string DiskAt(string address) => $"disk at {address}";
+}
+
+/// <summary>A change of the notes from which <see cref="OutsideContacts"/> are read.</summary>
+internal sealed record NoteChanges(ImmutableArray<string> Added, ImmutableArray<string> Removed)
+{
+    public static NoteChanges None { get; } = new([], []);
+
+    public bool IsEmpty => Added.IsEmpty && Removed.IsEmpty;
+}
