@@ -32,6 +32,7 @@ internal sealed class ConsumerGroupMeter : IDisposable
             "duplicates", "Messages handled on both sides of a partition.", (s, _) => s.Duplicates);
         Counter("lost", "Entries deleted before they were handled.", (s, _) => s.LostEntries);
         Counter("handled", "Messages handled on this node.", (_, g) => g[GroupCounter.Handled]);
+        Counter("skipped", "Messages of unknown types skipped on this node.", (s, _) => s.Skipped);
         Counter("failed", "Attempts that failed on this node.", (_, g) => g[GroupCounter.Failed]);
         Counter(
             "given.up", "Messages that this node wrote as dead letters.",

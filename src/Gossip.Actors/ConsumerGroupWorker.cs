@@ -70,7 +70,7 @@ public sealed class ConsumerGroupWorker : IAsyncDisposable
     /// <exception cref="GossipException">topic-busy, stopped.</exception>
     public Task<int> AcknowledgeAsync(
         IEnumerable<long> tokens, CancellationToken cancellationToken = default) =>
-        SettleAsync(tokens, DeliveryOutcome.Handled, "", cancellationToken);
+        SettleAsync(tokens, new(0, DeliveryOutcome.Handled), cancellationToken);
 
     /// <summary>
     /// Reports that fetched messages failed. Each is delivered again after a delay, or becomes a
@@ -81,14 +81,24 @@ public sealed class ConsumerGroupWorker : IAsyncDisposable
         IEnumerable<long> tokens, string error, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(error);
-        return SettleAsync(tokens, DeliveryOutcome.Failed, error, cancellationToken);
+        return SettleAsync(tokens, new(0, DeliveryOutcome.Failed, error), cancellationToken);
+    }
+
+    /// <summary>Makes fetched messages dead letters at once, because no retry can help.</summary>
+    /// <inheritdoc cref="AcknowledgeAsync"/>
+    public Task<int> RejectPermanentlyAsync(
+        IEnumerable<long> tokens, string error, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(error);
+        var failure = new Settlement(0, DeliveryOutcome.Failed, error) { IsFinal = true };
+        return SettleAsync(tokens, failure, cancellationToken);
     }
 
     /// <summary>Gives fetched messages back without counting an attempt.</summary>
     /// <inheritdoc cref="AcknowledgeAsync"/>
     public Task<int> ReleaseAsync(
         IEnumerable<long> tokens, CancellationToken cancellationToken = default) =>
-        SettleAsync(tokens, DeliveryOutcome.Returned, "", cancellationToken);
+        SettleAsync(tokens, new(0, DeliveryOutcome.Returned), cancellationToken);
 
     /// <summary>
     /// Leaves the group. It waits for running handlers and fetched messages, see
@@ -101,8 +111,8 @@ public sealed class ConsumerGroupWorker : IAsyncDisposable
     internal Task LeaveAsync(TimeSpan graceMax) => _worker.LeaveAsync(graceMax);
 
     private Task<int> SettleAsync(
-        IEnumerable<long> tokens, DeliveryOutcome outcome, string error, CancellationToken stop) =>
-        _worker.SettleAsync([.. tokens.Select(token => new Settlement(token, outcome, error))])
+        IEnumerable<long> tokens, Settlement forEach, CancellationToken stop) =>
+        _worker.SettleAsync([.. tokens.Select(token => forEach with { Token = token })])
             .WaitAsync(stop);
 
     private FetchedMessage[] MessagesOf(FetchedBatch batch)

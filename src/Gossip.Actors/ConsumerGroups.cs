@@ -483,6 +483,7 @@ public sealed class ConsumerGroups
             Duplicates = view.State.Duplicates,
             LostEntries = view.State.LostEntries,
             DeadLetters = _groups.DeadLetters.Count(view.Id, view.State),
+            Skipped = _groups.Directory.Find(view.Id)?[GroupCounter.Skipped] ?? 0,
             DeadLetterTopic = _topics.DeadLetterTopicOf(view.Id).Name.Value,
             Problems = [.. _groups.Directory.ProblemsOf(view)],
         };

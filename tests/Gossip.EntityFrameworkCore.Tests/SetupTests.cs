@@ -31,7 +31,7 @@ public sealed class SetupTests
         await host.StartAsync();
 
         await OutboxSample.RecordAsync(db);
-        Assert.Equal("Here is your receipt, Ada.", await ReadFirstAsync(host, "mail"));
+        Assert.Equal("Here is your receipt, Ada.", await ReadFirstAsync(host, "sales/mail"));
         var sale = await db.Sales.SingleAsync();
         Assert.Equal(sale.Id, (await db.Receipts.SingleAsync()).SaleId);
 

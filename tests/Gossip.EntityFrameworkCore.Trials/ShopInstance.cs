@@ -20,7 +20,8 @@ internal sealed class ShopInstance : IAsyncDisposable
     {
         var builder = Host.CreateEmptyApplicationBuilder(new());
         var services = builder.Services.AddSingleton<ILoggerFactory>(Log);
-        services.AddGossip(node with { Topics = [Actors.Protocol.TopicRef.Public(new("orders"))] })
+        Registrations = services
+            .AddGossip(node with { Topics = [Actors.Protocol.TopicRef.Public(new("orders"))] })
             .WithParts(_ => parts ?? new())
             .AddMessage<Order>("order")
             .PartitionBy<Order>(order => $"{order.Customer}");
@@ -31,6 +32,9 @@ internal sealed class ShopInstance : IAsyncDisposable
     }
 
     public LoggedWarnings Log { get; } = new();
+
+    /// <summary>Takes handlers and middleware until the instance starts.</summary>
+    public GossipBuilder Registrations { get; }
 
     public IServiceProvider Services => _host.Services;
 

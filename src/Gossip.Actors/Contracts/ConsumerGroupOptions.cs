@@ -22,6 +22,13 @@ public sealed record ConsumerGroupOptions
     /// </summary>
     public int MaxAttempts { get; init; } = 10;
 
+    /// <summary>
+    /// Selects the exceptions that make a message a dead letter at once, besides
+    /// <see cref="PermanentFailureException"/>. It gets the exception as it was thrown, and must be
+    /// thread-safe. If it throws, the message is retried.
+    /// </summary>
+    public Func<Exception, bool>? IsPermanentFailure { get; init; }
+
     /// <summary>The delay after the first failure. It doubles with each further one.</summary>
     public TimeSpan RetryDelay { get; init; } = TimeSpan.FromSeconds(1);
 

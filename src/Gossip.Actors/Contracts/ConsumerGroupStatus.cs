@@ -35,6 +35,12 @@ public sealed record ConsumerGroupStatus(string Topic, string Name)
     /// </summary>
     public long DeadLetters { get; init; }
 
+    /// <summary>
+    /// The number of messages of unknown types that this node's worker has skipped since the node
+    /// started; see <see cref="ConsumerGroupOptions.SkipUnknownTypes"/>.
+    /// </summary>
+    public long Skipped { get; init; }
+
     /// <summary>The name of the topic that holds the dead letters.</summary>
     public string DeadLetterTopic { get; init; } = "";
 

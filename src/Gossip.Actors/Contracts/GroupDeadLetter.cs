@@ -11,4 +11,13 @@ namespace Gossip.Actors;
 /// own id, author and time. Its content is empty if the message was too large to copy.
 /// </param>
 public sealed record GroupDeadLetter(
-    string Id, string Error, int Attempts, Message<ReadOnlyMemory<byte>> Copy);
+    string Id, string Error, int Attempts, Message<ReadOnlyMemory<byte>> Copy)
+{
+    /// <summary>The name of the message's type. Null if it has none, or was too large to copy.
+    /// </summary>
+    public string? TypeName => Copy.TypeName;
+
+    /// <summary>The message's partition key. Null if it has none, or was too large to copy.
+    /// </summary>
+    public string? PartitionKey => Copy.PartitionKey;
+}

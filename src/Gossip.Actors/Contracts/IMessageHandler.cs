@@ -10,7 +10,8 @@ public interface IMessageHandler<T>
 {
     /// <summary>
     /// Handles a message. Returning acknowledges it. After an exception it is retried, and finally
-    /// becomes a dead letter. After a crash or a partition it may be delivered again.
+    /// becomes a dead letter. A <see cref="PermanentFailureException"/> skips the retries. After a
+    /// crash or a partition it may be delivered again.
     /// </summary>
     /// <param name="message">The message.</param>
     /// <param name="cancellationToken">

@@ -14,6 +14,7 @@ public sealed class Message<T>
     private readonly MessageOrigin _origin;
     private readonly int _index;
     private readonly string? _sharedKey;
+    private readonly DateTimeOffset? _expiresAt;
 
     /// <summary>Creates a message for a test. All other properties are optional.</summary>
     /// <param name="value">The content of the message.</param>
@@ -74,12 +75,30 @@ public sealed class Message<T>
         init;
     }
 
+    /// <summary>The registered name of the type that the content type names, or null.</summary>
+    public string? TypeName
+    {
+        get => field ?? ContentTypes.TypeNameIn(Headers);
+        init;
+    }
+
+    /// <summary>The partition key, or null; see <see cref="PublishOptions.PartitionKey"/>.
+    /// </summary>
+    public string? PartitionKey
+    {
+        get => field ?? Headers.GetValueOrDefault(Buckets.KeyHeader);
+        init;
+    }
+
+    /// <summary>Counts the attempts of a consumer group, from 1. Other readers get 1.</summary>
+    public int Attempt { get; init; } = 1;
+
     /// <summary>When the message expires, or null; see <see cref="PublishOptions.TimeToLive"/>.
     /// </summary>
     public DateTimeOffset? ExpiresAt
     {
-        get => field ?? MessageExpiry.Parse(Headers.GetValueOrDefault(MessageExpiry.Header));
-        init;
+        get => _expiresAt ?? MessageExpiry.Parse(Headers.GetValueOrDefault(MessageExpiry.Header));
+        init => _expiresAt = value;
     }
 
     /// <summary>The DID of the node that published the message.</summary>
@@ -198,4 +217,11 @@ public sealed class Message<T>
     /// <exception cref="GossipException">Another reader took over, or the store failed.</exception>
     public Task AcknowledgeAsync(CancellationToken cancellationToken = default) =>
         OnAcknowledge?.Invoke(Position, cancellationToken) ?? Task.CompletedTask;
+
+    /// <summary>Copies a message that the node has read, for code that takes any type.</summary>
+    internal Message<object> AsObject() => new(Value, _origin, _index, _headers, _sharedKey)
+    {
+        Attempt = Attempt,
+        ExpiresAt = _expiresAt,
+    };
 }

@@ -31,13 +31,23 @@ public static class ConsumerGroupHosting
         akka.AddToNode(
             new GossipBuilder().WithConsumerGroup<THandler, TMessage>(topic, group, options));
 
+    /// <inheritdoc cref="GossipBuilder.WithEventHandler{THandler, TEvent}"/>
+    public static AkkaConfigurationBuilder WithEventHandler<THandler, TEvent>(
+        this AkkaConfigurationBuilder akka, string topic, string group,
+        ConsumerGroupOptions? options = null)
+        where THandler : class, IMessageHandler<TEvent>
+        where TEvent : notnull =>
+        akka.AddToNode(
+            new GossipBuilder().WithEventHandler<THandler, TEvent>(topic, group, options));
+
     internal static async Task JoinAsync<THandler, TMessage>(
-        GossipNode node, IServiceProvider services, string topic, string group,
-        ConsumerGroupOptions? options, CancellationToken stop)
+        GossipNode node, IServiceProvider services, MiddlewareRegistry middleware, string topic,
+        string group, ConsumerGroupOptions? options, CancellationToken stop)
         where THandler : class, IMessageHandler<TMessage>
         where TMessage : notnull
     {
-        var handlers = await ScopedHandler<THandler>.CreateAsync(services).ConfigureAwait(false);
+        var handlers =
+            await ScopedHandler<THandler>.CreateAsync(services, middleware).ConfigureAwait(false);
         await DeferredStart.RunAsync(node, topic, group, StartAsync, stop).ConfigureAwait(false);
 
         async Task StartAsync(CancellationToken cancellation)
@@ -55,7 +65,10 @@ public static class ConsumerGroupHosting
             host.AddDrain(node, worker.LeaveAsync);
         }
 
-        Task HandleAsync(Message<TMessage> message, CancellationToken token) =>
-            handlers.UseAsync(handler => handler.HandleAsync(message, token));
+        Task HandleAsync(Message<TMessage> message, CancellationToken token) => handlers.RunAsync(
+            message,
+            group,
+            (handler, context) => handler.HandleAsync(message, context.CancellationToken),
+            token);
     }
 }

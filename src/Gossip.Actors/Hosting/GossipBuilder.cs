@@ -32,6 +32,8 @@ public sealed class GossipBuilder
 
     internal bool HasResponders { get; private set; }
 
+    internal MiddlewareRegistry Middleware { get; set; } = new();
+
     /// <summary>Registers a type of message, which is sent as JSON.</summary>
     /// <param name="name">
     /// Letters, digits, '-', '_' and '.'. It is stored with every message, so keep it when you
@@ -107,8 +109,44 @@ public sealed class GossipBuilder
         where THandler : class, IMessageHandler<TMessage>
         where TMessage : notnull
     {
+        Middleware.AddHandler(typeof(THandler));
         _actors.Add((node, services, stop) => ConsumerGroupHosting.JoinAsync<THandler, TMessage>(
-            node, services, topic, group, options, stop));
+            node, services, Middleware, topic, group, options, stop));
+        return this;
+    }
+
+    /// <summary>
+    /// Runs a worker of a consumer group in another service's topic. It is like
+    /// <c>WithConsumerGroup</c>, but always has
+    /// <see cref="ConsumerGroupOptions.SkipUnknownTypes"/>, so that service can add types at any
+    /// time.
+    /// </summary>
+    public GossipBuilder WithEventHandler<THandler, TEvent>(
+        string topic, string group, ConsumerGroupOptions? options = null)
+        where THandler : class, IMessageHandler<TEvent>
+        where TEvent : notnull => WithConsumerGroup<THandler, TEvent>(
+        topic, group, (options ?? new()) with { SkipUnknownTypes = true });
+
+    /// <summary>
+    /// Wraps all handlers of groups and all responders, whether they are registered before or after
+    /// this call. The middleware that is registered first is the outermost.
+    /// </summary>
+    public GossipBuilder UseMiddleware<TMiddleware>()
+        where TMiddleware : class, IMessageMiddleware
+    {
+        Middleware.Add(typeof(TMiddleware), null);
+        return this;
+    }
+
+    /// <summary>
+    /// Wraps one class of handler or responder, at this place in the order of all middleware. The
+    /// host does not start if no group or responder has that class.
+    /// </summary>
+    public GossipBuilder UseMiddleware<TMiddleware, THandler>()
+        where TMiddleware : class, IMessageMiddleware
+        where THandler : class
+    {
+        Middleware.Add(typeof(TMiddleware), typeof(THandler));
         return this;
     }
 
@@ -124,8 +162,10 @@ public sealed class GossipBuilder
     {
         ArgumentException.ThrowIfNullOrEmpty(topic);
         HasResponders = true;
-        _actors.Add((node, services, stop) => ResponderHosting
-            .StartAsync<TResponder, TRequest, TReply>(node, services, topic, options, stop));
+        Middleware.AddHandler(typeof(TResponder));
+        _actors.Add((node, services, stop) =>
+            ResponderHosting.StartAsync<TResponder, TRequest, TReply>(
+                node, services, Middleware, topic, options, stop));
         return this;
     }
 
@@ -250,6 +290,7 @@ public sealed class GossipBuilder
     internal async Task AttachAsync(
         GossipNode node, IServiceProvider services, CancellationToken stop)
     {
+        Middleware.ThrowIfHandlerIsUnknown();
         foreach (var attach in _actors)
         {
             await attach(node, services, stop).ConfigureAwait(false);

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Akka.Actor.Setup;
 using Akka.DependencyInjection;
 using Akka.Hosting;
@@ -10,9 +11,16 @@ namespace Gossip.Actors.Hosting;
 /// </summary>
 internal static class NodeStartup
 {
+    /// <summary>Each extension method has its own builder, but middleware wraps them all.</summary>
+    private static readonly ConditionalWeakTable<AkkaConfigurationBuilder, MiddlewareRegistry>
+        Middleware = [];
+
     public static AkkaConfigurationBuilder AddToNode(
         this AkkaConfigurationBuilder akka, GossipBuilder builder)
     {
+        var shared = Middleware.GetOrCreateValue(akka);
+        shared.AddAll(builder.Middleware);
+        builder.Middleware = shared;
         foreach (var outbox in builder.Outboxes)
         {
             akka.WithHealthCheck(

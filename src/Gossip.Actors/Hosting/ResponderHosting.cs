@@ -30,14 +30,14 @@ public static class ResponderHosting
             new GossipBuilder().WithResponder<TResponder, TRequest, TReply>(topic, options));
 
     internal static async Task StartAsync<TResponder, TRequest, TReply>(
-        GossipNode node, IServiceProvider services, string topic, ResponderOptions? options,
-        CancellationToken stop)
+        GossipNode node, IServiceProvider services, MiddlewareRegistry middleware, string topic,
+        ResponderOptions? options, CancellationToken stop)
         where TResponder : class, IGossipResponder<TRequest, TReply>
         where TRequest : notnull
         where TReply : notnull
     {
         var responders =
-            await ScopedHandler<TResponder>.CreateAsync(services).ConfigureAwait(false);
+            await ScopedHandler<TResponder>.CreateAsync(services, middleware).ConfigureAwait(false);
         await DeferredStart.RunAsync(node, topic, typeof(TResponder).Name, StartNowAsync, stop)
             .ConfigureAwait(false);
 
@@ -57,10 +57,15 @@ public static class ResponderHosting
 
         async Task<TReply> RespondAsync(Message<TRequest> request, CancellationToken token)
         {
-            Task<TReply>? reply = null;
-            await responders.UseAsync(responder => reply = responder.RespondAsync(request, token))
+            var reply = await responders.RunAsync(request, null, AskAsync, token)
                 .ConfigureAwait(false);
-            return await reply!.ConfigureAwait(false);
+            return reply is TReply valid ? valid : throw new InvalidOperationException(
+                $"{typeof(TResponder).Name} or its middleware has returned without a reply of the "
+                + $"type {typeof(TReply).Name}.");
+
+            async Task AskAsync(TResponder responder, MessageContext context) => context.Reply =
+                await responder.RespondAsync(request, context.CancellationToken)
+                    .ConfigureAwait(false);
         }
     }
 }

@@ -2,56 +2,73 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Gossip.Actors.Hosting;
 
-/// <summary>Resolves or creates an application's handler for each use, in a scope of its own.
+/// <summary>
+/// Runs an application's handler inside its middleware, in a service scope for each message. Each
+/// part is created only when the message reaches it, so middleware can prepare its services.
 /// </summary>
 internal sealed class ScopedHandler<THandler>
     where THandler : class
 {
     private readonly IServiceScopeFactory _scopes;
-    private readonly Lazy<ObjectFactory<THandler>> _create =
-        new(() => ActivatorUtilities.CreateFactory<THandler>([]));
+    private readonly ScopedPart<THandler> _handler = new(typeof(THandler));
+    private readonly ScopedPart<IMessageMiddleware>[] _middleware;
 
-    private ScopedHandler(IServiceScopeFactory scopes) => _scopes = scopes;
+    private ScopedHandler(IServiceScopeFactory scopes, Type[] middleware)
+    {
+        _scopes = scopes;
+        _middleware = Array.ConvertAll(middleware, t => new ScopedPart<IMessageMiddleware>(t));
+    }
 
     /// <summary>
-    /// Creates a handler once, because a missing service must stop the host instead of making every
+    /// Creates each part once, because a missing service must stop the host instead of making every
     /// message fail.
     /// </summary>
-    public static async Task<ScopedHandler<THandler>> CreateAsync(IServiceProvider services)
+    public static async Task<ScopedHandler<THandler>> CreateAsync(
+        IServiceProvider services, MiddlewareRegistry middleware)
     {
         var scoped = new ScopedHandler<THandler>(
-            services.GetRequiredService<IServiceScopeFactory>());
-        await scoped.UseAsync(_ => Task.CompletedTask).ConfigureAwait(false);
+            services.GetRequiredService<IServiceScopeFactory>(),
+            middleware.Around(typeof(THandler)));
+        var scope = scoped._scopes.CreateAsyncScope();
+        await using (scope.ConfigureAwait(false))
+        {
+            var provider = scope.ServiceProvider;
+            foreach (var part in scoped._middleware)
+            {
+                await part.UseAsync(provider, _ => Task.CompletedTask).ConfigureAwait(false);
+            }
+
+            await scoped._handler.UseAsync(provider, _ => Task.CompletedTask).ConfigureAwait(false);
+        }
+
         return scoped;
     }
 
-    public async Task UseAsync(Func<THandler, Task> use)
+    /// <summary>Returns the context's reply. The group is null for a request.</summary>
+    public async Task<object?> RunAsync<T>(
+        Message<T> message, string? group, Func<THandler, MessageContext, Task> handle,
+        CancellationToken stop)
+        where T : notnull
     {
         var scope = _scopes.CreateAsyncScope();
         await using (scope.ConfigureAwait(false))
         {
-            var registered = scope.ServiceProvider.GetService<THandler>();
-            var handler = registered ?? _create.Value(scope.ServiceProvider, null);
-            try
+            var context = new MessageContext
             {
-                await use(handler).ConfigureAwait(false);
-            }
-            finally
-            {
-                // The scope disposes only of what it has created itself.
-                await DisposeAsync(registered is null ? handler : null).ConfigureAwait(false);
-            }
-        }
-    }
-
-    private static ValueTask DisposeAsync(object? handler)
-    {
-        if (handler is IAsyncDisposable disposable)
-        {
-            return disposable.DisposeAsync();
+                Message = message.AsObject(),
+                HandlerType = typeof(THandler),
+                Services = scope.ServiceProvider,
+                Group = group,
+                CancellationToken = stop,
+            };
+            await RunFromAsync(0, context).ConfigureAwait(false);
+            return context.Reply;
         }
 
-        (handler as IDisposable)?.Dispose();
-        return ValueTask.CompletedTask;
+        Task RunFromAsync(int step, MessageContext context) => step == _middleware.Length
+            ? _handler.UseAsync(context.Services, handler => handle(handler, context))
+            : _middleware[step].UseAsync(
+                context.Services,
+                middleware => middleware.InvokeAsync(context, c => RunFromAsync(step + 1, c)));
     }
 }

@@ -9,6 +9,9 @@ internal sealed record GroupShape(
     string Topic, string Name, GroupWorkerShape[] Workers, long Lag, long Duplicates,
     long LostEntries, long DeadLetters, string DeadLetterTopic, string[] Problems) : ConsumerShape
 {
+    /// <summary>The messages of unknown types that this node has skipped since its start.</summary>
+    public long Skipped { get; init; }
+
     public static GroupShape Of(ConsumerGroupStatus group) => new(
         group.Topic, group.Name,
         [.. group.Workers.Select(w => new GroupWorkerShape(w.Name, w.Node, w.State, w.Buckets))],
@@ -16,6 +19,7 @@ internal sealed record GroupShape(
         [.. group.Problems])
     {
         Backlog = group.Backlog,
+        Skipped = group.Skipped,
     };
 }
 
@@ -75,10 +79,14 @@ internal sealed record FetchedMessageShape(
     }
 }
 
-/// <summary>Names fetched messages. Only a rejection has an error.</summary>
+/// <summary>
+/// Names fetched messages. Only a rejection has an error, and can be permanent, which makes the
+/// messages dead letters at once.
+/// </summary>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 internal sealed record SettleRequestShape(
-    long[]? Tokens, [property: JsonIgnore(Condition = WhenWritingNull)] string? Error = null);
+    long[]? Tokens, [property: JsonIgnore(Condition = WhenWritingNull)] string? Error = null,
+    [property: JsonIgnore(Condition = WhenWritingNull)] bool? Permanent = null);
 
 /// <summary>The number of tokens that were still valid.</summary>
 internal sealed record SettledShape(int Valid);

@@ -99,6 +99,14 @@ internal sealed record StreamShape(
     /// <summary>Only <c>gossip tail</c> adds it, when it reads a pattern.</summary>
     [JsonIgnore(Condition = WhenWritingNull)]
     public string? Topic { get; init; }
+
+    /// <summary>Only <c>gossip group dead-letters</c> adds it, from the headers.</summary>
+    [JsonIgnore(Condition = WhenWritingNull)]
+    public string? Type { get; init; }
+
+    /// <summary>Only <c>gossip group dead-letters</c> adds it, from the headers.</summary>
+    [JsonIgnore(Condition = WhenWritingNull)]
+    public string? PartitionKey { get; init; }
 }
 
 /// <summary>Names topics that may have messages which a client has not read.</summary>

@@ -9,12 +9,22 @@ internal sealed class InboxTransaction(DbContext db, string consumer, string key
     private readonly DbOutbox _outbox = DbOutbox.Of(db);
     private bool _hasInserted;
 
-    public Task<bool> RunAsync(Func<Task> handle, CancellationToken stop) =>
-        db.ChangeTracker.HasChanges()
+    public Task<bool> RunAsync(Func<Task> handle, CancellationToken stop)
+    {
+        // A nested call would take the outer call's record for a repeat, and skip the work.
+        if (db.Database.CurrentTransaction is not null)
+        {
+            throw new InvalidOperationException(
+                "The context already has a transaction, but the inbox needs its own. If UseInbox "
+                + "wraps this handler, remove the handler's call of HandleOnceAsync.");
+        }
+
+        return db.ChangeTracker.HasChanges()
             ? throw new InvalidOperationException(
                 "The context has unsaved changes, which a repeated message would make again. Make "
-                + "them in the function that you pass to HandleOnceAsync.")
+                + "them in the function that you pass to HandleOnceAsync, or after UseInbox.")
             : new SingleAttempt(db).ExecuteAsync(() => HandleUnlessRecordedAsync(handle, stop));
+    }
 
     private async Task<bool> HandleUnlessRecordedAsync(Func<Task> handle, CancellationToken stop)
     {

@@ -104,7 +104,7 @@ internal sealed class GroupClient(
     /// <summary>Returns false, and warns, if the messages may be delivered again.</summary>
     public async Task<bool> AcknowledgeAsync(FetchedMessageShape[] messages)
     {
-        var late = messages.Length - await SettleAsync("acknowledge", messages);
+        var late = messages.Length - await SettleAsync("acknowledge", TokensOf(messages));
         if (late > 0)
         {
             terminal.Note(
@@ -116,10 +116,13 @@ internal sealed class GroupClient(
         return late == 0;
     }
 
-    public Task RejectAsync(FetchedMessageShape message, string error) =>
-        SettleAsync("reject", [message], error);
+    /// <summary>A node before 0.6.0 refuses the field of a permanent failure, even if it is false.
+    /// </summary>
+    public Task RejectAsync(FetchedMessageShape message, string error, bool isPermanent) =>
+        SettleAsync("reject", new([message.Token], error, isPermanent ? true : null));
 
-    public Task ReleaseAsync(FetchedMessageShape[] messages) => SettleAsync("release", messages);
+    public Task ReleaseAsync(FetchedMessageShape[] messages) =>
+        SettleAsync("release", TokensOf(messages));
 
     /// <summary>Keeps messages from timing out for as long as some work runs.</summary>
     public async Task<T> HoldAsync<T>(FetchedMessageShape[] messages, Func<Task<T>> work)
@@ -152,23 +155,21 @@ internal sealed class GroupClient(
     private static bool IsTemporary(Exception e) => e is OperationCanceledException
         || (e is CommandException failure && StreamRetry.IsTemporary(failure));
 
-    private static SettleRequestShape TokensOf(FetchedMessageShape[] messages, string? error) =>
-        new([.. messages.Select(message => message.Token)], error);
+    private static SettleRequestShape TokensOf(FetchedMessageShape[] messages) =>
+        new([.. messages.Select(message => message.Token)]);
 
     private HttpRequestMessage Post<T>(string verb, T body) =>
         new(HttpMethod.Post, $"{_path}/{verb}") { Content = ApiJson.Content(body) };
 
     /// <summary>Ctrl+C does not cancel this. It gives up when the tokens have timed out.</summary>
-    private async Task<int> SettleAsync(
-        string verb, FetchedMessageShape[] messages, string? error = null)
+    private async Task<int> SettleAsync(string verb, SettleRequestShape body)
     {
         using var late = new CancellationTokenSource(AckTimeout, time);
         try
         {
-            return messages.Length == 0
+            return body.Tokens is []
                 ? 0
-                : (await RetryAsync<SettledShape>(
-                    () => Post(verb, TokensOf(messages, error)), late.Token)).Valid;
+                : (await RetryAsync<SettledShape>(() => Post(verb, body), late.Token)).Valid;
         }
         catch (OperationCanceledException)
         {
@@ -189,7 +190,7 @@ internal sealed class GroupClient(
 
                 // The work may be using the other connection, or replacing it.
                 using var node = connect();
-                await node.SendAsync(Post("extend", TokensOf(messages, null)), either.Token);
+                await node.SendAsync(Post("extend", TokensOf(messages)), either.Token);
             }
             catch (Exception e) when (IsTemporary(e))
             {

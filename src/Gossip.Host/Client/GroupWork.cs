@@ -10,6 +10,9 @@ internal sealed class GroupWork(GroupClient group, WorkProgram program, Terminal
 {
     private static readonly TimeSpan Wait = TimeSpan.FromSeconds(20);
 
+    /// <summary>The exit code that makes a message a dead letter at once.</summary>
+    public int? PermanentCode { get; init; }
+
     public async Task RunAsync(long count, CancellationToken stop)
     {
         await group.OpenAsync(stop);
@@ -45,7 +48,8 @@ internal sealed class GroupWork(GroupClient group, WorkProgram program, Terminal
         }
         else
         {
-            await group.RejectAsync(message, $"Exit code {code}. {error}".TrimEnd());
+            var reason = $"Exit code {code}. {error}".TrimEnd();
+            await group.RejectAsync(message, reason, isPermanent: code == PermanentCode);
             terminal.Note(
                 $"attempt {message.Attempt} at message {message.Id} failed with exit code {code}");
             outcome = "rejected";

@@ -142,6 +142,7 @@ public sealed class GroupRouteTests : IDisposable
             ("read", $"{Group}/fetch", "{\"ackTimeoutSeconds\":0}", "body-invalid"),
             ("read", $"{Group}/acknowledge", "{}", "body-invalid"),
             ("read", $"{Group}/acknowledge", "{\"tokens\":[1],\"error\":\"x\"}", "body-invalid"),
+            ("read", $"{Group}/release", "{\"tokens\":[1],\"permanent\":true}", "body-invalid"),
             ("read", "/topics/news/groups/a%20b/fetch", "", "group-name"),
             ("read", "/topics/other/groups/g/fetch", "", "topic-unknown"),
             ("admin", $"{Group}/retry", "", "group-unknown"),

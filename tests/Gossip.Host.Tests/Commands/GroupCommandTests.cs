@@ -37,7 +37,7 @@ public sealed class GroupCommandTests : IDisposable
                 + "\"idempotencyKey\":\"[0-9a-f]{64}:2\",\"topic\":\"news\"}\n$",
             await RunAsync(rig, [.. tail, "--no-follow", "--json"]));
         Assert.Matches(
-            @"news +g +\d +0 +0 +0 +0 +0 +-\n", await RunAsync(rig, "group", "list", "--wide"));
+            @"news +g +\d +0 +0 +0 +0 +0 +- +0\n", await RunAsync(rig, "group", "list", "--wide"));
 
         await RunAsync(rig, "group", "reset", "news", "g", "1.0");
         Assert.Equal("b\nc\n", await RunAsync(rig, [.. tail, "--no-follow"]));
@@ -69,7 +69,7 @@ public sealed class GroupCommandTests : IDisposable
         Assert.DoesNotContain('\u001b', shown);
         Assert.Contains("\"data\":\"poison\"", await RunAsync(rig, [.. letters, "--json"]));
         Assert.Matches(
-            @"news +g +1 +\d +0 +0 +1 +\d +\S+\n(.*\n)+shop-0 +working +64 ",
+            @"news +g +1 +\d +0 +0 +1 +\d +\S+ +0\n(.*\n)+shop-0 +working +64 ",
             await RunAsync(rig, "group", "show", "news", "g", "--wide"));
 
         Assert.Contains("sent back: 1", await RunAsync(rig, "group", "retry", "news", "g"));
@@ -85,6 +85,32 @@ public sealed class GroupCommandTests : IDisposable
                 () => "there is no dead letter");
             return fetched.Message.Id;
         }
+    }
+
+    [ShellFact("true")]
+    [Row("G51")]
+    public async Task An_exit_code_skips_the_retries_and_the_dead_letter_shows_type_and_key()
+    {
+        await using var rig = await ApiRig.StartAsync(new());
+        var receipt = await rig.Node.PublishAsync("news", "{}"u8.ToArray(), new()
+        {
+            PartitionKey = "ada",
+            Headers = new Dictionary<string, string> { ["content-type"] = "a/b; type=placed" },
+        });
+        string[] letters = ["group", "dead-letters", "news", "g"];
+
+        await InProcess.RunAsync(
+            "work", "news", "--group", "g", "--count", "2", "--permanent-exit-code", "2", "--api",
+            rig.Server.Address, "--", "sh", "-c", "exit $MESSAGE_ATTEMPT");
+        await Cluster.UntilAsync(
+            () => Task.FromResult(rig.Node.Groups.List() is [{ DeadLetters: 1, Lag: 0 }]),
+            () => "there is no dead letter");
+
+        Assert.EndsWith(
+            $"{receipt.Id}  type=placed  key=ada  Exit code 2.\n", await RunAsync(rig, letters));
+        Assert.Contains(
+            "\"type\":\"placed\",\"partitionKey\":\"ada\"",
+            await RunAsync(rig, [.. letters, "--json"]));
     }
 
     [Fact]

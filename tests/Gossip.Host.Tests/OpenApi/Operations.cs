@@ -117,7 +117,7 @@ internal static class Operations
         With<SettleRequestShape>($"POST {Group}/acknowledge", "acknowledgeMessages",
             "Finishes fetched messages."),
         With<SettleRequestShape>($"POST {Group}/reject", "rejectMessages",
-            "Has fetched messages retried."),
+            "Has fetched messages retried, or makes them dead letters at once."),
         With<SettleRequestShape>($"POST {Group}/release", "releaseMessages",
             "Gives fetched messages back without counting an attempt."),
         With<SettleRequestShape>($"POST {Group}/extend", "extendMessages",

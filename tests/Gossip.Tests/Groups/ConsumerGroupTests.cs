@@ -385,7 +385,7 @@ public sealed class ConsumerGroupTests
         Assert.Equal([("ada", "2")], _rig.Handled);
     }
 
-    private static Dictionary<string, long> Measure(GossipNode node)
+    internal static Dictionary<string, long> Measure(GossipNode node)
     {
         const string Prefix = "gossip.group.";
         var values = new Dictionary<string, long>();

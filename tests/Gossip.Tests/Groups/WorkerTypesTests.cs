@@ -73,10 +73,12 @@ public sealed class WorkerTypesTests
     [Theory]
     [InlineData(false, 3)]
     [InlineData(true, 1)]
+    [Row("G51")]
     public async Task Unknown_types_are_skipped_on_request_but_an_unreadable_message_is_not(
         bool skips, long deadLetters)
     {
-        await using var cluster = new Cluster(onDisk: false);
+        using var logs = new LoggedWarnings();
+        await using var cluster = new Cluster(onDisk: false) { Logs = logs };
         cluster.Messages.Add<Placed>("placed");
         var node = await cluster.StartAsync("a", null);
         await node.PublishAsync("news", Json("refunded", "{}"));
@@ -85,11 +87,13 @@ public sealed class WorkerTypesTests
         await node.PublishAsync("news", new Placed("1"));
 
         await JoinAsync<Placed>(
-            node, GroupRig.Options with { MaxAttempts = 1, SkipUnknownTypes = skips });
+            node, GroupRig.Options with { MaxAttempts = 2, SkipUnknownTypes = skips });
         await _rig.FinishedAsync(1, node);
 
         Assert.Equal(["1"], _rig.Messages);
         Assert.Equal(deadLetters, _rig.StatusOf(node)!.DeadLetters);
+        Assert.Equal(skips ? 2 : 0, ConsumerGroupTests.Measure(node)["skipped"]);
+        Assert.Equal(skips ? 0 : 2, logs.With("WithEventHandler").Length);
 
         static Payload Json(string type, string text) => new(
             Encoding.UTF8.GetBytes(text), [new("content-type", $"application/json; type={type}")]);

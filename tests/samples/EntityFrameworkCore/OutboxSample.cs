@@ -18,6 +18,7 @@ public static class OutboxSample
             .AddMessage<SaleRecorded>("sale-recorded")
             .PartitionBy<SaleRecorded>(sale => sale.Customer);
 
+        gossip.UseInbox<SalesContext>();
         gossip.WithConsumerGroup<ReceiptWriter, SaleRecorded>("sales", "receipts");
     }
 
@@ -40,7 +41,7 @@ public static class OutboxSample
 
     public static void Remind(SalesContext db, Sale sale)
     {
-        db.Publish("mail", $"How was your purchase, {sale.Customer}?", new PublishOptions
+        db.Publish("sales/mail", $"How was your purchase, {sale.Customer}?", new PublishOptions
         {
             Delay = TimeSpan.FromDays(3),
             DelayKey = $"survey/{sale.Id}",
@@ -49,7 +50,7 @@ public static class OutboxSample
 
     public static async Task CancelAsync(SalesContext db, Sale sale)
     {
-        db.CancelDelayed("mail", $"survey/{sale.Id}");
+        db.CancelDelayed("sales/mail", $"survey/{sale.Id}");
         await db.SaveChangesAsync();
     }
 
@@ -79,10 +80,10 @@ public sealed record SaleRecorded(Guid SaleId, string Customer);
 
 public sealed class ReceiptWriter(SalesContext db) : IMessageHandler<SaleRecorded>
 {
-    public Task HandleAsync(Message<SaleRecorded> message, CancellationToken cancellationToken) =>
-        db.HandleOnceAsync("receipts", message, () =>
-        {
-            db.Receipts.Add(new Receipt(Guid.CreateVersion7(), message.Value.SaleId));
-            db.Publish("mail", $"Here is your receipt, {message.Value.Customer}.");
-        }, cancellationToken);
+    public Task HandleAsync(Message<SaleRecorded> message, CancellationToken cancellationToken)
+    {
+        db.Receipts.Add(new Receipt(Guid.CreateVersion7(), message.Value.SaleId));
+        db.Publish("sales/mail", $"Here is your receipt, {message.Value.Customer}.");
+        return Task.CompletedTask;
+    }
 }

@@ -48,9 +48,10 @@ public class JobTests
         builder.Services.AddSingleton(closed).AddSingleton<TimeProvider>(clock);
         var gossip = builder.Services.AddGossip(builder.Configuration.GetSection("Gossip"));
         gossip.AddMessage<CloseDay>("close-day");
+        gossip.WithConsumerGroup<DayCloser, CloseDay>(
+            "billing/jobs", "day-closer", new() { Start = StartAt.Now });
         gossip.WithRecurringMessage(
-            "close-day", "0 4 * * *", "Europe/Oslo", topic: "jobs", at => new CloseDay(at));
-        gossip.WithConsumerGroup<DayCloser, CloseDay>("jobs", "day-closer");
+            "close-day", "0 4 * * *", "Europe/Oslo", topic: "billing/jobs", at => new CloseDay(at));
         using var host = builder.Build();
         await host.StartAsync();
         var node = host.Services.GetRequiredService<GossipNode>();

@@ -53,6 +53,19 @@ internal static partial class GroupLog
     public static partial void GroupSkipsUnknownType(
         this ILogger logger, string group, TopicName topic, string id, string reason);
 
+    [LoggerMessage(290, LogLevel.Warning,
+        "Consumer group '{group}' of topic '{topic}' does not know the type of message {id}. Such "
+        + "messages fail, and delay the later ones in their buckets. If the group does not need "
+        + "them, register it with WithEventHandler, or set its option SkipUnknownTypes.")]
+    public static partial void GroupFailsAtUnknownType(
+        this ILogger logger, string group, TopicName topic, string id);
+
+    [LoggerMessage(291, LogLevel.Error,
+        "The function IsPermanentFailure of consumer group '{group}' of topic '{topic}' has thrown "
+        + "an exception. The handler's failure is treated as temporary.")]
+    public static partial void FailureRuleFailed(
+        this ILogger logger, string group, TopicName topic, Exception error);
+
     [LoggerMessage(288, LogLevel.Warning,
         "Consumer group '{group}' of topic '{topic}' is created although this node has not caught "
         + "up with its peers. It will also handle older messages that arrive later.")]

@@ -119,10 +119,11 @@ internal sealed class HandlerLoop<T>(
         {
             if (_policy.ActionFor(error) != UnreadableAction.Skip)
             {
+                worker.AdviseSkipping(delivery, error);
                 return AttemptAsync(delivery, null, error);
             }
 
-            worker.LogSkipped(delivery, error);
+            worker.ReportSkipped(delivery, error);
         }
 
         return new(new Settlement(delivery.Token, DeliveryOutcome.Handled));
@@ -160,8 +161,9 @@ internal sealed class HandlerLoop<T>(
             }
 
             // A device that keeps sending invalid JSON must not hold up the others in its bucket.
-            var isFinal = unreadable is { TypeName: null, IsTypeUnknown: false }
+            var isInvalid = unreadable is { TypeName: null, IsTypeUnknown: false }
                 && typeof(T) != typeof(string);
+            var isFinal = isInvalid || IsPermanent(e);
             MessageTracing.Fail(span, e);
             node.Logger.HandlerFailed(
                 worker.Id.Name, worker.Topic,
@@ -174,6 +176,22 @@ internal sealed class HandlerLoop<T>(
         finally
         {
             _slot.Delivery = null;
+        }
+    }
+
+    private bool IsPermanent(Exception failure)
+    {
+        try
+        {
+            return PermanentFailureException.IsIn(failure)
+                || worker.Options.IsPermanentFailure?.Invoke(failure) == true;
+        }
+#pragma warning disable CA1031 // The attempt must still count, or the message would never end.
+        catch (Exception e)
+#pragma warning restore CA1031
+        {
+            node.Logger.FailureRuleFailed(worker.Id.Name, worker.Topic, e);
+            return false;
         }
     }
 }

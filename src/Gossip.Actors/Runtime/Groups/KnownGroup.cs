@@ -30,5 +30,6 @@ internal enum GroupCounter
 {
     Handled,
     Failed,
+    Skipped,
     DeadLettersWritten,
 }

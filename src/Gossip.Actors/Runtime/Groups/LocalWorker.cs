@@ -20,7 +20,7 @@ internal sealed class LocalWorker(
     private readonly TaskCompletionSource _left =
         new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    private readonly ConcurrentDictionary<ulong, bool> _skippedTypes = new();
+    private readonly ConcurrentDictionary<ulong, bool> _unknownTypes = new();
     private int _isLeaving;
 
     public GroupId Id => id;
@@ -183,18 +183,31 @@ internal sealed class LocalWorker(
         await _left.Task.ConfigureAwait(false);
     }
 
-    /// <summary>
-    /// Logs the first message of each type that is skipped because the type is unknown. Authors
-    /// choose the names, so only a limited number of them is remembered.
-    /// </summary>
-    public void LogSkipped(GroupDelivery delivery, UnreadableMessageException reason)
+    /// <summary>Counts a message of an unknown type, and logs the first of each type.</summary>
+    public void ReportSkipped(GroupDelivery delivery, UnreadableMessageException reason)
     {
-        var type = Buckets.HashOf(reason.TypeName ?? "");
-        if (!_skippedTypes.ContainsKey(type) && _skippedTypes.Count < TypeSelection.TypesMax
-            && _skippedTypes.TryAdd(type, true))
+        groups.Directory[id].Count(GroupCounter.Skipped, 1);
+        if (IsFirstOfType(reason))
         {
             node.Logger.GroupSkipsUnknownType(id.Name, topic, IdOf(delivery), reason.ReasonForLog);
         }
+    }
+
+    /// <summary>Says once for each unknown type how to skip its messages.</summary>
+    public void AdviseSkipping(GroupDelivery delivery, UnreadableMessageException reason)
+    {
+        if (IsFirstOfType(reason))
+        {
+            node.Logger.GroupFailsAtUnknownType(id.Name, topic, IdOf(delivery));
+        }
+    }
+
+    /// <summary>Authors choose the names, so only a limited number of them is remembered.</summary>
+    private bool IsFirstOfType(UnreadableMessageException reason)
+    {
+        var type = Buckets.HashOf(reason.TypeName ?? "");
+        return !_unknownTypes.ContainsKey(type) && _unknownTypes.Count < TypeSelection.TypesMax
+            && _unknownTypes.TryAdd(type, true);
     }
 
     /// <summary>Adds expired messages to the group's progress, and returns the others.</summary>

@@ -32,29 +32,41 @@ internal sealed class GroupWorkRoutes(
         routes.MapPost($"{one}/leave", Json(LeaveAsync)).AcceptsPattern().Needs(Scope.Read);
         routes.MapDelete(one, Json(DeleteAsync)).Needs(Scope.Admin);
         MapSettle("acknowledge", (worker, tokens, _) => worker.AcknowledgeAsync(tokens));
-        MapSettle("reject", (worker, tokens, error) =>
-            worker.RejectAsync(tokens, error ?? "The client rejected the message."));
+        MapSettle("reject", RejectAsync);
         MapSettle("release", (worker, tokens, _) => worker.ReleaseAsync(tokens));
         MapSettle("extend", (worker, tokens, _) => Task.FromResult(worker.Extend(tokens)));
 
-        void MapSettle(string verb, Func<SharedGroupWorker, long[], string?, Task<int>> settle) =>
+        void MapSettle(
+            string verb, Func<SharedGroupWorker, long[], SettleRequestShape, Task<int>> settle) =>
             routes.MapPost($"{one}/{verb}", Json(async context =>
             {
                 var name = ConsumedBy(context);
-                var (tokens, error) = await ReadTokensAsync(context, verb == "reject");
+                var (tokens, asked) = await ReadTokensAsync(context, verb == "reject");
                 return new SettledShape(
-                    Find(name) is { } worker ? await settle(worker, tokens, error) : 0);
+                    Find(name) is { } worker ? await settle(worker, tokens, asked) : 0);
             })).AcceptsPattern().ReadsBody().Needs(Scope.Read);
     }
 
-    private static async Task<(long[] Tokens, string? Error)> ReadTokensAsync(
-        HttpContext context, bool mayHaveError)
+    private static Task<int> RejectAsync(
+        SharedGroupWorker worker, long[] tokens, SettleRequestShape asked)
     {
-        var expected = mayHaveError ? "{\"tokens\":[N],\"error\":TEXT}" : "{\"tokens\":[N]}";
+        var error = asked.Error ?? "The client rejected the message.";
+        return asked.Permanent == true
+            ? worker.RejectPermanentlyAsync(tokens, error)
+            : worker.RejectAsync(tokens, error);
+    }
+
+    private static async Task<(long[] Tokens, SettleRequestShape Asked)> ReadTokensAsync(
+        HttpContext context, bool isRejection)
+    {
+        var expected = isRejection
+            ? "{\"tokens\":[N],\"error\":TEXT,\"permanent\":BOOLEAN}"
+            : "{\"tokens\":[N]}";
         var asked =
             await RequestBody.ReadJsonAsync(context, ApiJson.Shared.SettleRequestShape, expected);
-        return asked is { Tokens: { } tokens } && (mayHaveError || asked.Error is null)
-            ? (tokens, asked.Error)
+        return asked is { Tokens: { } tokens }
+            && (isRejection || asked is { Error: null, Permanent: null })
+            ? (tokens, asked)
             : throw ApiException.Invalid("body-invalid", $"Expected {expected}.");
     }
 

@@ -102,6 +102,9 @@ internal sealed class SharedGroupWorker
     public Task<int> RejectAsync(long[] tokens, string error) =>
         SettleAsync(tokens, (worker, held) => worker.RejectAsync(held, error));
 
+    public Task<int> RejectPermanentlyAsync(long[] tokens, string error) =>
+        SettleAsync(tokens, (worker, held) => worker.RejectPermanentlyAsync(held, error));
+
     public Task<int> ReleaseAsync(long[] tokens) =>
         SettleAsync(tokens, (worker, held) => worker.ReleaseAsync(held));
 

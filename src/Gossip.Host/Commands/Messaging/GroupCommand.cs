@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Gossip.Actors;
 using Gossip.Actors.Protocol;
 using Gossip.AspNetCore.Contracts;
 using Gossip.Host.Client;
@@ -30,7 +31,8 @@ internal static class GroupCommand
         return new Command("list",
             CommandHelp.Of(
                 "Lists consumer groups with their workers, lag, duplicates and dead letters.",
-                $"{LagText.Help} LOST counts entries.",
+                $"{LagText.Help} LOST counts entries. SKIPPED counts the messages of unknown "
+                + "types that this node has skipped since its start.",
                 "gossip group list orders"))
         {
             topic,
@@ -110,7 +112,8 @@ internal static class GroupCommand
     private static Command DeadLetters() => One(
         new("dead-letters", CommandHelp.Of(
             "Shows the dead letters that still need attention.",
-            "Prints the time, the message's id and the error. --json adds the message itself.",
+            "Prints the time, the message's id, its type and partition key if it has them, and "
+            + "the error. --json adds the message itself.",
             "gossip group dead-letters orders invoicing")),
         async (call, path) =>
         {
@@ -119,7 +122,7 @@ internal static class GroupCommand
                 var page = await call.Node.GetAsync(
                     $"{path}/dead-letters?after={next}", ApiJson.Shared.PageShape, call.Stop);
                 (after, next) = (next, page.Next);
-                foreach (var letter in page.Entries.SelectMany(ResponseMapper.Stream))
+                foreach (var letter in page.Entries.SelectMany(ResponseMapper.Stream).Select(Label))
                 {
                     call.Terminal.Print(
                         call.Terminal.IsJson ? ApiJson.Text(letter) : LineOf(letter));
@@ -235,7 +238,8 @@ internal static class GroupCommand
             ("LAG", g => g.Lag), (Heading.Unless("DUPLICATES", "0"), g => g.Duplicates),
             (Heading.Unless("LOST", "0"), g => g.LostEntries),
             ("DEAD LETTERS", g => g.DeadLetters),
-            ("MESSAGES", LagText.Messages), ("OLDEST", LagText.Oldest));
+            ("MESSAGES", LagText.Messages), ("OLDEST", LagText.Oldest),
+            (Heading.Unless("SKIPPED", "0"), g => g.Skipped));
         foreach (var group in groups)
         {
             Array.ForEach(group.Problems, problem =>
@@ -251,7 +255,19 @@ internal static class GroupCommand
             ? ""
             : $"; kept because this node has no usable copy of the message: {total.Unavailable}");
 
-    private static string LineOf(StreamShape letter) => ControlCharacters.Escape(
-        $"{Terminal.Time(letter.Time)}  {letter.Headers?.GetValueOrDefault("dead-letter-id")}  "
-        + letter.Headers?.GetValueOrDefault("dead-letter-error")?.ReplaceLineEndings(" "));
+    private static StreamShape Label(StreamShape letter) => letter with
+    {
+        Type = ContentTypes.TypeNameIn(letter.Headers ?? []),
+        PartitionKey = letter.Headers?.GetValueOrDefault(Buckets.KeyHeader),
+    };
+
+    private static string LineOf(StreamShape letter)
+    {
+        var line = $"{Terminal.Time(letter.Time)}  "
+            + $"{letter.Headers?.GetValueOrDefault("dead-letter-id")}  "
+            + (letter.Type is null ? "" : $"type={letter.Type}  ")
+            + (letter.PartitionKey is null ? "" : $"key={letter.PartitionKey}  ")
+            + letter.Headers?.GetValueOrDefault("dead-letter-error");
+        return ControlCharacters.Escape(line.ReplaceLineEndings(" "));
+    }
 }

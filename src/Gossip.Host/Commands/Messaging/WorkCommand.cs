@@ -20,6 +20,9 @@ internal static class WorkCommand
         group.Required = true;
         var count = Option<long?>("--count", "N", "Exit after this number of runs.")
             .Check(AtLeastOne);
+        var permanent = Option<int?>("--permanent-exit-code", "CODE",
+                "The exit code that makes a message a dead letter at once, without retries.")
+            .Check(code => code == 0 ? "The exit code 0 acknowledges a message." : null);
         var filter = new FilterOptions();
         var from = new TailStartOptions("Default: start.");
         var work = new Command("work",
@@ -35,7 +38,7 @@ internal static class WorkCommand
                 + "must have the same --subject and --header.",
                 "gossip work orders --group invoicing -- ./write-invoice"))
         {
-            topic, program, group, filter.Subject, filter.Headers, count,
+            topic, program, group, filter.Subject, filter.Headers, count, permanent,
         };
         from.AddTo(work);
         return work.Follows(async (result, connect, terminal, stop) =>
@@ -47,8 +50,11 @@ internal static class WorkCommand
                 Filter = filter.Of(result),
                 Start = from.ReadForGroup(result, time),
             };
-            await new GroupWork(client, command, terminal)
-                .RunAsync(result.GetValue(count) ?? long.MaxValue, stop);
+            var runs = new GroupWork(client, command, terminal)
+            {
+                PermanentCode = result.GetValue(permanent),
+            };
+            await runs.RunAsync(result.GetValue(count) ?? long.MaxValue, stop);
         });
     }
 }

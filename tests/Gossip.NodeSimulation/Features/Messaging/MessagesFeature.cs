@@ -123,7 +123,7 @@ internal sealed class MessagesFeature : TopicFeature
         ' ',
         plan.Maybe(0.5, $"partition={plan.Dice.Pick("x", "y")}"),
         plan.Maybe(0.3, $"work={plan.Dice.Pick(0.05, 2)}"),
-        plan.Maybe(0.2, $"fails={plan.Dice.Pick(1, 1, 3, 4, 99)}"));
+        plan.Maybe(0.2, $"fails={plan.Dice.Pick("1", "1", "3", "4", "99", "2 permanent")}"));
 
     /// <summary>
     /// An instance has what the vacant seats had when it started. Later ones follow soon.

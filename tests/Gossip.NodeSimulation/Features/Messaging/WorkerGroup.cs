@@ -5,7 +5,7 @@ namespace Gossip.NodeSimulation;
 
 /// <summary>
 /// A consumer group with a worker on every node. A handler takes the seconds in the message's
-/// argument "work", and fails as often as "fails" says.
+/// argument "work", and fails as often as "fails" says. With "permanent", it gets no retries.
 /// </summary>
 internal sealed class WorkerGroup(TopicFeature topic)
 {
@@ -141,7 +141,7 @@ internal sealed class WorkerGroup(TopicFeature topic)
     }
 
     private bool IsGivenUp(SentMessage message) =>
-        _failures.GetValueOrDefault(message) >= AttemptsMax;
+        _failures.GetValueOrDefault(message) >= (message.Step.Has("permanent") ? 1 : AttemptsMax);
 
     private async Task HandleAsync(Instance instance, SentMessage message)
     {
@@ -165,7 +165,9 @@ internal sealed class WorkerGroup(TopicFeature topic)
         {
             _failures[message] = failures + 1;
             instance.Note($"failed to handle {message}");
-            throw new InvalidOperationException(Failure);
+            throw message.Step.Has("permanent")
+                ? new PermanentFailureException(Failure)
+                : new InvalidOperationException(Failure);
         }
 
         instance.Note($"handled {message}");

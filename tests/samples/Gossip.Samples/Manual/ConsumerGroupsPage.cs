@@ -22,7 +22,18 @@ public static class ConsumerGroupsPage
         {
             Start = StartAt.Now,
             MaxAttempts = 3,
+            IsPermanentFailure = error => error is ArgumentException,
         });
+    }
+
+    public static void RegisterForEvents(GossipBuilder gossip)
+    {
+        gossip.WithEventHandler<Invoicer, OrderPlaced>("ordering/orders", group: "invoicing");
+    }
+
+    public static void RegisterMiddleware(GossipBuilder gossip)
+    {
+        gossip.UseMiddleware<TenantMiddleware>();
     }
 
     public static void RegisterPattern(GossipBuilder gossip)
@@ -109,6 +120,21 @@ public static class ConsumerGroupsPage
         {
             await view.SaveAsync(message.Value, message.Cursor, token);
         }
+    }
+}
+
+public sealed class CurrentTenant
+{
+    public string? Name { get; set; }
+}
+
+public sealed class TenantMiddleware(CurrentTenant tenant) : IMessageMiddleware
+{
+    public async Task InvokeAsync(MessageContext context, MessageDelegate next)
+    {
+        tenant.Name = context.Message.Headers.GetValueOrDefault("tenant")
+            ?? throw new PermanentFailureException("The message names no tenant.");
+        await next(context);
     }
 }
 

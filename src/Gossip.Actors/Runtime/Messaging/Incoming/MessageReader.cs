@@ -78,7 +78,8 @@ internal sealed class MessageReader<T>(MessageTypes types)
     /// type that this reader does not select.
     /// </returns>
     public Message<T>? Read(
-        TopicName topic, DeliveredEntry entry, int index, out UnreadableMessageException? error)
+        TopicName topic, DeliveredEntry entry, int index, out UnreadableMessageException? error,
+        int attempt = 1)
     {
         if (!ReferenceEquals(entry, _entry))
         {
@@ -103,7 +104,7 @@ internal sealed class MessageReader<T>(MessageTypes types)
             origin = origin with { IsLate = true };
         }
 
-        return new(selected, origin, index, payload.Headers, SharedKey());
+        return new(selected, origin, index, payload.Headers, SharedKey()) { Attempt = attempt };
 
         // Computed now, because a message that an application keeps must not keep its entry.
         string? SharedKey() => IdempotencyKeys.SharedBy(entry.Entry.SignedHeader.Topic, payload);

@@ -39,6 +39,10 @@ internal static partial class ContentTypes
                 .Equals("type", StringComparison.OrdinalIgnoreCase))
             ?.Groups["value"].Value.Replace("\\", "", StringComparison.Ordinal);
 
+    /// <summary>Returns the type that the content type among some headers names, or null.</summary>
+    public static string? TypeNameIn(IEnumerable<KeyValuePair<string, string>> headers) =>
+        TypeNameIn(headers.FirstOrDefault(header => IsHeader(header.Key)).Value);
+
     [GeneratedRegex("""
         ;[ \t]*(?<name>[^=; \t]+)=(?:"(?<value>(?:[^"\\]|\\.)*)"|(?<value>[^; \t]+))
         """)]

@@ -57,14 +57,14 @@ public static class PublishingPage
             TimeToLive = TimeSpan.FromSeconds(30),
         });
 
-        await publisher.PublishAsync("reminders", "Please pay order 17.", new PublishOptions
+        await publisher.PublishAsync("billing/reminders", "Please pay order 17.", new PublishOptions
         {
             Delay = TimeSpan.FromDays(3),
             DelayKey = "unpaid/17",
         });
 
         // When the payment arrives, on any instance:
-        await publisher.CancelDelayedAsync("reminders", "unpaid/17");
+        await publisher.CancelDelayedAsync("billing/reminders", "unpaid/17");
     }
 
     public static async Task ResetWatchdogAsync(IGossipPublisher publisher, string sensor)

@@ -20,6 +20,6 @@ internal sealed class DeliveryReader<T>(TopicName topic, MessageReader<T> reader
             reader.Open(topic, _entry, entry.Payloads);
         }
 
-        return reader.Read(topic, _entry, delivery.Index, out error);
+        return reader.Read(topic, _entry, delivery.Index, out error, delivery.Attempt);
     }
 }

@@ -1,0 +1,20 @@
+namespace Gossip.Actors;
+
+/// <summary>
+/// A failure that no retry can fix. If the handler of a consumer group throws it, also as the inner
+/// exception of another one, the message becomes a dead letter at once.
+/// </summary>
+/// <param name="message">The reason, which the dead letter keeps.</param>
+/// <param name="innerException">The cause, which only the log shows.</param>
+public class PermanentFailureException(string message, Exception? innerException = null)
+    : Exception(message, innerException)
+{
+    /// <summary>Of several failures, all must be permanent, because a retry may fix one.</summary>
+    internal static bool IsIn(Exception? failure) => failure switch
+    {
+        null => false,
+        PermanentFailureException => true,
+        AggregateException { InnerExceptions: [_, ..] all } => all.All(IsIn),
+        _ => IsIn(failure.InnerException),
+    };
+}

@@ -1,0 +1,55 @@
+using System.Runtime.CompilerServices;
+using Gossip.Actors.Hosting;
+using Microsoft.EntityFrameworkCore;
+
+namespace Gossip.EntityFrameworkCore;
+
+/// <summary>Adds the inbox to the middleware of a node's handlers.</summary>
+public static class GossipInboxExtensions
+{
+    /// <summary>The handlers that have an inbox. Null stands for all of them.</summary>
+    private static readonly ConditionalWeakTable<GossipBuilder, List<Type?>> Covered = [];
+
+    /// <summary>
+    /// Lets each consumer group handle a message once. A handler's changes, the messages that it
+    /// publishes through the context and a record under the group's name are committed in one
+    /// transaction. A responder gets no record, and its changes are saved when it returns.
+    /// </summary>
+    /// <typeparam name="TContext">A context that has <c>AddGossipOutbox</c>.</typeparam>
+    /// <exception cref="InvalidOperationException">A handler already has an inbox.</exception>
+    public static GossipBuilder UseInbox<TContext>(this GossipBuilder gossip)
+        where TContext : DbContext
+    {
+        Cover(gossip, null);
+        return gossip.UseMiddleware<InboxMiddleware<TContext>>();
+    }
+
+    /// <summary>Does what <see cref="UseInbox{TContext}"/> does, for one class.</summary>
+    /// <typeparam name="TContext">A context that has <c>AddGossipOutbox</c>.</typeparam>
+    /// <typeparam name="THandler">The class of a group's handler or of a responder.</typeparam>
+    /// <exception cref="InvalidOperationException">The handler already has an inbox.</exception>
+    public static GossipBuilder UseInbox<TContext, THandler>(this GossipBuilder gossip)
+        where TContext : DbContext
+        where THandler : class
+    {
+        Cover(gossip, typeof(THandler));
+        return gossip.UseMiddleware<InboxMiddleware<TContext>, THandler>();
+    }
+
+    /// <summary>
+    /// If the outer of two inboxes failed to commit, the inner one would skip the retry, and the
+    /// handler's changes would be lost.
+    /// </summary>
+    private static void Cover(GossipBuilder gossip, Type? handler)
+    {
+        var covered = Covered.GetOrCreateValue(gossip);
+        if (covered.Exists(other => other is null || handler is null || other == handler))
+        {
+            throw new InvalidOperationException(
+                "A handler can have only one inbox. Call UseInbox<TContext>() once, or call "
+                + "UseInbox<TContext, THandler>() once for each handler.");
+        }
+
+        covered.Add(handler);
+    }
+}
