@@ -36,7 +36,7 @@ public sealed class AcknowledgementTests(PostgresServer server) : DatabaseTests(
         await app.ReadAsync<string>(texts.Length);
         await app.SaveAsync("last", SameKey);
 
-        await WaitForHealthAsync(app, "^Degraded.* 2101 row.* are published.*acks-missing");
+        await WaitForHealthAsync(app, "^Degraded.* 2101 row.* are published.*acks-missing.*peers");
         Assert.Single(app.Log.With("keeps the rows"));
         var peer = shop.Add(settings: settings);
         await peer.ConnectAsync(app);

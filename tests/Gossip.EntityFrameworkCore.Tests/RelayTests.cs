@@ -122,7 +122,7 @@ public sealed class RelayTests(PostgresServer server) : DatabaseTests(server)
             FastPolling with { StuckAfter = TimeSpan.FromSeconds(1) }, publisher.AddTo);
         await app.SaveAsync("stuck");
 
-        await WaitForHealthAsync(app, "^Degraded.*The oldest row has waited");
+        await WaitForHealthAsync(app, "^Degraded.*The oldest row has waited(?!.*peers)");
 
         publisher.Thawed.SetResult();
         await WaitForHealthAsync(app, "^Healthy");

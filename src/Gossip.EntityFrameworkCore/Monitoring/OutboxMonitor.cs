@@ -153,8 +153,10 @@ internal sealed class OutboxMonitor(DbOutbox outbox) : IHealthCheck
             yield return Describe(
                 OutboxProblemCodes.Stuck,
                 $"is behind. The oldest row has waited for {AgeSeconds} seconds.{ofPeers}",
-                "Look for errors in the logs of all instances, and check the peers that must "
-                + "acknowledge the messages.");
+                ofPeers.Length == 0
+                    ? "Look for errors in the logs of all instances, and check their database."
+                    : "Look for errors in the logs of all instances, and check the peers that "
+                        + "must acknowledge the messages.");
         }
     }
 
