@@ -3,6 +3,8 @@ namespace Gossip.Actors.Protocol;
 /// <summary>Keeps one link per peer: both sides end the same one of two.</summary>
 internal static class DuplicateLinks
 {
+    public const string AlreadyConnected = "already connected";
+
     /// <summary>True for the same process, or a new one at the address of an old one.</summary>
     public static bool IsSamePlace(Peer one, Peer other) => one.Did.Equals(other.Did)
         && (one.Instance == other.Instance
@@ -27,14 +29,14 @@ internal static class DuplicateLinks
             // The side that dialled twice ends the second link; the other side does not.
             if (newerIsOurs)
             {
-                End(newer, "already connected", outbox);
+                End(newer, AlreadyConnected, outbox);
             }
 
             return;
         }
 
         var oursStays = (self.Did, self.Instance).CompareTo((peer.Did, peer.Instance)) < 0;
-        End(oursStays == olderIsOurs ? newer : older, "already connected", outbox);
+        End(oursStays == olderIsOurs ? newer : older, AlreadyConnected, outbox);
     }
 
     public static void End(Link link, string reason, Outbox outbox) =>

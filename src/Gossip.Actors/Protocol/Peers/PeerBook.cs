@@ -363,8 +363,7 @@ public sealed class PeerBook(
             outbox.Add(new Effect.RecordLimitReached(
                 LimitKind.ConnectionsPerProcess, 1,
                 $"{peer.Did.Tail}: it has too many connections ({others.Length})"));
-            DuplicateLinks.End(link,
-                "this process already has the maximum number of connections", outbox);
+            DuplicateLinks.End(link, DuplicateLinks.AlreadyConnected, outbox);
             others = [];
         }
 
