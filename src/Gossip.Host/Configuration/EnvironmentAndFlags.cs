@@ -85,8 +85,10 @@ internal static partial class EnvironmentAndFlags
         HoconNode value;
         if (key.IsList)
         {
+            // A topic can be called none.
+            var elements = values is ["none"] && !key.Accepts("none") ? [] : values;
             var list = new HoconNode.List(location);
-            list.Elements.AddRange(values.Select(text => Text(text, location)));
+            list.Elements.AddRange(elements.Select(text => Text(text, location)));
             value = list;
         }
         else

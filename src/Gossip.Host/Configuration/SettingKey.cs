@@ -33,6 +33,9 @@ internal sealed class SettingKey(string name, SettingType type, string owner = "
     /// <summary>Environment variable, such as GOSSIP_TIMES_ROUND_INTERVAL.</summary>
     public string Variable => OptionKey.VariableOf(name);
 
+    /// <summary>Whether a word is a valid value, or a valid element of a list.</summary>
+    public bool Accepts(string word) => type.Accepts(word);
+
     /// <exception cref="HoconException">The value is not allowed; names the key.</exception>
     public Settings Set(Settings settings, HoconValue value) =>
         _property.With(settings, Read(value));

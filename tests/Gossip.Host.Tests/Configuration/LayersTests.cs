@@ -268,6 +268,17 @@ public sealed class LayersTests : IDisposable
         [new TopicName("a"), new TopicName("b/c")],
         Read("", [("GOSSIP_TOPICS", "a, b/c")]).Settings.Options.Topics);
 
+    [Fact]
+    public void None_clears_a_list_unless_it_can_be_an_element()
+    {
+        var options = Read(
+            "gossip.bootstrap = [\"seed:7700\"]",
+            [("GOSSIP_BOOTSTRAP", "none"), ("GOSSIP_TOPICS", "none")]).Settings.Options;
+
+        Assert.Empty(options.Bootstrap);
+        Assert.Equal([new TopicName("none")], options.Topics);
+    }
+
     private static readonly string Member = P256Signer.Generate().Self.ToString();
 
     /// <summary>A value that is not the default, and as it is shown.</summary>
