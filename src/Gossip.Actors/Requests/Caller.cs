@@ -12,7 +12,8 @@ namespace Gossip.Actors.Requests;
 /// </summary>
 internal sealed class Caller(RequestParts parts, RequestChannel channel)
 {
-    /// <summary>The most of its time that a call spends to avoid a responder on standby.</summary>
+    /// <summary>The most of its time that a call spends to avoid a responder that is full
+    /// or on standby.</summary>
     private const double PatienceShare = 0.25;
 
     /// <summary>A timer can fire a little early.</summary>
@@ -63,6 +64,10 @@ internal sealed class Caller(RequestParts parts, RequestChannel channel)
             finally
             {
                 _responders.Release(responder);
+                if (_responders.EndSearch(kind))
+                {
+                    _changes.Beat();
+                }
             }
         }
     }
@@ -84,7 +89,7 @@ internal sealed class Caller(RequestParts parts, RequestChannel channel)
                 var probedAt = new TimeSpan(Math.Min(envelope.Call, now.Ticks));
                 _responders.AddOffer(
                     RequestKind.OfProbe(message.Content), sender, probedAt,
-                    new(envelope.Clocks, now), message.Route);
+                    new(envelope.Clocks, now), message.Route, Capacity.Of(message.Content));
                 _changes.Beat();
                 break;
             case EnvelopeKind.Pass when envelope.To == _number:
@@ -158,16 +163,26 @@ internal sealed class Caller(RequestParts parts, RequestChannel channel)
     {
         var began = Now;
         var givesUpAt = began + wait;
+        var mayWait = true;
         while (true)
         {
             var changed = _changes.Next;
             ThrowIfEnded();
             parts.Access.ThrowIfSiteWasRemoved(channel.Topic);
             var now = Now;
-            var choice = _responders.Choose(kind, began, now);
+            var choice = _responders.Choose(kind, began, now, mayWait);
             if (choice.Responder is not null)
             {
                 return choice;
+            }
+
+            if (choice.AwaitsOffers)
+            {
+                var left = began + FindPatience(deadline - began) - now;
+                mayWait = left > TimeSpan.Zero;
+                await ProbeIfNeededAsync(kind, choice, stop).ConfigureAwait(false);
+                await PauseAsync(changed, left, stop).ConfigureAwait(false);
+                continue;
             }
 
             givesUpAt = parts.Access.IsConnecting ? now + wait : givesUpAt;
@@ -187,14 +202,24 @@ internal sealed class Caller(RequestParts parts, RequestChannel channel)
             }
 
             var next = now < began + patience ? began + patience : end;
-            var pause = Min(next - now, ResponderDirectory.SearchInterval) + TimerMargin;
-            await changed.WaitAsync(pause, parts.Context.Time, stop)
-                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            stop.ThrowIfCancellationRequested();
+            await PauseAsync(changed, next - now, stop).ConfigureAwait(false);
         }
     }
 
-    /// <summary>Returns how long a call may look for a responder that is not on standby.</summary>
+    /// <summary>Waits for a change, but not beyond a limit or the next probe.</summary>
+    private async Task PauseAsync(Task changed, TimeSpan limit, CancellationToken stop)
+    {
+        if (limit >= TimeSpan.Zero)
+        {
+            var pause = Min(limit, ResponderDirectory.SearchInterval) + TimerMargin;
+            await changed.WaitAsync(pause, parts.Context.Time, stop)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        stop.ThrowIfCancellationRequested();
+    }
+
+    /// <summary>Returns how long a call may look for a better responder than it has.</summary>
     private TimeSpan FindPatience(TimeSpan timeout)
     {
         // The call may come from a handler, which must finish before its host stops.

@@ -252,7 +252,9 @@ internal sealed partial class Responder(
         var kind = RequestKind.OfProbe(probe.Content);
         var isSuitable = Takes(kind);
         var obstacle = isSuitable ? FindObstacle(probe) : null;
-        var content = obstacle is null ? kind.ToProbe() : Obstacle.Write(obstacle, kind.ToProbe());
+        var content = obstacle is null
+            ? Capacity.Write(options.MaxConcurrency, kind.ToProbe())
+            : Obstacle.Write(obstacle, kind.ToProbe());
         var envelope = probe.Envelope.Answer(EnvelopeKind.Pass, presence.Number);
         Task sending;
         lock (presence.Gate)

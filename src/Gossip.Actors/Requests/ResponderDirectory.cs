@@ -18,6 +18,10 @@ internal sealed class ResponderDirectory(
     /// <summary>The time between probes while a call has no responder.</summary>
     public static readonly TimeSpan SearchInterval = TimeSpan.FromMilliseconds(250);
 
+    /// <summary>How long after the first offer of a search the other offers may still come.
+    /// </summary>
+    public static readonly TimeSpan OffersWait = 4 * SearchInterval;
+
     private static readonly TimeSpan RefreshInterval = OfferLifetime / 3;
 
     /// <summary>Far more than a cluster has instances. It bounds what a faulty peer can cause.
@@ -38,20 +42,30 @@ internal sealed class ResponderDirectory(
     /// <param name="kind">The kind of request.</param>
     /// <param name="began">When the search began. Offers do not expire during a search.</param>
     /// <param name="now">The present time.</param>
-    public Choice Choose(RequestKind kind, TimeSpan began, TimeSpan now)
+    /// <param name="mayWait">Whether the call can wait for further offers.</param>
+    public Choice Choose(RequestKind kind, TimeSpan began, TimeSpan now, bool mayWait = false)
     {
         lock (_gate)
         {
             var route = FindOrAdd(kind, now);
             route.Responders.RemoveAll(HasDisconnected);
-            var chosen = Reserve(route.Responders.Where(k => !isOnStandby(k.Id)), began, now);
+            var offers = route.Responders.Where(k => !isOnStandby(k.Id) && k.HasOfferAt(began));
+
+            // Otherwise all calls of a search would queue at the responder that answers first.
+            var awaitsOffers = mayWait && now - route.SearchedAt < OffersWait
+                && offers.Any() && offers.All(known => known.IsFull);
+            var chosen = awaitsOffers ? null : Reserve(offers, began, now);
+            route.SearchedAt = chosen is null && !awaitsOffers ? now : route.SearchedAt;
             route.InUseSince = now - route.UsedAt < OfferLifetime ? route.InUseSince : began;
             route.UsedAt = now;
 
             var interval = chosen is null ? SearchInterval : RefreshInterval;
             var needsProbe = route.ProbedAt is not { } last || now - last >= interval;
             route.ProbedAt = needsProbe ? now : route.ProbedAt;
-            return new(chosen, chosen?.Offer ?? default, needsProbe, route.ExpectsOffer(began));
+            return new(chosen, chosen?.Offer ?? default, needsProbe, route.ExpectsOffer(began))
+            {
+                AwaitsOffers = awaitsOffers,
+            };
         }
     }
 
@@ -86,9 +100,24 @@ internal sealed class ResponderDirectory(
         }
     }
 
+    /// <summary>
+    /// Ends the wait for further offers, because a responder answers faster than they come.
+    /// </summary>
+    /// <returns>Whether calls may be waiting for them.</returns>
+    public bool EndSearch(RequestKind kind)
+    {
+        lock (_gate)
+        {
+            var route = _routes.GetValueOrDefault(kind);
+            var wasSearching = route?.SearchedAt is not null;
+            route?.SearchedAt = null;
+            return wasSearching;
+        }
+    }
+
     public void AddOffer(
         RequestKind kind, ResponderId id, TimeSpan probedAt, ClockOffer offer,
-        IDirectRoute? via = null)
+        IDirectRoute? via = null, int? capacity = null)
     {
         lock (_gate)
         {
@@ -119,6 +148,7 @@ internal sealed class ResponderDirectory(
             }
 
             (responder.ProbedAt, responder.Offer, responder.Via) = (probedAt, offer, via);
+            responder.Capacity = capacity;
             responder.SilentSince = null;
         }
     }
@@ -201,7 +231,7 @@ internal sealed class ResponderDirectory(
         IEnumerable<Responder> candidates, TimeSpan began, TimeSpan now)
     {
         var chosen = candidates.Where(known => known.HasOfferAt(began))
-            .MinBy(known => (known.OpenRequests, known.ChosenAt));
+            .MinBy(known => (known.IsFull, known.OpenRequests, known.ChosenAt));
         chosen?.OpenRequests += 1;
         chosen?.ChosenAt = now;
         return chosen;
@@ -242,6 +272,9 @@ internal sealed class ResponderDirectory(
 
         /// <summary>Whether the responder may start the request even on standby.</summary>
         public bool IsLastResort { get; init; }
+
+        /// <summary>Whether the responders that have answered a search so far are full.</summary>
+        public bool AwaitsOffers { get; init; }
     }
 
     /// <summary>A responder as a caller knows it. Only the directory changes it.</summary>
@@ -267,6 +300,12 @@ internal sealed class ResponderDirectory(
 
         public int OpenRequests { get; set; }
 
+        /// <inheritdoc cref="Requests.Capacity.Of"/>
+        public int? Capacity { get; set; }
+
+        /// <summary>Whether another request would wait behind those of this caller.</summary>
+        public bool IsFull => OpenRequests >= Capacity;
+
         public TimeSpan ChosenAt { get; set; }
 
         /// <summary>Whether it has said that it takes no more requests of this kind.</summary>
@@ -287,6 +326,9 @@ internal sealed class ResponderDirectory(
         public TimeSpan? ProbedAt { get; set; }
 
         public TimeSpan? UsedAt { get; set; }
+
+        /// <summary>When a call last found no offer; null once a request has ended.</summary>
+        public TimeSpan? SearchedAt { get; set; }
 
         /// <summary>Since when calls have caused probes without a pause.</summary>
         public TimeSpan? InUseSince { get; set; }

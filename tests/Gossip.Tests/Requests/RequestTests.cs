@@ -56,6 +56,34 @@ public sealed class RequestTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task The_first_slow_requests_of_a_caller_are_spread_over_idle_responders()
+    {
+        var round = new SpreadRound();
+        List<GossipNode> nodes = [];
+        foreach (var name in new[] { "a", "b", "c" })
+        {
+            nodes.Add(await _cluster.StartAsync(name, null, [.. nodes]));
+            await nodes[^1].StartResponderAsync<string, string>(
+                Topic, (_, _) => round.RespondAsync(name),
+                new() { MaxConcurrency = 1, AcceptsSubject = _ => round.Offers(name) });
+        }
+
+        var caller = await _cluster.StartAsync("caller", null, [.. nodes]);
+
+        // On a busy machine, the later offers can miss their time. A new subject has a new search.
+        var subject = 0;
+        await Cluster.UntilAsync(
+            async () =>
+            {
+                round = new();
+                var options = Asking.Patient with { Subject = $"{subject++}" };
+                var calls = Enumerable.Range(0, 3).Select(_ => caller.AskAsync(Topic, "", options));
+                return (await Task.WhenAll(calls)).Distinct().Count() == 3;
+            },
+            () => "A responder has got several requests while another was idle.");
+    }
+
+    [Fact]
     public async Task A_request_goes_to_the_responder_of_its_type_and_subject()
     {
         var node = await _cluster.StartAsync("a", null);

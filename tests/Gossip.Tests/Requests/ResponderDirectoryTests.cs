@@ -98,6 +98,37 @@ public sealed class ResponderDirectoryTests
         Assert.False(_directory.Choose(Kind, Later, Later).ExpectsOffer);
     }
 
+    [Fact]
+    public void A_call_waits_for_further_offers_while_a_search_has_found_only_full_responders()
+    {
+        Assert.False(Choose(Later).AwaitsOffers);
+        _directory.AddOffer(Kind, _first, Later, default, capacity: 1);
+        Assert.Equal(_first, Choose(Later).Responder?.Id);
+        Assert.True(Choose(Later).AwaitsOffers);
+
+        _directory.AddOffer(Kind, _second, Later, default, capacity: 1);
+        Assert.Equal(_second, Choose(Later).Responder?.Id);
+        Assert.NotNull(_directory.Choose(Kind, Later, Later, mayWait: false).Responder);
+        Assert.NotNull(Choose(Later + ResponderDirectory.OffersWait).Responder);
+        Assert.True(Choose(Later).AwaitsOffers);
+
+        Assert.True(_directory.EndSearch(Kind));
+        Assert.NotNull(Choose(Later).Responder);
+
+        ResponderDirectory.Choice Choose(TimeSpan now) =>
+            _directory.Choose(Kind, now, now, mayWait: true);
+    }
+
+    [Fact]
+    public void A_full_responder_gets_no_request_while_another_has_room()
+    {
+        _directory.AddOffer(Kind, _first, Start, default, capacity: 1);
+
+        var chosen = Enumerable.Range(0, 5).Select(_ => _directory.Choose(Kind, Start, Start));
+
+        Assert.Single(chosen, choice => choice.Responder!.Id == _first);
+    }
+
     private List<ResponderId> ChooseInTurn(TimeSpan now) =>
     [
         .. Enumerable.Range(1, 4).Select(tick =>

@@ -1,0 +1,21 @@
+using System.Globalization;
+using Gossip.Actors.Protocol;
+
+namespace Gossip.Actors.Requests;
+
+/// <summary>The header in which an offer says how many requests its responder runs at once.
+/// </summary>
+internal static class Capacity
+{
+    private const string Header = "capacity";
+
+    /// <summary>Null for the offer of a release that does not send it.</summary>
+    public static int? Of(Payload offer) =>
+        int.TryParse(offer.HeaderOf(Header), CultureInfo.InvariantCulture, out var capacity)
+            ? capacity
+            : null;
+
+    public static Payload Write(int capacity, Payload content) => new(
+        default,
+        [.. content.Headers, new(Header, capacity.ToString(CultureInfo.InvariantCulture))]);
+}
