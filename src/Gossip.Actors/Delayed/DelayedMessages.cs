@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using System.Threading.Channels;
-using Gossip.Actors.Diagnostics;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Runtime;
 using Gossip.Actors.Storage;
@@ -68,7 +67,8 @@ internal sealed class DelayedMessages : IScheduleStore
         _parts.Permissions.ThrowUnlessWriter(topic, _node.Did);
         var values = await _topics.OpenAsync(topic).ConfigureAwait(false);
         await CatchUpAsync(topic).ConfigureAwait(false);
-        var payloads = MessageTracing.Stamp(OutgoingPayload.PayloadsOf(messages));
+        var payloads = _outgoing.Headers.AddTrace(
+            topic.Name, OutgoingPayload.PayloadsOf(messages), messages[0].Options);
         var writes = new LatestWrite[messages.Length];
         var now = _parts.Context.Clock.Time.GetUtcNow();
         foreach (var (index, payload) in payloads.Index())

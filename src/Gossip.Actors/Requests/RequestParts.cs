@@ -27,7 +27,12 @@ internal sealed record RequestParts(
         PublishValidator.Check(options);
         var written = BatchWriter.Serialize(message, typeof(T), options, Types, default);
         var payload = ContentTypeCorrection.Apply(message, written, options, Types);
-        payload = MessageTracing.Stamp([payload])[0];
+        payload = MessageTracing.Stamp([payload], out var losesBaggage)[0];
+        if (losesBaggage)
+        {
+            Warnings.WarnOfLostBaggage(typeof(T));
+        }
+
         var wrapped = payload with { Headers = [LongestEnvelope, .. payload.Headers] };
         PublishValidator.Check([wrapped], Context.Options.Sizes);
         return payload;

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Diagnostics;
 using Gossip.Actors.Diagnostics;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Runtime;
@@ -49,7 +50,7 @@ internal sealed class RequestService
         using var span = MessageTracing.StartRequest(topic);
         try
         {
-            var reply = await SendAsync<TRequest, TReply>(topic, request, options, stop)
+            var reply = await SendAsync<TRequest, TReply>(topic, request, options, span, stop)
                 .ConfigureAwait(false);
             MessageTracing.LinkReply(span, reply.Content);
             var message =
@@ -112,7 +113,8 @@ internal sealed class RequestService
     }
 
     private async Task<ChannelMessage> SendAsync<TRequest, TReply>(
-        string topic, TRequest request, GossipRequestOptions options, CancellationToken stop)
+        string topic, TRequest request, GossipRequestOptions options, Activity? span,
+        CancellationToken stop)
         where TRequest : notnull
         where TReply : notnull
     {
@@ -121,6 +123,7 @@ internal sealed class RequestService
         new MessageReader<TReply>(_parts.Types).ThrowIfSelectsNothing();
         var content = _parts.Serialize(
             request, new PublishOptions { Subject = options.Subject, Headers = options.Headers });
+        MessageTracing.SetType(span, content);
 
         var named = Resolve(topic);
         RequestChannels.ThrowIfReserved(named.Name);

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Gossip.Actors.Diagnostics;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Runtime;
 using Microsoft.Extensions.Logging;
@@ -62,6 +63,14 @@ internal sealed partial class RequestWarnings(NodeContext node)
         }
     }
 
+    public void WarnOfLostBaggage(Type message)
+    {
+        if (TryTakeTurn((MessageBaggage.LossWarning, message), TimeSpan.MaxValue))
+        {
+            LogLostBaggage(node.Logger, message.Name);
+        }
+    }
+
     private bool TryTakeTurn(object warning, TimeSpan interval)
     {
         var now = node.Now.Elapsed;
@@ -97,4 +106,8 @@ internal sealed partial class RequestWarnings(NodeContext node)
         "Too many searches wait for the responders of topic '{topic}', so callers must repeat "
         + "some. Keep ids out of the subjects of requests, and do not block in AcceptsSubject.")]
     private static partial void LogDroppedProbes(ILogger logger, TopicName topic);
+
+    [LoggerMessage(1208, LogLevel.Warning,
+        MessageBaggage.LossWarning + " It was a request or a reply of the type {type}.")]
+    private static partial void LogLostBaggage(ILogger logger, string type);
 }

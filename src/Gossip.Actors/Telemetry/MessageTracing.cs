@@ -18,6 +18,10 @@ internal static class MessageTracing
     private static readonly ActivitySource Source = new(
         GossipNode.TraceSourceName, typeof(MessageTracing).Assembly.GetName().Version!.ToString(3));
 
+    /// <summary>Baggage leaves room for the headers that a request or a schedule adds later.
+    /// </summary>
+    private static readonly PayloadListSize Reserve = new(Payloads: 0, Fields: 64, Bytes: 8192);
+
     /// <summary>Whether anybody listens.</summary>
     public static bool IsOn => Source.HasListeners();
 
@@ -26,21 +30,39 @@ internal static class MessageTracing
         ?.SetStatus(ActivityStatusCode.Error, failure.Message)
         .SetTag("error.type", (failure as GossipException)?.Code ?? failure.GetType().FullName);
 
-    /// <summary>Runs a publish call in a span.</summary>
+    /// <summary>Names the type of a span's messages, if they all have the same one.</summary>
+    public static void SetType(Activity? span, params ReadOnlySpan<Payload> payloads)
+    {
+        if (span is { IsAllDataRequested: true }
+            && payloads.ToArray().Select(MessageTypes.NameOf).Distinct().ToList() is [{ } type])
+        {
+            span.SetTag("messaging.gossip.message.type", type);
+        }
+    }
+
+    /// <summary>Starts the span in which a message gets its context, to be published later.
+    /// </summary>
+    public static Activity? StartCreate(string topic) => Source.StartActivity(
+        ActivityKind.Producer, tags: TagsOf("create", "create", topic, 1), name: $"create {topic}");
+
+    /// <summary>
+    /// Runs a publish call in a span, which is linked to the contexts that the messages already
+    /// have. In the background, as for an outbox or a delay, it continues their trace.
+    /// </summary>
     /// <param name="topic">The topic.</param>
-    /// <param name="count">The number of messages.</param>
+    /// <param name="payloads">The messages.</param>
     /// <param name="publish">Publishes them, and passes each entry to <see cref="Stamp"/>.</param>
     /// <param name="idOf">Returns the id of the first message from the result.</param>
     public static async Task<T> PublishAsync<T>(
-        TopicName topic, int count, Func<Task<T>> publish, Func<T, string> idOf)
+        TopicName topic, ImmutableArray<Payload> payloads, Func<Task<T>> publish,
+        Func<T, string> idOf)
     {
-        using var span = Source.StartActivity(
-            ActivityKind.Producer, tags: TagsOf("publish", "send", topic.Value, count),
-            name: $"publish {topic}");
+        using var span = StartPublish(topic, payloads);
+        SetType(span, payloads.AsSpan());
         try
         {
             var result = await publish().ConfigureAwait(false);
-            if (span is { IsAllDataRequested: true } && count == 1)
+            if (span is { IsAllDataRequested: true } && payloads.Length == 1)
             {
                 span.SetTag(MessageId, idOf(result));
             }
@@ -56,36 +78,58 @@ internal static class MessageTracing
 
     /// <summary>
     /// Adds the current context to each payload that has none, because consumers can receive them
-    /// separately. If they would not fit an entry then, only the first gets it, or none.
+    /// separately. If they would not fit an entry then, they get no baggage. If that is not enough,
+    /// only the first gets the context, or none.
     /// </summary>
-    public static ImmutableArray<Payload> Stamp(ImmutableArray<Payload> payloads)
+    /// <param name="payloads">The payloads of one entry.</param>
+    /// <param name="losesBaggage">Whether a payload lacks some of the current baggage.</param>
+    public static ImmutableArray<Payload> Stamp(
+        ImmutableArray<Payload> payloads, out bool losesBaggage)
     {
+        losesBaggage = false;
+
         // A trace that is not sampled has no span of the publish. Its context must travel all the
         // same, or each consumer would begin a new trace and sample it.
         var span = IsOn ? Activity.Current : null;
-        if (span is not { IdFormat: ActivityIdFormat.W3C, Id: { } id } || payloads.IsEmpty)
+        if (span is not { IdFormat: ActivityIdFormat.W3C, Id: { } id }
+            || payloads.All(payload => ContextOf(payload) != default))
         {
             return payloads;
         }
 
-        ImmutableArray<KeyValuePair<string, string>> context = span.TraceStateString is { } state
-            ? [new(Parent, id), new(State, state)]
-            : [new(Parent, id)];
-        return IfFits([.. payloads.Select(WithContext)])
-            ?? IfFits(payloads.SetItem(0, WithContext(payloads[0])))
+        if (MessageBaggage.StateOf(span, out losesBaggage) is { } withBaggage)
+        {
+            var stamped = payloads.Select(payload => WithContext(payload, withBaggage));
+            if (IfFits([.. stamped], Reserve) is { } complete)
+            {
+                return complete;
+            }
+
+            losesBaggage = true;
+        }
+
+        var state = span.TraceStateString;
+        return IfFits([.. payloads.Select(payload => WithContext(payload, state))])
+            ?? IfFits(payloads.SetItem(0, WithContext(payloads[0], state)))
             ?? payloads;
 
-        Payload WithContext(Payload payload) => ContextOf(payload) == default
-            ? payload with { Headers = payload.Headers.AddRange(context) }
-            : payload;
+        Payload WithContext(Payload payload, string? traceState)
+        {
+            KeyValuePair<string, string>[] context =
+                traceState is null ? [new(Parent, id)] : [new(Parent, id), new(State, traceState)];
+            return ContextOf(payload) == default
+                ? payload with { Headers = payload.Headers.AddRange(context) }
+                : payload;
+        }
 
-        static ImmutableArray<Payload>? IfFits(ImmutableArray<Payload> stamped) =>
-            default(PayloadListSize).With(stamped.AsSpan()).FitsEntry ? stamped : null;
+        static ImmutableArray<Payload>? IfFits(
+            ImmutableArray<Payload> stamped, PayloadListSize reserve = default) =>
+            reserve.With(stamped.AsSpan()).FitsEntry ? stamped : null;
     }
 
     /// <summary>
-    /// Starts the span of a consumer that handles payloads; null when it is not sampled. It
-    /// continues the trace of the publish, or is linked to those of several that share the entry.
+    /// Starts the span of a consumer that handles payloads; null when it is not sampled. It is
+    /// linked to their contexts, and has the trace and the baggage that they have in common.
     /// </summary>
     /// <param name="topic">The topic.</param>
     /// <param name="payloads">The payloads that are handled together.</param>
@@ -96,16 +140,18 @@ internal static class MessageTracing
     {
         ActivityContext[] sent =
             [.. payloads.Select(ContextOf).Where(context => context != default).Distinct()];
+        var span = Source.StartActivity(
+            ActivityKind.Consumer, ChooseParent(sent),
+            TagsOf("process", "process", topic, payloads.Length), LinksTo(sent),
+            name: $"process {topic}");
+        if (span is not null
+            && payloads.Select(each => each.HeaderOf(State)).Distinct().ToList() is [{ } state])
+        {
+            MessageBaggage.Restore(span, state);
+        }
 
-        // A span with links begins a trace, which would be sampled although no publish was.
-        var isLinked = sent.Length > 1
-            && sent.Any(context => context.TraceFlags.HasFlag(ActivityTraceFlags.Recorded));
-        return Source.StartActivity(
-                ActivityKind.Consumer, isLinked ? default : sent.FirstOrDefault(),
-                TagsOf("process", "process", topic, payloads.Length),
-                isLinked ? sent.Select(context => new ActivityLink(context)) : null,
-                name: $"process {topic}")
-            ?.SetTag(MessageId, payloads.Length == 1 ? firstId : null)
+        SetType(span, payloads.AsSpan());
+        return span?.SetTag(MessageId, payloads.Length == 1 ? firstId : null)
             .SetTag("messaging.consumer.group.name", group);
     }
 
@@ -125,11 +171,42 @@ internal static class MessageTracing
         }
     }
 
+    private static Activity? StartPublish(TopicName topic, ImmutableArray<Payload> payloads)
+    {
+        ActivityContext[] created = [.. payloads.Select(ContextOf).Distinct()];
+        var isInBackground = Activity.Current is null;
+
+        // The node's upkeep of schedules belongs to no trace, and is not worth one of its own.
+        if (isInBackground && CompanionTopics.SourceOfSchedules(topic) is not null)
+        {
+            return null;
+        }
+
+        // A message without a context gets that of this span, so it must not join another's trace.
+        var parent = isInBackground && !created.Contains(default) ? ChooseParent(created) : default;
+        return Source.StartActivity(
+            ActivityKind.Producer, parent, TagsOf("publish", "send", topic.Value, payloads.Length),
+            LinksTo(created), name: $"publish {topic}");
+    }
+
+    /// <summary>
+    /// The messages of several traces have no common parent. A span without one begins a trace,
+    /// however, which would be sampled although none of theirs is.
+    /// </summary>
+    private static ActivityContext ChooseParent(ActivityContext[] contexts) =>
+        contexts.Any(context => context.TraceId != contexts[0].TraceId)
+        && contexts.Any(context => context.TraceFlags.HasFlag(ActivityTraceFlags.Recorded))
+            ? default
+            : contexts.FirstOrDefault();
+
+    private static IEnumerable<ActivityLink> LinksTo(ActivityContext[] contexts) =>
+        contexts.Where(context => context != default).Select(context => new ActivityLink(context));
+
     private static ActivityContext ContextOf(Payload payload) =>
-        payload.Headers.FirstOrDefault(header => header.Key == Parent).Value is { } parent
+        payload.HeaderOf(Parent) is { } parent
         && ActivityContext.TryParse(
-            parent, payload.Headers.FirstOrDefault(header => header.Key == State).Value,
-            isRemote: true, out var context)
+            parent, MessageBaggage.RemoveFrom(payload.HeaderOf(State)), isRemote: true,
+            out var context)
             ? context
             : default;
 

@@ -53,7 +53,7 @@ internal static class OutboxWriter
         var isDelayed = options.Delay > TimeSpan.Zero;
         var delay = isDelayed ? options.Delay!.Value : TimeSpan.Zero;
         var dueAt = outbox.Clock.Now + (long)Math.Ceiling(delay.TotalMilliseconds);
-        var serialized = outbox.Serialize(topic, message with
+        var complete = message with
         {
             MessageId = id,
             PartitionKey = options.PartitionKey,
@@ -63,7 +63,10 @@ internal static class OutboxWriter
 
             // The node warns of a delay that is not meant as none.
             Delay = isDelayed ? null : options.Delay,
-        });
+        };
+        var serialized = instructions.Cancels
+            ? outbox.Serialize(topic, complete)
+            : OutboxSpans.Create(topic, complete, outbox.Serialize);
 
         // A delayed row has no order with ordinary ones, so its failure must not hold them up.
         var orderKey = instructions.LatestKey ?? options.DelayKey ?? serialized.PartitionKey;

@@ -3,7 +3,7 @@ using System.Diagnostics;
 using Gossip.Actors;
 using Gossip.Actors.Diagnostics;
 using Gossip.Actors.Protocol;
-using Microsoft.Extensions.Logging.Abstractions;
+using Gossip.Tests.Nodes;
 
 namespace Gossip.Tests.Library;
 
@@ -115,9 +115,106 @@ public sealed class SpanTests : IDisposable
         Assert.Equal(published.SpanId, processed.ParentSpanId);
     }
 
+    [Fact]
+    public async Task A_publish_for_several_traces_is_linked_to_each_and_joins_none()
+    {
+        await using var node = await StartAsync();
+        ActivityContext[] traces = [NewTrace(), NewTrace()];
+        var messages = Array.ConvertAll(
+            traces, trace => OutgoingMessage.Of("text") with { TraceContext = trace });
+
+        await node.PublishBatchAsync(Topic.Value, messages);
+        await node.PublishBatchAsync(Topic.Value, [messages[0], OutgoingMessage.Of("untraced")]);
+        await node.PublishBatchAsync(Topic.Value, [messages[0]]);
+
+        Assert.Equal([default, default, traces[0].SpanId], _spans.Select(s => s.ParentSpanId));
+        Assert.Equal(traces, _spans.First().Links.Select(link => link.Context));
+
+        static ActivityContext NewTrace() => new(
+            ActivityTraceId.CreateRandom(), ActivitySpanId.CreateRandom(),
+            ActivityTraceFlags.Recorded, isRemote: true);
+    }
+
+    [Fact]
+    public async Task Baggage_beyond_the_limits_is_left_out_with_one_warning()
+    {
+        var logs = new LoggedWarnings();
+        await using var node = await StartAsync(logs);
+        using (var request = new Activity("request") { TraceStateString = "vendor=1" }.Start())
+        {
+            request.ActivityTraceFlags = ActivityTraceFlags.Recorded;
+            request.AddBaggage("tenant", "old").AddBaggage("tenant", "acme");
+            request.AddBaggage("long", new('x', 300));
+            await node.PublishAsync(Topic.Value, "a");
+            await node.PublishAsync(Topic.Value, "b");
+        }
+
+        var message = await node.SubscribeAsync<string>(Topic.Value).FirstAsync();
+        using var span = message.StartActivity()!;
+
+        Assert.Equal([new("tenant", "acme")], span.Baggage);
+        Assert.Equal("vendor=1", span.TraceStateString);
+        Assert.Equal("vendor=1", Assert.Single(span.Links).Context.TraceState);
+        Assert.Single(logs.With("baggage"));
+    }
+
+    [Fact]
+    public async Task Baggage_gives_way_to_the_contexts_of_a_large_batch()
+    {
+        var logs = new LoggedWarnings();
+        await using var node = await StartAsync(logs);
+        var payload = new Payload(new byte[(ProtocolLimits.PayloadListBytesMax / 1000) - 400]);
+        using var request = new Activity("request").AddBaggage("k", new('x', 200)).Start();
+
+        await node.PublishAsync(
+            Topic, [.. Enumerable.Repeat(payload, 1000)], new PublishOptions(), default);
+
+        var stored = Assert.Single(await node.ReadAsync(Topic, 0, 10)).Payloads;
+        Assert.All(stored, each => Assert.Equal("traceparent", Assert.Single(each.Headers).Key));
+        Assert.Single(logs.With("baggage"));
+    }
+
+    [Fact]
+    public async Task A_retry_with_other_baggage_is_recognized()
+    {
+        await using var node = await StartAsync();
+        var receipts = new List<string>();
+        foreach (var attempt in new[] { "first", "second" })
+        {
+            using var request = new Activity("request").AddBaggage("attempt", attempt).Start();
+            var options = new PublishOptions { MessageId = "order-1" };
+            receipts.Add((await node.PublishAsync(Topic.Value, "text", options)).Id);
+        }
+
+        var message = await node.SubscribeAsync<string>(Topic.Value).FirstAsync();
+        Assert.Equal([message.Id, message.Id], receipts);
+        Assert.Equal("gossip-0=attempt:first", message.Headers["tracestate"]);
+    }
+
+    [Fact]
+    public async Task A_propagator_without_output_keeps_baggage_out_of_messages()
+    {
+        await using var node = await StartAsync();
+        var usual = DistributedContextPropagator.Current;
+        using var request = new Activity("request").AddBaggage("user", "ada").Start();
+        try
+        {
+            DistributedContextPropagator.Current =
+                DistributedContextPropagator.CreateNoOutputPropagator();
+            await node.PublishAsync(Topic.Value, "text");
+        }
+        finally
+        {
+            DistributedContextPropagator.Current = usual;
+        }
+
+        var message = await node.SubscribeAsync<string>(Topic.Value).FirstAsync();
+        Assert.DoesNotContain("tracestate", message.Headers.Keys);
+    }
+
     private static Payload Text(string text) => new(System.Text.Encoding.UTF8.GetBytes(text));
 
-    private static Task<GossipNode> StartAsync() => GossipNode.StartAsync(
-        new() { Topics = [Topic], Listen = null }, NullLoggerFactory.Instance, TimeProvider.System,
-        default);
+    private static Task<GossipNode> StartAsync(LoggedWarnings? logs = null) =>
+        GossipNode.StartAsync(
+            new() { Topics = [Topic], Listen = null }, logs ?? new(), TimeProvider.System, default);
 }

@@ -1,4 +1,6 @@
 using System.Collections.Concurrent;
+using System.Collections.Immutable;
+using Gossip.Actors.Diagnostics;
 using Gossip.Actors.Protocol;
 using Microsoft.Extensions.Logging;
 
@@ -69,6 +71,19 @@ internal sealed class HeaderReview(ILogger logger)
         }
 
         return hasEmpty ? WithoutEmptyKeys(payload, options.PartitionKey) : payload;
+    }
+
+    /// <summary>Adds the current trace, and warns if its baggage does not fit.</summary>
+    public ImmutableArray<Payload> AddTrace(
+        TopicName topic, ImmutableArray<Payload> payloads, PublishOptions options)
+    {
+        var stamped = MessageTracing.Stamp(payloads, out var losesBaggage);
+        if (losesBaggage)
+        {
+            Warn(topic, MessageBaggage.LossWarning, options);
+        }
+
+        return stamped;
     }
 
     /// <summary>Tells the caller every time, and the log once for each topic.</summary>

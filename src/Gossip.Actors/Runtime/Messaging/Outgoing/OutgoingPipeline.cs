@@ -23,6 +23,8 @@ internal sealed class OutgoingPipeline(
     /// <summary>Callers use it first, so that an invalid call does not join a topic.</summary>
     public BatchWriter Writer => writer;
 
+    public HeaderReview Headers => headers;
+
     /// <summary>Null unless the node has a seat in a shared database.</summary>
     public KeyOrder? Order { get; init; }
 
@@ -45,7 +47,7 @@ internal sealed class OutgoingPipeline(
         var batch = writer.WriteEach(topic, [message], PublishOptions.Default, handler: null);
         var written = batch.Messages[0];
         headers.Apply(topic, written);
-        var payload = MessageTracing.Stamp([written.Payload])[0];
+        var payload = headers.AddTrace(topic, [written.Payload], PublishOptions.Default)[0];
         var all = payload.Headers.DistinctBy(header => header.Key).ToDictionary();
         if (written.IdSource == IdSource.None)
         {
@@ -108,8 +110,8 @@ internal sealed class OutgoingPipeline(
 
     private Task<ImmutableArray<Receipt>> TraceAsync(
         TopicRef topic, OutgoingBatch batch, CancellationToken stop) => MessageTracing.PublishAsync(
-            topic.Name, batch.Messages.Length, () => RunAsync(topic, batch, stop),
-            static receipts => MessageOrigin.IdOf(receipts[0]));
+            topic.Name, OutgoingPayload.PayloadsOf(batch.Messages),
+            () => RunAsync(topic, batch, stop), static receipts => MessageOrigin.IdOf(receipts[0]));
 
     private Task<ImmutableArray<Receipt>> RunAsync(
         TopicRef topic, OutgoingBatch batch, CancellationToken stop)
@@ -159,7 +161,7 @@ internal sealed class OutgoingPipeline(
         TopicRef topic, OutgoingBatch batch, Task? earlyCaller, CancellationToken stop) =>
         batch.HasIds
             ? IdentifyAndCommitAsync(topic, batch, stop).ObserveFailure().WaitAsync(stop)
-            : CommitAsync(topic.Id, batch.Messages, batch.Options, earlyCaller, stop, stop);
+            : CommitAsync(topic, batch.Messages, batch.Options, earlyCaller, stop, stop);
 
     private async Task<ImmutableArray<Receipt>> IdentifyAndCommitAsync(
         TopicRef topic, OutgoingBatch batch, CancellationToken stop)
@@ -185,7 +187,7 @@ internal sealed class OutgoingPipeline(
 
         var unknown = Array.FindAll(messages, m => m is { Receipt: null, Original: null });
         var written = await CommitAsync(
-                topic.Id, unknown, options, earlyCaller: null, CancellationToken.None, stop)
+                topic, unknown, options, earlyCaller: null, CancellationToken.None, stop)
             .ConfigureAwait(false);
         for (var i = 0; i < unknown.Length; i++)
         {
@@ -211,7 +213,7 @@ internal sealed class OutgoingPipeline(
     /// <param name="abandon">Ends the wait for a commit that has begun.</param>
     /// <param name="stop">Prevents further commits.</param>
     private Task<ImmutableArray<Receipt>> CommitAsync(
-        TopicId topic, OutgoingPayload[] messages, PublishOptions options, Task? earlyCaller,
+        TopicRef topic, OutgoingPayload[] messages, PublishOptions options, Task? earlyCaller,
         CancellationToken abandon, CancellationToken stop)
     {
         var payloads = OutgoingPayload.PayloadsOf(messages);
@@ -244,15 +246,15 @@ internal sealed class OutgoingPipeline(
             var how = usesIdsAsKeys
                 ? options with { Key = new(messages[part.Start].Options.MessageId!) }
                 : options;
-            var entry = MessageTracing.Stamp(payloads[part]);
+            var entry = headers.AddTrace(topic.Name, payloads[part], options);
 
             // The caller cannot continue before its last entry, so no earlier one waits for it.
             var isLast = part.End.GetOffset(messages.Length) == messages.Length;
             var caller = isLast || earlyCaller is null ? earlyCaller : Task.CompletedTask;
-            var committed = publisher.PublishAsync(topic, entry, how, caller, abandon);
+            var committed = publisher.PublishAsync(topic.Id, entry, how, caller, abandon);
             return how.Key is null
                 ? committed
-                : MatchFormerOnConflictAsync(committed, topic, messages[part], how, abandon);
+                : MatchFormerOnConflictAsync(committed, topic.Id, messages[part], how, abandon);
         }
     }
 

@@ -1,0 +1,32 @@
+using Gossip.Actors.Diagnostics;
+using Gossip.Actors.Protocol;
+
+namespace Gossip.Actors.Packages;
+
+/// <summary>Shows in a trace that a message was added to an outbox.</summary>
+internal static class OutboxSpans
+{
+    /// <summary>Serializes a message in a span, unless it already has a trace context.</summary>
+    public static SerializedMessage Create(
+        string topic, OutgoingMessage message,
+        Func<string, OutgoingMessage, SerializedMessage> serialize)
+    {
+        if (!MessageTracing.IsOn || message.Headers?.ContainsKey(Payload.TraceParent) == true)
+        {
+            return serialize(topic, message);
+        }
+
+        using var span = MessageTracing.StartCreate(topic);
+        try
+        {
+            var serialized = serialize(topic, message);
+            MessageTracing.SetType(span, new Payload(default, [.. serialized.Headers]));
+            return serialized;
+        }
+        catch (Exception e)
+        {
+            MessageTracing.Fail(span, e);
+            throw;
+        }
+    }
+}
