@@ -56,7 +56,7 @@ public sealed class ConsumerGroups
         ConsumerGroupOptions? options = null, CancellationToken cancellationToken = default)
         where T : notnull
     {
-        options = ForThisNode(options ?? Defaults);
+        options = ForThisNode(topic, group, options ?? Defaults);
         IFetchingWorker worker = TopicsMatching(topic) is { } matching
             ? await _starter.StartAsync(matching, group, handler, options, cancellationToken)
                 .ConfigureAwait(false)
@@ -77,7 +77,7 @@ public sealed class ConsumerGroups
         string topic, string group, ConsumerGroupOptions? options = null,
         CancellationToken cancellationToken = default)
     {
-        options = ForThisNode(options ?? Defaults);
+        options = ForThisNode(topic, group, options ?? Defaults);
         IFetchingWorker worker = TopicsMatching(topic) is { } matching
             ? await _starter.StartAsync(matching, group, options, cancellationToken)
                 .ConfigureAwait(false)
@@ -403,11 +403,16 @@ public sealed class ConsumerGroups
         return new(worker, name, group);
     }
 
-    /// <summary>A node that can have no peers need not wait for word from other workers.</summary>
-    private ConsumerGroupOptions ForThisNode(ConsumerGroupOptions options) =>
-        options.JoinTimeout == Defaults.JoinTimeout && _node.PeerExpectations.IsStandalone
-            ? options with { JoinTimeout = TimeSpan.Zero }
-            : options;
+    /// <summary>A worker that is certainly alone need not wait for word from others.</summary>
+    private ConsumerGroupOptions ForThisNode(
+        string topic, string group, ConsumerGroupOptions options)
+    {
+        var isFirst = GossipSetup.Get(_node.System).Parts.IsFirstInGroup(topic, group);
+        return options.JoinTimeout == Defaults.JoinTimeout
+            && (isFirst || _node.PeerExpectations.IsStandalone)
+                ? options with { JoinTimeout = TimeSpan.Zero }
+                : options;
+    }
 
     /// <summary>The second look finds the messages that have arrived during the search for them.
     /// </summary>

@@ -95,6 +95,10 @@ public sealed record GossipDependencies
     /// <summary>Is set if the node only lets another one read a vacant seat.</summary>
     internal SeatClaim? VacantSeat { get; init; }
 
+    /// <summary>Whether a test knows that no other node has a group, by its topic and its name.
+    /// </summary>
+    internal Func<string, string, bool> IsFirstInGroup { get; init; } = (_, _) => false;
+
     /// <summary>The topics to which actors will be attached once the node has started.</summary>
     internal IReadOnlyList<string> ActorTopics { get; init; } = [];
 }

@@ -1,3 +1,5 @@
+using Gossip.Actors.Protocol;
+
 namespace Gossip.Actors;
 
 /// <summary>Waiting until all work is done, for tests and short jobs.</summary>
@@ -25,4 +27,8 @@ public sealed partial class GossipNode
     public Task WaitUntilIdleAsync(
         TimeSpan timeout, CancellationToken cancellationToken = default) =>
         Idle.WaitAsync(timeout, cancellationToken);
+
+    /// <summary>Whether an entry has reached the readers of this node.</summary>
+    internal bool HasDelivered(TopicId topic, Dot entry) => _node.Incoming.FrontiersOf(topic)
+        .Delivered.Contains(LogKey.Of(entry.Log), new MessageSlot(entry.Seq, 0));
 }

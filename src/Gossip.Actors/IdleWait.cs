@@ -16,7 +16,7 @@ internal sealed class IdleWait(GossipNode node, DeliveryWatermarks watermarks, M
     /// </summary>
     public static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(30);
 
-    private const string StillPublishing = "Messages are still being published.";
+    public const string StillPublishing = "Messages are still being published.";
 
     /// <summary>A hub can have thousands of topics, and the message must stay readable.</summary>
     private const int NamedMax = 20;

@@ -141,10 +141,15 @@ internal sealed class GossipService : IHostedLifecycleService, IAsyncDisposable
         var time = Clocks.Of(_services);
         var logger = logs.CreateLogger(HostingLog.Category);
         source.Review(_services, hocon: null).ForEach(logger.SettingIgnored);
+        var options = source.Options;
+        if (_services.GetService<INodeAdjustment>() is { } adjustment)
+        {
+            (options, parts) = adjustment.Apply(options, parts);
+        }
 
         // The caller may be an actor, whose context must not become the node's.
         var node = await Task.Run(
-            () => GossipNode.StartAsync(source.Options, parts, logs, time, _abort.Token),
+            () => GossipNode.StartAsync(options, parts, logs, time, _abort.Token),
             CancellationToken.None).ConfigureAwait(false);
         HostShutdownTimeout.AddTo(node, _services);
         SeatLossShutdown.AddTo(node, _services);

@@ -164,7 +164,7 @@ internal static class Convergence
         missing.Count == 0
         && !(await ReadAsync(nodes).ConfigureAwait(false)).Select(copy => copy.Position)
             .SequenceEqual(copies.Select(copy => copy.Position))
-            ? ["Messages are still being published."]
+            ? [IdleWait.StillPublishing]
             : missing;
 
     private static async Task<List<TopicCopy>> ReadAsync(TestNode[] nodes)

@@ -21,20 +21,25 @@ internal sealed class TestNetwork(int nodes, string[]? sites = null)
     public List<Did> Keys { get; } = [];
 
     /// <summary>The intervals are short so that a healed partition is repaired at once.</summary>
-    public GossipOptions OptionsOf(int node, TestClusterOptions cluster) => RoleOf(node) with
+    public static GossipOptions ForMemory(GossipOptions options) => options with
     {
-        Network = "test",
-        Topics = [.. cluster.Topics.Select(topic => TopicRef.Parse(topic))],
         Cluster = false,
         Discovery = new() { Exchange = false, Multicast = MulticastMode.Off },
-        Times = new()
+        Times = options.Times with
         {
             RoundInterval = TimeSpan.FromMilliseconds(200),
             RedialMin = TimeSpan.FromMilliseconds(100),
             RedialMax = TimeSpan.FromMilliseconds(250),
-            AcksTimeout = Deadline.Default,
         },
     };
+
+    public GossipOptions OptionsOf(int node, TestClusterOptions cluster) => ForMemory(
+        RoleOf(node) with
+        {
+            Network = "test",
+            Topics = [.. cluster.Topics.Select(topic => TopicRef.Parse(topic))],
+            Times = new() { AcksTimeout = Deadline.Default },
+        });
 
     public ITransport TransportOf(int node, Did self, GossipOptions options, TimeProvider time) =>
         new MemoryTransport(_memory, NameOf(node), self, options.Times, options.Sizes, time);

@@ -1,0 +1,95 @@
+using System.Collections.Concurrent;
+using Gossip.Actors;
+using Gossip.Actors.Hosting;
+using Gossip.TestKit;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+
+namespace Gossip.Tests.Kit;
+
+[Slow]
+[Row("G45")]
+public sealed class TestHostsTests : IAsyncLifetime
+{
+    private readonly TestHosts _hosts = new() { Timeout = TimeSpan.FromMinutes(2) };
+    private readonly ConcurrentQueue<string> _handled = new();
+    private readonly List<IHost> _started = [];
+
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    public async Task DisposeAsync()
+    {
+        await Task.WhenAll(_started.Select(host => host.StopAsync()));
+        _started.ForEach(host => host.Dispose());
+    }
+
+    [Fact]
+    public async Task Instances_of_a_service_replace_each_other_and_handle_each_message_once()
+    {
+        var production = new GossipOptions { MemberSecret = Convert.ToBase64String(new byte[32]) };
+        var ordering = await StartAsync("ordering", production, consumes: false);
+        var publisher = ordering.Services.GetRequiredService<IGossipPublisher>();
+        var old = await StartAsync("payment", new());
+        List<string> sent = [];
+        for (var i = 0; i < 3; i++)
+        {
+            sent.Add($"{i}");
+            await publisher.PublishAsync("orders", sent[^1]);
+            await _hosts.WaitUntilIdleAsync();
+            Assert.Equal(sent, _handled);
+
+            var next = await StartAsync("payment", new());
+            await _hosts.WaitUntilIdleAsync();
+            await old.StopAsync();
+            old = next;
+        }
+
+        await _hosts.WaitUntilIdleAsync();
+        Assert.Equal(sent, _handled);
+    }
+
+    [Fact]
+    public async Task A_timeout_names_the_hosts_that_cannot_connect()
+    {
+        await StartAsync("ordering", new() { Network = "one" });
+        await StartAsync("payment", new() { Network = "other" });
+        _hosts.Timeout = TimeSpan.FromMilliseconds(100);
+
+        var late = await Assert.ThrowsAsync<TimeoutException>(() => _hosts.WaitUntilIdleAsync());
+
+        Assert.Contains(
+            "Host 1 (ordering) is not connected to Host 2 (payment).", late.Message,
+            StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_host_without_a_node_and_a_wait_without_a_host_are_refused()
+    {
+        Assert.Throws<InvalidOperationException>(() => _hosts.Add(new ServiceCollection()));
+        await Assert.ThrowsAsync<InvalidOperationException>(() => _hosts.WaitUntilIdleAsync());
+    }
+
+    private async Task<IHost> StartAsync(string name, GossipOptions options, bool consumes = true)
+    {
+        var builder = Host.CreateEmptyApplicationBuilder(new() { ApplicationName = name });
+        var gossip = builder.Services.AddSingleton(_handled).AddGossip(options);
+        if (consumes)
+        {
+            gossip.WithConsumerGroup<Handler, string>("orders", "payment");
+        }
+
+        _hosts.Add(builder.Services);
+        _started.Add(builder.Build());
+        await _started[^1].StartAsync();
+        return _started[^1];
+    }
+
+    public sealed class Handler(ConcurrentQueue<string> handled) : IMessageHandler<string>
+    {
+        public Task HandleAsync(Message<string> message, CancellationToken cancellationToken)
+        {
+            handled.Enqueue(message.Value);
+            return Task.CompletedTask;
+        }
+    }
+}
