@@ -45,6 +45,9 @@ public sealed partial class GossipNode
 
     internal SeatView? SeatView => _node.Outputs.Facts.Seats;
 
+    internal bool IsOnlyInThisDatabase(TopicId topic) =>
+        _node.Outputs.Facts.IsOnlyInThisDatabase(topic);
+
     internal MemberContact Contact => _node.Outputs.Facts.Contact.Read(NodeClock.Pauses);
 
     /// <summary>All peers that this node knows, connected or not, with their reputation.</summary>

@@ -149,7 +149,7 @@ internal sealed class OptionsBinder
                 : Parse(type, node.Value, node.Path);
 
             // The sources of a .NET configuration override each other only under one spelling.
-            var shown = type.Show(value);
+            var shown = value as string ?? type.Show(value);
             if (!_set.TryAdd(key, (node.Path, shown)) && _set[key].Value != shown)
             {
                 _errors.Add($"{_set[key].Path} and {node.Path} set the same option to different "

@@ -214,7 +214,7 @@ public sealed record GossipOptions
     /// <summary>
     /// The same secret as a value, in Base64, instead of <see cref="MemberSecretFile"/>. Services
     /// with a <see cref="SharedDatabase"/> each need one of the two to exchange messages. It is
-    /// never sent, stored or shown. Null or empty: none.
+    /// never sent or stored. Null or empty: none.
     /// </summary>
     public string? MemberSecret
     {

@@ -18,8 +18,11 @@ internal static class NodeSeats
     public static IEnumerable<string> ListCutOffPeers(GossipNode node) =>
         node.SeatView?.CutOff.Select(seat => $"{seat.Did}") ?? [];
 
-    /// <summary>Whether the database has all that the node's members can have.</summary>
-    public static bool AreOnlyMembers(GossipNode node) => !node.Options.HasSeatlessMembers;
+    /// <summary>Whether the database has all that the node's members can have of a topic.</summary>
+    public static bool AreOnlyMembers(GossipNode node, string topic) =>
+        !node.Options.HasSeatlessMembers
+        || (TopicName.Refusal(topic) is null && new TopicName(topic) is { IsPublic: true } name
+            && node.IsOnlyInThisDatabase(TopicRef.Public(name).Id));
 
     /// <summary>
     /// Waits until the node has what the seats have committed in a topic, or until one of them has

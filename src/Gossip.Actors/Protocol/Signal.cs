@@ -485,7 +485,10 @@ public abstract record Signal : Akka.Event.IDeadLetterSuppression
     public sealed record PeerUnreachable(PeerRecord Peer) : Signal;
 
     /// <summary>A node was removed or replaced, so it is no longer expected back.</summary>
-    internal sealed record PeerForgotten(Did Peer) : Signal;
+    internal sealed record PeerForgotten(Did Peer) : Signal
+    {
+        public bool KeepsAddress { get; init; }
+    }
 
     /// <summary>Whether the peer at a link carries a topic that this node carries too.</summary>
     public sealed record Subscribed(Link Link, Did Did, TopicId Topic, bool IsSubscribed) : Signal

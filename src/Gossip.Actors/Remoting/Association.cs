@@ -79,8 +79,8 @@ internal sealed class Association : AssociationHandle
     /// <inheritdoc cref="Greeting.Seat"/>
     public SeatClaim? Seat { get; init; }
 
-    /// <inheritdoc cref="Greeting.Service"/>
-    public ServiceId? Service { get; init; }
+    /// <inheritdoc cref="Greeting.ServiceSeat"/>
+    public ServiceSeat? ServiceSeat { get; init; }
 
     /// <summary>Whether the peer opened the connection.</summary>
     public required bool IsAccepted { get; init; }

@@ -36,8 +36,8 @@ internal sealed record Greeting(AkkaAddress Address, bool IsMember)
     /// <summary>The seat that this node's database has confirmed for the peer.</summary>
     public SeatClaim? Seat { get; init; }
 
-    /// <inheritdoc cref="Peer.Service"/>
-    public ServiceId? Service { get; init; }
+    /// <summary>Null unless the peer is a member with a seat in another database.</summary>
+    public ServiceSeat? ServiceSeat { get; init; }
 
     /// <exception cref="TransportException">The peer disconnected, or does not greet.</exception>
     public static Task<Greeting> ExchangeAsync(
@@ -91,7 +91,7 @@ internal sealed record Greeting(AkkaAddress Address, bool IsMember)
             ? listen
             : connection.RemoteAddress;
         var rules = members.ForDatabase(greeting.Database.Span);
-        var seats = new SeatHandshake(connection, rules, greeting.Database, isAccepted);
+        var seats = new SeatHandshake(connection, rules, greeting, isAccepted);
         return await ProveAsync(
             connection, self, rules, seats, (own, peer), (address, place), isAccepted, stop)
             .ConfigureAwait(false);
@@ -108,17 +108,13 @@ internal sealed record Greeting(AkkaAddress Address, bool IsMember)
     public static string Show(ByteString text) =>
         new([.. text.ToStringUtf8().Where(c => !char.IsControl(c))]);
 
-    /// <summary>
-    /// Exchanges the proofs, and decides whether the peer is a member. A node that accepts only
-    /// members reads the proof of the dialing side first, so that it can answer with a refusal.
-    /// </summary>
+    /// <summary>Exchanges the proofs, and decides whether the peer is a member.</summary>
     private static async Task<Greeting> ProveAsync(
         IConnection connection, LocalGreeting self, Membership members, SeatHandshake seats,
         (Membership.Party Own, Membership.Party Peer) parties,
         (AkkaAddress Remote, string Shown) address, bool isAccepted, CancellationToken stop)
     {
         var (own, peer) = parties;
-        var answers = members.IsRequired && isAccepted;
         var proof = new Wire.Proto.MembershipProof
         {
             Proof = ByteString.CopyFrom(members.Prove(own, peer)),
@@ -130,7 +126,7 @@ internal sealed record Greeting(AkkaAddress Address, bool IsMember)
             SeatInstance = self.Seat?.Instance ?? 0,
             Application = seats.OwnApplication,
         };
-        if (!answers)
+        if (!seats.Answers)
         {
             await connection.SendAsync([proof.ToByteArray()], stop).ConfigureAwait(false);
         }
@@ -142,7 +138,7 @@ internal sealed record Greeting(AkkaAddress Address, bool IsMember)
 
         // A node without a secret may be a site of this peer, and must not be told to copy one.
         var mayBeGuest = received.ExplainsRefusal && !members.HasSecret;
-        var seat = await seats.ConfirmAsync(received, answers, stop).ConfigureAwait(false);
+        var seat = await seats.ConfirmAsync(received, stop).ConfigureAwait(false);
         if (received.Refused)
         {
             await ExchangeEvidenceAsync(isRefusedHere: false).ConfigureAwait(false);
@@ -162,7 +158,7 @@ internal sealed record Greeting(AkkaAddress Address, bool IsMember)
             || members.Includes(peer, own, connection.RemoteAddress, received.Proof.Span);
         var isKnown = isMember || isInvited == true;
         var isRefused = members.IsRequired && !isKnown && !peer.Did.Equals(own.Did);
-        if (answers)
+        if (seats.Answers)
         {
             var answer = isRefused
                 ? new()
@@ -188,7 +184,8 @@ internal sealed record Greeting(AkkaAddress Address, bool IsMember)
         if (isRefused)
         {
             throw new TransportException(
-                $"{connection.RemoteAddress} is not a cluster member, and members-only is set."
+                $"{connection.RemoteAddress} is not a cluster member"
+                + (members.IsForOtherDatabase ? "." : ", and members-only is set.")
                 + (problem is null ? "" : $" It {problem.Advice}"))
             {
                 IsStranger = true,
@@ -203,7 +200,7 @@ internal sealed record Greeting(AkkaAddress Address, bool IsMember)
         return new(address.Remote, isMember)
         {
             Seat = seat,
-            Service = isMember && seat is null ? seats.FindService(received) : null,
+            ServiceSeat = isMember && seat is null ? seats.FindServiceSeat(received) : null,
             KnownMembers = self.KnownMembers is { } known && received.ListsMembers
                 ? await ExchangeMembersAsync(connection, isMember, known, stop)
                     .ConfigureAwait(false)

@@ -13,12 +13,10 @@ internal interface ISeatAdmission
     /// <summary>This node's own seat; null for a check from outside the node.</summary>
     SeatClaim? Claim { get; }
 
-    bool Lists(Did peer);
+    /// <summary>The list that was read last.</summary>
+    SeatList List { get; }
 
-    /// <summary>Whether another instance is renewing this key's seat, as none does in a copy.
+    /// <summary>Whether a peer holds the seat that it claims; null if the database is down.
     /// </summary>
-    bool IsRunning(Did peer);
-
-    /// <summary>Whether a peer holds the seat that it claims.</summary>
-    Task<bool> ConfirmAsync(Did peer, SeatClaim claim, CancellationToken stop);
+    Task<bool?> ConfirmAsync(Did peer, SeatClaim claim, CancellationToken stop);
 }

@@ -21,6 +21,8 @@ internal sealed class PeerConnections(
     GossipOptions options,
     NodeClock clock)
 {
+    private const string SeatTaken = "another instance has taken the peer's seat";
+
     private readonly ConcurrentDictionary<AkkaAddress, Association> _unclaimed = new();
     private readonly ConcurrentDictionary<long, Association> _associations = new();
     private readonly TaskCompletionSource _accepting =
@@ -244,7 +246,7 @@ internal sealed class PeerConnections(
     /// <summary>Closes the connections of the instances whose seats others have taken.</summary>
     public Task CloseSupersededAsync(SeatList seats) => CloseAsync(
         association => association.Seat is { } claim && seats.IsSuperseded(association.Peer, claim),
-        "another instance has taken the peer's seat");
+        SeatTaken);
 
     /// <summary>Closes all connections, and makes no further ones.</summary>
     public Task RefuseAllAsync(string reason)
@@ -301,6 +303,7 @@ internal sealed class PeerConnections(
             var greeting = await Greeting
                 .ExchangeAsync(connection, own, members, readsFirst, isAccepted, either.Token)
                 .ConfigureAwait(false);
+            KeepLatestHolder(connection, greeting.ServiceSeat);
             _firstRelease.Remove(connection.Peer);
             Greeted(connection.Peer, greeting.Problem);
             var (address, isMember) = greeting;
@@ -310,7 +313,7 @@ internal sealed class PeerConnections(
                 IsAccepted = isAccepted,
                 KnownMembers = greeting.KnownMembers,
                 Seat = greeting.Seat,
-                Service = greeting.Service,
+                ServiceSeat = greeting.ServiceSeat,
             };
         }
         catch (Exception e)
@@ -345,6 +348,29 @@ internal sealed class PeerConnections(
 
             throw;
         }
+    }
+
+    /// <summary>
+    /// An instance that cannot reach its database does not notice the loss of its seat. Another
+    /// service cannot look that up either, and goes by the number of the taking.
+    /// </summary>
+    /// <exception cref="TransportException">A later holder of the seat is connected.</exception>
+    private void KeepLatestHolder(IConnection connection, ServiceSeat? seat)
+    {
+        if (seat is null)
+        {
+            return;
+        }
+
+        if (_associations.Values.Any(other => other.IsOpen && other.Peer == connection.Peer
+            && other.ServiceSeat?.Supersedes(seat) == true))
+        {
+            throw new TransportException($"{connection.RemoteAddress} is refused: {SeatTaken}.");
+        }
+
+        _ = CloseAsync(
+            other => other.Peer == connection.Peer && seat.Supersedes(other.ServiceSeat),
+            SeatTaken);
     }
 
     /// <summary>Closes a dialled connection that Akka.Remote has not taken over in time.</summary>

@@ -11,11 +11,18 @@ namespace Gossip.Actors.Remoting;
 /// </summary>
 /// <param name="connection">The connection with the peer.</param>
 /// <param name="members">The rules that apply to the peer's database.</param>
-/// <param name="database">The id that the peer has presented; empty if it has none.</param>
+/// <param name="greeting">The peer's first frame.</param>
 /// <param name="isAccepted">Whether the peer has dialed this node.</param>
 internal sealed class SeatHandshake(
-    IConnection connection, Membership members, ByteString database, bool isAccepted)
+    IConnection connection, Membership members, Wire.Proto.Greeting greeting, bool isAccepted)
 {
+    /// <summary>
+    /// Whether this node reads the peer's proof before it sends its own, so that it can answer with
+    /// a refusal instead.
+    /// </summary>
+    public bool Answers =>
+        isAccepted && (members.IsRequired || (members.Seats is not null && HasDatabaseId));
+
     /// <summary>Only another service needs the name, which must fit into the frame.</summary>
     public ByteString OwnApplication => members.IsForOtherDatabase
         ? ByteString.CopyFrom([
@@ -23,64 +30,100 @@ internal sealed class SeatHandshake(
                 .Take(SeatSettings.ApplicationNameBytesMax)])
         : ByteString.Empty;
 
+    private bool HasDatabaseId => !greeting.Database.IsEmpty;
+
+    private Seat? ListedSeat => members.Seats?.List.Find(connection.Peer);
+
+    /// <summary>
+    /// Whether the peer is an instance of this very database. A copy lists the same keys, but
+    /// nobody renews them there with the original's addresses. Release 0.5.0 does not say why it
+    /// refuses, and may only have lost its connection to the database.
+    /// </summary>
+    private bool IsOwnInstance => ListedSeat is { } seat && seat.Claim != members.Seats!.Claim
+        && (!seat.Listens || seat.Address == greeting.ListenAddress.ToStringUtf8())
+        && (!HasDatabaseId || members.Seats.List.StateOf(seat) == SeatState.Held);
+
     /// <summary>Returns the peer's seat in this node's database, or null if it needs none.
     /// </summary>
-    /// <param name="received">The peer's proof.</param>
-    /// <param name="answers">Whether the peer is waiting for this node's decision.</param>
-    /// <param name="stop">Cancels the wait.</param>
     /// <exception cref="TransportException">One side refuses the other's seat.</exception>
-    public async Task<SeatClaim?> ConfirmAsync(Proof received, bool answers, CancellationToken stop)
+    public async Task<SeatClaim?> ConfirmAsync(Proof received, CancellationToken stop)
     {
         if (received.SeatRefused)
         {
-            throw Refuse(
-                "does not find this node's seat in its database. This node has lost the seat, or "
-                + "the two use different databases, such as a copy.");
+            throw received.SeatUnchecked
+                ? Fail("cannot check this node's seat, because it cannot reach its database.")
+                : Refuse("does not find this node's seat in its database.");
         }
 
-        var presentsSeat = received.SeatNumber != 0 || !database.IsEmpty;
-        if (received.Refused || members.Seats is not { } seats
-            || !(seats.Lists(connection.Peer) || (presentsSeat && !members.IsForOtherDatabase)))
+        var presentsSeat = received.SeatNumber != 0 || HasDatabaseId;
+        var needsClaim = ListedSeat is not null || (presentsSeat && !members.IsForOtherDatabase);
+        if (received.Refused || members.Seats is not { } seats || !needsClaim)
         {
             return null;
         }
 
         var claim = new SeatClaim((long)received.SeatNumber, received.SeatInstance);
-        if (claim.Number != 0
-            && await seats.ConfirmAsync(connection.Peer, claim, stop).ConfigureAwait(false))
+        var isHeld = claim.Number == 0
+            ? false
+            : await seats.ConfirmAsync(connection.Peer, claim, stop).ConfigureAwait(false);
+        if (isHeld == true)
         {
             return claim;
         }
 
-        if (answers)
+        if (Answers)
         {
-            var refusal = new Proof { Refused = true, SeatRefused = true };
+            Proof refusal =
+                new() { Refused = true, SeatRefused = true, SeatUnchecked = isHeld is null };
             await connection.SendAsync([refusal.ToByteArray()], stop).ConfigureAwait(false);
         }
 
-        throw Refuse(
-            "does not hold its seat in this node's database. It has lost the seat, or it uses "
-            + "another database, such as a copy.");
+        throw isHeld is null
+            ? Fail("cannot be checked, because this node cannot reach its database.")
+            : Refuse("does not hold its seat in this node's database.");
     }
 
-    /// <summary>Returns the service of a member that uses another database.</summary>
-    public ServiceId? FindService(Proof received) => members.IsForOtherDatabase
-        ? new(database.ToBase64(), Greeting.Show(received.Application))
+    /// <summary>Describes a member that uses another database.</summary>
+    public ServiceSeat? FindServiceSeat(Proof received) => members.IsForOtherDatabase
+        ? new(
+            new(greeting.Database.ToBase64(), Greeting.Show(received.Application)),
+            received.SeatNumber)
         : null;
 
+    private TransportException Fail(string reason) => new($"{connection.RemoteAddress} {reason}");
+
     /// <summary>
-    /// Instances of one database refuse each other briefly when a seat changes hands or the
-    /// database is down. That needs no operator, and anybody can cause an incoming refusal.
+    /// Instances of one database refuse each other briefly when a seat changes hands. That needs no
+    /// operator, and anybody can cause an incoming refusal.
     /// </summary>
     private TransportException Refuse(string reason)
     {
-        if (isAccepted || members.Seats?.IsRunning(connection.Peer) != false)
+        if (isAccepted || members.Seats is null || IsOwnInstance)
         {
-            return new($"{connection.RemoteAddress} {reason}");
+            return new(
+                $"{connection.RemoteAddress} {reason} One of the two has lost its seat, or uses "
+                + "another database, such as a copy.")
+            {
+                IsOwnInstance = IsOwnInstance,
+            };
         }
 
-        var kind = database.IsEmpty ? PeerProblemKind.EarlierSeat : PeerProblemKind.DatabaseCopy;
-        var problem = new PeerProblem(connection.Peer, connection.RemoteAddress, kind);
+        var kind = HasDatabaseId || ListedSeat is not null
+            ? PeerProblemKind.DatabaseCopy
+            : PeerProblemKind.EarlierSeat;
+        var problem = new PeerProblem(connection.Peer, connection.RemoteAddress, kind)
+        {
+            IsOtherDatabase = true,
+        };
         return new($"{connection.RemoteAddress} {problem.Advice}") { Problem = problem };
     }
+}
+
+/// <summary>The seat of a member in another database, as that member describes it.</summary>
+/// <param name="Service">Its service.</param>
+/// <param name="Number">See <see cref="SeatClaim.Number"/>.</param>
+internal sealed record ServiceSeat(ServiceId Service, ulong Number)
+{
+    public bool Supersedes(ServiceSeat? other) =>
+        other?.Service == Service && other.Number < Number;
 }

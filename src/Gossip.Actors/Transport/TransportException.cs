@@ -19,6 +19,9 @@ public sealed class TransportException(string message, Exception? inner = null)
     /// <summary>Whether this node refused the peer because it is not a cluster member.</summary>
     internal bool IsStranger { get; init; }
 
+    /// <summary>Whether a seat was refused although both sides use the same database.</summary>
+    internal bool IsOwnInstance { get; init; }
+
     /// <summary>Why one side does not accept the other as a cluster member, if known.</summary>
     internal Protocol.PeerProblem? Problem { get; init; }
 }

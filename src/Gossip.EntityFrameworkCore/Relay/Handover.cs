@@ -83,7 +83,7 @@ internal sealed class Handover(DbOutbox outbox, string topic)
     /// Messages that no seat has were lost in a restore, unless a member has a disk. An instance
     /// with a disk that has run beside this one is probably restarting.
     /// </summary>
-    private bool IsGoneForGood(string? owner) => NodeSeats.AreOnlyMembers(outbox.Node)
+    private bool IsGoneForGood(string? owner) => NodeSeats.AreOnlyMembers(outbox.Node, topic)
         || (StopMark.Matches(owner)
             && !NodePeers.ListMet(outbox.Node).Any(peer => owner == StopMark.Naming(peer)));
 

@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using System.Diagnostics;
 using System.Text;
+using Gossip.Actors.Configuration;
 using Gossip.Host.Output;
 
 namespace Gossip.Host.Client;
@@ -91,6 +92,9 @@ internal sealed class WorkProgram(string[] command, bool divertsOutput, TimeProv
             RedirectStandardOutput = divertsOutput,
             RedirectStandardError = true,
         };
+
+        // The program uses the HTTP API, and needs no secret of the node.
+        start.Environment.Remove(OptionKey.VariableOf("member-secret"));
         foreach (var (name, value) in variables)
         {
             start.Environment[name] = value;

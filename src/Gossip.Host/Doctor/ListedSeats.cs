@@ -4,7 +4,7 @@ using Gossip.Actors.Protocol;
 using Gossip.Actors.Remoting;
 using Gossip.Actors.Storage;
 using Gossip.AspNetCore.Contracts;
-using Npgsql;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Gossip.Host.Doctor;
 
@@ -14,14 +14,6 @@ namespace Gossip.Host.Doctor;
 /// </summary>
 internal sealed class ListedSeats : ISeatAdmission
 {
-    private const string Query = $"""
-        SELECT n.member_secret, s.did, NOT s.is_released AND s.renewed_at > now() - interval '8 s'
-        FROM {SeatSchema.Name}.networks n LEFT JOIN {SeatSchema.Name}.seats s ON s.network = n.name
-        WHERE n.name = $1
-        """;
-
-    private readonly Dictionary<string, bool> _isRunning = new(StringComparer.Ordinal);
-
     /// <summary>A database in which no node has run yet will draw a secret like this one.</summary>
     public byte[] Secret { get; private set; } = RandomSource.NextBytes(32);
 
@@ -29,50 +21,34 @@ internal sealed class ListedSeats : ISeatAdmission
 
     public SeatClaim? Claim => null;
 
+    public SeatList List { get; private set; } = SeatList.Empty;
+
     /// <summary>Null unless the database could not be read.</summary>
     public Finding? Warning { get; private set; }
 
-    public static async Task<ListedSeats> ReadAsync(GossipOptions options, CancellationToken stop)
+    public static async Task<ListedSeats> ReadAsync(
+        GossipOptions options, TimeProvider time, CancellationToken stop)
     {
-        var seats = new ListedSeats();
+        var (seats, logger) = (new ListedSeats(), NullLogger.Instance);
+        var instance = (long)RandomSource.NextNumber();
+        var user = new SeatUser(options.Network, seats.Application, instance);
+        var database = new SharedDatabase(
+            new(new PostgresConnector(options.SharedDatabase!), logger), instance);
+        await using var registry = new PostgresSeatRegistry(database, user, "", time, logger);
         try
         {
-            await seats.ReadRowsAsync(options, stop);
+            (var secret, seats.List) = await registry.PeekAsync(stop);
+            seats.Secret = secret ?? seats.Secret;
         }
-        catch (PostgresException e) when (e.SqlState == PostgresErrorCodes.UndefinedTable)
-        {
-            // The first instance creates the tables.
-        }
-        catch (Exception e) when (e is NpgsqlException or System.Net.Sockets.SocketException)
+        catch (StoreException e)
         {
             seats.Warning = new("bootstrap", FindingLevel.Warning,
-                "The shared database cannot be read, so the peers are greeted as by a new one: "
-                + e.Message);
+                $"The peers are greeted as from a new database. {e.Message}");
         }
 
         return seats;
     }
 
-    public bool Lists(Did peer) => _isRunning.ContainsKey($"{peer}");
-
-    public bool IsRunning(Did peer) => _isRunning.GetValueOrDefault($"{peer}");
-
-    public Task<bool> ConfirmAsync(Did peer, SeatClaim claim, CancellationToken stop) =>
-        Task.FromResult(false);
-
-    private async Task ReadRowsAsync(GossipOptions options, CancellationToken stop)
-    {
-        await using var source = NpgsqlDataSource.Create(options.SharedDatabase!);
-        await using var command = source.CreateCommand(Query);
-        command.Parameters.AddWithValue(options.Network);
-        await using var rows = await command.ExecuteReaderAsync(stop);
-        while (await rows.ReadAsync(stop))
-        {
-            Secret = Convert.FromBase64String(rows.GetString(0));
-            if (rows.GetValue(1) is string did)
-            {
-                _isRunning[did] = rows.GetBoolean(2);
-            }
-        }
-    }
+    public Task<bool?> ConfirmAsync(Did peer, SeatClaim claim, CancellationToken stop) =>
+        Task.FromResult<bool?>(List.Find(peer)?.Claim == claim);
 }

@@ -34,7 +34,7 @@ internal static class NetworkCheck
     {
         var options = settings.Options;
         var seats = options is { HasSeat: true, Bootstrap.Count: > 0 }
-            ? await ListedSeats.ReadAsync(options, stop)
+            ? await ListedSeats.ReadAsync(options, time, stop)
             : null;
         var peers = await Task.WhenAll(options.Bootstrap.Select(async peer =>
             (UsesUdp(settings) ? null : await ConnectAsync(peer, stop))

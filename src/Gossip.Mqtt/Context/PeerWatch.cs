@@ -45,7 +45,13 @@ internal sealed class PeerWatch(ListenerContext context, IrreversibleSteps steps
 
     private bool HasUnmetPeer => !HasMetPeer || context.Node.Peers().Any(
         peer => !NodePeers.IsConnected(peer) && peer.Did != _self
-            && !_direct.ContainsKey(peer.Did ?? ""));
+            && !_direct.ContainsKey(peer.Did ?? "")
+            && !(HasOnlySeats && context.Node.Options.Bootstrap.Contains(peer.Address)));
+
+    /// <summary>Whether only the instances of this node's database can run listeners.</summary>
+    private bool HasOnlySeats =>
+        NodeSeats.AreOnlyMembers(context.Node, context.Options.ClientsTopic)
+        && NodeSeats.AreOnlyMembers(context.Node, context.Options.Topic);
 
     private bool HasPeer => context.Node.ConnectedPeersOf(context.Options.Topic).Count > 0
         && context.Node.ConnectedPeersOf(context.Options.ClientsTopic).Count > 0;
@@ -119,7 +125,7 @@ internal sealed class PeerWatch(ListenerContext context, IrreversibleSteps steps
         await node.WaitForCatchUpAsync(options.ClientsTopic, stop).ConfigureAwait(false);
         await node.WaitForCatchUpAsync(options.Topic, stop).ConfigureAwait(false);
 
-        if (NodeSeats.AreOnlyMembers(node))
+        if (HasOnlySeats)
         {
             await NodeSeats.CatchUpAsync(node, options.ClientsTopic, stop).ConfigureAwait(false);
             await NodeSeats.CatchUpAsync(node, options.Topic, stop).ConfigureAwait(false);

@@ -37,6 +37,8 @@ internal sealed class RunningBuild : IDisposable
 
     public string Listen => _process.Listen;
 
+    public string Api => _process.Api;
+
     public Uri? Mqtt => _process.Mqtt;
 
     /// <summary>Starts a node that dials the given peer, or only listens.</summary>

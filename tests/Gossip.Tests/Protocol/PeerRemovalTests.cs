@@ -103,6 +103,20 @@ public sealed class PeerRemovalTests
     }
 
     [Fact]
+    public void An_instance_of_another_service_is_forgotten_soon_while_its_service_is_connected()
+    {
+        var (times, billing) = (new GossipTimeoutOptions(), new ServiceId("database", "billing"));
+        var mail = Member(4, "d:1") with { Service = billing with { Application = "mail" } };
+        Ask(Up(2, B with { Service = billing }), Up(3, C with { Service = billing }), Up(4, mail));
+        Ask(Down(3), Down(4));
+
+        _now += times.PartitionThreshold / 2;
+        Assert.Equal([C.Did], Forgotten(Ask(new Signal.AbsenceCheckDue())));
+        _now += times.ForgetEphemeral;
+        Assert.Equal([mail.Did], Forgotten(Ask(new Signal.AbsenceCheckDue())));
+    }
+
+    [Fact]
     public void A_peer_without_a_lasting_disk_that_has_returned_is_not_forgotten()
     {
         var peer = C with { HasNoDisk = true };

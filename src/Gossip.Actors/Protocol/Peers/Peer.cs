@@ -46,3 +46,8 @@ public sealed record Peer(Did Did, ulong Instance, string ListenAddress, string?
     /// <summary>Whether it is a cluster member that joins the topics that it is offered.</summary>
     internal bool JoinsMemberTopics { get; init; }
 }
+
+/// <summary>An application in another database, whose instances can replace each other.</summary>
+/// <param name="Database">The id of that database.</param>
+/// <param name="Application">The name that the instances give.</param>
+internal readonly record struct ServiceId(string Database, string Application);

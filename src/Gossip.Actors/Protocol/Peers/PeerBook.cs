@@ -153,10 +153,18 @@ public sealed class PeerBook(
     private void ForgetVanished(ClockReading now, Outbox outbox)
     {
         _isAbsenceCheckDue = false;
-        var diskless = _departures.Absent.Where(peer => peer.HasNoDisk).Select(peer => peer.Did);
+        var absent = _departures.Absent.ToDictionary(peer => peer.Did);
         foreach (var did in _departures.TakeVanished(now))
         {
-            Forget(did, outbox, isPresumed: true, hasNoDisk: diskless.Contains(did));
+            if (absent[did].Service is null)
+            {
+                Forget(did, outbox, isPresumed: true);
+                continue;
+            }
+
+            // It may only be behind a partition, so its address is still dialed.
+            outbox.Tell(new Signal.PeerForgotten(did) { KeepsAddress = true });
+            outbox.Add(new Effect.Show(new StatusView.Departure(did)));
         }
 
         CheckAbsencesLater(now, outbox);
@@ -181,7 +189,7 @@ public sealed class PeerBook(
     /// Forgets a peer. Its address is dialled on only if the settings name it. A peer that is only
     /// presumed to be gone may be behind a partition, so a discovered address stays as well.
     /// </summary>
-    private void Forget(Did peer, Outbox outbox, bool isPresumed = false, bool hasNoDisk = false)
+    private void Forget(Did peer, Outbox outbox, bool isPresumed = false)
     {
         foreach (var target in _targets.Values.Where(t => peer.Equals(t.Peer?.Did)).ToArray())
         {
@@ -194,7 +202,7 @@ public sealed class PeerBook(
 
         _candidates.Known = _candidates.Known.RemoveAll(k => k.Did.Equals(peer));
         outbox.Tell(new Signal.PeerForgotten(peer));
-        outbox.Add(new Effect.Show(new StatusView.Departure(peer) { IsPresumed = hasNoDisk }));
+        outbox.Add(new Effect.Show(new StatusView.Departure(peer) { IsPresumed = isPresumed }));
     }
 
     private bool IsInUse(string address) => _links.Values.Any(

@@ -62,7 +62,8 @@ public sealed class PeerExchange(
             case Signal.PeerUnreachable(var record):
                 _known.SetAside(record, now);
                 break;
-            case Signal.PeerForgotten(var did) when _known.Has(did) && !_links.ContainsValue(did):
+            case Signal.PeerForgotten(var did) { KeepsAddress: false }
+                when _known.Has(did) && !_links.ContainsValue(did):
                 _known.Remove(did);
                 Save(outbox); // Otherwise a restart in the next minute would bring it back.
                 break;

@@ -77,13 +77,13 @@ internal sealed record PeerProblem(
         PeerProblemKind.DifferentSecret when IsOtherDatabase =>
             $"uses another database, and has a different member secret. {GiveBoth}",
         PeerProblemKind.DatabaseCopy =>
-            "does not share its seats with this node, although their databases have the same "
-            + "origin: one is a copy of the other. A copy for testing must stay apart. To start a "
-            + "new service from a copy, stop that service, and run this in the copy: DROP SCHEMA "
-            + "gossip_seats CASCADE",
+            "has a database of the same origin, but with other seats. Unless one of the two nodes "
+            + "has just lost its seat, one database is a copy of the other. A copy for testing "
+            + "must stay apart. Only to start a new service from a copy, stop that service, and "
+            + "run this in the copy: DROP SCHEMA gossip_seats CASCADE",
         PeerProblemKind.EarlierSeat =>
             "uses another database with Gossip 0.5.0, which accepts only the instances of its own. "
-            + "Upgrade that service, and give both the same member-secret.",
+            + $"Upgrade that service. {GiveBoth}",
         PeerProblemKind.WrongNetwork =>
             $"uses another network name ({Shown}). Set the same gossip.network on both nodes.",
         PeerProblemKind.BarredByPeer =>

@@ -39,22 +39,23 @@ internal sealed class OutsideContacts
     public bool AreAllServices { get; }
 
     /// <summary>Describes a member that has no seat in this database.</summary>
-    public static string Describe(Peer member) => member.Service is null ? Disk : Service;
+    public static string NameMember(Peer member) => member.Service is null ? Disk : Service;
 
     /// <summary>Describes who has answered at a bootstrap address; null is this node itself.
     /// </summary>
-    public static string Describe(string address, Peer? peer) =>
+    public static string NameAnswer(string address, Peer? peer) =>
         peer is { HasSeatHere: false, Service: null } ? DiskAt(address) : SeatAt(address);
 
     /// <summary>Describes a topic that another service has.</summary>
-    public static string Describe(TopicId topic) =>
+    public static string NameTopic(TopicId topic) =>
         $"topic {Convert.ToHexStringLower(topic.Hash.ToArray())}";
 
     public bool HasAnswered(string address) =>
         _notes.Contains(SeatAt(address)) || _notes.Contains(DiskAt(address));
 
     /// <summary>Whether only the seats of this database are known to have a topic.</summary>
-    public bool IsPrivate(TopicId topic) => AreAllServices && !_notes.Contains(Describe(topic));
+    public bool IsOnlyInThisDatabase(TopicId topic) =>
+        AreAllServices && !_notes.Contains(NameTopic(topic));
 
     /// <summary>Returns the changes that record what is seen today, and drop what is outdated.
     /// </summary>

@@ -56,11 +56,6 @@ internal sealed record Seat(long Id, Did Did, string Application)
 /// </param>
 internal readonly record struct SeatClaim(long Number, long Instance);
 
-/// <summary>An application in another database, whose instances can replace each other.</summary>
-/// <param name="Database">The id of that database.</param>
-/// <param name="Application">The name that the instances give.</param>
-internal readonly record struct ServiceId(string Database, string Application);
-
 internal enum SeatState
 {
     /// <summary>An instance runs in it.</summary>

@@ -27,6 +27,8 @@ internal sealed record SeatList(ImmutableArray<Seat> Seats, TimeSpan ServerUptim
     /// <summary>Most readings take about a second. A starting instance ends a longer one.</summary>
     private static readonly TimeSpan ReadingWaitMax = TimeSpan.FromSeconds(5);
 
+    public static SeatList Empty { get; } = new([], default, 0);
+
     /// <summary>The topics that this application has left, and that some seat may still have.
     /// </summary>
     public ImmutableHashSet<TopicName> Left { get; init; } = [];

@@ -66,8 +66,13 @@ internal sealed class PeerBookActor(
                 Effects.Reports.Refuse(RefusalCode.SelfDialed, e.Message);
             }
 
-            Effects.Router.Tell(new Signal.DialFailed(
-                address, isSelf ? GoodbyeCode.SelfDial : GoodbyeCode.None, e.Message));
+            // Several addresses can lead to one instance, whose refusal applies to all of them.
+            var refusal = (e as TransportException)?.Problem;
+            var code = isSelf ? GoodbyeCode.SelfDial : GoodbyeCode.None;
+            Effects.Router.Tell(new Signal.DialFailed(address, code, e.Message)
+            {
+                Answered = refusal is { IsOtherDatabase: true } ? refusal.Peer : null,
+            });
         }
         catch (OperationCanceledException)
         {

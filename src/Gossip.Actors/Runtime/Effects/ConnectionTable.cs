@@ -124,7 +124,7 @@ internal sealed class ConnectionTable(NodeContext node, NodeFacts facts)
             connection.IsMember)
         {
             HasSeatHere = connection.Seat is not null,
-            Service = connection.Service,
+            Service = connection.ServiceSeat?.Service,
             OwnStage = () => facts.Stage,
             RequestScopes = facts.RequestScopes,
             IsPeerKeyShared = () => facts.SharedKeys.Contains(peer),

@@ -116,6 +116,12 @@ internal sealed class NodeFacts
     public bool IsReadDirectly(Did peer, TopicId topic) =>
         Seats?.IsReadable(peer) == true && SeatStages.ContainsKey(topic);
 
+    /// <summary>Whether other services, which are all other members, do not have a topic.</summary>
+    public bool IsOnlyInThisDatabase(TopicId topic) => Outside?.IsOnlyInThisDatabase(topic) == true
+        && (HoldingsOf(topic)?.Copies ?? []).All(copy => HasSeatHere(copy.Did));
+
+    public bool HasSeatHere(Did peer) => Seats?.List.Find(peer) is not null;
+
     /// <summary>Lists the remembered members that may return, unlike vacant and deleted seats.
     /// </summary>
     public IEnumerable<Did> FindAwaitedMembers(NodeContext node) =>

@@ -123,10 +123,9 @@ internal sealed class ActionGates(
         var writers = isPublic ? ReadAccess.Everyone : topics.WritersOf(topic);
         var isReceiving = conditions.Check(topic).IsReceiving;
         var all = facts.Contact.Read(node.Clock.Pauses);
-        var copies = facts.HoldingsOf(topic)?.Copies ?? [];
-        var isPrivate =
-            facts.Outside?.IsPrivate(topic) == true && copies.All(copy => HasSeatHere(copy.Did));
+        var isOnlyHere = facts.IsOnlyInThisDatabase(topic);
         var contact = all.Among(member => IsAwaited(member) && !facts.IsVacant(member));
+        var copies = facts.HoldingsOf(topic)?.Copies ?? [];
         var clock = node.Clock.Judge();
         var unnamed = connections.All
             .Where(link => link.ProbeAnswer is null && contact.Links.ContainsKey(link.Id));
@@ -146,9 +145,7 @@ internal sealed class ActionGates(
         };
 
         bool IsAwaited(Did member) => writers.Allow(member) && !facts.IsReadDirectly(member, topic)
-            && (!isPrivate || HasSeatHere(member));
-
-        bool HasSeatHere(Did member) => facts.Seats?.List.Find(member) is not null;
+            && (!isOnlyHere || facts.HasSeatHere(member));
     }
 
     /// <summary>An instance of this application has the topic, also without a connection.

@@ -119,15 +119,11 @@ internal sealed class TopicObserver(
         return new() { MayHaveMembers = isDialing, IsDialing = isDialing, ExpectsMore = isDialing };
     }
 
-    /// <summary>Whether no other service had a topic when this seat last caught up in it.</summary>
-    private bool IsPrivate(TrackedTopic tracked) =>
-        tracked.RepeatsCatchUp && facts.Outside?.IsPrivate(tracked.Topic.Id) == true;
-
     /// <summary>A seat waits for absent members of other kinds only if it may lack much.</summary>
     private bool SearchesMembers(TrackedTopic tracked) =>
         facts.SeatStages.ContainsKey(tracked.Topic.Id)
-            ? node.Options.HasSeatlessMembers && !IsPrivate(tracked)
-                && (!tracked.RepeatsCatchUp || IsSeatOutdated)
+            ? node.Options.HasSeatlessMembers && (!tracked.RepeatsCatchUp
+                || (IsSeatOutdated && !facts.IsOnlyInThisDatabase(tracked.Topic.Id)))
             : !IsKeptFromGuests(tracked.Topic.Name) || peers.CanHaveOlderMembers;
 
     private IEnumerable<PeerLink> MembersOf(TrackedTopic tracked, Surroundings around) =>

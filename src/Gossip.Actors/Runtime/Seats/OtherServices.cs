@@ -105,19 +105,19 @@ internal sealed class OtherServices(
             where target.IsConnected && node.Options.Bootstrap.Contains(target.Address)
             from peer in connected
             where $"{peer.Did}" == target.Did
-            select OutsideContacts.Describe(target.Address, peer);
+            select OutsideContacts.NameAnswer(target.Address, peer);
 
         // The list of peers leaves out an address that has led to this node itself.
         var own =
             from address in node.Options.Bootstrap
             where !targets.IsEmpty && !targets.Any(target => target.Address == address)
-            select OutsideContacts.Describe(address, peer: null);
+            select OutsideContacts.NameAnswer(address, peer: null);
         var shared =
             from topic in topics.All
             where facts.HoldingsOf(topic.Id)?.Copies
                 .Any(copy => members.Any(member => member.Did == copy.Did)) == true
-            select OutsideContacts.Describe(topic.Id);
-        return [.. members.Select(OutsideContacts.Describe), .. answered, .. own, .. shared];
+            select OutsideContacts.NameTopic(topic.Id);
+        return [.. members.Select(OutsideContacts.NameMember), .. answered, .. own, .. shared];
     }
 
     private void LogApplications()

@@ -34,7 +34,7 @@ internal sealed class SeatLease : ISeatAdmission, IAsyncDisposable
 
     private Task _renewal = Task.CompletedTask;
     private Task<SeatList>? _nextLookup;
-    private volatile SeatList _list = new([], default, 0);
+    private volatile SeatList _list = SeatList.Empty;
 
     private SeatLease(
         ISeatRegistry registry, Seat own, byte[] secret, Passphrase? passphrase,
@@ -60,7 +60,6 @@ internal sealed class SeatLease : ISeatAdmission, IAsyncDisposable
     /// <summary>Whether this instance has created the seat.</summary>
     public bool IsNew => Own.Runs == 1;
 
-    /// <summary>The list that was read last.</summary>
     public SeatList List => _list;
 
     /// <summary>Takes the seat that was used last, or creates one. It owns the registry.</summary>
@@ -116,13 +115,8 @@ internal sealed class SeatLease : ISeatAdmission, IAsyncDisposable
     public Task<P256Signer?> ReadKeyAsync(Seat seat, CancellationToken stop) =>
         ReadKeyAsync(Registry, seat, _passphrase, stop);
 
-    public bool Lists(Did peer) => List.Find(peer) is not null;
-
-    public bool IsRunning(Did peer) =>
-        peer != Own.Did && List.Find(peer) is { } seat && List.StateOf(seat) == SeatState.Held;
-
     /// <summary>Instances that know each other can reconnect without the database.</summary>
-    public async Task<bool> ConfirmAsync(Did peer, SeatClaim claim, CancellationToken stop)
+    public async Task<bool?> ConfirmAsync(Did peer, SeatClaim claim, CancellationToken stop)
     {
         try
         {
@@ -133,7 +127,7 @@ internal sealed class SeatLease : ISeatAdmission, IAsyncDisposable
         catch (StoreException)
         {
             // The renewal reports the failure, and the peer dials again.
-            return false;
+            return null;
         }
     }
 

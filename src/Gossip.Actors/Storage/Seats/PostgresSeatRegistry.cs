@@ -63,6 +63,24 @@ internal sealed class PostgresSeatRegistry(
         },
         stop);
 
+    /// <summary>
+    /// Reads the member secret and the seats without writing anything. The secret is null if no
+    /// instance has run in the network.
+    /// </summary>
+    public Task<(byte[]? Secret, SeatList List)> PeekAsync(CancellationToken stop) =>
+        RunAsync<(byte[]?, SeatList)>(
+            () =>
+            {
+                if (Session.Scalar($"SELECT to_regclass('{Seats}')::oid::bigint") is not long list)
+                {
+                    return (null, SeatList.Empty);
+                }
+
+                _list = list;
+                return (SeatSchema.ReadSecret(Session, user.Network), List());
+            },
+            stop);
+
     public Task<SeatList> ListAsync(CancellationToken stop) => RunAsync(List, stop);
 
     /// <summary>A renewal that a crash of the server loses does no harm.</summary>

@@ -111,6 +111,12 @@ internal static class SeatSchema
         return found;
     }
 
+    public static byte[]? ReadSecret(SqlSession session, string network) =>
+        session.Scalar($"SELECT member_secret FROM {Name}.networks WHERE name = ?1", network)
+            is string stored
+            ? Convert.FromBase64String(stored)
+            : null;
+
     /// <exception cref="StoreException">A table or a key of the seat is missing.</exception>
     public static void ThrowUnlessComplete(SqlSession session, Seat seat, string database) =>
         PostgresTables.Read(session, Name).ThrowUnlessComplete(
@@ -218,8 +224,6 @@ internal static class SeatSchema
         var drawn = Convert.ToBase64String(RandomNumberGenerator.GetBytes(SecretBytes));
 #pragma warning restore RS0030
         session.InsertNew($"{Name}.networks VALUES(?1, ?2)", [network, drawn]);
-        var stored =
-            session.Scalar($"SELECT member_secret FROM {Name}.networks WHERE name = ?1", network);
-        return Convert.FromBase64String((string)stored!);
+        return ReadSecret(session, network)!;
     }
 }

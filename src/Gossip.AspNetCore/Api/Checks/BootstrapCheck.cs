@@ -31,19 +31,16 @@ internal sealed class BootstrapCheck(
 
     public async Task<Finding> RunAsync(string address, CancellationToken stop)
     {
-        Did? peer = null;
         try
         {
             await using var connection = await transport.DialAsync(address, stop);
-            peer = connection.Peer;
             var greeting = await GreetAsync(connection, stop);
             var isAtHub = IsGuest && !greeting.IsMember && options.IsHubOfSite(connection.Peer);
             return (IsSite || isAtHub) && greeting.Problem?.Kind != PeerProblemKind.WrongNetwork
                 ? JudgeAsSite(address, connection.Peer, greeting)
                 : Judge(address, greeting);
         }
-        catch (TransportException) when (peer is { } key && Seats is { Claim: null } seats
-            && seats.IsRunning(key))
+        catch (TransportException e) when (e.IsOwnInstance && Seats?.Claim is null)
         {
             // It refuses a check that has no seat.
             return new(Name, FindingLevel.Ok, $"{address} is reachable, and uses this database.");
@@ -122,7 +119,7 @@ internal sealed class BootstrapCheck(
                 $"{address} is not listed in members, so this node refuses it."),
             _ when ClockOffsets.Warning(address, greeting.ClockOffset) is { } warning =>
                 new(Name, FindingLevel.Warning, warning),
-            { Service: { } service } => new(Name, FindingLevel.Ok,
+            { ServiceSeat.Service: var service } => new(Name, FindingLevel.Ok,
                 $"{address} is reachable, and is a cluster member: '{service.Application}' in "
                 + "another database."),
             { IsMember: true } when !options.TrustsLoopback =>
