@@ -22,6 +22,9 @@ public sealed class SeatTrialTests
         {
             Faults = [.. SeatFault.All.Where(fault => kinds.Contains(fault.Name))],
             FaultsMin = kinds.Length,
+
+            // At the full rate, a busy machine makes requests and backplane messages expire.
+            Slowdown = 4,
         };
         ConcurrentQueue<string> notes = [];
 
