@@ -12,7 +12,7 @@ internal sealed class StoryRun(World world)
             feature.Prepare();
         }
 
-        world.Machines.ForEach(machine => machine.StartUnlessHeld());
+        world.AllMachines.ForEach(machine => machine.StartUnlessHeld());
         foreach (var step in world.Story.Steps)
         {
             world.Loop.RunFor(step.At - world.Now);
@@ -68,8 +68,8 @@ internal sealed class StoryRun(World world)
 
         world.IsFinished = true;
         world.Accidents.BeginFinalStop(world.Machines);
-        var running = world.Machines.Count;
-        world.Machines.ForEach(machine => machine.HoldDown(Ending.Stop, () => running--));
+        var running = world.AllMachines.Count;
+        world.AllMachines.ForEach(machine => machine.HoldDown(Ending.Stop, () => running--));
         world.Loop.RunUntil(() => running == 0, Patience);
     }
 }

@@ -27,7 +27,7 @@ internal sealed class World : IDisposable
         CatchUps = new(this);
         Separations = new(this);
         Triggers = new(this);
-        Database = story.HasSeats ? new(this) : null;
+        Database = story.HasSeats ? new(this, "", new byte[32]) : null;
         Machines = [.. story.Nodes.Select(name => new Machine(this, name))];
         Clients = CreateProcess(new("clients", new(PathOf("clients"))), "clients");
         Network.Attach(Clients.Hardware);
@@ -77,6 +77,12 @@ internal sealed class World : IDisposable
 
     /// <summary>The machines of the story, followed by those that faults have added.</summary>
     public List<Machine> Machines { get; }
+
+    /// <summary>The machines of a second service, which has its own database.</summary>
+    public List<Machine> Neighbors { get; } = [];
+
+    /// <summary>The machines that must be healthy in the end.</summary>
+    public List<Machine> AllMachines => [.. Machines, .. Neighbors];
 
     /// <summary>The process of devices and other clients. No fault affects it or its routes.
     /// </summary>

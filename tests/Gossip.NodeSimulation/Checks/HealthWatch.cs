@@ -11,7 +11,7 @@ internal sealed class HealthWatch(World world)
 
     public ProblemChecks Problems { get; } = new(world);
 
-    public bool IsAnyDegraded => world.Machines.Exists(
+    public bool IsAnyDegraded => world.AllMachines.Exists(
         machine => machine.Serving is { } instance && ProblemsOf(instance).Count > 0);
 
     public bool IsReady(Instance instance) =>
@@ -36,7 +36,7 @@ internal sealed class HealthWatch(World world)
     /// <summary>After the faults, every node must become ready and have no problem.</summary>
     public IEnumerable<Finding> FindUnmet()
     {
-        foreach (var machine in world.Machines)
+        foreach (var machine in world.AllMachines)
         {
             if (machine.Serving is not { } instance
                 || !_readings.TryGetValue(instance, out var reading))

@@ -26,6 +26,7 @@ internal sealed class Hygiene(World world)
     {
         // All nodes stop at the end of a story, so a peer can be gone before it has confirmed.
         if (world.Accidents.Kinds == FaultKinds.None && name != "SoleCopiesKept"
+            && !instance.Machine.IsNeighbor
             && !world.Features.Any(feature => feature.ExpectsWarning(name, text)))
         {
             world.Ledger.Add(new($"node.warning.{name}", $"{instance} logged: {text}"));

@@ -16,7 +16,7 @@ internal sealed class Operator(World world)
     public void ApplyRemedies()
     {
         HashSet<string?> republished = [];
-        foreach (var instance in world.Machines.Select(m => m.Serving).OfType<Instance>())
+        foreach (var instance in world.AllMachines.Select(m => m.Serving).OfType<Instance>())
         {
             foreach (var problem in world.Health.ProblemsOf(instance))
             {
@@ -34,7 +34,7 @@ internal sealed class Operator(World world)
 
     /// <summary>The manual has messages republished on one node, when no copy can be waiting.
     /// </summary>
-    private bool IsBlocked(string? topic) => world.Machines.Exists(
+    private bool IsBlocked(string? topic) => world.AllMachines.Exists(
         machine => machine.Serving is { } instance && world.Health.ProblemsOf(instance).Any(
             problem => problem.Code == NodeProblemCodes.TopicBlocked && problem.Topic == topic));
 

@@ -32,7 +32,7 @@ internal sealed class SimulatedChannel(
     public async Task SendAsync(IReadOnlyList<AddressedPacket> packets)
     {
         await TravelAsync();
-        world.Database!.Notify(packets);
+        instance.Machine.Database!.Notify(packets);
         await TravelAsync();
 
         // A session repeats its statement after a reconnect, and its caller does not notice.
@@ -76,6 +76,6 @@ internal sealed class SimulatedChannel(
     private async Task TravelAsync()
     {
         await SimulatedDatabase.TravelAsync(instance, _dice);
-        world.Database!.ThrowIfUnreachableFrom(instance);
+        instance.Machine.Database!.ThrowIfUnreachableFrom(instance);
     }
 }

@@ -7,7 +7,10 @@ namespace Gossip.NodeSimulation;
 /// The server of the shared database. It keeps the list of seats in memory, and the store of each
 /// seat in SQLite. Like PostgreSQL, it has none of the rules for seats.
 /// </summary>
-internal sealed class SimulatedDatabase(World world)
+/// <param name="world">The world.</param>
+/// <param name="prefix">Distinguishes its folders from those of other databases.</param>
+/// <param name="secret">The member secret that it stores.</param>
+internal sealed class SimulatedDatabase(World world, string prefix, byte[] secret)
 {
     /// <summary>The server notices a vanished client through TCP keep-alives.</summary>
     public static readonly TimeSpan KeepAliveTime = TimeSpan.FromSeconds(20);
@@ -18,6 +21,11 @@ internal sealed class SimulatedDatabase(World world)
     private TimeSpan _startedAt = -TimeSpan.FromHours(1);
     private int _stops;
     private long _lastSeat;
+
+    public byte[] Secret => secret;
+
+    /// <summary>Null unless it is the database of the story's own application.</summary>
+    public SeatChecks? Checks => world.Database == this ? world.Seats : null;
 
     public List<SimulatedSeat> Seats { get; } = [];
 
@@ -107,7 +115,7 @@ internal sealed class SimulatedDatabase(World world)
     public SimulatedSeat AddSeat(Did did, string application, string key)
     {
         var id = ++_lastSeat;
-        Seats.Add(new(new(world.PathOf($"seat{id}")), key) { Row = new(id, did, application) });
+        Seats.Add(new(CreateDisk(id), key) { Row = new(id, did, application) });
         return Seats[^1];
     }
 
@@ -121,7 +129,7 @@ internal sealed class SimulatedDatabase(World world)
     /// </summary>
     public Action CreateImage()
     {
-        var (seats, left) = (Seats.ToList(), Left.ToList());
+        var (seats, left, notes) = (Seats.ToList(), Left.ToList(), Notes.ToList());
         var restores = seats.ConvertAll(seat => seat.CreateImage());
         return () =>
         {
@@ -131,12 +139,31 @@ internal sealed class SimulatedDatabase(World world)
             restores.ForEach(restore => restore());
             Left.Clear();
             Left.UnionWith(left);
+            Notes.Clear();
+            Notes.UnionWith(notes);
         };
     }
 
+    /// <summary>Returns another server, to which a dump of this one has been restored.</summary>
+    public SimulatedDatabase CreateCopy(string copyPrefix)
+    {
+        var copy = new SimulatedDatabase(world, copyPrefix, secret)
+        {
+            ClockError = ClockError,
+            Starts = Starts + 1,
+            _lastSeat = _lastSeat,
+        };
+        copy.Seats.AddRange(Seats.Select(seat => seat.CopyTo(copy.CreateDisk(seat.Row.Id))));
+        copy.Left.UnionWith(Left);
+        copy.Notes.UnionWith(Notes);
+        return copy;
+    }
+
+    private Disk CreateDisk(long seat) => new(world.PathOf($"{prefix}seat{seat}"));
+
     private Seat Show(SimulatedSeat seat) => seat.Row with
     {
-        IsLocked = FindClient(seat.Row.Claim.Instance)!.HasLock,
+        IsLocked = FindClient(seat.Row.Claim.Instance)?.HasLock == true,
         SinceRenewal = Now - seat.RenewedAt,
         SinceUse = Now - seat.UsedAt,
     };

@@ -64,7 +64,8 @@ internal sealed class SimulatedRegistry : ISeatRegistry
         return _sessions[^1];
     }
 
-    public Task<byte[]> OpenAsync(CancellationToken stop) => RunAsync(() => new byte[32], stop);
+    public Task<byte[]> OpenAsync(CancellationToken stop) =>
+        RunAsync(() => _database.Secret, stop);
 
     public async Task<IPacketChannel> OpenChannelAsync(Action<byte[]> received)
     {
@@ -128,7 +129,7 @@ internal sealed class SimulatedRegistry : ISeatRegistry
                 return false;
             }
 
-            _world.Seats.CheckDeletion(seat);
+            _database.Checks?.CheckDeletion(seat);
             seat.Delete();
             _database.Seats.Remove(seat);
             _database.Seats.ForEach(other => other.Readings = other.Readings.Remove(seen.Id));
@@ -217,10 +218,10 @@ internal sealed class SimulatedRegistry : ISeatRegistry
 
         var seat = _database.FindSeat(seen.Id)!;
         Instance.Note($"has seat {seen.Id} to: {purpose}");
-        if (!seat.Row.IsReleased && seat.Row.Claim.Instance == seat.Row.Occupant)
+        if (!seat.Row.IsReleased && seat.Row.Claim.Instance == seat.Row.Occupant
+            && _database.FindClient(seat.Row.Occupant) is { } former)
         {
-            var former = _database.FindClient(seat.Row.Occupant)!;
-            _world.Seats.CheckEviction(former.Instance);
+            _database.Checks?.CheckEviction(former.Instance);
             former.Disconnect(TimeSpan.Zero);
         }
 
@@ -240,7 +241,7 @@ internal sealed class SimulatedRegistry : ISeatRegistry
             Instance.MoveTo(seat.Disk);
         }
 
-        _world.Seats.RecordTaking(Instance, seat, use);
+        _database.Checks?.RecordTaking(Instance, seat, use);
         return _database.List().Find(seat.Row.Id)!;
     }
 

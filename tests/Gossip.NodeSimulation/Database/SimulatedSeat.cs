@@ -46,6 +46,19 @@ internal sealed class SimulatedSeat(Disk disk, string key)
         disk.Load([]);
     }
 
+    public SimulatedSeat CopyTo(Disk other)
+    {
+        other.Load(disk.CreateImage());
+        return new(other, key)
+        {
+            Row = Row,
+            RenewedAt = RenewedAt,
+            UsedAt = UsedAt,
+            Readings = Readings,
+            RunMark = RunMark,
+        };
+    }
+
     /// <summary>Returns what brings back the present state.</summary>
     public Action CreateImage()
     {

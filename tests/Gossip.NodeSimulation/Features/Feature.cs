@@ -57,7 +57,8 @@ internal abstract class Feature
     /// <summary>Adds random steps. Any subset of them must be a valid story too.</summary>
     public abstract void Plan(Planner plan);
 
-    public virtual bool RunsOn(Machine machine) => !machine.IsSite || IsForSites;
+    public virtual bool RunsOn(Machine machine) =>
+        !machine.IsNeighbor && (!machine.IsSite || IsForSites);
 
     /// <summary>Runs once before the first node starts, outside of all processes.</summary>
     public virtual void Prepare()

@@ -31,7 +31,7 @@ internal static class Application
         {
             Akka = Akka,
             AkkaOfVacantSeats = Akka,
-            CreateSeatRegistry = user => world.Database!.Connect(instance, user),
+            CreateSeatRegistry = user => instance.Machine.Database!.Connect(instance, user),
             CreateTransport = (options, key, times, time) =>
                 new SimulatedTransport(world.Network, key.Self, times, options.Sizes, time),
             CreateLinkSecurity = (_, key, _) => new SimulatedTls(key.Self),

@@ -126,7 +126,7 @@ internal sealed class Instance
     {
         if (!_stopRequest.Task.IsCompleted)
         {
-            _world.Seats.CheckEviction(this);
+            Machine.Database?.Checks?.CheckEviction(this);
             End(Ending.Stop);
         }
     }

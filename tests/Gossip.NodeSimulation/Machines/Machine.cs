@@ -39,6 +39,16 @@ internal sealed class Machine
 
     public bool IsSite => _world.Story.Sites.Contains(Original.Name);
 
+    /// <summary>Is set unless the machine runs the story's own application.</summary>
+    public SimulatedDatabase? OtherDatabase { get; init; }
+
+    /// <summary>Whether it is out of the reach of the story's faults and of most features.
+    /// </summary>
+    public bool IsNeighbor => OtherDatabase is not null;
+
+    /// <summary>Null unless it runs in a seat.</summary>
+    public SimulatedDatabase? Database => OtherDatabase ?? _world.Database;
+
     public Hardware Hardware { get; }
 
     public Disk Disk => Hardware.Disk;

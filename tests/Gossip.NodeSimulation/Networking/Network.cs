@@ -8,6 +8,7 @@ internal sealed class Network(EventLoop loop, Trace trace, long seed)
     private readonly Dictionary<string, Hardware> _hosts = [];
     private readonly Dictionary<(string From, string To), Route> _routes = [];
     private readonly Dictionary<string, Listener> _listeners = [];
+    private readonly Dictionary<string, Func<string?>> _balancers = [];
     private readonly List<SimulatedSocket> _sockets = [];
     private readonly Route _loopback = new(loop, trace, seed, "loopback");
     private int _lastPort = 10_000;
@@ -21,6 +22,17 @@ internal sealed class Network(EventLoop loop, Trace trace, long seed)
         var host = $"192.0.2.{_hosts.Count + 1}";
         _hosts.Add(host, machine);
         return host;
+    }
+
+    /// <summary>
+    /// Returns an address that leads each new connection to a chosen one. If there is none, the
+    /// balancer's own machine gets the connection.
+    /// </summary>
+    public string AddBalancer(Hardware machine, int port, Func<string?> choose)
+    {
+        var address = $"{Attach(machine)}:{port}";
+        _balancers.Add(address, choose);
+        return address;
     }
 
     public Route GetRoute(Hardware from, Hardware to)
@@ -51,7 +63,8 @@ internal sealed class Network(EventLoop loop, Trace trace, long seed)
     {
         var process = SimulatedProcess.Running!;
         var (from, isLocal) = (process.Hardware, IsLoopback(address));
-        var to = isLocal ? from : _hosts[address.Split(':')[0]];
+        var target = _balancers.GetValueOrDefault(address)?.Invoke() ?? address;
+        var to = isLocal ? from : _hosts[target.Split(':')[0]];
         var host = isLocal ? Loopback : _hosts.First(pair => pair.Value == from).Key;
         var there = isLocal ? _loopback : GetRoute(from, to);
         var back = isLocal ? _loopback : GetRoute(to, from);
@@ -61,7 +74,7 @@ internal sealed class Network(EventLoop loop, Trace trace, long seed)
         (client.Peer, server.Peer) = (server, client);
         _sockets.AddRange(client, server);
         client.AssignTo(process);
-        there.Send(() => Accept(address, server));
+        there.Send(() => Accept(target, server));
         return client;
     }
 

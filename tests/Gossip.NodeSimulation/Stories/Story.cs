@@ -40,6 +40,9 @@ internal sealed record Story
     /// <summary>Whether no two seats can ever dial each other.</summary>
     public bool HasNoRoutes => NeedsLink && Seats!.Text("routes") != "to-first";
 
+    /// <summary>Whether all members listen, and advertise their real addresses.</summary>
+    public bool CanDialAll => Seats?.Find("routes") is null or "blocked";
+
     public IReadOnlyList<string> Nodes => [.. Members, .. Sites];
 
     private Command? Seats =>

@@ -81,7 +81,9 @@ internal sealed record StoryGenerator(IReadOnlyList<string> Features, IReadOnlyL
     private List<Feature> ChooseFeatures(Dice dice)
     {
         var all = Feature.CreateAll().ToList();
-        var given = all.FindAll(feature => Features.Contains(feature.Name));
+        var needsSeats = Features.Contains(ServicesFeature.FeatureName);
+        var given = all.FindAll(
+            feature => Features.Contains(feature.Name) || (needsSeats && feature is SeatsFeature));
         if (given is not ([] or [DeploymentFeature]))
         {
             return given;
@@ -89,11 +91,14 @@ internal sealed record StoryGenerator(IReadOnlyList<string> Features, IReadOnlyL
 
         var hasSites = dice.Chance(0.15) && given is [];
         var count = dice.Pick(2, 3, 4, 5, 6, all.Count);
-        var loads = all.Where(one => one is { IsForSites: false } and not DeploymentFeature);
+        var loads = all.Where(
+            one => one is { IsForSites: false } and not (DeploymentFeature or ServicesFeature));
         var chosen = dice.PickSeveral(loads, count);
         var deployment = given is [var only] ? only.Name : hasSites ? "" : dice.Pick(Deployments);
         var hasSeats = deployment == SeatsFeature.FeatureName;
+        var hasServices = hasSeats && dice.Chance(0.33);
         return all.FindAll(feature => feature.IsForSites ? hasSites
+            : feature is ServicesFeature ? hasServices
             : feature.Name == deployment
                 || (chosen.Contains(feature) && (feature.WorksInSeats || !hasSeats)));
     }

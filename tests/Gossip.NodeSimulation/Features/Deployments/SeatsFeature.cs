@@ -22,6 +22,9 @@ internal sealed class SeatsFeature : DeploymentFeature
 
     public override string Name => FeatureName;
 
+    /// <summary>Returns the address of a machine's newest instance.</summary>
+    public static string AddressOf(Machine machine) => $"{machine.Host}:{7700 + machine.Starts}";
+
     public override string PlanSettings(Dice dice) => dice.Chance(0.5) ? ""
         : dice.Chance(0.4) ? "link"
         : $"link routes={dice.Pick("none", "blocked", "refused", "to-first", "from-first")}";
@@ -41,7 +44,7 @@ internal sealed class SeatsFeature : DeploymentFeature
         SharedDatabase = "Host=simulated",
         ApplicationName = "shop",
         DatabaseLink = Settings.Find("link") == "",
-        Listen = Listens(machine) ? $"{machine.Host}:{7700 + machine.Starts}" : null,
+        Listen = Listens(machine) ? AddressOf(machine) : null,
         Advertise = IsRefusing(machine) ? $"{World.Machines[0].Host}:{ClosedPort}" : null,
         DataDirectory = null,
         Bootstrap = [],
@@ -67,6 +70,7 @@ internal sealed class SeatsFeature : DeploymentFeature
         [
             .. from peer in instance.Node.Peers()
                where peer.Address.Length > 0 || peer.Reputation == PeerReputation.Unknown
+               where !BillingService.Owns(peer.Address)
                select $"{peer.Address} ({peer.State})",
         ];
         return Task.CompletedTask;
