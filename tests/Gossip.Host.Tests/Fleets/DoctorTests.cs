@@ -116,7 +116,7 @@ public sealed class DoctorTests : IAsyncLifetime
         Finding[] findings =
         [
             .. MembershipCheck.Run(options),
-            await PeerCheck.RunAsync(hub.Address!, options, TimeProvider.System, default),
+            await PeerCheck.RunAsync(hub.Address!, options, null, TimeProvider.System, default),
         ];
 
         var text = string.Join('\n', findings.Select(finding => finding.Text));

@@ -202,6 +202,6 @@ public sealed class FleetCommandTests : IAsyncLifetime
         Assert.Contains($"{hub.Did}", unlisted.Text);
 
         Task<Finding> CheckAsync(GossipOptions site) =>
-            PeerCheck.RunAsync(hub.Address!, site, TimeProvider.System, default);
+            PeerCheck.RunAsync(hub.Address!, site, null, TimeProvider.System, default);
     }
 }

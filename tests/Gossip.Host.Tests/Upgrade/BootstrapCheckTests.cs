@@ -55,7 +55,7 @@ public sealed class BootstrapCheckTests
             GossipOptions options, FindingLevel level, string text, TimeProvider? time = null)
         {
             var finding = await PeerCheck.RunAsync(
-                node.Address!, options, time ?? TimeProvider.System, default);
+                node.Address!, options, null, time ?? TimeProvider.System, default);
             Assert.Contains(text, finding.Text, StringComparison.Ordinal);
             Assert.Equal(level, finding.Level);
         }
@@ -71,7 +71,8 @@ public sealed class BootstrapCheckTests
             options with { Times = RigDefaults.Times, Members = [key.Self], MembersOnly = true });
         var own = node.Options with { Members = [node.Did], DataDirectory = folder };
 
-        var finding = await PeerCheck.RunAsync(node.Address!, own, TimeProvider.System, default);
+        var finding =
+            await PeerCheck.RunAsync(node.Address!, own, null, TimeProvider.System, default);
 
         Assert.Equal(FindingLevel.Ok, finding.Level);
     }
@@ -102,7 +103,7 @@ public sealed class BootstrapCheckTests
             Times = RigDefaults.Times,
             Transport = transport,
         };
-        return await PeerCheck.RunAsync(address, options, TimeProvider.System, default);
+        return await PeerCheck.RunAsync(address, options, null, TimeProvider.System, default);
     }
 
     private sealed class AheadClock : TimeProvider
