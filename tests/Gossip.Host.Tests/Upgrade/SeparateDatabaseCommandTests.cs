@@ -1,4 +1,5 @@
 using Gossip.Tests;
+using Gossip.Tests.Nodes;
 using Gossip.Tests.Storage;
 
 namespace Gossip.Host.Tests.Upgrade;
@@ -74,7 +75,8 @@ public sealed class SeparateDatabaseCommandTests(PostgresServer server)
         var file = CreatePath();
         await File.WriteAllTextAsync(file, $"gossip {{ {settings} }}");
         var (_, output, _) = await GossipProcess.RunAsync(
-            "doctor", "--config", file, "--listen", "127.0.0.1:0", "--api", "127.0.0.1:0");
+            "doctor", "--config", file, "--network", RigDefaults.Network,
+            "--listen", "127.0.0.1:0", "--api", "127.0.0.1:0");
         return output;
     }
 }
