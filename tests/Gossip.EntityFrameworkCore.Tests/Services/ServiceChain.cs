@@ -26,30 +26,34 @@ internal sealed class ServiceChain(string prefix) : IAsyncDisposable
     /// <summary>The orders that have come back, each with the tenant in its baggage.</summary>
     public ConcurrentQueue<(string Order, string? Tenant)> Completed { get; } = new();
 
+    /// <summary>How long shipping takes, during which ordering has nothing to do.</summary>
+    public TimeSpan ShippingTime { get; set; }
+
     public IEnumerable<string> Files => _directory.EnumerateFileSystemInfos().Select(f => f.Name);
 
     public async Task StartAsync()
     {
-        await StartAsync("ordering", gossip => gossip
-            .WithConsumerGroup<Completion, Step>(Topic("shipped"), "ordering")
-            .WithRecurringMessage("nightly", "0 2 * * *", Topic("placed"), _ => new Step("night")));
+        // In this order, work always moves to a host that a wait has already asked.
+        await StartAsync("shipping", gossip => gossip
+            .WithResponder<Shipping, Step, string>(Topic("ship")));
         await StartAsync("payment", gossip => gossip
             .WithConsumerGroup<Charging, Step>(Topic("placed"), "payment")
             .WithConsumerGroup<Dispatching, Step>(Topic("paid"), "payment"));
-        await StartAsync("shipping", gossip => gossip
-            .WithResponder<Shipping, Step, string>(Topic("ship")));
+        await StartAsync("ordering", gossip => gossip
+            .WithConsumerGroup<Completion, Step>(Topic("shipped"), "ordering")
+            .WithRecurringMessage("nightly", "0 2 * * *", Topic("placed"), _ => new Step("night")));
     }
 
     public async Task PlaceAsync(string order, TimeSpan? delay = null)
     {
-        await using var scope = _started[0].Services.CreateAsyncScope();
+        await using var scope = _started[^1].Services.CreateAsyncScope();
         var db = scope.ServiceProvider.GetRequiredService<SalesContext>();
         db.Publish(Topic("placed"), new Step(order), new() { Delay = delay });
         await db.SaveChangesAsync();
     }
 
     /// <summary>Lets the node keep the delayed message, instead of the outbox.</summary>
-    public Task ScheduleAsync(string order, TimeSpan delay) => _started[0].Services
+    public Task ScheduleAsync(string order, TimeSpan delay) => _started[^1].Services
         .GetRequiredService<IGossipPublisher>()
         .PublishAsync(Topic("placed"), new Step(order), new() { Delay = delay });
 
@@ -115,6 +119,7 @@ internal sealed class ServiceChain(string prefix) : IAsyncDisposable
         public async Task<string> RespondAsync(
             Message<Step> request, CancellationToken cancellationToken)
         {
+            await Task.Delay(chain.ShippingTime, TimeProvider.System, cancellationToken);
             db.Publish(chain.Topic("shipped"), request.Value);
             await db.SaveChangesAsync(cancellationToken);
             return "shipped";

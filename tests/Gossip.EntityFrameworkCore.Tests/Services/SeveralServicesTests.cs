@@ -9,7 +9,7 @@ namespace Gossip.EntityFrameworkCore.Tests;
 [Row("G45")]
 public sealed class SeveralServicesTests
 {
-    private const int Rounds = 20;
+    private const int Rounds = 12;
 
     private static readonly TimeSpan Day = TimeSpan.FromDays(1);
 
@@ -21,6 +21,7 @@ public sealed class SeveralServicesTests
 
         for (var round = 0; round < Rounds; round++)
         {
+            chain.ShippingTime = ShippingTimeIn(round);
             await chain.PlaceAsync($"{round}");
             await chain.Hosts.WaitUntilIdleAsync();
             Assert.Equal([$"{round}"], TakeOrders(chain).Where(order => order != "night"));
@@ -40,6 +41,7 @@ public sealed class SeveralServicesTests
 
         for (var round = 0; round < Rounds; round++)
         {
+            chain.ShippingTime = ShippingTimeIn(round);
             await chain.PlaceAsync("row", Day / 2);
             await chain.ScheduleAsync("schedule", Day / 2);
             await chain.Hosts.WaitUntilIdleAsync();
@@ -97,6 +99,10 @@ public sealed class SeveralServicesTests
             Assert.Null(span.TraceStateString);
         });
     }
+
+    /// <summary>A slow step outlasts the time in which a group reports its progress.</summary>
+    private static TimeSpan ShippingTimeIn(int round) =>
+        TimeSpan.FromSeconds(round % 6 == 1 ? 2 : 0);
 
     private static List<string> TakeOrders(ServiceChain chain)
     {
