@@ -300,7 +300,7 @@ internal sealed class ResponderDirectory(
 
         public int OpenRequests { get; set; }
 
-        /// <inheritdoc cref="Requests.Capacity.Of"/>
+        /// <summary>How many requests it runs at once; null if it has not said so.</summary>
         public int? Capacity { get; set; }
 
         /// <summary>Whether another request would wait behind those of this caller.</summary>

@@ -271,12 +271,13 @@ public sealed class LayersTests : IDisposable
     [Fact]
     public void None_clears_a_list_unless_it_can_be_an_element()
     {
-        var options = Read(
+        var result = Read(
             "gossip.bootstrap = [\"seed:7700\"]",
-            [("GOSSIP_BOOTSTRAP", "none"), ("GOSSIP_TOPICS", "none")]).Settings.Options;
+            [("GOSSIP_BOOTSTRAP", "none"), ("GOSSIP_TOPICS", "none")]);
 
-        Assert.Empty(options.Bootstrap);
-        Assert.Equal([new TopicName("none")], options.Topics);
+        Assert.Empty(result.Errors);
+        Assert.Empty(result.Settings.Options.Bootstrap);
+        Assert.Equal([new TopicName("none")], result.Settings.Options.Topics);
     }
 
     private static readonly string Member = P256Signer.Generate().Self.ToString();
