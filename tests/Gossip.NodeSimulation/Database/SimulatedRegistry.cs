@@ -188,6 +188,9 @@ internal sealed class SimulatedRegistry : ISeatRegistry
     public ValueTask DisposeAsync()
     {
         _isClosed = true;
+
+        // The real channel has its own connections, so it does not fail with the registry.
+        Channel?.Dispose();
         Disconnect(TimeSpan.Zero);
         return ValueTask.CompletedTask;
     }
