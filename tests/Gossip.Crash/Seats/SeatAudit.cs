@@ -84,15 +84,23 @@ internal sealed class SeatAudit(SeatRig rig, IReadOnlyList<SeatLoad> loads)
             }
         }
 
-        var seats = await rig.QueryAsync<long>("SELECT count(*) FROM gossip_seats.seats");
-        var tables = await rig.QueryAsync<long>(
-            "SELECT count(*) FROM pg_tables WHERE schemaname = 'gossip_seats'");
+        var seats = await CountAsync("gossip_seats.seats");
+        var tables = await CountAsync("pg_tables WHERE schemaname = 'gossip_seats'");
         rig.Ledger.RecordMax("seats_max", seats);
         rig.Ledger.RecordMax("tables_max", tables);
         var allowed = rig.Fleet.InstancesMax + rig.Fleet.All
             .Skip(SeatLayout.Services.Sum(SeatLayout.SizeOf)).Count(MayHaveFoundNoSeat);
         rig.Checks.Judge(
             SeatCheck.Seats, seats <= allowed, $"{seats} seats exist, but {allowed} are enough");
+    }
+
+    /// <summary>Counts the rows in all databases.</summary>
+    private async Task<long> CountAsync(string rows)
+    {
+        var services = rig.Separate is null ? [SeatLayout.Shop] : SeatLayout.Services;
+        var counts = await Task.WhenAll(services.Select(
+            service => rig.QueryAsync<long>($"SELECT count(*) FROM {rows}", service)));
+        return counts.Sum();
     }
 
     private bool MayHaveFoundNoSeat(SeatInstance instance)

@@ -72,6 +72,10 @@ internal enum SeatCheck
     /// <summary>A restore succeeds, and no instance writes to its partial schema.</summary>
     Restore,
 
+    /// <summary>A copy of a database exchanges no messages with the services, reports their
+    /// refusal, and causes no problem there.</summary>
+    Isolation,
+
     /// <summary>No instance has an unhandled exception.</summary>
     Exception,
 }

@@ -41,6 +41,11 @@ internal static class SeatCommand
         Description = "With --seats: how the instances can reach each other.",
     };
 
+    private static readonly Option<SeatDatabases> Databases = new("--databases")
+    {
+        Description = "With --seats: whether the services share a database, or have one each.",
+    };
+
     private static readonly Option<bool> Each = new("--each")
     {
         Description = "With --seats: each seed continues until it has had each kind of fault.",
@@ -59,7 +64,7 @@ internal static class SeatCommand
 
     public static Option[] Options =>
     [
-        Seats, Seconds, Faults, Routes,
+        Seats, Seconds, Faults, Routes, Databases,
         Each, Release, Upgrade, Patience, LateLimit, ProbeLimit, Slowdown,
     ];
 
@@ -72,6 +77,15 @@ internal static class SeatCommand
         if (PostgresServer.Programs is null)
         {
             throw CommandException.Usage("--seats needs PostgreSQL: apt-get install postgresql");
+        }
+
+        if (settings is { Databases: SeatDatabases.Separate } and ({ IsManaged: true }
+            or { Builds: not SeatBuilds.Current }
+            or { Routes: SeatRoutes.None or SeatRoutes.OneWay }))
+        {
+            throw CommandException.Usage(
+                "--databases Separate needs the current build, the usual faults, and --routes All "
+                + "or NoLink.");
         }
 
         if (settings.Builds != SeatBuilds.Current && !File.Exists(SeatInstance.ReleaseProgram))
@@ -103,6 +117,7 @@ internal static class SeatCommand
         ProbeTimeMax = ReadLimit(result, ProbeLimit),
         Faults = ReadFaults(result),
         Routes = result.GetValue(Routes),
+        Databases = result.GetValue(Databases),
         Builds = (result.GetValue(Release), result.GetValue(Upgrade)) switch
         {
             (true, true) => throw CommandException.Usage("Give either --release or --upgrade."),

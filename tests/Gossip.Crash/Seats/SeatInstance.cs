@@ -35,8 +35,8 @@ internal sealed class SeatInstance : IAsyncDisposable
         var listen = Ports.FindAddress();
         _proxy = new(listen, () => rig.Links.Of(service, number));
         Host = new(
-            service, rig.Servers.ForNodes, rig.Servers.ForTables, listen, _proxy.Address,
-            Ports.FindAddress(), Ports.FindAddress(), rig.Settings.Routes != SeatRoutes.NoLink);
+            service, rig.AccessOf(service), listen, _proxy.Address, Ports.FindAddress(),
+            Ports.FindAddress(), rig.Settings.Routes != SeatRoutes.NoLink);
         _reachability = new(rig, this);
         _starting = rig.Timeline.Begin(Disturbance.Starting, this);
         var folder = Directory.CreateDirectory(Path.Combine(rig.Folder, $"{this}")).FullName;

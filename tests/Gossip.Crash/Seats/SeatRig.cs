@@ -1,4 +1,5 @@
 using System.Data.Common;
+using Gossip.Tests.Storage;
 
 namespace Gossip.Crash;
 
@@ -45,12 +46,22 @@ internal sealed class SeatRig
 
     public SeatFleet Fleet { get; }
 
+    /// <summary>Null if all services share one database.</summary>
+    public SeparateDatabases? Separate { get; set; }
+
+    /// <summary>Is set in the rig of a copy, which has its own instance, ledger and checks.
+    /// </summary>
+    public SeatAccess? CopyAccess { get; init; }
+
     /// <summary>Is canceled when the trial is over or cannot continue.</summary>
     public CancellationToken Stop => _stop.Token;
 
     public string? Failure => _failure;
 
-    public void Note(string text) => _log($"{SeatClock.Format(SeatClock.Now)} {text}");
+    public SeatAccess AccessOf(string service) =>
+        CopyAccess ?? Separate?.AccessOf(service) ?? new(Servers.ForNodes, Servers.ForTables);
+
+    public void Note(string text) => _log(text);
 
     public void Abort(string reason)
     {
@@ -100,7 +111,9 @@ internal sealed class SeatRig
         UntilAsync(() => Task.FromResult(isMet()), unmet);
 
     /// <summary>Returns the result of a query, and waits for the server if it is down.</summary>
-    public async Task<T> QueryAsync<T>(string sql)
+    /// <param name="sql">The query.</param>
+    /// <param name="service">The service in whose database it runs.</param>
+    public async Task<T> QueryAsync<T>(string sql, string service = SeatLayout.Shop)
     {
         object? result = null;
         await UntilAsync(TryAsync, $"the server does not answer '{sql}'");
@@ -111,7 +124,9 @@ internal sealed class SeatRig
             var began = SeatClock.Now;
             try
             {
-                result = await Servers.Primary.QueryAsync(sql);
+                var database =
+                    Separate?.AccessOf(service).Database ?? Servers.Primary.DefaultDatabase;
+                result = await PostgresServer.QueryAsync(database, sql);
                 return true;
             }
             catch (DbException) when (Timeline.Had(Disturbance.ServerDown, began))

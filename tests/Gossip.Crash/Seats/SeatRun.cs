@@ -17,8 +17,12 @@ internal sealed class SeatRun(SeatSettings settings, Action<string> log)
         await using var servers = new SeatServers(settings);
         await servers.StartAsync();
         var folder = Directory.CreateTempSubdirectory("gossip-seats-");
-        var rig = new SeatRig(settings, servers, folder.FullName, log);
+        var rig = new SeatRig(settings, servers, folder.FullName, Note);
         rig.Note($"the logs of seed {settings.Seed} are in {folder} until it has passed");
+        using var separate = settings.Databases == SeatDatabases.Separate
+            ? await SeparateDatabases.CreateAsync(rig)
+            : null;
+        rig.Separate = separate;
         var seeds = new Random(settings.Seed);
         var loads = SeatLoad.CreateAll(rig, seeds);
         await using (stop.Register(() => rig.Abort("the trial was interrupted")))
@@ -38,7 +42,7 @@ internal sealed class SeatRun(SeatSettings settings, Action<string> log)
         return report;
     }
 
-    private static async Task CreateTablesAsync(string database)
+    private static async Task CreateTablesAsync(SeatRig rig)
     {
         await using var db =
             new SeatContext(new DbContextOptionsBuilder<SeatContext>().UseNpgsql().Options);
@@ -46,13 +50,16 @@ internal sealed class SeatRun(SeatSettings settings, Action<string> log)
         foreach (var service in SeatLayout.WithTables)
         {
             await PostgresServer.QueryAsync(
-                database, $"CREATE SCHEMA {service}; SET search_path = {service}; {script}");
+                rig.AccessOf(service).Tables,
+                $"CREATE SCHEMA {service}; SET search_path = {service}; {script}");
         }
     }
 
+    private void Note(string text) => log($"{SeatClock.Format(SeatClock.Now)} {text}");
+
     private async Task PerformAsync(SeatRig rig, SeatLoad[] loads, Random seeds)
     {
-        await CreateTablesAsync(rig.Servers.ForTables);
+        await CreateTablesAsync(rig);
         await Task.WhenAll(SeatLayout.Services.Select(service =>
             rig.GuardAsync(() => rig.Fleet.StartAsync(service, SeatLayout.SizeOf(service)))));
         rig.Stop.ThrowIfCancellationRequested();

@@ -19,6 +19,8 @@ internal sealed record SeatSettings(int Seed)
 
     public SeatRoutes Routes { get; init; }
 
+    public SeatDatabases Databases { get; init; }
+
     /// <summary>How long the audit waits for a promise while nothing is disturbed.</summary>
     public TimeSpan Patience { get; init; } = TimeSpan.FromMinutes(3);
 
@@ -45,6 +47,15 @@ internal enum SeatBuilds
 
     /// <summary>Release 0.5.0, until a rolling deployment has replaced it.</summary>
     Upgrade,
+}
+
+/// <summary>Where the services have their seats and their tables.</summary>
+internal enum SeatDatabases
+{
+    Shared,
+
+    /// <summary>Each has its own database, and a copy of one runs beside them.</summary>
+    Separate,
 }
 
 /// <summary>How the instances can reach each other while there is no fault.</summary>

@@ -21,7 +21,7 @@ internal static class FreezeFaults
         var (rig, fleet, early) = (stage.Rig, stage.Fleet, stage.Toss() ? 1 : 0);
         var frozen = await fleet.ClaimOneAsync(stage.Random);
         var query = $"SELECT number FROM gossip_seats.seats WHERE did = '{frozen.Did}'";
-        var taking = await rig.QueryAsync<long>(query);
+        var taking = await rig.QueryAsync<long>(query, frozen.Service);
         rig.Note($"{frozen} is frozen");
         await frozen.FreezeAsync();
         await fleet.StartAsync(frozen.Service, early);
@@ -29,7 +29,7 @@ internal static class FreezeFaults
             async () =>
             {
                 await rig.PauseAsync(1);
-                return await rig.QueryAsync<long>(query) != taking;
+                return await rig.QueryAsync<long>(query, frozen.Service) != taking;
             },
             $"the frozen {frozen} still has its seat");
         await fleet.StartAsync(frozen.Service, 1 - early);

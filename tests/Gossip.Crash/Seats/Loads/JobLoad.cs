@@ -71,7 +71,7 @@ internal sealed class JobLoad(SeatRig rig, Random seeds) : SeatLoad(rig, seeds)
             Ledger.RecordMax($"late_seconds_max_{kind}_calm", late.TotalSeconds);
         }
         else if (periods is [{ Kind: Disturbance.Frozen, Instance: { } frozen } freeze]
-            && frozen.Service != job.Service
+            && frozen.Service != job.Service && !MayWaitFor(frozen.Service, job)
             && job.DueMax >= freeze.From && job.DueMax <= freeze.To)
         {
             Ledger.RecordMax($"late_seconds_max_{kind}_frozen", late.TotalSeconds);
@@ -82,6 +82,11 @@ internal sealed class JobLoad(SeatRig rig, Random seeds) : SeatLoad(rig, seeds)
                 + $"at {SeatClock.Format(handled)}, while {frozen} was frozen");
         }
     }
+
+    /// <summary>A service in another database can hold a cancellation, if it has the topic.
+    /// </summary>
+    private bool MayWaitFor(string service, Job job) => Rig.Separate is not null && job.IsDelayed
+        && SeatLayout.ConsumersOf(SeatLayout.JobsOf(job.Service)).Contains(service);
 
     /// <summary>The due time is known only to lie between the call's start and its answer.
     /// </summary>

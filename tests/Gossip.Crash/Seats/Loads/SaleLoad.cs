@@ -42,7 +42,7 @@ internal sealed class SaleLoad(SeatRig rig, Random seeds) : SeatLoad(rig, seeds)
         };
 
     private Task<long[]> ReadRowsAsync(string service) =>
-        Rig.QueryAsync<long[]>($"SELECT ARRAY(SELECT \"Number\" FROM {service}.records)");
+        Rig.QueryAsync<long[]>($"SELECT ARRAY(SELECT \"Number\" FROM {service}.records)", service);
 
     private async Task SellAsync(Random random)
     {

@@ -23,6 +23,7 @@ internal abstract class SeatLoad(SeatRig rig, Random seeds)
         new CancellationLoad(rig, seeds), new RecurringLoad(rig, seeds), new ValueLoad(rig, seeds),
         new RequestLoad(rig, seeds), new BroadcastLoad(rig, seeds), new CacheLoad(rig, seeds),
         new SessionLoad(rig, seeds), new WillLoad(rig, seeds),
+        .. rig.Separate is null ? [] : new SeatLoad[] { new CopyLoad(rig, seeds) },
     ];
 
     /// <summary>Runs until it is ended, and until the calls that have begun are over.</summary>

@@ -22,6 +22,19 @@ internal sealed class SchemaDump(PostgresServer server, string path)
     public async Task CreateAsync() => ThrowIfFailed(
         await RunAsync("pg_dump", ["-h", _database.Host!, .. Login, "-Fc", "-n", Schema, "-f"]));
 
+    /// <summary>Copies a whole database of the server into an empty one.</summary>
+    public async Task CopyAsync(string original, string copy)
+    {
+        ThrowIfFailed(await RunAsync("pg_dump", [.. ConnectTo(original), "-Fc", "-f"]));
+        ThrowIfFailed(await RunAsync("pg_restore", ConnectTo(copy)));
+
+        string[] ConnectTo(string database) =>
+        [
+            "-h", _database.Host!, "-U", _database.Username!,
+            "-d", new NpgsqlConnectionStringBuilder(database).Database!,
+        ];
+    }
+
     /// <summary>Restores it over a slow link, and returns the errors of pg_restore.</summary>
     /// <param name="options">Further options of pg_restore.</param>
     /// <param name="pauses">

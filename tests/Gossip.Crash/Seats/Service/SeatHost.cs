@@ -19,19 +19,19 @@ namespace Gossip.Crash;
 /// <summary>Configures an instance of a service. All of Gossip's timeouts keep their defaults.
 /// </summary>
 internal sealed record SeatHost(
-    string Service, string Database, string Tables, string Listen, string Advertise, string Mqtt,
-    string Http, bool HasLink)
+    string Service, SeatAccess Access, string Listen, string Advertise, string Mqtt, string Http,
+    bool HasLink)
 {
     /// <summary>A long outage of the database must not cause dead letters.</summary>
     private static readonly ConsumerGroupOptions Persistent =
         new() { MaxAttempts = int.MaxValue, MaxRetryDelay = TimeSpan.FromSeconds(2) };
 
     public static SeatHost Parse(string[] arguments) => new(
-        arguments[0], arguments[1], arguments[2], arguments[3], arguments[4], arguments[5],
-        arguments[6], bool.Parse(arguments[7]));
+        arguments[0], SeatAccess.Parse(arguments[6..]), arguments[1], arguments[2], arguments[3],
+        arguments[4], bool.Parse(arguments[5]));
 
     public string[] ToArguments() =>
-        [Service, Database, Tables, Listen, Advertise, Mqtt, Http, $"{HasLink}"];
+        [Service, Listen, Advertise, Mqtt, Http, $"{HasLink}", .. Access.ToArguments()];
 
     public IHost Build() => Service == Shop ? BuildShop() : BuildWorker();
 
@@ -76,13 +76,15 @@ internal sealed record SeatHost(
             .AddFilter("ZiggyCreatures", LogLevel.Warning);
         var options = new GossipOptions
         {
-            SharedDatabase = Database,
+            SharedDatabase = Access.Database,
+            Bootstrap = Access.Bootstrap,
             Listen = Listen,
             Advertise = Advertise,
         };
 
-        // Release 0.5.0 has no such option.
+        // Release 0.5.0 has no such options.
         typeof(GossipOptions).GetProperty("DatabaseLink")?.SetValue(options, HasLink);
+        typeof(GossipOptions).GetProperty("MemberSecret")?.SetValue(options, Access.Secret);
         var gossip = builder.Services.AddGossip(options).AddMessage<SeatMessage>("numbered");
         foreach (var (_, topic) in Groups.Where(group => group.Service == Service))
         {
@@ -99,7 +101,7 @@ internal sealed record SeatHost(
         if (WithTables.Contains(Service))
         {
             builder.Services.AddDbContext<SeatContext>(
-                db => db.UseNpgsql($"{Tables};Search Path={Service};Maximum Pool Size=5"));
+                db => db.UseNpgsql($"{Access.Tables};Search Path={Service};Maximum Pool Size=5"));
             builder.Services.AddGossipOutbox<SeatContext>();
         }
 
