@@ -21,6 +21,7 @@ internal sealed class ServiceWatch(ServicesFeature feature, Instance instance)
         new("services: instances with and without the secret had to be connected");
 
     private ImmutableArray<PeerView> _peers = [];
+    private ImmutableArray<PartitionView> _unreachable = [];
     private TimeSpan _lackedBillingAt = instance.CreatedAt;
 
     private World World => feature.World;
@@ -54,6 +55,12 @@ internal sealed class ServiceWatch(ServicesFeature feature, Instance instance)
             }
         }
 
+        foreach (var peer in _unreachable)
+        {
+            yield return feature.Describe(
+                "unreachable-stays", $"{instance} still misses {peer.Name} ({peer.Did}).");
+        }
+
         if (IsShop && !World.Neighbors.Exists(IsConnectedTo))
         {
             yield return feature.Describe("apart", $"{instance} does not reach billing.");
@@ -70,6 +77,7 @@ internal sealed class ServiceWatch(ServicesFeature feature, Instance instance)
         while (instance.IsServing)
         {
             _peers = instance.Node.Peers();
+            _unreachable = instance.Node.Status().Partitions;
             CheckProblems();
             if (IsShop)
             {
