@@ -64,8 +64,15 @@ internal sealed class Deadline(TimeProvider time)
 
         async Task PollUntilAsync(CancellationToken limit)
         {
-            while ((missing = await findMissing().ConfigureAwait(false)).Count > 0)
+            while (true)
             {
+                // A look can hang, for example in the database of an outbox.
+                missing = await findMissing().WaitAsync(limit).ConfigureAwait(false);
+                if (missing.Count == 0)
+                {
+                    return;
+                }
+
                 await Task.Delay(PollInterval, time, limit).ConfigureAwait(false);
             }
         }

@@ -92,6 +92,42 @@ public sealed class InboxMiddlewareTests(PostgresServer server) : DatabaseTests(
         Assert.Contains("AddGossipOutbox<ShopContext>", failure.Message);
     }
 
+    [Theory]
+    [InlineData(ServiceLifetime.Transient, "injects ShopContext")]
+    [InlineData(ServiceLifetime.Scoped, "injects DbContext")]
+    public async Task A_second_instance_of_the_context_whose_changes_would_be_lost_is_refused(
+        ServiceLifetime lifetime, string expected)
+    {
+        var builder = Host.CreateEmptyApplicationBuilder(new());
+        builder.Services.AddGossipOutbox<ShopContext>()
+            .AddDbContext<ShopContext>(db => db.UseSqlite("Data Source=:memory:"), lifetime)
+            .AddScoped<DbContext, ShopContext>();
+        builder.Services.AddGossip(new GossipOptions { Listen = null })
+            .UseInbox<ShopContext>()
+            .WithConsumerGroup<Biller, string>("sales", "billing");
+        using var host = builder.Build();
+
+        var failure = await Assert.ThrowsAsync<InvalidOperationException>(() => host.StartAsync());
+
+        Assert.Contains(expected, failure.Message);
+    }
+
+    [Fact]
+    public async Task A_responder_that_middleware_repeats_saves_only_its_last_attempt()
+    {
+        await using var shop = await CreateShopAsync(Provider.Sqlite);
+        var app = await StartAsync(shop, Provider.Sqlite, gossip => gossip
+            .UseMiddleware<Repeating>()
+            .UseInbox<ShopContext>()
+            .WithResponder<Unsteady, string, string>("desk"));
+        var patient = new GossipRequestOptions { Timeout = TimeSpan.FromMinutes(5) };
+
+        await app.Node.RequestAsync<string, string>("desk", "ok", patient);
+
+        await using var db = shop.Open();
+        Assert.Equal(1, await db.Letters.CountAsync());
+    }
+
     /// <summary>On PostgreSQL, the context has a retrying execution strategy.</summary>
     private static Task<ShopInstance> StartAsync(
         Shop shop, Provider provider, Action<GossipBuilder> register)
@@ -124,6 +160,29 @@ public sealed class InboxMiddlewareTests(PostgresServer server) : DatabaseTests(
     {
         public Task HandleAsync(Message<string> message, CancellationToken cancellationToken) =>
             db.HandleOnceAsync("billing", message, () => db.Add(new Letter()), cancellationToken);
+    }
+
+    internal sealed class Repeating : IMessageMiddleware
+    {
+        public async Task InvokeAsync(MessageContext context, MessageDelegate next)
+        {
+            var stop = context.CancellationToken;
+            context.CancellationToken = new(canceled: true);
+            await Assert.ThrowsAsync<OperationCanceledException>(() => next(context));
+            context.CancellationToken = stop;
+            await next(context);
+        }
+    }
+
+    internal sealed class Unsteady(ShopContext db) : IGossipResponder<string, string>
+    {
+        public Task<string> RespondAsync(
+            Message<string> request, CancellationToken cancellationToken)
+        {
+            db.Letters.Add(new());
+            cancellationToken.ThrowIfCancellationRequested();
+            return Task.FromResult("done");
+        }
     }
 
     internal sealed class Desk(ShopContext db) : IGossipResponder<string, string>

@@ -10,11 +10,11 @@ public class PermanentFailureException(string message, Exception? innerException
     : Exception(message, innerException)
 {
     /// <summary>Of several failures, all must be permanent, because a retry may fix one.</summary>
-    internal static bool IsIn(Exception? failure) => failure switch
+    internal static PermanentFailureException? FindIn(Exception? failure) => failure switch
     {
-        null => false,
-        PermanentFailureException => true,
-        AggregateException { InnerExceptions: [_, ..] all } => all.All(IsIn),
-        _ => IsIn(failure.InnerException),
+        null => null,
+        PermanentFailureException permanent => permanent,
+        AggregateException several when several.InnerExceptions.Any(e => FindIn(e) is null) => null,
+        _ => FindIn(failure.InnerException),
     };
 }

@@ -65,10 +65,18 @@ internal sealed class ScopedHandler<THandler>
             return context.Reply;
         }
 
-        Task RunFromAsync(int step, MessageContext context) => step == _middleware.Length
-            ? _handler.UseAsync(context.Services, handler => handle(handler, context))
-            : _middleware[step].UseAsync(
-                context.Services,
-                middleware => middleware.InvokeAsync(context, c => RunFromAsync(step + 1, c)));
+        Task RunFromAsync(int step, MessageContext context)
+        {
+            return step == _middleware.Length
+                ? _handler.UseAsync(context.Services, handler => handle(handler, context))
+                : _middleware[step].UseAsync(
+                    context.Services, middleware => middleware.InvokeAsync(context, NextAsync));
+
+            // The handler would not get the message of another context, but the inbox would.
+            Task NextAsync(MessageContext passed) => passed == context
+                ? RunFromAsync(step + 1, context)
+                : throw new InvalidOperationException(
+                    "Middleware must pass on the context that it has received.");
+        }
     }
 }

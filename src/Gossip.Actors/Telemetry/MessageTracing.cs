@@ -108,7 +108,7 @@ internal static class MessageTracing
             losesBaggage = true;
         }
 
-        var state = span.TraceStateString;
+        var state = MessageBaggage.RemoveFrom(span.TraceStateString);
         return IfFits([.. payloads.Select(payload => WithContext(payload, state))])
             ?? IfFits(payloads.SetItem(0, WithContext(payloads[0], state)))
             ?? payloads;

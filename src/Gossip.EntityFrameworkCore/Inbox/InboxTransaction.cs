@@ -22,7 +22,8 @@ internal sealed class InboxTransaction(DbContext db, string consumer, string key
         return db.ChangeTracker.HasChanges()
             ? throw new InvalidOperationException(
                 "The context has unsaved changes, which a repeated message would make again. Make "
-                + "them in the function that you pass to HandleOnceAsync, or after UseInbox.")
+                + "them in the function that you pass to HandleOnceAsync, or register the "
+                + "middleware that makes them after UseInbox.")
             : new SingleAttempt(db).ExecuteAsync(() => HandleUnlessRecordedAsync(handle, stop));
     }
 

@@ -27,7 +27,8 @@ internal static class HostWork
         }
 
         var before = await ReadAsync(hosts, stop).ConfigureAwait(false);
-        List<string> work = [.. FindUnconnected(hosts), .. FindLacking(before)];
+        List<string> work =
+            [.. FindUnconnected(hosts), .. FindUnjoined(hosts, before), .. FindLacking(before)];
 
         // A request leaves no message, and its responder can write to the outbox of any host.
         // After one round without work, no handler is running that could still send one.
@@ -52,6 +53,13 @@ internal static class HostWork
         where other != host
             && !host.Node!.Contact.Links.Values.Any(link => link.Member == other.Node!.Did)
         select $"{host.Label} is not connected to {other.Label}.";
+
+    private static IEnumerable<string> FindUnjoined(List<TestHost> hosts, List<TopicCopy> copies) =>
+        from host in hosts
+        where host.Node!.Options.JoinsMemberTopics
+        from topic in copies.Select(copy => copy.Topic.Name).Distinct()
+        where TopicOffer.IsOffered(topic) && host.Node!.Find(topic) is null
+        select $"{host.Label} has not joined topic '{topic}'.";
 
     private static IEnumerable<string> FindLacking(List<TopicCopy> copies) =>
         from copy in copies

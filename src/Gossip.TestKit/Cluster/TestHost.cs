@@ -37,6 +37,7 @@ internal sealed class TestHost(HostNetwork network, int number, Task<GossipNode>
             ActorDatabase = null,
             DataDirectory = null,
             KeyPassphraseFile = null,
+            AdmitInvited = false,
             Members = [],
             MemberSecret = null,
             MemberSecretFile = null,

@@ -19,7 +19,7 @@ public static class OutboxSample
             .PartitionBy<SaleRecorded>(sale => sale.Customer);
 
         gossip.UseInbox<SalesContext>();
-        gossip.WithConsumerGroup<ReceiptWriter, SaleRecorded>("sales", "receipts");
+        gossip.WithConsumerGroup<ReceiptWriter, SaleRecorded>("sales/events", "receipts");
     }
 
     public static void RegisterJob(HostApplicationBuilder builder, string connectionString)
@@ -35,7 +35,7 @@ public static class OutboxSample
     {
         var sale = new Sale(Guid.CreateVersion7(), "Ada", 12.50m);
         db.Sales.Add(sale);
-        db.Publish("sales", new SaleRecorded(sale.Id, sale.Customer));
+        db.Publish("sales/events", new SaleRecorded(sale.Id, sale.Customer));
         await db.SaveChangesAsync();
     }
 

@@ -169,7 +169,7 @@ internal sealed class HandlerLoop<T>(
                 worker.Id.Name, worker.Topic,
                 MessageOrigin.IdOf(delivery.Entry.Entry.Id, delivery.Index), delivery.Attempt,
                 isFinal ? delivery.Attempt : worker.Settings.AttemptsMax, e);
-            var error = MessageFailure.ErrorOf(e);
+            var error = MessageFailure.ErrorOf(PermanentFailureException.FindIn(e) ?? e);
             worker.LastError = error;
             return new(delivery.Token, DeliveryOutcome.Failed, error) { IsFinal = isFinal };
         }
@@ -183,7 +183,7 @@ internal sealed class HandlerLoop<T>(
     {
         try
         {
-            return PermanentFailureException.IsIn(failure)
+            return PermanentFailureException.FindIn(failure) is not null
                 || worker.Options.IsPermanentFailure?.Invoke(failure) == true;
         }
 #pragma warning disable CA1031 // The attempt must still count, or the message would never end.

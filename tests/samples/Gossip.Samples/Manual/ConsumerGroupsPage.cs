@@ -13,12 +13,12 @@ public static class ConsumerGroupsPage
         builder.Services.AddGossip(builder.Configuration.GetSection("Gossip"))
             .AddMessage<OrderPlaced>("order-placed")
             .PartitionBy<OrderPlaced>(order => order.Customer)
-            .WithConsumerGroup<Invoicer, OrderPlaced>("orders", group: "invoicing");
+            .WithConsumerGroup<Invoicer, OrderPlaced>("ordering/orders", group: "invoicing");
     }
 
     public static void RegisterWithOptions(GossipBuilder gossip)
     {
-        gossip.WithConsumerGroup<Invoicer, OrderPlaced>("orders", "invoicing", new()
+        gossip.WithConsumerGroup<Invoicer, OrderPlaced>("ordering/orders", "invoicing", new()
         {
             Start = StartAt.Now,
             MaxAttempts = 3,
@@ -66,23 +66,26 @@ public static class ConsumerGroupsPage
 
     public static async Task ResetAsync(GossipNode node, CancellationToken token)
     {
-        await node.Groups.ResetAsync("orders", "invoicing", StartAt.Beginning, token);
+        await node.Groups.ResetAsync("ordering/orders", "invoicing", StartAt.Beginning, token);
     }
 
     public static async Task JoinFromNowAsync(
         GossipNode node, Invoicer invoicer, CancellationToken token)
     {
         await using var worker = await node.Groups.JoinAsync<OrderPlaced>(
-            "orders", "invoicing", invoicer.HandleAsync, new() { Start = StartAt.Now }, token);
+            "ordering/orders", "invoicing", invoicer.HandleAsync, new() { Start = StartAt.Now },
+            token);
     }
 
     public static async Task ReviewAsync(GossipNode node, CancellationToken token)
     {
-        await foreach (var letter in node.Groups.ReadDeadLettersAsync("orders", "invoicing", token))
+        var letters = node.Groups.ReadDeadLettersAsync("ordering/orders", "invoicing", token);
+        await foreach (var letter in letters)
         {
             if (letter.Error.StartsWith("TimeoutException", StringComparison.Ordinal))
             {
-                await node.Groups.RetryDeadLetterAsync("orders", "invoicing", letter.Id, token);
+                await node.Groups.RetryDeadLetterAsync(
+                    "ordering/orders", "invoicing", letter.Id, token);
             }
         }
     }
@@ -90,7 +93,7 @@ public static class ConsumerGroupsPage
     public static async Task WaitInTestAsync(IServiceProvider services, CancellationToken token)
     {
         var node = services.GetRequiredService<GossipNode>();
-        await node.Groups.WaitUntilIdleAsync("orders", "invoicing", token);
+        await node.Groups.WaitUntilIdleAsync("ordering/orders", "invoicing", token);
     }
 
     public static async Task ExportAsync(GossipNode node, IExport export, CancellationToken token)
@@ -101,7 +104,8 @@ public static class ConsumerGroupsPage
             PinnedWorkers = ["shop-0", "shop-1", "shop-2"],
         };
 
-        await using var worker = await node.Groups.JoinAsync("orders", "export", options, token);
+        await using var worker =
+            await node.Groups.JoinAsync("ordering/orders", "export", options, token);
         var batch = await worker.FetchAsync(100, wait: TimeSpan.FromSeconds(30), token);
         await export.WriteAsync(batch.Select(fetched => fetched.Message.Value), token);
         await worker.AcknowledgeAsync(batch.Select(fetched => fetched.Token), token);
@@ -116,7 +120,7 @@ public static class ConsumerGroupsPage
             OnUnreadable = UnreadableAction.Wait,
         };
         await foreach (var message in
-            subscriber.SubscribeAsync<OrderPlaced>("orders", options, token))
+            subscriber.SubscribeAsync<OrderPlaced>("ordering/orders", options, token))
         {
             await view.SaveAsync(message.Value, message.Cursor, token);
         }

@@ -9,7 +9,7 @@ public static class ManualSample
     public static async Task RunAsync(TextWriter output, CancellationToken stop)
     {
         await using var peer = await Samples.StartAsync(stop);
-        await peer.JoinAsync(new TopicName("orders"), stop);
+        await peer.JoinAsync(new TopicName("ordering/orders"), stop);
         await HostingPage.WithoutHostAsync(
             new() { Listen = null, Bootstrap = [peer.Address!] },
             new() { Messages = new MessageTypes().Add<Order>("order") },

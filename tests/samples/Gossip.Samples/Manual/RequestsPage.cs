@@ -12,7 +12,7 @@ public static class RequestsPage
         builder.Services.AddGossip(builder.Configuration.GetSection("Gossip"))
             .AddMessage<StockQuery>("stock-query")
             .AddMessage<Stock>("stock")
-            .WithResponder<StockDesk, StockQuery, Stock>("stock");
+            .WithResponder<StockDesk, StockQuery, Stock>("catalog/stock");
     }
 
     public static void RegisterOnHub(GossipBuilder gossip)
@@ -24,7 +24,7 @@ public static class RequestsPage
         IGossipRequester requester, string sku, CancellationToken token)
     {
         var stock = await requester.RequestAsync<StockQuery, Stock>(
-            "stock", new(sku), cancellationToken: token);
+            "catalog/stock", new(sku), cancellationToken: token);
         return stock;
     }
 

@@ -21,7 +21,7 @@ public sealed class Display(IGossipSubscriber subscriber) : BackgroundService
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         await foreach (var message in subscriber.SubscribeAsync<OrderPlaced>(
-            "orders", new() { Name = "display" }, stoppingToken))
+            "ordering/orders", new() { Name = "display" }, stoppingToken))
         {
             Console.WriteLine($"Order {message.Value.Id} from {message.Value.Customer}");
             await message.AcknowledgeAsync(stoppingToken);

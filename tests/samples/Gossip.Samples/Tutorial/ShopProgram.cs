@@ -18,7 +18,7 @@ public static class ShopProgram
         builder.Services.AddGossip(builder.Configuration.GetSection("Gossip"))
             .AddMessage<OrderPlaced>("order-placed")
             .PartitionBy<OrderPlaced>(order => order.Customer)
-            .WithConsumerGroup<Invoicer, OrderPlaced>("orders", group: "invoicing");
+            .WithConsumerGroup<Invoicer, OrderPlaced>("ordering/orders", group: "invoicing");
         builder.Services.AddHostedService<Display>();
 
         var app = builder.Build();
@@ -26,7 +26,7 @@ public static class ShopProgram
         {
             // When this call returns, the message is on the disk of this instance.
             var options = new PublishOptions { MessageId = $"placed/{order.Id}" };
-            await publisher.PublishAsync("orders", order, options);
+            await publisher.PublishAsync("ordering/orders", order, options);
             return Results.Accepted();
         });
         app.MapGossip("/gossip"); // The dashboard, and the API for the gossip command.

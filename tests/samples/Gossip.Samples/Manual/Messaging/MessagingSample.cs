@@ -23,17 +23,19 @@ public static class MessagingSample
         var publisher = host.Services.GetRequiredService<IGossipPublisher>();
         var subscriber = host.Services.GetRequiredService<IGossipSubscriber>();
 
-        await publisher.PublishAsync("orders", "no order", stop);
+        await publisher.PublishAsync("ordering/orders", "no order", stop);
         var first = await PublishingPage.PublishAsync(publisher, output);
         await PublishingPage.ExpireAndDelayAsync(publisher);
 
         var resumed = await subscriber
-            .SubscribeAsync<OrderEvent>("orders", SubscribingPage.Resume(first), stop)
+            .SubscribeAsync<OrderEvent>(
+                "ordering/orders", SubscribingPage.Resume(first), stop)
             .FirstAsync(stop);
         await output.WriteLineAsync($"resumed at {resumed.Value.Id}, {resumed.Headers["region"]}");
 
         await subscriber
-            .SubscribeAsync<OrderEvent>("orders", SubscribingPage.Tolerate(publisher), stop)
+            .SubscribeAsync<OrderEvent>(
+                "ordering/orders", SubscribingPage.Tolerate(publisher), stop)
             .FirstAsync(stop);
         var kept = await subscriber.SubscribeAsync<string>("orders-unreadable", stop)
             .FirstAsync(stop);

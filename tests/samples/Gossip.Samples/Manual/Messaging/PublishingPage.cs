@@ -24,13 +24,13 @@ public static class PublishingPage
     public static async Task<MessagePosition> PublishAsync(
         IGossipPublisher publisher, TextWriter output)
     {
-        var receipt = await publisher.PublishAsync("orders", new OrderPlaced("17", 2));
+        var receipt = await publisher.PublishAsync("ordering/orders", new OrderPlaced("17", 2));
 
         await publisher.PublishAsync("notes", "The shop is open.");
         await publisher.PublishAsync("notes", new byte[] { 1, 2, 3 });
 
         OrderEvent[] events = [new OrderPlaced("18", 1), new OrderCancelled("17")];
-        var receipts = await publisher.PublishManyAsync("orders", events, new PublishOptions
+        var receipts = await publisher.PublishManyAsync("ordering/orders", events, new()
         {
             Headers = new Dictionary<string, string> { ["region"] = "eu" },
         });
@@ -39,7 +39,7 @@ public static class PublishingPage
         var options = new PublishOptions { Acks = Acks.Peers(1), MessageId = "order-19" };
         try
         {
-            await publisher.PublishAsync("orders", new OrderPlaced("19", 5), options);
+            await publisher.PublishAsync("ordering/orders", new OrderPlaced("19", 5), options);
         }
         catch (AcknowledgementException e)
         {
@@ -75,12 +75,12 @@ public static class PublishingPage
 
     public static async Task IdentifyAsync(IGossipPublisher publisher, OrderPlaced order)
     {
-        await publisher.PublishAsync("orders", order, new PublishOptions
+        await publisher.PublishAsync("ordering/orders", order, new PublishOptions
         {
             MessageId = $"placed/{order.Id}",
         });
 
-        await publisher.PublishAsync("orders", order, new PublishOptions
+        await publisher.PublishAsync("ordering/orders", order, new PublishOptions
         {
             Subject = "orders.eu.placed",
         });
@@ -93,18 +93,18 @@ public static class PublishingPage
             MessageId = $"placed/{order.Id}",
             PartitionKey = order.Id,
         });
-        await publisher.PublishBatchAsync("orders", messages);
+        await publisher.PublishBatchAsync("ordering/orders", messages);
     }
 
     public static async Task PublishLaterAsync(
         GossipNode node, IGossipPublisher publisher, OrderPlaced order)
     {
         var row = node.Serialize(
-            "orders", OutgoingMessage.Of(order) with { MessageId = $"placed/{order.Id}" });
+            "ordering/orders", OutgoingMessage.Of(order) with { MessageId = $"placed/{order.Id}" });
 
         // Save row.Data and row.Headers in your transaction. Later, on any instance:
         var message = OutgoingMessage.Of(new SerializedMessage(row.Data, row.Headers));
-        await publisher.PublishBatchAsync("orders", [message]);
+        await publisher.PublishBatchAsync("ordering/orders", [message]);
     }
 
     /// <summary>The example of a filter in docs/reading.md.</summary>

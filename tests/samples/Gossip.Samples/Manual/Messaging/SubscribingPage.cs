@@ -9,7 +9,8 @@ public static class SubscribingPage
     public static async Task ReadAsync(
         IGossipSubscriber subscriber, Action<OrderEvent> handle, CancellationToken token)
     {
-        await foreach (var message in subscriber.SubscribeAsync<OrderEvent>("orders", token))
+        await foreach (var message in
+            subscriber.SubscribeAsync<OrderEvent>("ordering/orders", token))
         {
             handle(message.Value);
         }
@@ -19,7 +20,7 @@ public static class SubscribingPage
         IGossipSubscriber subscriber, Action<OrderEvent> handle, CancellationToken token)
     {
         await foreach (var message in subscriber.SubscribeAsync<OrderEvent>(
-            "orders", new() { Name = "billing" }, token))
+            "ordering/orders", new() { Name = "billing" }, token))
         {
             handle(message.Value);
             await message.AcknowledgeAsync(token);
@@ -56,7 +57,7 @@ public static class SubscribingPage
     {
         var shipping = system.ActorOf(Props.Create(() => new Shipping(handle)));
         TopicFeed.Attach<OrderEvent>(
-            system, subscriber, "orders", shipping, new() { Name = "shipping" });
+            system, subscriber, "ordering/orders", shipping, new() { Name = "shipping" });
     }
 }
 
