@@ -24,7 +24,7 @@ internal sealed class ServicesFeature : Feature
 
     public override string Name => FeatureName;
 
-    /// <summary>Null without seats.</summary>
+    /// <summary>It is not available without seats.</summary>
     public BillingService Billing { get; private set; } = null!;
 
     public ServiceMessages Messages => field ??= new(this);
