@@ -23,6 +23,7 @@ internal sealed class MqttService(IServiceProvider services, Func<MqttOptions> o
     private static readonly TimeSpan LateStopMax = TimeSpan.FromSeconds(5);
 
     private volatile MqttListener? _listener;
+    private volatile bool _isNodeStopping;
 
     public MqttListener Listener =>
         _listener ?? throw new GossipException(GossipErrorCodes.NotStarted, NotRunning);
@@ -31,10 +32,19 @@ internal sealed class MqttService(IServiceProvider services, Func<MqttOptions> o
     {
         var gossip = services.GetService<HostedGossip>() ?? throw new InvalidOperationException(
             "AddGossipMqtt needs a node. Also call AddGossip or AddGossipNode.");
-        _listener = await MqttListener.StartAsync(
-            await gossip.NodeAsync(cancellationToken).ConfigureAwait(false), options(),
-            services.GetService<ILoggerFactory>(), services.GetService<TimeProvider>(),
-            hasOwnHealthCheck: true, cancellationToken).ConfigureAwait(false);
+        var node = await gossip.NodeAsync(cancellationToken).ConfigureAwait(false);
+        var listener = await MqttListener.StartAsync(
+            node, options(), services.GetService<ILoggerFactory>(),
+            services.GetService<TimeProvider>(), hasOwnHealthCheck: true, cancellationToken)
+            .ConfigureAwait(false);
+        _listener = listener;
+
+        // The node stops first if its actor system ends, or if the host is only disposed of.
+        NodeShutdown.AddFlush(node, end =>
+        {
+            _isNodeStopping = true;
+            return listener.DisposeAsync().AsTask().WaitAsync(end);
+        });
     }
 
     /// <summary>
@@ -69,7 +79,7 @@ internal sealed class MqttService(IServiceProvider services, Func<MqttOptions> o
 
     public Task<HealthCheckResult> CheckHealthAsync(
         HealthCheckContext context, CancellationToken cancellationToken = default) =>
-        Task.FromResult(_listener?.Status().Problems switch
+        Task.FromResult((_isNodeStopping ? null : _listener)?.Status().Problems switch
         {
             null => HealthCheckResult.Unhealthy(NotRunning),
             [] => HealthCheckResult.Healthy(),

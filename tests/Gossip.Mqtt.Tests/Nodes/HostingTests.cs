@@ -18,26 +18,29 @@ public sealed class HostingTests
     [Fact]
     public async Task One_call_adds_a_listener_with_health_and_metrics_that_stops_with_the_host()
     {
-        var builder = Host.CreateEmptyApplicationBuilder(null);
-        builder.Services.AddGossipMqtt(Brokers.Defaults);
-        builder.Services.AddGossip(new GossipOptions
-        {
-            Listen = null,
-            Discovery = new() { Multicast = MulticastMode.Off },
-        });
-        using var host = builder.Build();
+        using var host = BuildHost();
         await host.StartAsync();
         var listener = host.Services.GetRequiredService<MqttListener>();
         using var client = await RawClient.OpenAsync(listener.Addresses[0]);
         await client.SendAsync(new MqttConnectPacket { CleanSession = true });
 
         Assert.NotEmpty((await client.ExpectAsync<MqttConnAckPacket>()).AssignedClientIdentifier);
-        var report =
-            await host.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync();
-        Assert.Equal(HealthStatus.Healthy, report.Entries["gossip-mqtt"].Status);
+        Assert.Equal(HealthStatus.Healthy, await CheckHealthAsync(host));
         Assert.Equal(1, MeasureConnections(host.Services.GetRequiredService<GossipNode>()));
         await host.StopAsync();
         await client.ExpectDisconnectAsync(0x8B);
+    }
+
+    [Fact]
+    public async Task A_listener_that_has_stopped_with_its_node_is_unhealthy()
+    {
+        using var host = BuildHost();
+        await host.StartAsync();
+
+        await host.Services.GetRequiredService<GossipNode>().DisposeAsync();
+
+        Assert.Equal(HealthStatus.Unhealthy, await CheckHealthAsync(host));
+        await host.StopAsync();
     }
 
     [Fact]
@@ -96,6 +99,25 @@ public sealed class HostingTests
             () => MqttListener.StartAsync(brokers.Cluster[0].Node, same));
 
         Assert.Equal(GossipErrorCodes.AddressUnusable, error.Code);
+    }
+
+    private static IHost BuildHost()
+    {
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Services.AddGossipMqtt(Brokers.Defaults);
+        builder.Services.AddGossip(new GossipOptions
+        {
+            Listen = null,
+            Discovery = new() { Multicast = MulticastMode.Off },
+        });
+        return builder.Build();
+    }
+
+    private static async Task<HealthStatus> CheckHealthAsync(IHost host)
+    {
+        var health = host.Services.GetRequiredService<HealthCheckService>();
+        var report = await health.CheckHealthAsync();
+        return report.Entries["gossip-mqtt"].Status;
     }
 
     private static long MeasureConnections(GossipNode node)
