@@ -89,6 +89,9 @@ public sealed class GossipSetup : Setup, IAsyncDisposable
 
     internal PeerConnections Connections { get; }
 
+    /// <summary>Each completes when Akka.Hosting has started some registered consumers.</summary>
+    internal IEnumerable<Task> ConsumerStarts { get; set; } = [];
+
     /// <summary>Completes when the node runs, or fails with the reason why it does not.</summary>
     internal Task<GossipNode> Node => _node.Task;
 
@@ -225,7 +228,12 @@ public sealed class GossipSetup : Setup, IAsyncDisposable
             : throw Unfit(system, "already has a node, or had one. Start another actor system.");
     }
 
-    internal void Complete(GossipNode node) => _node.TrySetResult(node);
+    internal void Complete(GossipNode node)
+    {
+        // First, because a service that gets the node may at once wait until it is idle.
+        node.Idle.AddStart(Task.WhenAll(ConsumerStarts), IdleWait.ConsumersNotStarted);
+        _node.TrySetResult(node);
+    }
 
     internal void Fail(Exception reason)
     {

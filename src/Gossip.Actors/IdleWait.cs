@@ -18,6 +18,8 @@ internal sealed class IdleWait(GossipNode node, DeliveryWatermarks watermarks, M
 
     public const string StillPublishing = "Messages are still being published.";
 
+    public const string ConsumersNotStarted = "The host has not started its consumers.";
+
     /// <summary>A hub can have thousands of topics, and the message must stay readable.</summary>
     private const int NamedMax = 20;
 

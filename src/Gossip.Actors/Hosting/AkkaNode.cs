@@ -35,6 +35,7 @@ internal sealed class AkkaNode(OptionsSource source, bool expectsServices) : Set
         var setup = GossipSetup
             .PrepareAsync(source.Options, parts, Clocks.Default, CancellationToken.None)
             .GetAwaiter().GetResult();
+        setup.ConsumerStarts = NodeStartup.ConsumerStartsOf(akka);
         var starter = new AkkaNode(source, expectsServices);
         akka.AddSetup(setup)
             .AddSetup(starter)

@@ -154,7 +154,7 @@ internal sealed class GossipService : IHostedLifecycleService, IAsyncDisposable
         HostShutdownTimeout.AddTo(node, _services);
         SeatLossShutdown.AddTo(node, _services);
         OutboxBacklogs.AddTo(node, _services);
-        node.Idle.AddStart(Started, "The host has not started its consumers.");
+        node.Idle.AddStart(Started, IdleWait.ConsumersNotStarted);
         if (_builder.HasResponders)
         {
             HostLifecycle.Of(_services).AddToReadiness(node);

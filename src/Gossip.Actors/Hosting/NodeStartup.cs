@@ -15,6 +15,12 @@ internal static class NodeStartup
     private static readonly ConditionalWeakTable<AkkaConfigurationBuilder, MiddlewareRegistry>
         Middleware = [];
 
+    private static readonly ConditionalWeakTable<AkkaConfigurationBuilder, List<Task>> Starts = [];
+
+    /// <summary>The list grows when consumers are registered after <c>WithGossip</c>.</summary>
+    public static List<Task> ConsumerStartsOf(AkkaConfigurationBuilder akka) =>
+        Starts.GetOrCreateValue(akka);
+
     public static AkkaConfigurationBuilder AddToNode(
         this AkkaConfigurationBuilder akka, GossipBuilder builder)
     {
@@ -32,12 +38,19 @@ internal static class NodeStartup
             akka.AddSetup(RespondersSetup.Instance);
         }
 
+        var started = new TaskCompletionSource();
+        if (builder.NeedsNode)
+        {
+            ConsumerStartsOf(akka).Add(started.Task);
+        }
+
         return akka.AddStartup(async (system, _) =>
         {
             var node = await GossipSetup.Get(system).Node.ConfigureAwait(false);
             var services = DependencyResolver.For(system).Resolver.GetService<IServiceProvider>();
             AddRespondersToReadiness(node, services);
             await builder.AttachAsync(node, services, CancellationToken.None).ConfigureAwait(false);
+            started.TrySetResult();
         });
     }
 
