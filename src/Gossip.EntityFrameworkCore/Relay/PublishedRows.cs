@@ -99,7 +99,8 @@ internal sealed class PublishedRows(
         _startedAt = null;
     }
 
-    private async Task EndRecordingAsync()
+    /// <summary>Waits for the recording that has begun, and throws if it fails.</summary>
+    public async Task EndRecordingAsync()
     {
         if (_recording is not var (written, count))
         {

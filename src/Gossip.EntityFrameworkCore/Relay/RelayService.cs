@@ -40,7 +40,11 @@ internal sealed class RelayService(
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        var node = await hosted.NodeAsync(stoppingToken).ConfigureAwait(false);
+        if (await WaitForNodeAsync(stoppingToken).ConfigureAwait(false) is not { } node)
+        {
+            return;
+        }
+
         if (outbox.Options.Acks == Acks.Local && NodeStore.IsEphemeral(node))
         {
             outbox.Logger.OnlyCopyInMemory(outbox.Name);
@@ -69,6 +73,23 @@ internal sealed class RelayService(
         // The problems and the metrics last until the shutdown, even if no job runs.
         await Task.Delay(Timeout.InfiniteTimeSpan, outbox.Time, stoppingToken)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    /// <summary>
+    /// Returns null if the application ends first, as when another service fails to start. The host
+    /// would log an exception as a critical failure of the relay, which hides the real cause.
+    /// </summary>
+    private async Task<GossipNode?> WaitForNodeAsync(CancellationToken stop)
+    {
+        try
+        {
+            return await hosted.NodeAsync(stop).ConfigureAwait(false);
+        }
+        catch (Exception e) when (stop.IsCancellationRequested
+            || e is GossipException { Code: GossipErrorCodes.NotStarted })
+        {
+            return null;
+        }
     }
 
     private async Task RelayAsync(PackageJobs jobs, CancellationToken stop)

@@ -223,6 +223,9 @@ internal sealed class TopicRelay
     private async Task TryReleaseAsync(bool isStopping = false)
     {
         using var deadline = new CancellationTokenSource(ReleaseTimeout, _outbox.Time);
+
+        // This needs no context, which a host that is being disposed of can no longer create.
+        await _published.EndRecordingAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         Task release = _outbox.UseWritingContextAsync(async db =>
         {
             await _published.RecordAllAsync(db, deadline.Token)
