@@ -21,7 +21,26 @@ public static class ServicesSample
             .UseInbox<PaymentContext>()
             .WithEventHandler<Charger, OrderPlaced>("ordering/orders", group: "payment-charging");
     }
+
+    public static async Task PlaceOrderAsync(
+        IGossipRequester requester, DbContext db, Guid id, string sku)
+    {
+        var price = await requester.RequestAsync<PriceQuery, Price>("catalog/prices", new(sku));
+        db.Publish("ordering/orders", new OrderPlaced(id, price.Amount));
+        db.Publish("ordering/timers", new PaymentDue(id), new PublishOptions
+        {
+            Delay = TimeSpan.FromMinutes(30),
+            DelayKey = $"payment/{id}",
+        });
+        await db.SaveChangesAsync();
+    }
 }
+
+public sealed record PriceQuery(string Sku);
+
+public sealed record Price(decimal Amount);
+
+public sealed record PaymentDue(Guid OrderId);
 
 public sealed record OrderPlaced(Guid OrderId, decimal Total);
 

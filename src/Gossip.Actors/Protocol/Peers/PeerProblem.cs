@@ -91,9 +91,9 @@ internal sealed record PeerProblem(
             + "that.",
         PeerProblemKind.Stalled =>
             "connects again and again, but each connection stops transferring data. This happens "
-            + "when the peer is paused repeatedly, or when the network drops large packets. For "
-            + "the latter, check the MTU of the path, and let ICMP \"packet too big\" messages "
-            + "through.",
+            + "when a node is short of CPU time or is paused repeatedly, or when the network drops "
+            + "large packets. For the last, check the MTU of the path, and let ICMP \"packet too "
+            + "big\" messages through.",
         PeerProblemKind.DifferentSecret => $"has a different member secret. {CopyIt}",
         PeerProblemKind.PeerHasNoSecret =>
             "has no member secret. If it should be a cluster member, give it this node's "

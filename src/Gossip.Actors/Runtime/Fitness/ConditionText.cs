@@ -7,7 +7,7 @@ namespace Gossip.Actors.Runtime;
 internal static class ConditionText
 {
     private const string CheckLinkAndDisk =
-        "If it lasts, check the link and the disk, and run: gossip doctor";
+        "If it lasts, check the link, the disk and the CPU load, and run: gossip doctor";
 
     /// <summary>Returns one text for each cause that these topics have.</summary>
     public static IEnumerable<string> Describe(IEnumerable<TrackedTopic> topics, Did self) =>

@@ -294,9 +294,13 @@ internal sealed class TopicConditions(
         }
     }
 
-    /// <summary>Describes the topics that are not current, or not yet compared.</summary>
-    public ImmutableArray<string> DescribeUnsynced() => Describe(
-        tracked => tracked.Report is { IsSyncing: true } or { Cause: not FitnessCause.None });
+    /// <summary>
+    /// Describes the topics that are not current, or not yet compared. Requests and backplanes need
+    /// no comparison, because nobody reads their history.
+    /// </summary>
+    public ImmutableArray<string> DescribeUnsynced() => Describe(tracked =>
+        tracked.Report.Cause != FitnessCause.None
+        || (tracked.Report.IsSyncing && !tracked.Topic.Name.IsSignaling));
 
     /// <summary>Returns the topics that are being joined, or whose responders are not in reach.
     /// </summary>

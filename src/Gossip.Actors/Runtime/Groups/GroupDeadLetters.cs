@@ -125,7 +125,8 @@ internal sealed class GroupDeadLetters(
             var letter = DeadLetterFormat.LetterOf(
                 delivery.Entry.Payloads[delivery.Index], failure, target.Name);
             await publisher.PublishAsync(target.Id, [letter], new(), default).ConfigureAwait(false);
-            node.Logger.DeadLetterWritten(group.Name, source, id, delivery.Attempt, target.Name);
+            node.Logger.DeadLetterWritten(
+                group.Name, source, id, delivery.Attempt, target.Name, error);
             return DeliveryOutcome.Handled;
         }
         catch (GossipException e)

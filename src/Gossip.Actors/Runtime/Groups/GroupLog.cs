@@ -14,11 +14,11 @@ internal static partial class GroupLog
         Exception error);
 
     [LoggerMessage(281, LogLevel.Error,
-        "Consumer group '{group}' of topic '{topic}' gave up on message {id} after {attempts} "
-        + "attempts, and wrote it to the topic '{deadLetterTopic}'.")]
+        "Consumer group '{group}' of topic '{topic}' gave up on message {id} in attempt "
+        + "{attempts}, and wrote it to the topic '{deadLetterTopic}'. The error was: {error}")]
     public static partial void DeadLetterWritten(
         this ILogger logger, string group, TopicName topic, string id, int attempts,
-        TopicName deadLetterTopic);
+        TopicName deadLetterTopic, string error);
 
     [LoggerMessage(282, LogLevel.Error,
         "Consumer group '{group}' of topic '{topic}' lost {entries} entries: no reachable member "
