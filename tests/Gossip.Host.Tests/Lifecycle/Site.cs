@@ -48,7 +48,14 @@ internal sealed class Site(string? database) : IDisposable
         Topics = [new(EventTopic)],
     };
 
-    public MqttOptions MqttOptions => new() { Listen = [MqttListen], NodeTimeout = Deadline };
+    /// <summary>The peer has no listener, so a wait for its sessions would only cost time.
+    /// </summary>
+    public MqttOptions MqttOptions => new()
+    {
+        Listen = [MqttListen],
+        NodeTimeout = Deadline,
+        StartTimeout = TimeSpan.FromMilliseconds(100),
+    };
 
     private GossipOptions CommonOptions => new()
     {

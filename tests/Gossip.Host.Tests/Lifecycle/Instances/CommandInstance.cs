@@ -71,6 +71,7 @@ internal sealed class CommandInstance(Site site) : Instance
               bootstrap = {{JsonSerializer.Serialize(options.Bootstrap)}}
               application-name = {{options.ApplicationName}}
               discovery.multicast = off
+              mqtt.start-timeout = {{(int)site.MqttOptions.StartTimeout.TotalMilliseconds}} ms
             }
             """);
         return
