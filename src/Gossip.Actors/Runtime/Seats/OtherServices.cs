@@ -10,6 +10,8 @@ namespace Gossip.Actors.Runtime;
 internal sealed class OtherServices(
     NodeContext node, SeatLease lease, NodeFacts facts, CarriedTopics topics, PeerProblems refusals)
 {
+    private const string JobName = "other-services";
+
     /// <summary>Most first dials have ended by then, so the first log line is complete.</summary>
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
 
@@ -19,7 +21,7 @@ internal sealed class OtherServices(
     private string? _logged;
     private TimeSpan _readAt;
 
-    public Job Job => new("other-services", "The node cannot record its peers", FollowAsync)
+    public Job Job => new(JobName, "The node cannot record its peers", FollowAsync)
     {
         FirstDelay = Interval,
         Interval = Interval,
