@@ -303,6 +303,8 @@ public sealed class LayersTests : IDisposable
             (Member, $"[\"{Member}\"]"),
         _ when key.LastWord == "second-hub" => (Member, $"\"{Member}\""),
         _ when key.LastWord == "preset" => ("site", "site"),
+        _ when key.LastWord == "member-secret" =>
+            ("c2VydmljZXMgc2hhcmUgdGhpcyBzZWNyZXQ=", "\"***\""),
         _ when key.IsList && key.LastWord == "origins" =>
             ("http://x:1,https://y", "[\"http://x:1\", \"https://y\"]"),
         _ when key.Path == "gossip.mqtt.listen" => ("ws://[::1]:7", "[\"ws://[::1]:7\"]"),
