@@ -1,6 +1,8 @@
 using Gossip.Actors;
+using Gossip.Actors.Storage;
 using Gossip.Tests.Nodes;
 using Gossip.Tests.Storage;
+using Npgsql;
 using static Gossip.Tests.Seats.Instances;
 
 namespace Gossip.Tests.Seats;
@@ -69,6 +71,35 @@ public sealed class SeatOutageTests(PostgresServer server) : IClassFixture<Postg
             + "WHERE name IN ('prices', 'memory:live')";
         await Cluster.UntilAsync(
             async () => await shop.QueryAsync(stored) is 2L, () => "The joins are not stored.");
+    }
+
+    [StoreFact]
+    public async Task Connections_that_open_together_after_a_restart_replace_only_the_old_ones()
+    {
+        var connections = new PostgresConnections(new(server.DefaultDatabase));
+        using var old = connections.Open("");
+        await server.KillAsync();
+        await server.StartAsync();
+
+        // The lock holds back each answer, so that all connections learn their server together.
+        await using var holder = new NpgsqlConnection($"{server.DefaultDatabase};Pooling=false");
+        await holder.OpenAsync();
+        await using var hold = new NpgsqlCommand("SELECT pg_advisory_lock(7)", holder);
+        await hold.ExecuteNonQueryAsync();
+        var opening = Enumerable.Range(0, 16).Select(_ => Task.Factory.StartNew(
+            () => connections.Open("SELECT pg_advisory_lock_shared(7)"), CancellationToken.None,
+            TaskCreationOptions.LongRunning, TaskScheduler.Default)).ToArray();
+        await using var waiting =
+            new NpgsqlCommand("SELECT count(*) FROM pg_locks WHERE NOT granted", holder);
+        await Cluster.UntilAsync(
+            async () => await waiting.ExecuteScalarAsync() is 16L, () => "They are not waiting.");
+        await holder.CloseAsync();
+
+        var opened = await Task.WhenAll(opening);
+        var usable = opened.Count(connection => connection.IsUsable);
+        Array.ForEach(opened, connection => connection.Dispose());
+        Assert.Equal(opened.Length, usable);
+        Assert.True(old.IsAbandoned);
     }
 
     [StoreFact]

@@ -28,6 +28,9 @@ internal sealed class PostgresConnection(
     /// </summary>
     public long? Token => token;
 
+    /// <summary>Identifies the run of the server. It is null while the connection opens.</summary>
+    public string? Server { get; set; }
+
     public bool IsUsable => _abandonedBecause is null && driver.State == ConnectionState.Open;
 
     public bool IsAbandoned => _abandonedBecause is not null;

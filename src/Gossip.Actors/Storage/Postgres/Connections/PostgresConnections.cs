@@ -32,7 +32,6 @@ internal sealed class PostgresConnections(PostgresConnector connector, ILogger? 
     private readonly HashSet<long> _orphans = [];
 
     private PostgresSilenceWatch? _watch;
-    private string? _server;
     private volatile string? _fault;
     private long _interrupted;
 
@@ -224,13 +223,11 @@ internal sealed class PostgresConnections(PostgresConnector connector, ILogger? 
             };
         }
 
-        if (Interlocked.Exchange(ref _server, server) is { } former && former != server)
+        // A connection whose server is not known yet is still being opened, and will get here too.
+        connection.Server = server;
+        foreach (var other in List().Where(other => other.Server is { } its && its != server))
         {
-            // One that has never been answered is still being opened, and is checked here too.
-            foreach (var other in List().Where(other => other != connection && other.Answered > 0))
-            {
-                other.Abandon("the database is now on another server");
-            }
+            other.Abandon("the database is now on another server");
         }
     }
 
