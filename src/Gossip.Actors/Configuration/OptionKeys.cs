@@ -1,12 +1,14 @@
 using System.Text.Json;
 using Gossip.Actors.Protocol;
 using static Gossip.Actors.Configuration.SettingTypes;
+using static Gossip.Actors.GossipTimeoutOptions;
 
 namespace Gossip.Actors.Configuration;
 
 /// <summary>
-/// The keys of all <see cref="GossipOptions"/>, for applications and for the gossip command. A new
-/// one is one line here and one in reference.conf; tests name what is missing.
+/// The keys and ranges of all <see cref="GossipOptions"/>, for code, for applications and for the
+/// gossip command. A new one is one line here and one in reference.conf; tests name what is
+/// missing. Rules that compare options are in <see cref="GossipOptions.Refusals"/>.
 /// </summary>
 internal static class OptionKeys
 {
@@ -73,10 +75,11 @@ internal static class OptionKeys
         new("compression", Compressed),
         .. typeof(GossipTimeoutOptions).GetProperties().Select(time => new OptionKey(
             $"times.{JsonNamingPolicy.KebabCaseLower.ConvertName(time.Name)}",
-            Duration("1 ms", "1 h"))),
-        new("sizes.frame-bytes-max", Bytes(MiB, 16 * MiB)),
+            Duration(Units.Show(Shortest), Units.Show(Longest)))),
+        new("sizes.frame-bytes-max", Bytes(MiB, ProtocolLimits.FrameBytesMost)),
         new("sizes.payload-bytes-max", Bytes(1, ProtocolLimits.PayloadListBytesMax - KiB)),
-        new("sizes.page-bytes-max", Bytes(4 * KiB, 16 * MiB - 16 * KiB)),
+        new("sizes.page-bytes-max", Bytes(
+            4 * KiB, ProtocolLimits.FrameBytesMost - GossipLimitOptions.PageHeadroom)),
         new("sizes.page-entries-max", Count(1, 64 * KiB)),
         new("sizes.credit-bytes", Bytes(MiB, GiB)),
         new("sizes.received-bytes-max", Bytes(MiB, GiB)),
@@ -131,7 +134,8 @@ internal static class OptionKeys
         new("anti-entropy.partners", Partners),
         new("anti-entropy.fanout", Fanout),
         new("anti-entropy.full-sync-percent", Count(0, 100)),
-        new("anti-entropy.merkle-depth", Count(8, 24)),
+        new("anti-entropy.merkle-depth", Count(
+            ReconciliationMethods.MerkleDepths[0], ReconciliationMethods.MerkleDepths[^1])),
         new("anti-entropy.method", Method),
         new("anti-entropy.topic-methods", ListOf<TopicMethod>(MethodOfTopic)),
         new("mesh.degree", Count(1, 64)),
@@ -142,15 +146,15 @@ internal static class OptionKeys
         new("mesh.sources", Count(1, 8)),
         new("mesh.heads-per-second", Count(1, 1000)),
         new("mesh.heads-burst", Count(1, 1000)),
-        new("mesh.backoff", Duration("1 s", "1 h")),
+        new("mesh.backoff", Duration("1 s", Units.Show(GossipMeshOptions.BackoffMost))),
         new("retention.keep", Duration("0", "36500 d")),
         new("retention.keep-keys", Duration("0", "36500 d")),
         new("retention.keep-deletions", Duration("0", "36500 d")),
         new("retention.message-id-window", Duration("1 s", "36500 d")),
-        new("retention.topic-bytes-max", Quota(PiB)),
-        new("retention.bytes-max", Quota(PiB)),
+        new("retention.topic-bytes-max", Quota(0, GossipRetentionOptions.BytesMost)),
+        new("retention.bytes-max", Quota(0, GossipRetentionOptions.BytesMost)),
         new("retention.topics", ListOf<TopicLimits>(TopicLimitsSetting.Type)),
-        new("retention.memory-keep", Duration("100 ms", "365 d")),
+        new("retention.memory-keep", Duration(Units.Show(MemoryLimits.KeepMin), "365 d")),
         new("retention.memory-topic-bytes-max", Bytes(64 << 10, PiB)),
         new("retention.memory-bytes-max", Bytes(64 << 10, PiB)),
         new("retention.grace", Duration("0", "365 d")),
@@ -171,4 +175,12 @@ internal static class OptionKeys
         new("entities.verify", Switch),
         new("entities.forget-deleted", Duration("0", "36500 d")),
     ];
+
+    /// <summary>Lists the options that are out of range, each by the last word of its key.
+    /// </summary>
+    public static IEnumerable<string> RefusalsOf(GossipOptions options) =>
+        from key in All
+        let reason = key.Type.Refusal(new SettingProperty<GossipOptions>(key.Name).Get(options))
+        where reason is not null
+        select $"{key.Name.Split('.')[^1]}: {reason}";
 }

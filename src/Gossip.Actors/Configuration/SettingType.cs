@@ -19,6 +19,14 @@ internal sealed record SettingType(
     /// </summary>
     public Func<IEnumerable<(string Key, string? Value)>, object>? FromFields { get; init; }
 
+    /// <summary>
+    /// Explains why a value that was set in code is not allowed; returns null if it is allowed.
+    /// </summary>
+    public Func<object?, string?> Refusal { get; init; } = _ => null;
+
+    /// <summary>The range of a number or a size, or of a duration in ticks.</summary>
+    public (long Min, long Max)? Bounds { get; init; }
+
     /// <summary>Explains why a valid text is probably a mistake; returns null if it is not.
     /// </summary>
     public Func<string, string?> Warning { get; init; } = _ => null;
@@ -64,12 +72,36 @@ internal sealed record SettingType(
         }
     }
 
+    /// <summary>Limits both the texts that are parsed and the values that are set in code.
+    /// </summary>
+    /// <param name="min">The least value; for a duration, in ticks.</param>
+    /// <param name="max">The greatest value.</param>
+    /// <param name="shown">The bounds as people write them: "1 ms to 1 h".</param>
+    public SettingType Within(long min, long max, string shown)
+    {
+        var range = (min, max) is (1, long.MaxValue) ? "above 0" : $"from {shown}";
+        return this with
+        {
+            Expected = $"{Expected} {range}",
+            Parse = text => Parse(text) is var value && Contains(value)
+                ? value
+                : throw new FormatException($"found {text}"),
+            Refusal = value => Contains(value) ? null : $"must be {range}, not {value}",
+            Bounds = (min, max),
+        };
+
+        bool Contains(object? value) =>
+            (value is TimeSpan time ? time.Ticks : value as int? ?? value as long?) is { } number
+            && number >= min && number <= max;
+    }
+
     /// <summary>Allows null, too, which means what <paramref name="meaning"/> says.</summary>
     public SettingType OrNull(string meaning) => this with
     {
         Expected = $"{Expected}, or null: {meaning}",
         Show = value => value is null ? "null" : Show(value),
         IsNullable = true,
+        Refusal = value => value is null ? null : Refusal(value),
         Warning = text => LikelyMistakes.InPlaceOfNull(text) ?? Warning(text),
     };
 }

@@ -36,8 +36,11 @@ internal static class SettingTypes
         "a score, 0 to 1",
         text => double.TryParse(
             text, NumberStyles.Float, CultureInfo.InvariantCulture, out var score)
-            && score is >= 0 and <= 1 ? score : null,
-        value => $"{value}");
+            && RefusalOfScore(score) is null ? score : null,
+        value => $"{value}") with
+    {
+        Refusal = RefusalOfScore,
+    };
 
     public static readonly SettingType Address = Of<string>(
         "an address \"HOST:PORT\", port 0 to 65535",
@@ -86,10 +89,10 @@ internal static class SettingTypes
     public static readonly SettingType Partners = NameOf(GossipAntiEntropyOptions.PartnerNames);
 
     public static readonly SettingType Fanout = Of<int>(
-        "adaptive, or a whole number up to 64",
+        $"adaptive, or a whole number up to {GossipAntiEntropyOptions.FanoutMost}",
         text => text == "adaptive" ? GossipAntiEntropyOptions.AdaptiveFanout
             : int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var count)
-                && count is >= 1 and <= 64 ? count
+                && count is >= 1 and <= GossipAntiEntropyOptions.FanoutMost ? count
             : null,
         count => count == GossipAntiEntropyOptions.AdaptiveFanout ? "adaptive" : $"{count}",
         LowerCase);
@@ -114,46 +117,51 @@ internal static class SettingTypes
         topic => Quote($"{topic}"),
         LowerCaseValue);
 
-    public static SettingType Name(int bytesMax) => Of<string>(
-        $"a name of 1 to {bytesMax} bytes",
-        text => Encoding.UTF8.GetByteCount(text) is var bytes && bytes >= 1 && bytes <= bytesMax
-            ? text
-            : throw new FormatException($"found {bytes} bytes"),
-        Quote) with
+    public static SettingType Name(int bytesMax)
     {
-        Warning = LikelyMistakes.InName,
-    };
+        var type = Of<string>(
+            $"a name of 1 to {bytesMax} bytes",
+            text => Fits(text) ? text : throw new FormatException($"found {BytesOf(text)} bytes"),
+            Quote);
+        return type with
+        {
+            Warning = LikelyMistakes.InName,
+            Refusal = name =>
+                Fits(name) ? null : $"must have 1 to {bytesMax} bytes, not {BytesOf(name)}",
+        };
 
-    public static SettingType Duration(string min, string max) => Of<TimeSpan>(
-        $"a duration from {min} to {max}",
-        text => Units.Duration(text) is var time
-            && time >= Units.Duration(min) && time <= Units.Duration(max)
-            ? time
-            : throw new FormatException($"found {text}"),
-        Units.Show) with
-    {
-        IsDuration = true,
-        Warning = LikelyMistakes.InDuration,
-    };
+        bool Fits(object? name) => BytesOf(name) is >= 1 and var bytes && bytes <= bytesMax;
+
+        static int BytesOf(object? name) => Encoding.UTF8.GetByteCount($"{name}");
+    }
+
+    public static SettingType Duration(string min, string max) =>
+        Of<TimeSpan>("a duration", text => Units.Duration(text), Units.Show)
+            .Within(Units.Duration(min).Ticks, Units.Duration(max).Ticks, $"{min} to {max}") with
+        {
+            IsDuration = true,
+            Warning = LikelyMistakes.InDuration,
+        };
 
     /// <summary>A size, of an option that is an int or a long.</summary>
     public static SettingType Bytes(long min, long max) => Of<object>(
-        $"a size from {Units.Show(min)} to {Units.Show(max)}",
-        text => Units.Bytes(text) is var bytes && bytes >= min && bytes <= max
-            ? bytes
-            : throw new FormatException($"found {text}"),
-        value => Units.Show(Convert.ToInt64(value, CultureInfo.InvariantCulture)));
+        "a size",
+        text => Units.Bytes(text),
+        value => Units.Show(Convert.ToInt64(value, CultureInfo.InvariantCulture)))
+        .Within(min, max, $"{Units.Show(min)} to {Units.Show(max)}");
 
-    /// <summary>A size above which entries are deleted, or zero for no limit.</summary>
-    public static SettingType Quota(long max) =>
-        Bytes(0, max) with { Warning = LikelyMistakes.InQuota };
+    /// <summary>A size above which entries are deleted.</summary>
+    public static SettingType Quota(long min, long max) =>
+        Bytes(min, max) with { Warning = LikelyMistakes.InQuota };
 
     public static SettingType Count(int min, int max) => Of<int>(
-        $"a whole number from {min} to {max}",
+        "a whole number",
         text => int.TryParse(
             text.Trim(), NumberStyles.None, CultureInfo.InvariantCulture, out var count)
-            && count >= min && count <= max ? count : null,
-        value => $"{value}");
+            ? count
+            : null,
+        value => $"{value}")
+        .Within(min, max, $"{min} to {max}");
 
     public static SettingType ListOf<T>(SettingType element) => element with
     {
@@ -161,6 +169,7 @@ internal static class SettingTypes
         Show = values => $"[{string.Join(
             ", ", ((IReadOnlyList<T>)values!).Select(value => element.Show(value)))}]",
         ToList = elements => elements.Cast<T>().ToArray(),
+        Refusal = _ => null,
     };
 
     /// <summary>One of some words. Of those with one meaning, the first is shown.</summary>
@@ -200,6 +209,10 @@ internal static class SettingTypes
         value => show((T)value!));
 
     public static FormatException Refused(string reason) => new(reason.TrimEnd('.'));
+
+    private static string? RefusalOfScore(object? score) => score is >= 0.0 and <= 1.0
+        ? null
+        : FormattableString.Invariant($"must be from 0 to 1, not {score}");
 
     private static string LowerCase(string text) => text.Trim().ToLowerInvariant();
 

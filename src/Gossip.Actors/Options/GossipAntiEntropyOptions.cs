@@ -11,7 +11,7 @@ public sealed record GossipAntiEntropyOptions
     /// </summary>
     public const int AdaptiveFanout = 0;
 
-    private const int FanoutMost = 64;
+    internal const int FanoutMost = 64;
 
     /// <summary>
     /// How the peers of the next rounds are chosen: random, round-robin (each once per cycle),
@@ -69,10 +69,8 @@ public sealed record GossipAntiEntropyOptions
             : [$"fanout: must be from 1 to {FanoutMost}, or 0 for adaptive, not {Fanout}"])
         .Concat(ReconciliationMethods.MerkleDepths.Contains(MerkleDepth)
             ? []
-            : [$"merkle-depth: must be a multiple of 4 from 8 to 24, not {MerkleDepth}"])
-        .Concat(FullSyncPercent is >= 0 and <= 100
-            ? []
-            : [$"full-sync-percent: must be from 0 to 100, not {FullSyncPercent}"]);
+            : ["merkle-depth: must be one of "
+                + $"{string.Join(", ", ReconciliationMethods.MerkleDepths)}, not {MerkleDepth}"]);
 }
 
 /// <summary>A topic, by name, and the method by which its logs are compared.</summary>

@@ -17,9 +17,6 @@ public enum MulticastMode
 /// <summary>How a node finds peers that are not in its bootstrap list.</summary>
 public sealed record GossipDiscoveryOptions
 {
-    internal static readonly TimeSpan ShortestInterval = TimeSpan.FromSeconds(1);
-    internal static readonly TimeSpan LongestInterval = TimeSpan.FromHours(1);
-
     /// <summary>
     /// Whether the node asks its peers for the addresses of others, and tells them those that it
     /// knows, its own included. Off: strangers learn no address from it.
@@ -60,12 +57,4 @@ public sealed record GossipDiscoveryOptions
     /// address then. IPv4 only.
     /// </summary>
     public MulticastMode Multicast { get; init; } = MulticastMode.Auto;
-
-    internal IEnumerable<string> Refusals() => GossipLimitOptions
-        .OutOfRange(("interval", Interval, ShortestInterval, LongestInterval, "1 s to 1 h"))
-        .Concat(GossipLimitOptions.OutOfRange(
-            ("connections", Connections, 1, 65_536),
-            ("dials-max", DialsMax, 1, 65_536),
-            ("peers-max", PeersMax, 1, 65_536),
-            ("peers-per-source-max", PeersPerSourceMax, 1, 65_536)));
 }

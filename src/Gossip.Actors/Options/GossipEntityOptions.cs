@@ -27,8 +27,4 @@ public sealed record GossipEntityOptions
     /// counts both and would compute other states: upgrade all nodes before you turn it on.
     /// </summary>
     public bool CountCommandsOnce { get; init; }
-
-    internal IEnumerable<string> Refusals() => GossipLimitOptions.OutOfRange(
-        ("forget-deleted", ForgetDeleted, TimeSpan.Zero, TimeSpan.FromDays(36_500),
-            "0 to 36500 days"));
 }

@@ -28,9 +28,4 @@ public sealed record GossipFleetOptions
     /// means that it never does.
     /// </summary>
     public TimeSpan OfflineWarning { get; init; }
-
-    internal IEnumerable<string> Refusals() => GossipLimitOptions
-        .OutOfRange(("offline-warning", OfflineWarning, TimeSpan.Zero, TimeSpan.FromDays(365),
-            "0 to 365 days"))
-        .Concat(SecondHub == Did.Invalid ? ["second-hub: must be a DID (did:key:z…)"] : []);
 }

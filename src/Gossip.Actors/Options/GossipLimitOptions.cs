@@ -1,5 +1,3 @@
-using Gossip.Actors.Protocol;
-
 namespace Gossip.Actors;
 
 /// <summary>
@@ -7,6 +5,9 @@ namespace Gossip.Actors;
 /// </summary>
 public sealed record GossipLimitOptions
 {
+    /// <summary>The bytes of a frame that a page must leave for the rest of its message.</summary>
+    internal const int PageHeadroom = 16 * 1024;
+
     /// <summary>Largest frame received or sent, in bytes. The largest entry fits into it.</summary>
     public int FrameBytesMax { get; init; } = 1024 * 1024;
 
@@ -145,45 +146,19 @@ public sealed record GossipLimitOptions
     /// </summary>
     public long LatestMemoryMax { get; init; }
 
-    internal IEnumerable<string> Refusals() => OutOfRange(
-        ("frame-bytes-max", FrameBytesMax, 1024 * 1024, ProtocolLimits.FrameBytesMost),
-        ("payload-bytes-max", PayloadBytesMax, 1, ProtocolLimits.PayloadListBytesMax - 1024),
-        ("page-bytes-max", PageBytesMax, 4096, FrameBytesMax - 16 * 1024),
-        ("page-entries-max", PageEntriesMax, 1, 65_536),
-        ("credit-bytes", CreditBytes, FrameBytesMax, 1 << 30),
-        ("received-bytes-max", ReceivedBytesMax, CreditBytes, 1 << 30),
-        ("send-queue-bytes-max", SendQueueBytesMax, FrameBytesMax, 1 << 30),
-        ("send-burst-bytes-max", SendBurstBytesMax, 0, 1 << 30),
-        ("mailbox-max", MailboxMax, 64, 1 << 20),
-        ("connections-max", ConnectionsMax, 1, 65_536),
-        ("connections-per-address-max", ConnectionsPerAddressMax, 1, 65_536),
-        ("connections-per-identity-max", ConnectionsPerIdentityMax, 1, 65_536),
-        ("connections-per-process-max", ConnectionsPerProcessMax, 2, 65_536),
-        ("handshakes-max", HandshakesMax, 1, 65_536),
-        ("topics-per-peer-max", TopicsPerPeerMax, 1, 1 << 20),
-        ("events-max", EventsMax, 1, 1 << 20),
-        ("traces-max", TracesMax, 1, 1 << 20),
-        ("metric-series-max", MetricSeriesMax, 1, 1 << 20),
-        ("actor-failures-max", ActorFailuresMax, 1, 1000),
-        ("actor-snapshot-every", ActorSnapshotEvery, 1, 1 << 30),
-        ("actor-snapshot-bytes-max", ActorSnapshotBytesMax, 1, 1 << 30),
-        ("entities-live-max", EntitiesLiveMax, 1, 1 << 24),
-        ("entity-commands-max", EntityCommandsMax, 1, 1 << 20),
-        ("publishes-max", PublishesMax, 1, 1 << 20),
-        ("latest-memory-max", LatestMemoryMax, 0, 1L << 50),
-        ("trust-attestations-max", TrustAttestationsMax, 65_536, 1 << 24));
+    internal IEnumerable<string> Refusals() => new[]
+    {
+        PageBytesMax <= (long)FrameBytesMax - PageHeadroom
+            ? null
+            : $"page-bytes-max: must be at least {PageHeadroom} below frame-bytes-max "
+                + $"({FrameBytesMax}), not {PageBytesMax}",
+        AtLeast("credit-bytes", CreditBytes, "frame-bytes-max", FrameBytesMax),
+        AtLeast("received-bytes-max", ReceivedBytesMax, "credit-bytes", CreditBytes),
+        AtLeast("send-queue-bytes-max", SendQueueBytesMax, "frame-bytes-max", FrameBytesMax),
+    }.OfType<string>();
 
-    /// <summary>Says which of these values are not within their limits.</summary>
-    internal static IEnumerable<string> OutOfRange(
-        params (string Name, long Value, long Min, long Max)[] values) =>
-        from value in values
-        where value.Value < value.Min || value.Value > value.Max
-        select $"{value.Name}: must be from {value.Min} to {value.Max}, not {value.Value}";
-
-    /// <summary>As above, for times; <c>Range</c> is their range in words.</summary>
-    internal static IEnumerable<string> OutOfRange(
-        params (string Name, TimeSpan Value, TimeSpan Min, TimeSpan Max, string Range)[] values) =>
-        from value in values
-        where value.Value < value.Min || value.Value > value.Max
-        select $"{value.Name}: must be from {value.Range}, not {value.Value}";
+    internal static string? AtLeast(string key, double value, string other, double least) =>
+        value < least
+            ? FormattableString.Invariant($"{key}: must be at least {other} ({least}), not {value}")
+            : null;
 }

@@ -6,10 +6,7 @@ namespace Gossip.Actors;
 /// </summary>
 public sealed record GossipMeshOptions
 {
-    internal const int DegreeMost = 64;
     internal const int DegreeMaxMost = 4096;
-    internal const int SourcesMost = 8;
-    internal const int HeadsMost = 1000;
     internal static readonly TimeSpan BackoffMost = TimeSpan.FromHours(1);
 
     /// <summary>
@@ -57,23 +54,11 @@ public sealed record GossipMeshOptions
     /// <summary>Time for which a peer whose graft was refused must not try again.</summary>
     public TimeSpan Backoff { get; init; } = TimeSpan.FromMinutes(1);
 
-    internal IEnumerable<string> Refusals() => GossipLimitOptions
-        .OutOfRange(
-            ("degree", Degree, 1, DegreeMost),
-            ("degree-min", DegreeMin, 1, DegreeMost),
-            ("degree-max", DegreeMax, 1, DegreeMaxMost),
-            ("outbound-min", OutboundMin, 0, DegreeMost),
-            ("first-links", FirstLinks, 1, DegreeMost),
-            ("sources", Sources, 1, SourcesMost),
-            ("heads-per-second", HeadsPerSecond, 1, HeadsMost),
-            ("heads-burst", HeadsBurst, 1, HeadsMost))
-        .Concat(GossipLimitOptions.OutOfRange(
-            ("backoff", Backoff, TimeSpan.FromSeconds(1), BackoffMost, "1 s to 1 h")))
-        .Concat(
-            OutboundMin <= DegreeMin && DegreeMin <= Degree && Degree <= DegreeMax
-                ? []
-                : [
-                    "mesh: outbound-min, degree-min, degree and degree-max must each be at least "
-                    + $"the one before, not {OutboundMin}, {DegreeMin}, {Degree}, {DegreeMax}",
-                ]);
+    internal IEnumerable<string> Refusals() =>
+        OutboundMin <= DegreeMin && DegreeMin <= Degree && Degree <= DegreeMax
+            ? []
+            : [
+                "mesh: outbound-min, degree-min, degree and degree-max must each be at least "
+                + $"the one before, not {OutboundMin}, {DegreeMin}, {Degree}, {DegreeMax}",
+            ];
 }

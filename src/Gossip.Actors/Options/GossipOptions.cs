@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using System.Runtime.Serialization;
 using System.Text.Json.Serialization;
+using Gossip.Actors.Configuration;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Transport;
 using Microsoft.Extensions.Configuration;
@@ -349,10 +350,7 @@ public sealed record GossipOptions
     /// <summary>Lists every value that is out of range; empty when the node can start.</summary>
     public IReadOnlyList<string> Refusals()
     {
-        var refusals = new List<string>();
-        var networkBytes = System.Text.Encoding.UTF8.GetByteCount(Network);
-        Check(networkBytes is >= 1 and <= ProtocolLimits.NetworkBytesMax,
-            $"network: must have 1 to {ProtocolLimits.NetworkBytesMax} bytes, not {networkBytes}");
+        var refusals = OptionKeys.RefusalsOf(this).ToList();
         foreach (var address in Bootstrap.Append(Listen).Append(Advertise).OfType<string>())
         {
             Check(
@@ -360,12 +358,8 @@ public sealed record GossipOptions
                 $"address '{address}': expected host:port with a port from 0 to 65535");
         }
 
-        Check(Region is null || System.Text.Encoding.UTF8.GetByteCount(Region)
-                is >= 1 and <= ProtocolLimits.RegionBytesMax,
-            $"region: must have 1 to {ProtocolLimits.RegionBytesMax} bytes");
-        Check(NodeName is null || Protocol.NodeName.IsValid(NodeName),
-            $"node-name: must have 1 to {Protocol.NodeName.BytesMax} bytes, and no control "
-            + "characters");
+        Check(NodeName is null || Protocol.NodeName.IsPrintable(NodeName),
+            "node-name: must not be blank, and must have no control characters");
         Check(RefusalOf(DefaultTopicScope) is null,
             $"default-topic-scope: {RefusalOf(DefaultTopicScope)}");
         foreach (var topic in TopicScopes)
@@ -389,6 +383,7 @@ public sealed record GossipOptions
         CheckEach("members", Members, did => did != Did.Invalid, "a DID (did:key:z…)");
         CheckEach(
             "join-offers-from", JoinOffersFrom, did => did != Did.Invalid, "a DID (did:key:z…)");
+        Check(Fleet.SecondHub != Did.Invalid, "second-hub: must be a DID (did:key:z…)");
         Check(MemberSecret is null || SecretText.TryDecode(MemberSecret) is not null,
             $"member-secret: must be {SecretText.Form}. {SecretText.HowToCreate}");
         Check(MemberSecret is null || MemberSecretFile is null,
@@ -415,17 +410,11 @@ public sealed record GossipOptions
         refusals.AddRange(Database is null ? [] : RefusalsOf("database", Database));
         refusals.AddRange(ActorDatabase is null ? [] : RefusalsOf("actor-database", ActorDatabase));
         refusals.AddRange(SeatSettings.RefusalsOf(this));
-        refusals.AddRange(Times.Refusals());
         refusals.AddRange(Sizes.Refusals());
         refusals.AddRange(Trust.Refusals());
-        refusals.AddRange(Reputation.Refusals());
-        refusals.AddRange(Rates.Refusals());
         refusals.AddRange(Retention.Refusals());
-        refusals.AddRange(Entities.Refusals());
-        refusals.AddRange(Fleet.Refusals());
         refusals.AddRange(AntiEntropy.Refusals());
         refusals.AddRange(Mesh.Refusals());
-        refusals.AddRange(Discovery.Refusals());
         return refusals;
 
         void Check(bool holds, string refusal)
@@ -636,31 +625,4 @@ public sealed record GossipTimeoutOptions
 
     /// <summary>Time within which a stop of the node must finish.</summary>
     public TimeSpan StopTimeout { get; init; } = TimeSpan.FromSeconds(10);
-
-    internal IEnumerable<string> Refusals() =>
-        from time in new (string Name, TimeSpan Value)[]
-        {
-            ("round-interval", RoundInterval),
-            ("round-timeout", RoundTimeout),
-            ("heads-interval", HeadsInterval),
-            ("push-delay", PushDelay),
-            ("pull-grace", PullGrace),
-            ("pull-timeout", PullTimeout),
-            ("handshake-timeout", HandshakeTimeout),
-            ("ping-interval", PingInterval),
-            ("idle-timeout", IdleTimeout),
-            ("partition-threshold", PartitionThreshold),
-            ("forget-ephemeral", ForgetEphemeral),
-            ("acks-timeout", AcksTimeout),
-            ("actor-retry", ActorRetry),
-            ("key-recovery-timeout", KeyRecoveryTimeout),
-            ("catch-up-timeout", CatchUpTimeout),
-            ("entity-idle", EntityIdle),
-            ("write-timeout", WriteTimeout),
-            ("redial-min", RedialMin),
-            ("redial-max", RedialMax),
-            ("stop-timeout", StopTimeout),
-        }
-        where time.Value < Shortest || time.Value > Longest
-        select $"{time.Name}: must be from 1 ms to 1 h, not {time.Value}";
 }

@@ -7,9 +7,6 @@ namespace Gossip.Actors;
 /// </summary>
 public sealed record GossipRateLimitOptions
 {
-    internal static readonly TimeSpan ShortestBurst = TimeSpan.FromMilliseconds(10);
-    internal static readonly TimeSpan LongestBurst = TimeSpan.FromMinutes(1);
-
     /// <summary>
     /// Time whose allowance may be used at once after a silence. Covers a commit that waits for a
     /// disk, and a peer that returns with a backlog.
@@ -68,17 +65,4 @@ public sealed record GossipRateLimitOptions
     /// once it may ask 64 more, for all that a node knows.
     /// </summary>
     public int PeerExchanges { get; init; } = 2;
-
-    internal IEnumerable<string> Refusals() => GossipLimitOptions
-        .OutOfRange(("burst", Burst, ShortestBurst, LongestBurst, "10 ms to 1 m"))
-        .Concat(GossipLimitOptions.OutOfRange(
-            ("peer-frames", PeerFrames, 10, 1 << 20),
-            ("peer-bytes", PeerBytes, 1 << 20, 1 << 30),
-            ("peer-entries", PeerEntries, 1, 1 << 20),
-            ("peer-verifications", PeerVerifications, 1, 1 << 20),
-            ("verifications", Verifications, 1, 1 << 20),
-            ("peer-rows", PeerRows, 1, 1 << 24),
-            ("peer-pulls", PeerPulls, 1, 1 << 20),
-            ("peer-subscriptions", PeerSubscriptions, 1, 1 << 20),
-            ("peer-exchanges", PeerExchanges, 1, 1 << 20)));
 }

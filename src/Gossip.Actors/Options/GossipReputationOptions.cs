@@ -61,22 +61,4 @@ public sealed record GossipReputationOptions
         Misconduct.PromiseBroken => PromiseBroken,
         _ => Flood,
     };
-
-    internal IEnumerable<string> Refusals()
-    {
-        var (second, year) = (TimeSpan.FromSeconds(1), TimeSpan.FromDays(365));
-        return GossipLimitOptions
-            .OutOfRange(
-                ("half-life", HalfLife, second, year, "1 s to 365 d"),
-                ("ban-time", BanTime, second, year, "1 s to 365 d"))
-            .Concat(GossipLimitOptions.OutOfRange(
-                ("quarantine-score", QuarantineScore, 1, 1_000_000),
-                ("ban-score", BanScore, 1, 1_000_000),
-                ("signature-wrong", SignatureWrong, 0, 1_000_000),
-                ("protocol-abuse", ProtocolAbuse, 0, 1_000_000),
-                ("promise-broken", PromiseBroken, 0, 1_000_000),
-                ("flood", Flood, 0, 1_000_000),
-                ("identities-max", IdentitiesMax, 1, 65_536),
-                ("reasons-max", ReasonsMax, 1, 1000)));
-    }
 }

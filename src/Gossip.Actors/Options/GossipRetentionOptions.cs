@@ -148,34 +148,11 @@ public sealed record GossipRetentionOptions
     internal bool AreInOneIdWindow(long one, long other) =>
         Math.Abs(one - other) < MessageIdWindow.TotalMilliseconds;
 
-    internal IEnumerable<string> Refusals()
-    {
-        var year = TimeSpan.FromDays(365);
-        return GossipLimitOptions
-            .OutOfRange(
-                ("keep", Keep, TimeSpan.Zero, 100 * year, "0 to 36500 days"),
-                ("keep-keys", KeepKeys, TimeSpan.Zero, 100 * year, "0 to 36500 days"),
-                ("keep-deletions", KeepDeletions, TimeSpan.Zero, 100 * year, "0 to 36500 days"),
-                ("message-id-window", MessageIdWindow, TimeSpan.FromSeconds(1), 100 * year,
-                    "1 s to 36500 days"),
-                ("memory-keep", MemoryKeep, MemoryLimits.KeepMin, year, "100 ms to 365 days"),
-                ("grace", Grace, TimeSpan.Zero, year, "0 to 365 days"),
-                ("clock-grace", ClockGrace, TimeSpan.FromMinutes(1), year, "1 minute to 365 days"),
-                ("entity-settle", EntitySettle, TimeSpan.FromMilliseconds(100), year,
-                    "100 ms to 365 days"),
-                ("sweep-interval", SweepInterval, TimeSpan.FromMilliseconds(100),
-                    TimeSpan.FromHours(1), "100 ms to 1 h"))
-            .Concat(GossipLimitOptions.OutOfRange(
-                ("topic-bytes-max", TopicBytesMax, 0, BytesMost),
-                ("memory-topic-bytes-max", MemoryTopicBytesMax, 64 << 10, BytesMost),
-                ("memory-bytes-max", MemoryBytesMax, 64 << 10, BytesMost),
-                ("bytes-max", BytesMax, 0, BytesMost)))
-            .Concat(
-                from limits in Topics
-                let reason = limits.Refusal()
-                where reason is not null
-                select $"retention.topics: '{limits.Topic}': {reason}");
-    }
+    internal IEnumerable<string> Refusals() =>
+        from limits in Topics
+        let reason = limits.Refusal()
+        where reason is not null
+        select $"retention.topics: '{limits.Topic}': {reason}";
 
     internal const long BytesMost = 1L << 50;
 }

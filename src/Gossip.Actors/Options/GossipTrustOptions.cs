@@ -47,18 +47,9 @@ public sealed record GossipTrustOptions
         : score >= Score.Of(KnownMin) ? TrustClass.Known
         : TrustClass.Isolated;
 
-    internal IEnumerable<string> Refusals()
+    internal IEnumerable<string> Refusals() => new[]
     {
-        (string Name, double Value, double Least, string Of)[] thresholds =
-        [
-            ("known-min", KnownMin, 0, "0"),
-            ("partner-min", PartnerMin, KnownMin, "known-min"),
-            ("federated-min", FederatedMin, PartnerMin, "partner-min"),
-        ];
-        return
-            from threshold in thresholds
-            where !(threshold.Value >= threshold.Least && threshold.Value <= 1)
-            select FormattableString.Invariant(
-                $"{threshold.Name}: must be from {threshold.Of} to 1, not {threshold.Value}");
-    }
+        GossipLimitOptions.AtLeast("partner-min", PartnerMin, "known-min", KnownMin),
+        GossipLimitOptions.AtLeast("federated-min", FederatedMin, "partner-min", PartnerMin),
+    }.OfType<string>();
 }

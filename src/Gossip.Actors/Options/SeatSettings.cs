@@ -1,5 +1,3 @@
-using System.Text;
-
 namespace Gossip.Actors;
 
 /// <summary>Finds the settings that cannot be used with a shared database.</summary>
@@ -10,12 +8,6 @@ internal static class SeatSettings
 
     public static IEnumerable<string> RefusalsOf(GossipOptions options)
     {
-        if (options.ApplicationName is { } name
-            && Encoding.UTF8.GetByteCount(name) is < 1 or > ApplicationNameBytesMax)
-        {
-            yield return $"application-name: must have 1 to {ApplicationNameBytesMax} bytes";
-        }
-
         if (options.SharedDatabase is not { } database)
         {
             yield break;

@@ -59,9 +59,10 @@ public sealed class ConfigCommandTests : IDisposable
             F:6:15: '{"${MY_ADDRESS}"}' is not set in the files or in the \
             environment. Set it, or write {"${?MY_ADDRESS}"} to make it optional.
             F:7:29: gossip.sizes.frame-bytes-max = 16 MiB conflicts with \
-            gossip.sizes.credit-bytes: must be from 16777216 to 1073741824, not 4194304.
+            gossip.sizes.credit-bytes: must be at least frame-bytes-max (16777216), not 4194304.
             F:7:29: gossip.sizes.frame-bytes-max = 16 MiB conflicts with \
-            gossip.sizes.send-queue-bytes-max: must be from 16777216 to 1073741824, not 4194304.
+            gossip.sizes.send-queue-bytes-max: must be at least frame-bytes-max (16777216), \
+            not 4194304.
 
             """.ReplaceLineEndings("\n").Replace(" \\\n", " ", StringComparison.Ordinal),
             error.Replace(_file, "F", StringComparison.Ordinal));

@@ -12,10 +12,13 @@ internal static class NodeName
     /// <summary>Room for one label of a host name, such as the name of a pod.</summary>
     public const int BytesMax = 64;
 
-    /// <summary>Whether a text fits, and cannot break or reverse the line that shows it.</summary>
     public static bool IsValid(string text) =>
+        IsPrintable(text) && Encoding.UTF8.GetByteCount(text) <= BytesMax;
+
+    /// <summary>Whether a text is visible, and cannot break or reverse the line that shows it.
+    /// </summary>
+    public static bool IsPrintable(string text) =>
         !string.IsNullOrWhiteSpace(text)
-        && Encoding.UTF8.GetByteCount(text) <= BytesMax
         && text.EnumerateRunes().All(rune => rune != Rune.ReplacementChar
             && Rune.GetUnicodeCategory(rune) is not (UnicodeCategory.Control
                 or UnicodeCategory.Format or UnicodeCategory.LineSeparator
