@@ -12,6 +12,9 @@ public sealed class PackageSetting
 {
     private PackageSetting(string name, SettingType type) => Key = new(name, type);
 
+    /// <summary>The key, such as <c>keep-bytes</c>.</summary>
+    public string Name => Key.Name;
+
     internal OptionKey Key { get; }
 
     /// <summary>A <see cref="bool"/>.</summary>
@@ -24,6 +27,11 @@ public sealed class PackageSetting
     /// <summary>A number of bytes, such as <c>2 GiB</c>, in a range.</summary>
     public static PackageSetting Size(string name, long min, long max) =>
         new(name, SettingTypes.Bytes(min, max));
+
+    /// <summary>A size above which data is deleted. A small one without a unit gets a warning.
+    /// </summary>
+    public static PackageSetting Quota(string name, long min, long max) =>
+        new(name, SettingTypes.Quota(min, max));
 
     /// <summary>A <see cref="TimeSpan"/> between two durations, such as <c>1 s</c>.</summary>
     public static PackageSetting Duration(string name, string min, string max) =>
@@ -42,9 +50,11 @@ public sealed class PackageSetting
         where T : struct, Enum
     {
         var words = Array.ConvertAll(Enum.GetNames<T>(), word => word.ToLowerInvariant());
-        return new(name, SettingTypes.OneOf(
-            $"{string.Join(", ", words[..^1])} or {words[^1]}",
-            [.. words.Zip(Enum.GetValues<T>())]));
+        var expected = $"{string.Join(", ", words[..^1])} or {words[^1]}";
+        return new(name, SettingTypes.OneOf(expected, [.. words.Zip(Enum.GetValues<T>())]) with
+        {
+            Refusal = value => Enum.IsDefined((T)value!) ? null : $"must be {expected}",
+        });
     }
 
     /// <summary>A read-only list.</summary>
@@ -53,7 +63,18 @@ public sealed class PackageSetting
     /// <param name="parse">Returns null for an invalid element.</param>
     public static PackageSetting List<T>(string name, string expected, Func<string, T?> parse)
         where T : class => new(name, SettingTypes.ListOf<T>(
-        SettingTypes.Of<T>(expected, parse, element => SettingTypes.Quote($"{element}"))));
+        SettingTypes.Of<T>(expected, parse, element => SettingTypes.Quote($"{element}"))) with
+        {
+            Refusal = texts => ((IEnumerable<string>)texts!).Where(text => parse(text) is null)
+                .Select(text => $"must not contain '{text}', which is not {expected}")
+                .FirstOrDefault(),
+        });
+
+    /// <summary>
+    /// Explains why a value that was set in code is not allowed, or returns null. The elements of a
+    /// list are passed as texts.
+    /// </summary>
+    public string? RefusalOf(object? value) => Key.Type.Refusal(value);
 
     /// <summary>Also allows null, and says what it means.</summary>
     public PackageSetting OrNull(string meaning) => new(Key.Name, Key.Type.OrNull(meaning));

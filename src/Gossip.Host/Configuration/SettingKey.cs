@@ -22,6 +22,9 @@ internal sealed class SettingKey(string name, SettingType type, string owner = "
     /// <summary>Allowed values, with the range.</summary>
     public string Expected => type.Expected;
 
+    /// <inheritdoc cref="SettingType.Bounds"/>
+    public (long Min, long Max)? Bounds => type.Bounds;
+
     /// <summary>Whether a variable's commas separate elements.</summary>
     public bool IsList => type.IsList;
 

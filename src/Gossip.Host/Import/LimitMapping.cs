@@ -1,4 +1,5 @@
 using System.Globalization;
+using Gossip.Host.Configuration;
 using Gossip.Mqtt;
 
 namespace Gossip.Host.Import;
@@ -8,6 +9,7 @@ internal sealed class LimitMapping(MosquittoSection broker, ImportNotes notes)
 {
     private const long KiB = 1024;
     private const long Day = 24 * 3600;
+    private const string Seconds = "seconds";
 
     /// <summary>It leaves room for a message's name and properties in an entry.</summary>
     public const long PayloadBytesMax = 900 * KiB;
@@ -55,7 +57,7 @@ internal sealed class LimitMapping(MosquittoSection broker, ImportNotes notes)
 
         if (lowest is var (source, value))
         {
-            yield return new("mqtt.connections-max", Clamp(source, value, 1, KiB * KiB, "clients"));
+            yield return Clamp("mqtt.connections-max", source, value, "clients");
         }
         else
         {
@@ -79,19 +81,18 @@ internal sealed class LimitMapping(MosquittoSection broker, ImportNotes notes)
     {
         const string Expiry = "mqtt.session-expiry-max";
         yield return broker["persistent_client_expiration"] is { } expiry
-            ? new(Expiry, Duration(Clamp(expiry, expiry.ToSeconds(), 1, 3650 * Day, "seconds")))
+            ? Clamp(Expiry, expiry, expiry.ToSeconds(), Seconds)
             : new(Expiry, "3650 d", "Mosquitto keeps the sessions of absent clients forever.");
 
         if (LimitIn(broker, "max_queued_bytes") is var (queue, bytes))
         {
-            yield return new("mqtt.queue-bytes-max", Clamp(queue, bytes, KiB, 240 * KiB, "bytes"));
+            yield return Clamp("mqtt.queue-bytes-max", queue, bytes, "bytes");
         }
 
         if (LimitIn(broker, "max_keepalive") is (var keepAlive, < ushort.MaxValue and var seconds))
         {
             notes.Remark(keepAlive, "The node applies this limit only to clients of MQTT 5.");
-            var allowed = Clamp(keepAlive, seconds, 1, 18 * 3600, "seconds");
-            yield return new("mqtt.keep-alive-max", Duration(allowed));
+            yield return Clamp("mqtt.keep-alive-max", keepAlive, seconds, Seconds);
         }
     }
 
@@ -124,14 +125,16 @@ internal sealed class LimitMapping(MosquittoSection broker, ImportNotes notes)
     private static string Duration(long seconds) =>
         seconds % Day == 0 ? $"{seconds / Day} d" : $"{seconds} s";
 
-    private long Clamp(MosquittoLine line, long value, long min, long max, string unit)
+    private ImportedSetting Clamp(string key, MosquittoLine line, long value, string unit)
     {
-        var result = Math.Clamp(value, min, max);
+        var (min, max) = Schema.ByPath[$"gossip.{key}"].Bounds!.Value;
+        var scale = unit == Seconds ? TimeSpan.TicksPerSecond : 1;
+        var result = Math.Clamp(value, min / scale, max / scale);
         if (result != value)
         {
             notes.Remark(line, $"The limit is {result} {unit}, the nearest that the node allows.");
         }
 
-        return result;
+        return unit == Seconds ? new(key, Duration(result)) : new(key, result);
     }
 }

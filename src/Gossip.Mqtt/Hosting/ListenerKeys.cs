@@ -1,13 +1,15 @@
 using Gossip.Actors.Hosting;
 using Gossip.Mqtt.Requests;
+using Gossip.Mqtt.Topics;
 using Gossip.Mqtt.Transport;
 using static Gossip.Actors.Hosting.PackageSetting;
 
 namespace Gossip.Mqtt.Hosting;
 
 /// <summary>
-/// The keys of <see cref="ListenerSettings"/>, for applications and for the gossip command. A new
-/// one is one line here and one in reference.conf.
+/// The keys of <see cref="ListenerSettings"/> and their allowed values, for code, for applications
+/// and for the gossip command. A new one is one line here and one in reference.conf. Rules that
+/// compare settings are in <see cref="OptionRules"/>.
 /// </summary>
 internal static class ListenerKeys
 {
@@ -44,8 +46,8 @@ internal static class ListenerKeys
         Topic("clients-topic"),
         List(
             "memory-filters",
-            "an MQTT filter such as \"sensors/#\"",
-            text => OptionRules.IsMemoryFilter(text) ? text : null),
+            "an MQTT filter such as \"sensors/#\", without $share",
+            text => TopicFilter.IsValid(text) && !TopicFilter.IsShared(text) ? text : null),
         Topic("memory-topic").OrNull("memory: followed by mqtt.topic"),
         List(
             "request-topics",
@@ -53,21 +55,21 @@ internal static class ListenerKeys
             text => RequestRoutes.IsTopic(text) ? text : null),
         Choice<MqttAcks>("acks"),
         Choice<MqttPartitioning>("partition-by"),
-        Duration("keep", "1 s", "3650 d"),
-        Size("keep-bytes", MiB, 1024L * 1024 * MiB),
+        Duration("keep", "100 ns", $"{TimeSpan.MaxValue}"),
+        Quota("keep-bytes", 1, long.MaxValue),
         Size("queue-bytes-max", KiB, 240 * KiB),
-        Count("connections-max", 1, MiB),
+        Count("connections-max", 1, int.MaxValue),
         Size("payload-bytes-max", 1, MiB).OrNull("as sizes.payload-bytes-max"),
-        Count("name-bytes-max", 1, KiB),
-        Count("subscriptions-max", 1, 10_000),
-        Count("shared-subscriptions-max", 1, KiB),
-        Duration("session-expiry-max", "1 s", "3650 d"),
-        Duration("keep-alive-max", "1 s", "18 h").OrNull("no maximum"),
+        Count("name-bytes-max", 1, MqttNames.KeyBytesMax),
+        Count("subscriptions-max", 0, 10_000),
+        Count("shared-subscriptions-max", 0, KiB),
+        Duration("session-expiry-max", "1 s", $"{int.MaxValue} s"),
+        Duration("keep-alive-max", "1 s", $"{ushort.MaxValue} s").OrNull("no maximum"),
         Duration("connect-timeout", "100 ms", "1 h"),
         Duration("node-timeout", "1 s", "1 h"),
         Duration("handover-timeout", "100 ms", "1 h"),
         Duration("shared-ack-timeout", "1 s", "1 h"),
-        Duration("start-timeout", "100 ms", "1 h"),
+        Duration("start-timeout", "0", "1 h"),
         Switch("log-connections"),
     ];
 }

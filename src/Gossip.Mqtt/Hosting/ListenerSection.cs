@@ -17,14 +17,12 @@ internal static class ListenerSection
     /// <exception cref="GossipException">options-invalid: the certificate is unusable.</exception>
     public static MqttOptions OptionsOf(ListenerSettings settings) => settings.ToOptions() with
     {
-        Tls = (settings.Certificate, settings.CertificateKey) switch
-        {
-            (null, null) => null,
-            ({ } path, { } keyPath) => LoadTls(path, keyPath),
-            _ => throw new GossipException(
+        Tls = settings.HasHalfOfCertificate()
+            ? throw new GossipException(
                 GossipErrorCodes.OptionsInvalid,
-                "The MQTT settings Certificate and CertificateKey must be set together."),
-        },
+                "The MQTT settings Certificate and CertificateKey must be set together.")
+            : settings.Certificate is { } path ? LoadTls(path, settings.CertificateKey!)
+            : null,
     };
 
     private static Func<SslServerAuthenticationOptions> LoadTls(string path, string keyPath)

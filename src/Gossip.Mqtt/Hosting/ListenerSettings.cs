@@ -87,6 +87,8 @@ internal record ListenerSettings
             ? uri.GetLeftPart(UriPartial.Authority)
             : null;
 
+    public bool HasHalfOfCertificate() => (Certificate is null) != (CertificateKey is null);
+
     /// <summary>Returns the listener's options, without TLS and callbacks.</summary>
     public MqttOptions ToOptions() => new()
     {

@@ -1,98 +1,77 @@
 using Gossip.Actors.Protocol;
 using Gossip.Mqtt.Access;
 using Gossip.Mqtt.Requests;
-using Gossip.Mqtt.Topics;
 using Gossip.Mqtt.Transport;
 
 namespace Gossip.Mqtt.Hosting;
 
-/// <summary>Finds the problems of a listener's options.</summary>
-internal static class OptionRules
+/// <summary>
+/// Finds the settings of a listener that conflict, for code and for the gossip command.
+/// <see cref="ListenerKeys"/> has the values that each setting allows by itself.
+/// </summary>
+/// <param name="nameOf">Writes a key as the reader of the message would set it.</param>
+/// <param name="hasTls">Whether there is a certificate. Messages use the key <c>tls</c>.</param>
+/// <param name="hasTokens">Whether there are tokens. Messages use <c>authenticate</c>.</param>
+internal sealed class OptionRules(Func<string, string> nameOf, bool hasTls, bool hasTokens)
 {
-    public static IEnumerable<string> Check(MqttOptions o) => new[]
+    /// <summary>Describes every problem of options, by the names of their properties.</summary>
+    public static IEnumerable<string> Check(MqttOptions o)
     {
-        Require(o.Listen.Count > 0, "Listen must have an address."),
-        Require(o.Topic != o.ClientsTopic, "Topic and ClientsTopic must differ."),
-        Require(!IsInMemory(o.Topic), "Topic cannot be a memory topic. Use MemoryFilters."),
-        Require(!IsInMemory(o.ClientsTopic), "ClientsTopic cannot be a memory topic."),
-        Require(
-            o.MemoryTopic is null || IsInMemory(o.MemoryTopic),
-            $"MemoryTopic must begin with '{TopicName.MemoryPrefix}'."),
-        Require(
-            o.MemoryFilters.All(IsMemoryFilter),
-            "MemoryFilters must be MQTT filters, without $share."),
-        Require(
-            o.RequestTopics.All(RequestRoutes.IsTopic), "RequestTopics must be names of topics."),
-        Require(
-            RequestRoutes.AreDistinct(o.RequestTopics, o.Topic),
-            "RequestTopics must differ from each other and from Topic, also without their owners."),
-        Require(Enum.IsDefined(o.Acks), "Acks must be local, available or always."),
-        Require(Enum.IsDefined(o.PartitionBy), "PartitionBy must be name, client or none."),
-        Require(
-            Enum.IsDefined(o.ClientCertificate),
-            "ClientCertificate must be none, required, name or subject."),
-        Require(o.Keep > TimeSpan.Zero, "Keep must be positive."),
-        Require(o.KeepBytes > 0, "KeepBytes must be positive."),
-        Range(nameof(o.MaxQueueBytes), o.MaxQueueBytes, 1024, 240 * 1024),
-        Require(o.MaxConnections > 0, "MaxConnections must be positive."),
-        Range(nameof(o.MaxPayloadBytes), o.MaxPayloadBytes, 1, 1 << 20),
-        Range(nameof(o.MaxNameBytes), o.MaxNameBytes, 1, MqttNames.KeyBytesMax),
-        Range(nameof(o.MaxSubscriptions), o.MaxSubscriptions, 0, 10_000),
-        Range(nameof(o.MaxSharedSubscriptions), o.MaxSharedSubscriptions, 0, 1024),
-        Seconds(nameof(o.MaxSessionExpiry), o.MaxSessionExpiry, 1, int.MaxValue),
-        Seconds(nameof(o.MaxKeepAlive), o.MaxKeepAlive, 1, ushort.MaxValue),
-        Seconds(nameof(o.ConnectTimeout), o.ConnectTimeout, 0.1, 3600),
-        Seconds(nameof(o.NodeTimeout), o.NodeTimeout, 1, 3600),
-        Seconds(nameof(o.HandoverTimeout), o.HandoverTimeout, 0.1, 3600),
-        Seconds(nameof(o.StartTimeout), o.StartTimeout, 0, 3600),
-        Seconds(nameof(o.SharedAckTimeout), o.SharedAckTimeout, 1, 3600),
-    }.Concat(o.Listen.SelectMany(address => CheckAddress(address, o))).OfType<string>();
-
-    public static bool IsInMemory(string? topic) =>
-        topic.AsSpan().TrimStart().StartsWith(TopicName.MemoryPrefix);
-
-    public static bool IsMemoryFilter(string filter) =>
-        TopicFilter.IsValid(filter) && !TopicFilter.IsShared(filter);
-
-    private static string?[] CheckAddress(string text, MqttOptions options)
-    {
-        if (ListenAddress.TryParse(text) is not { } address)
-        {
-            return
-            [
-                $"The address '{text}' in Listen must be IP:PORT, optionally after mqtt://, "
-                + $"mqtts://, ws:// or wss://. {AddressQuery.Help}.",
-            ];
-        }
-
-        var isLocal = address.IsLoopback;
-        var access = AddressAccess.Of(address, options);
-        return
-        [
-            Require(!address.HasTls || options.Tls is not null, $"The address {text} needs Tls."),
-            Require(
-                isLocal || address.HasTls || options.AllowPlaintext,
-                $"Other machines can reach {text}, so use mqtts:// or wss://, or set "
-                + "AllowPlaintext."),
-            Require(
-                isLocal || options.Authenticate is not null || access.DecidesWhoConnects,
-                $"Other machines can reach {text}, so set Authenticate or AllowAnonymous, or use "
-                + "PasswordFile or ClientCertificate."),
-            Require(
-                address.HasTls || !access.NeedsCertificate,
-                $"The address {text} has no TLS, so it cannot ask for client certificates."),
-            Require(
-                !access.NeedsCertificate || access.Authority is not null,
-                $"The address {text} asks for client certificates, so set ClientAuthority."),
-        ];
+        // Certificates and origins are converted when they are read, so no property has their name.
+        var values =
+            from key in ListenerKeys.All
+            let property = typeof(MqttOptions).GetProperty(PropertyOf(key.Name))
+            let reason = property is null ? null : key.RefusalOf(property.GetValue(o))
+            where reason is not null
+            select (Key: key.Name, Reason: reason);
+        var rules = new OptionRules(PropertyOf, o.Tls is not null, o.Authenticate is not null);
+        return values.Concat(rules.FindConflicts(o))
+            .Select(problem => $"{PropertyOf(problem.Key)} {problem.Reason}.")
+            .Concat(o.Listen.Count == 0 ? ["Listen must have an address."] : []);
     }
 
-    private static string? Range(string name, int value, int min, int max) =>
-        Require(value >= min && value <= max, $"{name} must be from {min} to {max}.");
+    public IEnumerable<(string Key, string Reason)> FindConflicts(MqttOptions o) =>
+        from rule in new (bool IsMet, string Key, string Reason)[]
+        {
+            (o.Topic != o.ClientsTopic, "clients-topic", $"must differ from {nameOf("topic")}"),
+            (!IsInMemory(o.Topic), "topic",
+                $"cannot be a memory topic. Use {nameOf("memory-filters")}"),
+            (!IsInMemory(o.ClientsTopic), "clients-topic", "cannot be a memory topic"),
+            (o.MemoryTopic is null || IsInMemory(o.MemoryTopic), "memory-topic",
+                $"must begin with '{TopicName.MemoryPrefix}'"),
+            (RequestRoutes.AreDistinct(o.RequestTopics, o.Topic), "request-topics",
+                $"must differ from each other and from {nameOf("topic")}, also without their "
+                + "owners"),
+        }.Concat(
+            from address in o.Listen.Select(ListenAddress.TryParse).OfType<ListenAddress>()
+            from rule in RulesOf(address, AddressAccess.Of(address, o), o.AllowPlaintext)
+            select (rule.IsMet, Key: "listen", Reason: $"{address.Location} {rule.Reason}"))
+        where !rule.IsMet
+        select (rule.Key, rule.Reason);
 
-    private static string? Seconds(string name, TimeSpan? value, double min, double max) => Require(
-        value is not { TotalSeconds: var seconds } || (seconds >= min && seconds <= max),
-        $"{name} must be from {min} to {max} seconds.");
+    /// <summary>The key <c>keep-alive-max</c> is the property <c>MaxKeepAlive</c>.</summary>
+    private static string PropertyOf(string key) => string.Concat(
+        key.Split('-').OrderByDescending(word => word == "max")
+            .Select(word => $"{char.ToUpperInvariant(word[0])}{word[1..]}"));
 
-    private static string? Require(bool isMet, string rule) => isMet ? null : rule;
+    private static bool IsInMemory(string? topic) =>
+        topic.AsSpan().TrimStart().StartsWith(TopicName.MemoryPrefix);
+
+    private (bool IsMet, string Reason)[] RulesOf(
+        ListenAddress address, AddressAccess access, bool allowsPlaintext) =>
+    [
+        (!address.HasTls || hasTls, $"needs a certificate. Set {nameOf("tls")}"),
+        (address.IsLoopback || address.HasTls || allowsPlaintext,
+            "is not a loopback address, so it requires TLS. Use mqtts:// or wss://, or set "
+            + $"{nameOf("allow-plaintext")} to send passwords, tokens and messages unencrypted"),
+        (address.IsLoopback || hasTokens || access.DecidesWhoConnects,
+            "is not a loopback address, so it requires tokens or other credentials. Set "
+            + $"{nameOf("authenticate")}, use {nameOf("password-file")} or "
+            + $"{nameOf("client-certificate")} instead, or set {nameOf("allow-anonymous")} to "
+            + "admit everybody"),
+        (address.HasTls || !access.NeedsCertificate,
+            "has no TLS, so it cannot ask for client certificates. Use mqtts:// or wss://"),
+        (!access.NeedsCertificate || access.Authority is not null,
+            $"asks for client certificates. Set {nameOf("client-authority")}"),
+    ];
 }

@@ -104,8 +104,8 @@ public sealed class ConfigurationTests : IDisposable
         Assert.Equal(
             [
                 "Unknown setting 'Gossip:Mqtt:Ack'. Did you mean 'Gossip:Mqtt:Acks'?",
-                "Gossip:Mqtt:Keep: expected a duration from 1 s to 3650 d; '7' needs a unit: ms, "
-                + "s, m, h or d.",
+                "Gossip:Mqtt:Keep: expected a duration above 0; '7' needs a unit: ms, s, m, h or "
+                + "d.",
                 "Gossip:Mqtt:PartitionBy: expected name, client or none; found 'topic'.",
                 "Gossip:Mqtt:TlsVersion is a setting of the gossip command and has no effect in an "
                 + "application. Remove it.",

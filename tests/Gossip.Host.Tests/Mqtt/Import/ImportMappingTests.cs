@@ -252,7 +252,7 @@ public sealed class ImportMappingTests
     [InlineData("connection_messages false", "mqtt.log-connections", "False")]
     [InlineData("", "mqtt.session-expiry-max", "3650 d")]
     [InlineData("persistent_client_expiration 2m", "mqtt.session-expiry-max", "60 d")]
-    [InlineData("persistent_client_expiration 99y", "mqtt.session-expiry-max", "3650 d")]
+    [InlineData("persistent_client_expiration 99y", "mqtt.session-expiry-max", "2147483647 s")]
     [InlineData("message_size_limit 0", "sizes.payload-bytes-max", "921600")]
     [InlineData("message_size_limit 500000", "sizes.payload-bytes-max", "500000")]
     [InlineData("message_size_limit 5000;max_packet_size 900", "mqtt.payload-bytes-max", "900")]
