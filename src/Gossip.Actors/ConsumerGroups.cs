@@ -56,7 +56,7 @@ public sealed class ConsumerGroups
         ConsumerGroupOptions? options = null, CancellationToken cancellationToken = default)
         where T : notnull
     {
-        options = ForThisNode(topic, group, options ?? Defaults);
+        options = ForThisNode(topic, group, (options ?? Defaults).For(_context.Options.Times));
         IFetchingWorker worker = TopicsMatching(topic) is { } matching
             ? await _starter.StartAsync(matching, group, handler, options, cancellationToken)
                 .ConfigureAwait(false)
@@ -77,7 +77,7 @@ public sealed class ConsumerGroups
         string topic, string group, ConsumerGroupOptions? options = null,
         CancellationToken cancellationToken = default)
     {
-        options = ForThisNode(topic, group, options ?? Defaults);
+        options = ForThisNode(topic, group, (options ?? Defaults).For(_context.Options.Times));
         IFetchingWorker worker = TopicsMatching(topic) is { } matching
             ? await _starter.StartAsync(matching, group, options, cancellationToken)
                 .ConfigureAwait(false)

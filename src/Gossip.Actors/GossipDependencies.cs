@@ -57,6 +57,9 @@ public sealed record GossipDependencies
     /// </summary>
     public string Akka { get; init; } = "";
 
+    /// <summary>Each completes when the host has started some registered consumers.</summary>
+    internal IEnumerable<Task> ConsumerStarts { get; init; } = [];
+
     /// <inheritdoc cref="Runtime.NodeJobs.Decorate"/>
     internal Func<Runtime.Job, Runtime.Job> DecorateJob { get; init; } = job => job;
 

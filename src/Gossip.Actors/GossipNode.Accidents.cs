@@ -32,7 +32,7 @@ public sealed partial class GossipNode
 
     internal NodeClock NodeClock => _node.Context.Clock;
 
-    internal RollbackWatch Rollbacks => _node.Rollbacks;
+    internal RollbackWatch Rollbacks => _node.Frame.Rollbacks;
 
     internal ActionGates Gates => _node.Gates;
 

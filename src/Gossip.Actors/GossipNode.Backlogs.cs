@@ -62,7 +62,7 @@ public sealed partial class GossipNode
     }
 
     /// <summary>Updates the metrics of the consumers from the store.</summary>
-    internal Task MeasureConsumersAsync() => _meter.Backlogs.RefreshAsync();
+    internal Task MeasureConsumersAsync() => _services.Meter!.Backlogs.RefreshAsync();
 
     private async Task<ImmutableArray<SubscriptionStatus>> WithBacklogsAsync(
         IEnumerable<SubscriptionStatus> subscriptions, CancellationToken stop) =>

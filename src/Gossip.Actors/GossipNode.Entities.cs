@@ -12,9 +12,9 @@ public sealed partial class GossipNode
     [EditorBrowsable(EditorBrowsableState.Never)]
     public string? EntityFault => EntityFaults.Last;
 
-    internal Runtime.EntityFaults EntityFaults => _node.EntityFaults;
+    internal Runtime.EntityFaults EntityFaults => _services.EntityFaults;
 
-    internal CheckpointKeeper Checkpoints { get; }
+    internal CheckpointKeeper Checkpoints => _services.Checkpoints;
 
     internal IEnumerable<TopicName> OwnedTopics =>
         _node.Topics.Carried.Select(topic => topic.Name).Where(name => !name.IsPublic);
@@ -31,7 +31,7 @@ public sealed partial class GossipNode
     internal Task<List<(TopicName? Topic, string Text)>> GrowthWarningsAsync(
         CancellationToken stop) => Runtime.GrowthWarnings.ReadAsync(
         DeletesFrom, _node.StoreAccess, _node.Outputs.Status, _node.Outputs.Watermarks,
-        _node.Topics, _node.Growth, stop);
+        _node.Topics, _node.Status.Growth, stop);
 
     /// <summary>The one owned topic that a name can mean; null if it is public or unclear.
     /// </summary>
@@ -44,6 +44,7 @@ public sealed partial class GossipNode
 
     /// <exception cref="GossipException">topic-unknown.</exception>
     internal EntityTopic EntityTopicOf(TopicName topic) => new(
-        GetTopic(topic), Did, _node.StoreAccess, _node.Outputs, _node.Publisher, _node.PeerWait,
-        _node.TopicAdministration, _node.Conditions);
+        GetTopic(topic), Did, _node.StoreAccess, _node.Outputs, _node.Messaging.Publisher,
+        _node.Messaging.PeerWait,
+        _node.Administration.Topics, _node.Conditions);
 }

@@ -8,13 +8,13 @@ namespace Gossip.Actors;
 public sealed partial class GossipNode
 {
     /// <summary>Adds, removes and lists the sites of this hub.</summary>
-    public FleetSites Fleet => new(this, _node.SiteEnrolment, _node.SiteFigures);
+    public FleetSites Fleet => new(this, _node.Fleet.Enrolment, _node.Fleet.Figures);
 
-    internal HubTopics HubTopics => _node.HubTopics;
+    internal HubTopics HubTopics => _node.Frame.HubTopics;
 
-    internal SiteRoster SiteRoster => _node.SiteRoster;
+    internal SiteRoster SiteRoster => _node.Fleet.Roster;
 
-    internal SiteValueSets SiteValueSets => _node.SiteValueSets;
+    internal SiteValueSets SiteValueSets => _node.Fleet.ValueSets;
 
     /// <inheritdoc cref="HubTopics.Resolve"/>
     internal TopicText Resolve(string topic) => HubTopics.Resolve(topic);
@@ -25,11 +25,11 @@ public sealed partial class GossipNode
 
     /// <inheritdoc cref="TopicAdministration.WaitForRenameAsync"/>
     internal Task<bool> WaitForRenameAsync(TopicName topic, CancellationToken stop) =>
-        _node.TopicAdministration.WaitForRenameAsync(topic, stop);
+        _node.Administration.Topics.WaitForRenameAsync(topic, stop);
 
     private Task CreateFleetTopicAsync(TopicName topic) => ValuesLabel.Of(topic) is { } values
         ? SiteValueSets.CreateAsync(values)
-        : _node.SiteEnrolment.CreateCommonTopicAsync(topic.Label);
+        : _node.Fleet.Enrolment.CreateCommonTopicAsync(topic.Label);
 
     private async IAsyncEnumerable<Message<T>> SubscribeWhenReceivedAsync<T>(
         string topic, SubscribeOptions? options, [EnumeratorCancellation] CancellationToken stop)

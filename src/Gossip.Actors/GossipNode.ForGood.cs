@@ -64,7 +64,7 @@ public sealed partial class GossipNode
     /// </summary>
     /// <exception cref="GossipException">topic-unknown, store-…, stopped.</exception>
     public Task EndLogAsync(TopicName topic, CancellationToken stop = default) =>
-        _node.Publisher.PublishAsync(IdOf(topic), [], new(), stop);
+        _node.Messaging.Publisher.PublishAsync(IdOf(topic), [], new(), stop);
 
     /// <summary>
     /// Erases the payloads of an entry, here and at every node that receives the erasure. Allowed
@@ -126,7 +126,7 @@ public sealed partial class GossipNode
                 + "checkpoint has settled.");
         }
 
-        await _node.Publisher
+        await _node.Messaging.Publisher
             .AskAsync(topic, call => new Signal.Erase(topic, call, entry.Dot, entry.Id), stop)
             .ConfigureAwait(false);
     }
@@ -155,7 +155,7 @@ public sealed partial class GossipNode
         }
 
         var id = IdOf(topic);
-        await _node.Publisher.AskAsync(id, call => new Signal.Skip(id, call, dot), stop)
+        await _node.Messaging.Publisher.AskAsync(id, call => new Signal.Skip(id, call, dot), stop)
             .ConfigureAwait(false);
     }
 
@@ -170,7 +170,7 @@ public sealed partial class GossipNode
     /// </exception>
     [EditorBrowsable(EditorBrowsableState.Never)]
     public Task<KeyRotation> RotateKeyAsync(CancellationToken stop = default) =>
-        _node.KeyRotation.RunAsync(stop);
+        _node.Administration.KeyRotation.RunAsync(stop);
 
     /// <summary>
     /// Erasing a write brings the value before it back. A node that has not opted in cannot tell a

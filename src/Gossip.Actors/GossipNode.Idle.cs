@@ -5,7 +5,7 @@ namespace Gossip.Actors;
 /// <summary>Waiting until all work is done, for tests and short jobs.</summary>
 public sealed partial class GossipNode
 {
-    internal IdleWait Idle { get; }
+    internal IdleWait Idle => _services.Idle;
 
     /// <summary>
     /// Calls <see cref="WaitUntilIdleAsync(TimeSpan, CancellationToken)"/> with 30 seconds.
@@ -29,6 +29,6 @@ public sealed partial class GossipNode
         Idle.WaitAsync(timeout, cancellationToken);
 
     /// <summary>Whether an entry has reached the readers of this node.</summary>
-    internal bool HasDelivered(TopicId topic, Dot entry) => _node.Incoming.FrontiersOf(topic)
+    internal bool HasDelivered(TopicId topic, Dot entry) => Incoming.FrontiersOf(topic)
         .Delivered.Contains(LogKey.Of(entry.Log), new MessageSlot(entry.Seq, 0));
 }

@@ -5,7 +5,7 @@ namespace Gossip.Actors;
 /// <summary>The limits that libraries declare for their topics.</summary>
 public sealed partial class GossipNode
 {
-    internal Runtime.ReplayedLabels Replayed => _node.Replayed;
+    internal Runtime.ReplayedLabels Replayed => _node.Frame.Replayed;
 
     /// <inheritdoc/>
     public async Task DeclareLimitsAsync(
@@ -18,7 +18,7 @@ public sealed partial class GossipNode
         }
 
         await HubTopics.WaitBrieflyAsync(limits.Topic, cancellationToken).ConfigureAwait(false);
-        _node.DeclareLimits(HubTopics.Resolve(limits.Topic).Name, limits);
+        _node.Frame.DeclareLimits(HubTopics.Resolve(limits.Topic).Name, limits);
     }
 
     /// <summary>Whether a limit of this node, and not of a policy, may delete entries.</summary>

@@ -5,7 +5,7 @@ namespace Gossip.Actors;
 
 public sealed partial class GossipNode
 {
-    internal MqttHooks Mqtt { get; }
+    internal MqttHooks Mqtt => _services.Mqtt;
 
     /// <inheritdoc cref="MqttHooks.AddListener"/>
     [EditorBrowsable(EditorBrowsableState.Never)]

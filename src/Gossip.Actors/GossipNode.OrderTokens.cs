@@ -47,14 +47,14 @@ public sealed partial class GossipNode
         {
             var moved = _node.Outputs.Watermarks.NextMove(id);
             _node.StoreAccess.ThrowIfStopping();
-            var delivered = _node.Incoming.FrontiersOf(id).Delivered;
+            var delivered = _node.Messaging.Incoming.FrontiersOf(id).Delivered;
             if (awaited.IsCoveredBy(delivered) || IsSettledByWithdrawal(awaited, id, delivered))
             {
                 return;
             }
 
             // Passing over entries that the peers have deleted does not move the position.
-            await moved.WaitAsync(Options.Times.RoundInterval, _node.Time, cancellationToken)
+            await moved.WaitAsync(Options.Times.RoundInterval, Time, cancellationToken)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             cancellationToken.ThrowIfCancellationRequested();
         }

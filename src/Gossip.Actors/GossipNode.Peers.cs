@@ -36,12 +36,12 @@ public sealed partial class GossipNode
     [EditorBrowsable(EditorBrowsableState.Never)]
     public bool CanSharePublicTopics => NodePeers.CanSharePublicTopics(this);
 
-    internal Runtime.PeerExpectations PeerExpectations => _node.PeerExpectations;
+    internal Runtime.PeerExpectations PeerExpectations => _node.Peers.Expectations;
 
-    internal Transport.ITransport PeerTransport => _node.PeerTransport;
+    internal Transport.ITransport PeerTransport => _node.Setup.Resources.Transport;
 
     /// <summary>Null unless the node has a seat in a shared database.</summary>
-    internal Remoting.ISeatAdmission? SeatAdmission => _node.SeatAdmission;
+    internal Remoting.ISeatAdmission? SeatAdmission => _node.Setup.Resources.Lease;
 
     internal SeatView? SeatView => _node.Outputs.Facts.Seats;
 
@@ -51,7 +51,7 @@ public sealed partial class GossipNode
     internal MemberContact Contact => _node.Outputs.Facts.Contact.Read(NodeClock.Pauses);
 
     /// <summary>All peers that this node knows, connected or not, with their reputation.</summary>
-    public ImmutableArray<PeerView> Peers() => _node.PeerAdministration.Peers;
+    public ImmutableArray<PeerView> Peers() => _node.Peers.Administration.Peers;
 
     /// <inheritdoc cref="NodePeers.ListMet"/>
     internal IEnumerable<string> ListMetPeers() =>
@@ -99,7 +99,7 @@ public sealed partial class GossipNode
     /// </summary>
     /// <exception cref="GossipException">address-unusable: it is no address.</exception>
     [EditorBrowsable(EditorBrowsableState.Never)]
-    public void Discover(string address) => _node.PeerAdministration.Discover(address);
+    public void Discover(string address) => _node.Peers.Administration.Discover(address);
 
     /// <summary>
     /// Removes a discovered address: it is dialled again only if connections are missing. An open
@@ -107,7 +107,7 @@ public sealed partial class GossipNode
     /// </summary>
     /// <exception cref="GossipException">address-unusable: it is no address.</exception>
     [EditorBrowsable(EditorBrowsableState.Never)]
-    public void Vanish(string address) => _node.PeerAdministration.Vanish(address);
+    public void Vanish(string address) => _node.Peers.Administration.Vanish(address);
 
     /// <summary>
     /// Removes a peer that is gone for good, on this node and on all cluster members: from the list
@@ -118,7 +118,7 @@ public sealed partial class GossipNode
     /// <exception cref="GossipException">peer-unknown, peer-self; peer-alive: it is connected.
     /// </exception>
     [EditorBrowsable(EditorBrowsableState.Never)]
-    public void RemovePeer(string address) => _node.PeerAdministration.Remove(address);
+    public void RemovePeer(string address) => _node.Peers.Administration.Remove(address);
 
     /// <summary>
     /// Clears the misconduct recorded for an identity and lifts its ban; a block stays. Returns its
@@ -127,7 +127,7 @@ public sealed partial class GossipNode
     /// <exception cref="GossipException">store-…, topic-busy, stopped.</exception>
     [EditorBrowsable(EditorBrowsableState.Never)]
     public Task<PeerReputation> PardonAsync(Did peer, CancellationToken stop = default) =>
-        _node.PeerAdministration.PardonAsync(peer, stop);
+        _node.Peers.Administration.PardonAsync(peer, stop);
 
     /// <summary>
     /// Forbids connections with an identity until it is unblocked, also after a restart. Returns
@@ -138,13 +138,13 @@ public sealed partial class GossipNode
     [EditorBrowsable(EditorBrowsableState.Never)]
     public Task<PeerReputation> BlockAsync(
         Did peer, string reason, CancellationToken stop = default) =>
-        _node.PeerAdministration.BlockAsync(peer, reason, stop);
+        _node.Peers.Administration.BlockAsync(peer, reason, stop);
 
     /// <summary>Lifts a block; proven misconduct still counts. Returns as above.</summary>
     /// <exception cref="GossipException">store-…, topic-busy, stopped.</exception>
     [EditorBrowsable(EditorBrowsableState.Never)]
     public Task<PeerReputation> UnblockAsync(Did peer, CancellationToken stop = default) =>
-        _node.PeerAdministration.UnblockAsync(peer, stop);
+        _node.Peers.Administration.UnblockAsync(peer, stop);
 
     internal bool HasCountedPeer(string topic) =>
         _node.Outputs.Facts.HasCountedPeer(IdOf(Resolve(topic).Name));

@@ -5,14 +5,14 @@ namespace Gossip.Actors;
 /// <summary>The node's background jobs and its list of problems.</summary>
 public sealed partial class GossipNode
 {
-    internal NodeJobs Jobs => _node.Jobs;
+    internal NodeJobs Jobs => _node.Frame.Jobs;
 
-    internal NodeProblems Problems => _node.Problems;
+    internal NodeProblems Problems => _node.Frame.Problems;
 
-    internal NodeReadiness Readiness => _node.Readiness;
+    internal NodeReadiness Readiness => _node.Status.Readiness;
 
     /// <inheritdoc cref="NodeReadiness.Faults"/>
-    internal IEnumerable<string> ReadinessFaults => _node.Readiness.Faults;
+    internal IEnumerable<string> ReadinessFaults => _node.Status.Readiness.Faults;
 
     /// <summary>
     /// Adds problems of your own to <see cref="NodeStatus.Problems"/>. They appear in the health

@@ -17,7 +17,7 @@ public sealed partial class GossipNode : IGossipPublisher
     [EditorBrowsable(EditorBrowsableState.Never)]
     public int PayloadLimit => NodeStore.PayloadLimit(this);
 
-    private BatchWriter Writer => _node.Outgoing.Writer;
+    private BatchWriter Writer => _node.Messaging.Outgoing.Writer;
 
     /// <inheritdoc/>
     [OverloadResolutionPriority(-2)] // In older calls, new("name") means a TopicName.
@@ -38,7 +38,7 @@ public sealed partial class GossipNode : IGossipPublisher
         }
 
         await UseAsync(named, cancellationToken).ConfigureAwait(false);
-        var receipt = await _node.Outgoing
+        var receipt = await _node.Messaging.Outgoing
             .PublishAsync(GetTopic(named.Name), batch.Messages[0], cancellationToken)
             .ConfigureAwait(false);
         return PublishReceipt.Of(named.Name, receipt);
@@ -87,7 +87,7 @@ public sealed partial class GossipNode : IGossipPublisher
     /// A publish would refuse the message, or the topic is a memory topic (topic-in-memory).
     /// </exception>
     public SerializedMessage Serialize(string topic, OutgoingMessage message) =>
-        _node.Outgoing.Serialize(topic, message);
+        _node.Messaging.Outgoing.Serialize(topic, message);
 
     /// <summary>
     /// Publishes bytes, which are durable on this node when the task completes. In new code, use
@@ -111,7 +111,7 @@ public sealed partial class GossipNode : IGossipPublisher
     public async Task<Receipt> PublishAsync<T>(
         TopicName topic, T message, CancellationToken stop = default)
         where T : notnull =>
-        await PublishOneAsync(topic, _node.Messages.Write(message), stop).ConfigureAwait(false);
+        await PublishOneAsync(topic, Messages.Write(message), stop).ConfigureAwait(false);
 
     /// <summary>
     /// Publishes payloads as one entry, which is durable on this node when the task completes. It
@@ -143,7 +143,7 @@ public sealed partial class GossipNode : IGossipPublisher
         CancellationToken stop = default)
     {
         var batch = Writer.WriteEntry(topic, payloads, options);
-        return _node.Outgoing.PublishAsync(GetTopic(topic), batch, stop);
+        return _node.Messaging.Outgoing.PublishAsync(GetTopic(topic), batch, stop);
     }
 
     /// <summary>
@@ -173,7 +173,8 @@ public sealed partial class GossipNode : IGossipPublisher
         await UseAsync(topic, stop).ConfigureAwait(false);
         try
         {
-            var receipts = await _node.Outgoing.PublishAsync(GetTopic(topic.Name), batch, stop)
+            var receipts = await _node.Messaging.Outgoing
+                .PublishAsync(GetTopic(topic.Name), batch, stop)
                 .ConfigureAwait(false);
             return PublishReceipt.Of(topic.Name, receipts);
         }
@@ -193,8 +194,8 @@ public sealed partial class GossipNode : IGossipPublisher
         try
         {
             PublishValidator.Check(topic);
-            PublishValidator.Check([payload], _node.Options.Sizes);
-            return _node.Outgoing.PublishAsync(GetTopic(topic), payload, stop);
+            PublishValidator.Check([payload], _node.Context.Options.Sizes);
+            return _node.Messaging.Outgoing.PublishAsync(GetTopic(topic), payload, stop);
         }
         catch (GossipException e)
         {

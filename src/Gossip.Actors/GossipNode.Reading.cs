@@ -10,9 +10,9 @@ namespace Gossip.Actors;
 /// <summary>Operations that read a topic.</summary>
 public sealed partial class GossipNode : IGossipSubscriber
 {
-    internal MessageTypes Messages => _node.Messages;
+    internal MessageTypes Messages => _node.Messaging.Types;
 
-    internal IncomingPipeline Incoming => _node.Incoming;
+    internal IncomingPipeline Incoming => _node.Messaging.Incoming;
 
     internal ILogger Logger => _node.Context.Logger;
 

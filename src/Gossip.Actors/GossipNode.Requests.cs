@@ -5,9 +5,9 @@ namespace Gossip.Actors;
 /// <summary>Request and reply.</summary>
 public sealed partial class GossipNode : IGossipRequester
 {
-    internal RequestService Requests { get; }
+    internal RequestService Requests => _services.Requests;
 
-    internal Storage.DeferredJoins DeferredJoins => _node.DeferredJoins;
+    internal Storage.DeferredJoins DeferredJoins => _node.Frame.DeferredJoins;
 
     /// <inheritdoc/>
     public async Task<TReply> RequestAsync<TRequest, TReply>(

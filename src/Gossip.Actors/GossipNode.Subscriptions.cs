@@ -115,7 +115,7 @@ public sealed partial class GossipNode
 
         // Retention holds are stored like subscriptions, but nobody reads them.
         all.RemoveAll(s => RetentionHolds.IsAnyHold(s.Name));
-        return _meter.Consumers.Update(
+        return _services.Meter!.Consumers.Update(
             await WithBacklogsAsync(all, cancellationToken).ConfigureAwait(false));
     }
 

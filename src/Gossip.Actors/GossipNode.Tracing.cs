@@ -23,7 +23,7 @@ public sealed partial class GossipNode
     [EditorBrowsable(EditorBrowsableState.Never)]
     public Task<EntryRoute> TraceAsync(
         string entry, TopicName? topic, CancellationToken stop = default) =>
-        _node.Inquiry.TraceAsync(entry, RefOf(topic), stop);
+        _node.Tracing.Inquiry.TraceAsync(entry, RefOf(topic), stop);
 
     /// <summary>Finds out why a node lacks an entry, by asking it, or its peers.</summary>
     /// <param name="entry">As for <see cref="TraceAsync"/>.</param>
@@ -33,7 +33,7 @@ public sealed partial class GossipNode
     /// <exception cref="GossipException">As for <see cref="TraceAsync"/>.</exception>
     public Task<EntryDiagnosis> DiagnoseAsync(
         string entry, Did node, TopicName? topic, CancellationToken stop = default) =>
-        _node.Inquiry.DiagnoseAsync(entry, node, RefOf(topic), stop);
+        _node.Tracing.Inquiry.DiagnoseAsync(entry, node, RefOf(topic), stop);
 
     /// <summary>
     /// Lists the entries that this node holds and another lacks, by log, and why it lacks the first
@@ -43,7 +43,7 @@ public sealed partial class GossipNode
     [EditorBrowsable(EditorBrowsableState.Never)]
     public Task<ImmutableArray<MissingEntries>> DiagnoseMissingAsync(
         Did node, TopicName? topic, CancellationToken stop = default) =>
-        new MissingEntrySearch(_node.Inquiry, _node.Topics, _node.Outputs.Status)
+        new MissingEntrySearch(_node.Tracing.Inquiry, _node.Topics, _node.Outputs.Status)
             .RunAsync(node, RefOf(topic), stop);
 
     /// <summary>
@@ -53,10 +53,11 @@ public sealed partial class GossipNode
     /// <exception cref="GossipException">stopped.</exception>
     [EditorBrowsable(EditorBrowsableState.Never)]
     public Task MendAsync(
-        Did node, CancellationToken stop = default) => _node.Inquiry.MendAsync(node, stop);
+        Did node, CancellationToken stop = default) => _node.Tracing.Inquiry.MendAsync(node, stop);
 
     /// <inheritdoc cref="EntryDiagnosis.Warnings"/>
-    internal ImmutableArray<string> WarningsAbout(Did node) => _node.Inquiry.WarningsAbout(node);
+    internal ImmutableArray<string> WarningsAbout(Did node) =>
+        _node.Tracing.Inquiry.WarningsAbout(node);
 
     private TopicRef? RefOf(TopicName? topic) =>
         topic is { } name ? new(IdOf(name), name) : null;

@@ -30,7 +30,7 @@ public sealed partial class GossipNode
         await _verifying.WaitAsync(stop).ConfigureAwait(false);
         try
         {
-            if (_node.Files.CheckAll() is { } fault)
+            if (_node.Frame.Files.CheckAll() is { } fault)
             {
                 // Reads through an open handle would find a removed file intact.
                 throw new GossipException("store-io", fault);
@@ -41,7 +41,8 @@ public sealed partial class GossipNode
             {
                 var peers = PeersOf(one.Id, rounds);
                 var verifier = new TopicVerifier(
-                    _node.Context, _node.StoreAccess, _node.Outputs.Facts, _node.Signer, one);
+                    _node.Context, _node.StoreAccess, _node.Outputs.Facts,
+                    _node.Setup.Resources.Signer, one);
                 await foreach (var found in verifier.RunAsync(stop).ConfigureAwait(false))
                 {
                     yield return found with { Peers = peers };

@@ -27,78 +27,59 @@ public sealed partial class GossipNode : IAsyncDisposable
     private const string LogName = "Gossip";
 
     private readonly NodeCore _node;
-    private readonly GossipMeter _meter;
-    private readonly ConsumerGroupMeter _groupMeter;
+    private readonly NodeServices _services;
 
     private GossipNode(NodeCore node)
     {
         _node = node;
-        Flushes = new(node.Time);
-        _meter = new(this, node.Status.CounterNames, node.Outputs, node.Store, node.Time);
-        Groups = new(this, node.Context, node.StoreAccess, node.Topics, node.Groups);
-        _groupMeter = new(this, _meter.Series);
-        Checkpoints = new(this);
-        Mqtt = new(this);
-        var facts = node.Outputs.Facts;
-        DelayedMessages = new(
-            this, node.Context, facts, node.Gates, node.Topics, node.TopicAdministration,
-            node.MessageIds, node.Outgoing);
-        node.Outgoing.Schedules = DelayedMessages;
-        Idle = new(this, node.Outputs.Watermarks, node.Calls);
-        Requests = new(this, node.Context, node.Topics, facts, node.SiteRoster,
-            node.TopicAdministration, node.Publisher, node.DirectRoutes);
-        Requests.Counters.AddTo(_meter.Meter);
-        Problems.AddSource(Requests.FindProblems);
+        _services = new(this, node);
     }
 
     /// <summary>
     /// Actor system of the node's actors: an application's, or one that ends with the node. You may
     /// run actors in it. In the node's own, cluster members can reach them; other peers never can.
     /// </summary>
-    public ActorSystem System => _node.System;
+    public ActorSystem System => _node.Frame.System;
 
     /// <summary>Consumer groups, which share a topic's messages among several nodes.</summary>
-    public ConsumerGroups Groups { get; }
+    public ConsumerGroups Groups => _services.Groups;
 
     /// <summary>The parent of the node's actors.</summary>
-    internal IActorRef Supervisor => _node.Supervisor;
+    internal IActorRef Supervisor => _node.Actors.Supervisor;
 
-    internal GossipOptions Options => _node.Options;
+    internal GossipOptions Options => _node.Context.Options;
 
     internal Storage.StoreFeatures StoreFeatures => _node.StoreAccess.Features;
 
     internal HandlerTimeLimits HandlerTimeLimits => _node.HandlerTimeLimits;
 
-    /// <inheritdoc cref="NodeCore.HandlerStopTime"/>
-    internal TimeSpan HandlerStopTime => _node.HandlerStopTime;
-
     /// <inheritdoc cref="NodeCore.Seats"/>
     internal SeatUpkeep? Seats => _node.Seats;
 
     /// <inheritdoc cref="OutgoingPipeline.Order"/>
-    internal KeyOrder? KeyOrder => _node.Outgoing.Order;
+    internal KeyOrder? KeyOrder => _node.Messaging.Outgoing.Order;
 
-    internal TimeProvider Time => _node.Time;
+    internal TimeProvider Time => _node.Context.Time;
 
-    internal ShutdownFlushes Flushes { get; }
+    internal NodeLifecycle Lifecycle => _node.Lifecycle;
 
     /// <summary>Identity of this node.</summary>
-    public Did Did => _node.Self.Did;
+    public Did Did => _node.Context.Self.Did;
 
     /// <summary>Address at which peers can dial this node; null when it does not listen.</summary>
     public string? Address =>
-        _node.Self.ListenAddress.Length > 0 ? _node.Self.ListenAddress : null;
+        _node.Context.Self.ListenAddress.Length > 0 ? _node.Context.Self.ListenAddress : null;
 
     /// <summary>Description of the store that holds the entries.</summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
-    public string StoreDescription => _node.Store.Description;
+    public string StoreDescription => _node.StoreAccess.Store.Description;
 
     /// <summary>
     /// Says which file of the data directory was removed or replaced while the node ran, so that
     /// writes are refused; null when all are in place. It can also be read after the node stops.
     /// </summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
-    public string? FileFault => _node.Files.Fault;
+    public string? FileFault => _node.Frame.Files.Fault;
 
     /// <exception cref="GossipException">
     /// options-invalid, directory-…, key-…, store-…, address-…: with what to do.
@@ -148,22 +129,10 @@ public sealed partial class GossipNode : IAsyncDisposable
         {
             var tcp = setup.Resources.Transport as Transport.TcpTransport;
             await (tcp?.Ready ?? Task.CompletedTask).ConfigureAwait(false);
-            var running = await NodeCore
-                .StartAsync(system, setup, logs.CreateLogger(LogName), stop)
+            var node = await NodeCore
+                .StartAsync(system, logs.CreateLogger(LogName), core => new GossipNode(core), stop)
                 .ConfigureAwait(false);
-            var node = new GossipNode(running);
-            if (setup.IsOwn)
-            {
-                running.JoinCluster();
-            }
-            else
-            {
-                ApplicationShutdown.Include(node);
-            }
-
             setup.Complete(node);
-            running.Jobs.Start(node.Checkpoints.Job);
-            node.DelayedMessages.Start(running.Outputs.Facts.OfferedSchedules);
             return node;
         }
         catch (Exception e)
@@ -195,7 +164,7 @@ public sealed partial class GossipNode : IAsyncDisposable
     {
         var joined = TopicRef.Public(topic);
         return WaitUntilStoredAsync(
-            _node.TopicAdministration.JoinAsync(joined, null, stop), joined, stop);
+            _node.Administration.Topics.JoinAsync(joined, null, stop), joined, stop);
     }
 
     /// <summary>
@@ -215,7 +184,7 @@ public sealed partial class GossipNode : IAsyncDisposable
     public TopicRef? Find(TopicName topic) => _node.Topics.Find(topic);
 
     /// <summary>Commands for topics with an owner: create, invite, revoke.</summary>
-    public TopicPolicies Policies => new(_node.TopicAdministration);
+    public TopicPolicies Policies => new(_node.Administration.Topics);
 
     /// <summary>
     /// Runs a topic actor under a name that is unique in its topic; joins the topic if it is not
@@ -343,7 +312,7 @@ public sealed partial class GossipNode : IAsyncDisposable
                 + $"{string.Join(", ", GossipAntiEntropyOptions.MethodNames)}.");
         }
 
-        var results = await _node.Calls.SyncAsync(peer, method, stop).ConfigureAwait(false);
+        var results = await _node.Frame.Calls.SyncAsync(peer, method, stop).ConfigureAwait(false);
         return peer is not null && results.IsEmpty
             ? throw new GossipException(
                 "peer-unknown", $"{peer} is not connected, or shares no topic with this node.")
@@ -356,16 +325,16 @@ public sealed partial class GossipNode : IAsyncDisposable
         var topics = ImmutableArray.CreateBuilder<TopicStatus>();
         foreach (var (id, name) in _node.Topics.All.ToArray())
         {
-            topics.Add(await _node.TopicStatus.ReadAsync(id, name, stop).ConfigureAwait(false));
+            topics.Add(await _node.Status.Topics.ReadAsync(id, name, stop).ConfigureAwait(false));
         }
 
         return topics.DrainToImmutable();
     }
 
-    internal TopicStatusReader TopicStatusReader => _node.TopicStatus;
+    internal TopicStatusReader TopicStatusReader => _node.Status.Topics;
 
     /// <summary>Updates the metrics of the topics from the store.</summary>
-    internal Task MeasureTopicsAsync() => _meter.Topics.RefreshAsync();
+    internal Task MeasureTopicsAsync() => _services.Meter!.Topics.RefreshAsync();
 
     /// <summary>
     /// How a topic's entries travel between this node and each peer that carries it; up to a second
@@ -375,7 +344,7 @@ public sealed partial class GossipNode : IAsyncDisposable
     [EditorBrowsable(EditorBrowsableState.Never)]
     public Task<ImmutableArray<LaneView>> LanesAsync(
         TopicName topic, CancellationToken stop = default) =>
-        _node.Lanes.OfAsync(IdOf(topic)).WaitAsync(stop);
+        _node.Status.Lanes.OfAsync(IdOf(topic)).WaitAsync(stop);
 
     /// <summary>Every closed log of every topic: forked, ended, rotated or revoked.</summary>
     /// <exception cref="GossipException">store-…, stopped.</exception>
@@ -404,7 +373,7 @@ public sealed partial class GossipNode : IAsyncDisposable
         return closed.DrainToImmutable();
     }
 
-    public NodeStatus Status() => _node.Status.Read();
+    public NodeStatus Status() => _node.Status.Node.Read();
 
     /// <summary>
     /// Lists why the node is not ready, as text for people: a publish would fail, or its first
@@ -412,19 +381,19 @@ public sealed partial class GossipNode : IAsyncDisposable
     /// </summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
     public Task<ImmutableArray<string>> CheckAsync(CancellationToken stop = default) =>
-        _node.Readiness.CheckAsync(stop);
+        _node.Status.Readiness.CheckAsync(stop);
 
     /// <summary>The actors that run the node's state machines and jobs, by path.</summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
     public ImmutableArray<ActorStatus> ActorTree() =>
     [
-        .. _node.Machines.All.Concat(Jobs.All.Select(job => job.Status).OfType<ActorStatus>())
+        .. _node.Frame.Machines.All.Concat(Jobs.All.Select(job => job.Status).OfType<ActorStatus>())
             .OrderBy(actor => actor.Path, StringComparer.Ordinal),
     ];
 
     /// <summary>Current use of every limit, and how often each was reached.</summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
-    public ImmutableArray<LimitStatus> Limits() => _node.Limits.All;
+    public ImmutableArray<LimitStatus> Limits() => _node.Status.Limits.All;
 
     /// <summary>
     /// Begins to stop, for a host that answers its own callers first: refuses new publishes, and
@@ -434,24 +403,12 @@ public sealed partial class GossipNode : IAsyncDisposable
     [EditorBrowsable(EditorBrowsableState.Never)]
     public void BeginStop()
     {
-        _node.Publisher.Close();
+        _node.Messaging.Publisher.Close();
         _node.Outputs.ReplicationAcks.Stop();
     }
 
     /// <summary>Finishes commits and acknowledgements, then closes all sessions.</summary>
-    public ValueTask DisposeAsync() => StopAsync(TimeSpan.Zero);
-
-    /// <inheritdoc cref="NodeCore.StopAsync"/>
-    internal async ValueTask StopAsync(TimeSpan spent)
-    {
-        _meter.Dispose();
-        _groupMeter.Dispose();
-
-        // Responders and flushes go first, because they need a node that reads and publishes.
-        spent += await Requests.StopAsync(_node.HandlerStopTime).ConfigureAwait(false);
-        spent += await Flushes.RunAsync(_node.PreparationTime - spent).ConfigureAwait(false);
-        await _node.StopAsync(spent).ConfigureAwait(false);
-    }
+    public ValueTask DisposeAsync() => _node.DisposeAsync();
 
     internal TopicName NameOf(TopicId topic) => _node.Topics.NameOf(topic);
 
@@ -463,7 +420,7 @@ public sealed partial class GossipNode : IAsyncDisposable
     private async Task<bool> JoinForUseAsync(TopicRef topic, CancellationToken stop) =>
         _node.Topics.IsOnlyLabel(topic.Name)
             ? throw new GossipException("topic-ambiguous", _node.Topics.Labels.Advice(topic.Name))
-            : await _node.TopicAdministration.JoinAsync(topic, null, stop).ConfigureAwait(false);
+            : await _node.Administration.Topics.JoinAsync(topic, null, stop).ConfigureAwait(false);
 
     /// <summary>Unlike a first use, an explicit join promises that a restart remembers it.
     /// </summary>

@@ -9,6 +9,7 @@ using Gossip.Actors.Remoting;
 using Gossip.Actors.Runtime;
 using Gossip.Actors.Storage;
 using Gossip.Actors.Threading;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Gossip.Actors;
 
@@ -34,8 +35,10 @@ public sealed class GossipSetup : Setup, IAsyncDisposable
         GossipOptions options,
         GossipDependencies parts,
         bool isOwn,
-        NodeClock clock)
+        NodeClock clock,
+        StageWatch stages)
     {
+        Stages = stages;
         (Resources, Options, Parts, IsOwn, Clock) = (resources, options, parts, isOwn, clock);
         _end = new(() => resources.DisposeAsync().AsTask());
         Self = new(
@@ -89,8 +92,15 @@ public sealed class GossipSetup : Setup, IAsyncDisposable
 
     internal PeerConnections Connections { get; }
 
-    /// <summary>Each completes when Akka.Hosting has started some registered consumers.</summary>
-    internal IEnumerable<Task> ConsumerStarts { get; set; } = [];
+    internal StageWatch Stages { get; }
+
+    /// <summary>A store that the application has passed in outlives the node.</summary>
+    internal StoreLifetime StoreLifetime =>
+        StoreFeatures.Of(Resources.Store).Database is null && Parts.Store is null
+            ? StoreLifetime.Process
+        : Options.HasSeat ? StoreLifetime.Shared
+        : Options.EphemeralDisk ? StoreLifetime.Deployment
+        : StoreLifetime.Lasting;
 
     /// <summary>Completes when the node runs, or fails with the reason why it does not.</summary>
     internal Task<GossipNode> Node => _node.Task;
@@ -148,6 +158,8 @@ public sealed class GossipSetup : Setup, IAsyncDisposable
             throw new GossipException("options-invalid", string.Join("; ", refusals));
         }
 
+        var stages = new StageWatch(time, parts.StartLogger ?? NullLogger.Instance);
+        using var measurement = stages.Begin(StartStage.Open);
         var began = time.GetTimestamp();
         var resources = await NodeResources.PrepareAsync(options, parts, isOwn, time, stop)
             .ConfigureAwait(false);
@@ -158,7 +170,7 @@ public sealed class GossipSetup : Setup, IAsyncDisposable
                 ? options with { DataDirectory = null, EphemeralDisk = false }
                 : options;
             var clock = new NodeClock(time) { Preparation = time.GetElapsedTime(began) };
-            return new(resources, used, parts, isOwn, clock);
+            return new(resources, used, parts, isOwn, clock, stages);
         }
         catch (GossipException)
         {
@@ -209,7 +221,7 @@ public sealed class GossipSetup : Setup, IAsyncDisposable
 
         if (!IsOwn)
         {
-            ApplicationShutdown.Allow(Options.Times.StopTimeout, system.Settings);
+            AkkaShutdown.Allow(Options.Times.StopTimeout, system.Settings);
         }
     }
 
@@ -228,12 +240,7 @@ public sealed class GossipSetup : Setup, IAsyncDisposable
             : throw Unfit(system, "already has a node, or had one. Start another actor system.");
     }
 
-    internal void Complete(GossipNode node)
-    {
-        // First, because a service that gets the node may at once wait until it is idle.
-        node.Idle.AddStart(Task.WhenAll(ConsumerStarts), IdleWait.ConsumersNotStarted);
-        _node.TrySetResult(node);
-    }
+    internal void Complete(GossipNode node) => _node.TrySetResult(node);
 
     internal void Fail(Exception reason)
     {

@@ -4,14 +4,13 @@ using Gossip.Actors;
 using Gossip.Actors.Hosting;
 using Gossip.Actors.Packages;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Gossip.FusionCache;
 
 /// <summary>Connects the backplanes of an application to its node and to its shutdown.</summary>
-internal sealed class BackplaneHost : IHostedLifecycleService, IAsyncDisposable, IDisposable
+internal sealed class BackplaneHost : IHostedPart, IAsyncDisposable, IDisposable
 {
     private readonly HostedGossip _gossip;
     private readonly NodeLaunch _launch;
@@ -120,21 +119,15 @@ internal sealed class BackplaneHost : IHostedLifecycleService, IAsyncDisposable,
 
     /// <summary>Sends what is waiting, and tells the other instances that this one leaves.
     /// </summary>
-    public Task StoppingAsync(CancellationToken cancellationToken)
+    public Task FinishAsync(CancellationToken late)
     {
         _isStopping = true;
-        return Task.WhenAll(_backplanes.Keys.Select(each => each.LeaveAsync(cancellationToken)));
+        return Task.WhenAll(_backplanes.Keys.Select(each => each.LeaveAsync(late)));
     }
 
-    public Task StartingAsync(CancellationToken cancellationToken)
-    {
-        Volatile.Write(ref _isStarting, true);
-        return Task.CompletedTask;
-    }
+    public void NoteHostStart() => Volatile.Write(ref _isStarting, true);
 
-    public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-    public Task StartedAsync(CancellationToken cancellationToken)
+    public Task OpenAsync(CancellationToken stop)
     {
         _hasStarted = true;
 
@@ -146,10 +139,6 @@ internal sealed class BackplaneHost : IHostedLifecycleService, IAsyncDisposable,
 
         return Task.CompletedTask;
     }
-
-    public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-    public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     public ValueTask DisposeAsync()
     {
@@ -173,7 +162,7 @@ internal sealed class BackplaneHost : IHostedLifecycleService, IAsyncDisposable,
             if (_node is null)
             {
                 _node = node;
-                NodeShutdown.AddFlush(node, StoppingAsync);
+                NodeShutdown.AddFlush(node, FinishAsync);
             }
         }
     }

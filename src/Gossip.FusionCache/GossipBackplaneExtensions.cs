@@ -1,5 +1,4 @@
-using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.DependencyInjection.Extensions;
+using Gossip.Actors.Packages;
 using ZiggyCreatures.Caching.Fusion;
 
 namespace Gossip.FusionCache;
@@ -17,8 +16,7 @@ public static class GossipBackplaneExtensions
     public static IFusionCacheBuilder WithGossipBackplane(this IFusionCacheBuilder builder)
     {
         ArgumentNullException.ThrowIfNull(builder);
-        builder.Services.TryAddSingleton<BackplaneHost>();
-        builder.Services.AddHostedService(services => services.GetRequiredService<BackplaneHost>());
+        HostBridge.AddHostedPart<BackplaneHost>(builder.Services);
         var setup = new CacheSetup(builder);
         return builder.WithoutBackplane().WithOptions(setup.Prepare).WithPostSetup(setup.Connect);
     }

@@ -22,6 +22,8 @@ internal static class OptionKeys
     private const long PiB = 1L << 50;
     private const int PointsMax = 1_000_000;
 
+    private static readonly SettingType Time = Duration(Units.Show(Shortest), Units.Show(Longest));
+
     /// <summary>Top-level keys that only the gossip command has.</summary>
     public static readonly IReadOnlyList<string> OfCommandOnly =
         ["api", "actors", "recurring-messages", "log-level", "collector", "http"];
@@ -75,7 +77,7 @@ internal static class OptionKeys
         new("compression", Compressed),
         .. typeof(GossipTimeoutOptions).GetProperties().Select(time => new OptionKey(
             $"times.{JsonNamingPolicy.KebabCaseLower.ConvertName(time.Name)}",
-            Duration(Units.Show(Shortest), Units.Show(Longest)))),
+            time.PropertyType == typeof(TimeSpan) ? Time : Time.OrNull("stop-timeout decides"))),
         new("sizes.frame-bytes-max", Bytes(MiB, ProtocolLimits.FrameBytesMost)),
         new("sizes.payload-bytes-max", Bytes(1, ProtocolLimits.PayloadListBytesMax - KiB)),
         new("sizes.page-bytes-max", Bytes(

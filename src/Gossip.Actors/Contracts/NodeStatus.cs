@@ -57,6 +57,9 @@ public sealed record NodeStatus(
     /// </summary>
     public ImmutableArray<string> AbsentActors { get; init; } = [];
 
+    /// <summary>How long each stage of the node's start has taken, in order.</summary>
+    public ImmutableArray<StageDuration> StartStages { get; init; } = [];
+
     /// <summary>
     /// Describes those of the <see cref="Problems"/> that concern a topic's condition, latest
     /// values, delayed messages or a fleet.

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Threading.Channels;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Runtime;
 using Gossip.Actors.Storage;
@@ -20,26 +19,24 @@ internal sealed class DelayedMessages : IScheduleStore
     private readonly ScheduleTopics _topics;
 
     public DelayedMessages(
-        GossipNode node, NodeContext context, NodeFacts facts, ActionGates gates,
-        CarriedTopics topics, TopicAdministration administration, MessageIdIndex published,
-        OutgoingPipeline outgoing)
+        GossipNode node, NodeFrame frame, ActionGates gates, TopicAdministration administration,
+        MessagingParts messaging)
     {
         _node = node;
-        _parts = new(node, context, facts, gates, new(topics, facts));
-        _published = published;
-        _outgoing = outgoing;
-        _topics = new(_node, topics, administration, _parts);
+        _parts = new(node, frame.Node, frame.Facts, gates, new(frame.Topics, frame.Facts));
+        _published = messaging.Ids;
+        _outgoing = messaging.Outgoing;
+        _topics = new(_node, frame.Topics, administration, _parts);
         Recurring = new(_parts, _topics);
+
+        // It is set afterwards, because schedules are written through that pipeline themselves.
+        _outgoing.Schedules = this;
+        frame.Lifecycle.OnStart(
+            StartStage.Intake, () => _topics.StartAll(frame.Facts.OfferedSchedules));
+        frame.Lifecycle.OnStart(StartStage.Intake, Recurring.Start);
     }
 
     public RecurringMessages Recurring { get; }
-
-    /// <inheritdoc cref="ScheduleTopics.StartAll"/>
-    public void Start(ChannelReader<TopicId> offered)
-    {
-        _topics.StartAll(offered);
-        Recurring.Start();
-    }
 
     /// <summary>It reads the schedules themselves, because the queues follow them with a delay.
     /// </summary>

@@ -14,8 +14,10 @@ namespace Gossip.Actors.Hosting;
 /// waited for the node would wait forever.
 /// </summary>
 /// <param name="source">The node's options.</param>
+/// <param name="registered">The application's consumers.</param>
 /// <param name="expectsServices">Whether to warn if <c>AddGossipNode</c> was not called.</param>
-internal sealed class AkkaNode(OptionsSource source, bool expectsServices) : Setup
+internal sealed class AkkaNode(
+    OptionsSource source, NodeStartup.Registrations registered, bool expectsServices) : Setup
 {
     private readonly Lock _gate = new();
     private Task<GossipNode>? _node;
@@ -28,15 +30,16 @@ internal sealed class AkkaNode(OptionsSource source, bool expectsServices) : Set
         var builder = new GossipBuilder();
         configure?.Invoke(builder);
         var source = sourceOf(builder);
-        var parts = builder.PartsOf(new NoServices());
+        var registered = NodeStartup.RegistrationsOf(akka);
+        var parts =
+            builder.PartsOf(new NoServices()) with { ConsumerStarts = registered.ConsumerStarts };
 
         // Akka.Hosting creates the actor system synchronously, and needs the setup for it.
         // It passes no services, so a registered clock is out of reach.
         var setup = GossipSetup
             .PrepareAsync(source.Options, parts, Clocks.Default, CancellationToken.None)
             .GetAwaiter().GetResult();
-        setup.ConsumerStarts = NodeStartup.ConsumerStartsOf(akka);
-        var starter = new AkkaNode(source, expectsServices);
+        var starter = new AkkaNode(source, registered, expectsServices);
         akka.AddSetup(setup)
             .AddSetup(starter)
             .AddHocon(setup.Config, HoconAddMode.Append)
@@ -80,10 +83,7 @@ internal sealed class AkkaNode(OptionsSource source, bool expectsServices) : Set
             GossipSetup.Get(system).Clock.FollowIfAdvanceable(Clocks.Of(services));
             var node = await GossipNode.StartAsync(system, logs, CancellationToken.None)
                 .ConfigureAwait(false);
-            NodeStartup.AddRespondersToReadiness(node, services);
-            HostShutdownTimeout.AddTo(node, services);
-            SeatLossShutdown.AddTo(node, services);
-            OutboxBacklogs.AddTo(node, services);
+            NodeStartup.ConnectToHost(node, services, registered.HasResponders);
             return node;
         }
         catch (Exception e)

@@ -53,7 +53,7 @@ public static class ConsumerGroupHosting
         async Task StartAsync(CancellationToken cancellation)
         {
             // The topic may have arrived from the hub during the shutdown.
-            var host = HostLifecycle.Of(services);
+            var host = HostedHandlers.Of(services);
             if (host.IsStopping)
             {
                 return;

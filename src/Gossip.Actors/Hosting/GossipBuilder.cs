@@ -290,6 +290,7 @@ public sealed class GossipBuilder
     internal async Task AttachAsync(
         GossipNode node, IServiceProvider services, CancellationToken stop)
     {
+        using var measurement = node.Lifecycle.Watch.Begin(Runtime.StartStage.Intake);
         Middleware.ThrowIfHandlerIsUnknown();
         foreach (var attach in _actors)
         {

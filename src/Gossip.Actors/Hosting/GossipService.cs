@@ -12,7 +12,7 @@ namespace Gossip.Actors.Hosting;
 /// Runs a node in an actor system of its own. It starts with the host, or when a service needs it
 /// earlier, and shuts down after the hosted services that have injected it.
 /// </summary>
-internal sealed class GossipService : IHostedLifecycleService, IAsyncDisposable
+internal sealed class GossipService : IHostedService, IHostedPart, IAsyncDisposable
 {
     private readonly IServiceProvider _services;
     private readonly GossipBuilder _builder;
@@ -79,29 +79,25 @@ internal sealed class GossipService : IHostedLifecycleService, IAsyncDisposable
         }
     }
 
-    public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-    public Task StartedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
     /// <summary>
-    /// A host that calls this method also calls <see cref="StoppedAsync"/>. Services that use only
+    /// A host that calls this method also calls <see cref="CloseAsync"/>. Services that use only
     /// <see cref="HostedGossip"/> keep the order of registration, because one of them may be
     /// waiting for the node to stop.
     /// </summary>
-    public Task StoppingAsync(CancellationToken cancellationToken)
+    public Task FinishAsync(CancellationToken late)
     {
         _stopsLast = _services.GetRequiredService<HostedGossip>().IsUsedInAnyOrder;
         return Task.CompletedTask;
     }
 
-    public Task StopAsync(CancellationToken cancellationToken) =>
-        _stopsLast ? Task.CompletedTask : StoppedAsync(cancellationToken);
-
     /// <summary>
     /// Ignores the token, because another service may have used up the host's time. The node's stop
     /// timeout limits the wait.
     /// </summary>
-    public Task StoppedAsync(CancellationToken cancellationToken) => DisposeAsync().AsTask();
+    public Task StopAsync(CancellationToken cancellationToken) =>
+        _stopsLast ? Task.CompletedTask : CloseAsync();
+
+    public Task CloseAsync() => DisposeAsync().AsTask();
 
     public async ValueTask DisposeAsync()
     {
@@ -136,6 +132,7 @@ internal sealed class GossipService : IHostedLifecycleService, IAsyncDisposable
         var parts = _builder.PartsOf(_services) with
         {
             HostName = _services.GetService<IHostEnvironment>()?.ApplicationName,
+            ConsumerStarts = [Started],
         };
         var logs = _services.GetService<ILoggerFactory>() ?? NullLoggerFactory.Instance;
         var time = Clocks.Of(_services);
@@ -151,15 +148,7 @@ internal sealed class GossipService : IHostedLifecycleService, IAsyncDisposable
         var node = await Task.Run(
             () => GossipNode.StartAsync(options, parts, logs, time, _abort.Token),
             CancellationToken.None).ConfigureAwait(false);
-        HostShutdownTimeout.AddTo(node, _services);
-        SeatLossShutdown.AddTo(node, _services);
-        OutboxBacklogs.AddTo(node, _services);
-        node.Idle.AddStart(Started, IdleWait.ConsumersNotStarted);
-        if (_builder.HasResponders)
-        {
-            HostLifecycle.Of(_services).AddToReadiness(node);
-        }
-
+        NodeStartup.ConnectToHost(node, _services, _builder.HasResponders);
         ActorRegistry.For(node.System).Register<GossipNode>(node.Supervisor);
         return node;
     }

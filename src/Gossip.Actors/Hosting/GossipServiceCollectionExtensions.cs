@@ -148,6 +148,7 @@ public static class GossipServiceCollectionExtensions
         var builder = new GossipBuilder { Services = services };
         services.AddSingleton(p => new GossipService(p, builder, _ => source(p, builder)));
         services.AddSingleton<IHostedService>(p => p.GetRequiredService<GossipService>());
+        HostBridge.AddHostedPart<GossipService>(services);
         services.AddNode(p => new(
             () => p.GetRequiredService<GossipService>().Started,
             () => p.GetRequiredService<GossipService>().StartNodeAsync()));
@@ -180,9 +181,8 @@ public static class GossipServiceCollectionExtensions
                 p.GetService<GossipService>()?.StartNodeTentatively()
                 ?? p.GetRequiredService<HostedGossip>().Resolve()))
             .AddSingleton(p => p.GetRequiredService<HostedGossip>().Resolve())
-            .AddSingleton<SubscriberDrain>()
-            .AddSingleton<HostLifecycle>()
-            .AddHostedService(p => p.GetRequiredService<HostLifecycle>());
+            .AddSingleton<SubscriberDrain>();
+        HostBridge.AddHostedPart<HostedHandlers>(services);
 
         // A fake that a test has registered before stays in place.
         services.TryAddSingleton(p =>

@@ -17,7 +17,7 @@ internal static class HostShutdownTimeout
     {
         if (Read(services) is { } timeout && timeout != Timeout.InfiniteTimeSpan)
         {
-            node.HandlerTimeLimits.Add($"HostOptions.{Property}", timeout, divisor: 1);
+            node.HandlerTimeLimits.AddHost($"HostOptions.{Property}", timeout);
         }
     }
 

@@ -43,11 +43,11 @@ public static class ResponderHosting
 
         async Task StartNowAsync(CancellationToken cancellation)
         {
-            var host = HostLifecycle.Of(services);
+            var host = HostedHandlers.Of(services);
             var hosted = (options ?? new()) with
             {
                 IsOnStandby = () => !host.IsRunning,
-                FindDrainTime = () => host.AwaitsHandlers ? node.HandlerStopTime : null,
+                FindDrainTime = () => host.AwaitsHandlers ? node.Lifecycle.Plan.Handlers : null,
             };
             var running = await node.Requests
                 .StartResponderAsync<TRequest, TReply>(topic, RespondAsync, hosted, cancellation)

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Gossip.Actors.Packages;
+using Gossip.Actors.Runtime;
 using Microsoft.Extensions.Hosting;
 
 namespace Gossip.Actors.Hosting;
@@ -110,7 +111,7 @@ internal sealed class SubscriberDrain
         {
             if (!_isRegistered)
             {
-                AkkaDrainPhase.Add(node, "gossip-subscribers", DrainAsync);
+                AkkaShutdown.AddDrain(node.System, node.Time, "gossip-subscribers", DrainAsync);
             }
 
             _isRegistered = true;

@@ -518,6 +518,8 @@ public sealed record ScopedTopic(string Topic, TopicScope Scope)
 /// <summary>Intervals and deadlines.</summary>
 public sealed record GossipTimeoutOptions
 {
+    private readonly TimeSpan? _stopTimeout;
+
     /// <summary>Shortest timeout: timers count whole milliseconds.</summary>
     internal static readonly TimeSpan Shortest = TimeSpan.FromMilliseconds(1);
 
@@ -623,6 +625,22 @@ public sealed record GossipTimeoutOptions
     /// <summary>The time after a start within which members have dialed this node again.</summary>
     internal TimeSpan RedialWait => RedialMax * 1.2;
 
-    /// <summary>Time within which a stop of the node must finish.</summary>
-    public TimeSpan StopTimeout { get; init; } = TimeSpan.FromSeconds(10);
+    /// <summary>
+    /// How long the handlers of consumer groups, responders and topic actors may run when the node
+    /// stops. <see cref="StopTimeout"/> and each <c>LeaveTimeout</c> grow with it, unless they are
+    /// set. By default, handlers get a quarter of <see cref="StopTimeout"/>.
+    /// </summary>
+    public TimeSpan? HandlerStopTimeout { get; init; }
+
+    /// <summary>
+    /// Time within which a stop of the node must finish. The default is 10 seconds, or four times
+    /// <see cref="HandlerStopTimeout"/> if that is longer, up to one hour.
+    /// </summary>
+    public TimeSpan StopTimeout
+    {
+        get => _stopTimeout ?? StopPlan.DefaultTotal(HandlerStopTimeout);
+        init => _stopTimeout = value;
+    }
+
+    internal StopPlan StopPlan => new(StopTimeout, HandlerStopTimeout);
 }

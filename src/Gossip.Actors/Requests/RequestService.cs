@@ -19,18 +19,20 @@ internal sealed class RequestService
     private volatile bool _hasHadResponder;
 
     public RequestService(
-        GossipNode node, NodeContext context, CarriedTopics topics, NodeFacts facts,
-        SiteRoster sites, TopicAdministration administration, Publisher publisher,
-        DirectRoutes routes)
+        GossipNode node, NodeFrame frame, SiteRoster sites, TopicAdministration administration,
+        Publisher publisher)
     {
+        var (context, topics, facts) = (frame.Node, frame.Topics, frame.Facts);
         var access = new RequestAccess(
             context, topics, facts, node.HubTopics, sites,
             () => node.PeerExpectations.ExpectsPeers);
         _node = node;
         _parts = new(
             context, node.Jobs, topics, administration, publisher, node.Incoming, node.Messages,
-            access, routes);
+            access, frame.Effects.Direct);
         _channels = new(_parts, facts);
+        frame.Problems.AddSource(FindProblems);
+        frame.Lifecycle.OnStop(StopStage.Intake, stop => StopAsync(stop.Plan));
     }
 
     public RequestCounters Counters => _parts.Counters;
@@ -72,6 +74,7 @@ internal sealed class RequestService
         where TRequest : notnull
         where TReply : notnull
     {
+        options = options.For(_parts.Context.Options.Times);
         var handler = new RequestHandler.Of<TRequest, TReply>(_parts, respond)
         {
             IsRelay = options.IsRelay,
@@ -95,21 +98,15 @@ internal sealed class RequestService
     }
 
     /// <summary>Stops all responders, while the node can still read and publish.</summary>
-    /// <param name="limit">The time for handlers. Their last messages get a fifth of it.</param>
-    /// <returns>The time that this has taken.</returns>
-    public async Task<TimeSpan> StopAsync(TimeSpan limit)
+    private async Task StopAsync(StopPlan plan)
     {
-        if (!_hasHadResponder)
+        if (_hasHadResponder)
         {
-            return TimeSpan.Zero;
+            await Task.WhenAll(_responders.Keys.Select(running => running.StopAsync(plan.Handlers)))
+                .WaitAsync(plan.Responders, _parts.Context.Time)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Routes.FlushAsync(plan.Replies).ConfigureAwait(false);
         }
-
-        var began = _parts.Context.Now.Elapsed;
-        await Task.WhenAll(_responders.Keys.Select(running => running.StopAsync(limit)))
-            .WaitAsync(limit * 1.2, _parts.Context.Time)
-            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await Routes.FlushAsync(limit / 5).ConfigureAwait(false);
-        return _parts.Context.Now.Elapsed - began;
     }
 
     private async Task<ChannelMessage> SendAsync<TRequest, TReply>(

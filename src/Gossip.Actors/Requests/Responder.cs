@@ -338,8 +338,8 @@ internal sealed partial class Responder(
 
     [LoggerMessage(1202, LogLevel.Warning,
         "The responder of '{name}' stops, and cancels {count} requests that have not finished "
-        + "within {seconds} s. To give them more time, raise its LeaveTimeout, and raise "
-        + "times.stop-timeout to four times as much.")]
+        + "within {seconds} s. To give them more time, set times.handler-stop-timeout, and "
+        + "raise its LeaveTimeout if you have set one.")]
     private static partial void LogAbandoned(
         ILogger logger, string name, int count, double seconds);
 

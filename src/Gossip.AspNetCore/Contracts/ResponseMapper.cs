@@ -173,6 +173,11 @@ internal static class ResponseMapper
             Unsent = UnsentShape.Of(status.Unsent),
             AccessWarnings = [.. status.AccessWarnings],
             AbsentActors = [.. status.AbsentActors],
+            StartStages =
+            [
+                .. status.StartStages.Select(each =>
+                    new StartStageShape(each.Stage, (long)each.Duration.TotalMilliseconds)),
+            ],
             ConsumerFault = status.ConsumerFault,
         };
 

@@ -194,6 +194,8 @@ internal sealed record TwinShape(
     [property: JsonIgnore(Condition = WhenWritingNull)] string? Log,
     long FirstSeen, long LastSeen, bool Connected);
 
+internal sealed record StartStageShape(string Stage, long Milliseconds);
+
 internal sealed record StatusShape(
     string Did, string Network, string? Address, string Store, string Runtime,
     long UptimeMilliseconds,
@@ -221,6 +223,9 @@ internal sealed record StatusShape(
     public ActorShape[]? Actors { get; init; }
 
     public string[]? AbsentActors { get; init; }
+
+    /// <summary>Null in the answer of a node older than 0.6.0.</summary>
+    public StartStageShape[]? StartStages { get; init; }
 
     /// <summary>Null if the store has not answered.</summary>
     public SubscriptionShape[]? Subscriptions { get; init; }

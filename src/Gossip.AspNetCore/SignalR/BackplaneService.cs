@@ -9,7 +9,7 @@ namespace Gossip.AspNetCore.SignalR;
 /// Starts the backplane with the host, or earlier if a hub needs it. It can still send after
 /// <see cref="StopAsync"/>, because other hosted services may stop later.
 /// </summary>
-internal sealed class BackplaneService : IHostedLifecycleService, IDisposable
+internal sealed class BackplaneService : IHostedService, IHostedPart, IDisposable
 {
     /// <summary>The quota holds this time's worth of about 400 small messages a second.</summary>
     private static readonly TimeSpan Keep = TimeSpan.FromMinutes(1);
@@ -26,7 +26,7 @@ internal sealed class BackplaneService : IHostedLifecycleService, IDisposable
         {
             // The backplane outlives the request or the span that happens to start it.
             using var flow = ExecutionContext.SuppressFlow();
-            return Task.Run(() => OpenAsync(services, options.Value, stop), stop);
+            return Task.Run(() => CreateAsync(services, options.Value, stop), stop);
         });
     }
 
@@ -40,23 +40,19 @@ internal sealed class BackplaneService : IHostedLifecycleService, IDisposable
 
     public Task<Backplane> GetAsync(CancellationToken stop) => _backplane.Value.WaitAsync(stop);
 
-    public Task StartedAsync(CancellationToken cancellationToken) => GetAsync(cancellationToken);
+    public Task OpenAsync(CancellationToken stop) => GetAsync(stop);
+
+    public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     public Task StopAsync(CancellationToken cancellationToken) =>
         Current?.Departure.LeaveAsync(isLastChance: false, cancellationToken) ?? Task.CompletedTask;
 
-    public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-    public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-    public Task StoppingAsync(CancellationToken cancellationToken) =>
-        Current?.Departure.PrepareAsync(cancellationToken) ?? Task.CompletedTask;
-
-    public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    public Task FinishAsync(CancellationToken late) =>
+        Current?.Departure.PrepareAsync(late) ?? Task.CompletedTask;
 
     public void Dispose() => _disposed.Cancel();
 
-    private static async Task<Backplane> OpenAsync(
+    private static async Task<Backplane> CreateAsync(
         IServiceProvider services, GossipBackplaneOptions options, CancellationToken stop)
     {
         var hostName = services.GetService<IHostEnvironment>()?.ApplicationName;

@@ -1,3 +1,4 @@
+using Gossip.Actors.Packages;
 using Gossip.AspNetCore;
 using Gossip.AspNetCore.SignalR;
 using Microsoft.AspNetCore.SignalR;
@@ -20,7 +21,7 @@ public static class GossipSignalRBuilderExtensions
         ArgumentNullException.ThrowIfNull(builder);
         var services = builder.Services;
         services.AddLogging().Configure(configure ?? (_ => { }));
-        services.TryAddSingleton<BackplaneService>();
+        HostBridge.AddHostedPart<BackplaneService>(services);
         services.TryAddSingleton<BackplaneDisposal>();
         services.AddHostedService(provider => provider.GetRequiredService<BackplaneService>());
         services.AddSingleton(typeof(HubLifetimeManager<>), typeof(GossipHubLifetimeManager<>));

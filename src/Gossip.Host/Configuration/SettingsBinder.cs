@@ -85,6 +85,13 @@ internal sealed class SettingsBinder(Action<HoconException> report)
             return;
         }
 
+        // Its default follows times.handler-stop-timeout, so it must not count as chosen.
+        if (field.Location.Source.Name == ReferenceFile && key.Path == "gossip.times.stop-timeout")
+        {
+            _set[key.Path] = field.Value.Location;
+            return;
+        }
+
         if (Settings.Options.HasSeat && IsReplacedBySeat(key, field))
         {
             _set[key.Path] = _set[$"gossip.{OptionKeys.SharedDatabase.Name}"];

@@ -2,6 +2,8 @@ using System.Net;
 using Akka.Cluster;
 using Gossip.Actors;
 using Gossip.Actors.Hosting;
+using Gossip.Actors.Runtime;
+using Gossip.Actors.Threading;
 using Gossip.AspNetCore.Api;
 using Gossip.Host.Configuration;
 using Gossip.Host.Contracts;
@@ -29,7 +31,7 @@ internal static class NodeProcess
             new TopicActorRegistration(source.Topic, source.Name, classes.Find(source)))];
         using var logs = NodeLogs.Create(settings.IsJson, settings.LogLevel);
         using var telemetry = TelemetryExport.Start(
-            settings.Collector, settings.Options.Times.StopTimeout, logs, time);
+            settings.Collector, settings.Options.Times.StopPlan.Telemetry, logs, time);
         while (true)
         {
             var (code, api) = await RunAsync(
@@ -91,7 +93,7 @@ internal static class NodeProcess
         }
 
         telemetry?.SendMetrics();
-        var ended = await StopAsync(node, api, settings.Options.Times.StopTimeout, time, mqtt);
+        var ended = await StopAsync(node, api, time, mqtt);
         if (directory is not null)
         {
             ApiAddressFile.Delete(directory);
@@ -101,7 +103,8 @@ internal static class NodeProcess
         {
             // Exit at once: returning would wait for whatever still runs.
             Environment.Exit(terminal.Fail(new(ExitCode.Unfinished, "stop-timeout",
-                "The node stopped before it could shut down cleanly. Raise times.stop-timeout.")));
+                "The node stopped before it could shut down cleanly, in the stage "
+                + $"'{node.Lifecycle.StopStageName}'. Raise times.stop-timeout.")));
         }
 
         if (node.FileFault is { } fault)
@@ -268,36 +271,39 @@ internal static class NodeProcess
     }
 
     /// <summary>
-    /// Stops the API, then the node; false when the time ran out. A slow request delays the node
-    /// for a fifth of the time at most, because it may have entries to hand over. The request is
-    /// aborted after three quarters, when the node no longer waits for writes either.
+    /// Stops the node, with the MQTT listener and the API as its intake. Returns false if the time
+    /// has run out. A slow request delays the node only briefly, because it may have entries to
+    /// hand over. The request is aborted when the node no longer waits for writes either.
     /// </summary>
     internal static async Task<bool> StopAsync(
-        GossipNode node, ApiServer api, TimeSpan budget, TimeProvider time, MqttServer? mqtt = null)
+        GossipNode node, ApiServer api, TimeProvider time, MqttServer? mqtt = null)
     {
-        var start = time.GetTimestamp();
-        using var deadline = new CancellationTokenSource(budget, time);
-        using var abort = new CancellationTokenSource(budget * 0.75, time);
-        try
+        var plan = node.Lifecycle.Plan;
+        using var deadline = new CancellationTokenSource(plan.Total, time);
+        using var abort = new CancellationTokenSource(plan.HttpAbort, time);
+        var requests = Task.CompletedTask;
+        node.Lifecycle.OnStop(StopStage.Intake, async _ =>
         {
             await api.BeginStopAsync();
-            if (mqtt is not null)
-            {
-                // The listener saves its clients' sessions, so the node must still accept writes.
-                await Task.WhenAny(mqtt.StopAsync(), Task.Delay(budget / 3, time, deadline.Token));
-            }
 
+            // The listener saves its clients' sessions, so the node must still accept writes.
+            await StopListenerAsync().WaitAsync(plan.Listener, time).IgnoreFailureAsync();
             node.BeginStop();
-            var requests = api.StopAsync(abort.Token);
-            await Task.WhenAny(requests, Task.Delay(budget / 5, time, deadline.Token));
-            await node.StopAsync(time.GetElapsedTime(start)).AsTask().WaitAsync(deadline.Token);
+            requests = api.StopAsync(abort.Token);
+            await requests.WaitAsync(plan.HttpWait, time).IgnoreFailureAsync();
+        });
+        try
+        {
+            await node.DisposeAsync().AsTask().WaitAsync(deadline.Token);
             await requests.WaitAsync(deadline.Token);
-            await (mqtt?.StopAsync() ?? Task.CompletedTask).WaitAsync(deadline.Token);
+            await StopListenerAsync().WaitAsync(deadline.Token);
             return true;
         }
         catch (OperationCanceledException)
         {
             return false;
         }
+
+        Task StopListenerAsync() => mqtt?.StopAsync() ?? Task.CompletedTask;
     }
 }

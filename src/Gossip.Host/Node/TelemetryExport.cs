@@ -25,10 +25,10 @@ internal sealed class TelemetryExport : IDisposable
     private readonly MeterProvider _metrics;
     private readonly ExportFailureListener _failures;
 
-    private TelemetryExport(Uri? collector, TimeSpan stopTimeout, ExportFailureListener failures)
+    private TelemetryExport(Uri? collector, TimeSpan lastExport, ExportFailureListener failures)
     {
         _failures = failures;
-        _lastMilliseconds = (int)(stopTimeout.TotalMilliseconds / 10);
+        _lastMilliseconds = (int)lastExport.TotalMilliseconds;
         var resource = ResourceBuilder.CreateEmpty()
             .AddService("gossip", serviceVersion: ApiNames.Version)
             .AddTelemetrySdk()
@@ -48,11 +48,11 @@ internal sealed class TelemetryExport : IDisposable
 
     /// <summary>Null when neither the setting nor the environment names a collector.</summary>
     public static TelemetryExport? Start(
-        string? collector, TimeSpan stopTimeout, ILoggerFactory logs, TimeProvider time) =>
+        string? collector, TimeSpan lastExport, ILoggerFactory logs, TimeProvider time) =>
         collector is null && Environment.GetEnvironmentVariable(EndpointVariable) is null or ""
             ? null
             : new(
-                collector is null ? null : new(collector), stopTimeout,
+                collector is null ? null : new(collector), lastExport,
                 new(logs.CreateLogger("Gossip.Host.Telemetry"), time));
 
     /// <summary>

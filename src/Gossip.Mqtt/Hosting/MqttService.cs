@@ -3,7 +3,6 @@ using Gossip.Actors.Hosting;
 using Gossip.Actors.Packages;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
-using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
 namespace Gossip.Mqtt.Hosting;
@@ -15,7 +14,7 @@ namespace Gossip.Mqtt.Hosting;
 /// <param name="services">The application's services.</param>
 /// <param name="options">It is called once the node has read its configuration.</param>
 internal sealed class MqttService(IServiceProvider services, Func<MqttOptions> options)
-    : IHostedLifecycleService, IHealthCheck, IAsyncDisposable
+    : IHostedPart, IHealthCheck, IAsyncDisposable
 {
     private const string NotRunning =
         "The MQTT listener is not running. It starts and stops with the host.";
@@ -28,14 +27,14 @@ internal sealed class MqttService(IServiceProvider services, Func<MqttOptions> o
     public MqttListener Listener =>
         _listener ?? throw new GossipException(GossipErrorCodes.NotStarted, NotRunning);
 
-    public async Task StartedAsync(CancellationToken cancellationToken)
+    public async Task OpenAsync(CancellationToken stop)
     {
         var gossip = services.GetService<HostedGossip>() ?? throw new InvalidOperationException(
             "AddGossipMqtt needs a node. Also call AddGossip or AddGossipNode.");
-        var node = await gossip.NodeAsync(cancellationToken).ConfigureAwait(false);
+        var node = await gossip.NodeAsync(stop).ConfigureAwait(false);
         var listener = await MqttListener.StartAsync(
             node, options(), services.GetService<ILoggerFactory>(),
-            services.GetService<TimeProvider>(), hasOwnHealthCheck: true, cancellationToken)
+            services.GetService<TimeProvider>(), hasOwnHealthCheck: true, stop)
             .ConfigureAwait(false);
         _listener = listener;
 
@@ -51,7 +50,7 @@ internal sealed class MqttService(IServiceProvider services, Func<MqttOptions> o
     /// If the host's time is up, the listener still gets a moment to save its sessions before the
     /// node stops.
     /// </summary>
-    public async Task StoppingAsync(CancellationToken cancellationToken)
+    public async Task FinishAsync(CancellationToken late)
     {
         if (_listener?.Time is not { } time)
         {
@@ -61,21 +60,13 @@ internal sealed class MqttService(IServiceProvider services, Func<MqttOptions> o
         var stopping = DisposeAsync().AsTask();
         try
         {
-            await stopping.WaitAsync(cancellationToken).ConfigureAwait(false);
+            await stopping.WaitAsync(late).ConfigureAwait(false);
         }
-        catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
+        catch (OperationCanceledException) when (late.IsCancellationRequested)
         {
             await Clocks.WaitInShutdownAsync(stopping, LateStopMax, time).ConfigureAwait(false);
         }
     }
-
-    public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-    public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-    public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-    public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     public Task<HealthCheckResult> CheckHealthAsync(
         HealthCheckContext context, CancellationToken cancellationToken = default) =>

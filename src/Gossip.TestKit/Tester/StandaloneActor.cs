@@ -25,6 +25,8 @@ internal sealed class StandaloneActor : IAsyncDisposable
     private static readonly GossipOptions NodeOptions =
         new() { Sizes = new() { ActorFailuresMax = 1 } };
 
+    private static readonly StopPlan Plan = new(2 * Deadline.Default);
+
     private readonly TopicActorTesterOptions _options;
     private readonly TopicName _topic;
     private readonly ActorSystem _system;
@@ -46,7 +48,7 @@ internal sealed class StandaloneActor : IAsyncDisposable
         // The clock in the options only dates messages, and may stand still.
         var (self, time) = (LocalTopics.Author, Clocks.Default);
         _node = new(new(self, 1, "test", ""), NodeOptions, new(time), Log, default);
-        _outputs = new(NodeOptions, new(self, _node.Now.UnixMilliseconds), time);
+        _outputs = new(_node);
         Topics = new(_system, _outputs.Watermarks, options.TimeProvider);
         Array.ForEach(joined, Topics.Join);
     }
@@ -93,7 +95,7 @@ internal sealed class StandaloneActor : IAsyncDisposable
     {
         using var actors = Running;
         _running = null;
-        await actors.StopAsync(Deadline.Default).ConfigureAwait(false);
+        await actors.StopAsync(Plan).ConfigureAwait(false);
     }
 
     /// <summary>Stops the actor without saving its state, and cancels its handler.</summary>
@@ -108,7 +110,7 @@ internal sealed class StandaloneActor : IAsyncDisposable
                 .ConfigureAwait(false);
         }
 
-        await actors.StopAsync(Deadline.Default).ConfigureAwait(false);
+        await actors.StopAsync(Plan).ConfigureAwait(false);
     }
 
     public async ValueTask DisposeAsync()

@@ -4,7 +4,7 @@ namespace Gossip.Host.Tests.Lifecycle;
 
 /// <summary>Runs the cells of the <see cref="Matrix"/> in which a node has its own disk.</summary>
 [Slow]
-[Row("G9")]
+[Row("G52")]
 [Collection(ListensToProcess.Name)]
 public sealed class DiskLifecycleTests
 {

@@ -6,7 +6,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Gossip.Host.Tests.Lifecycle;
 
 [Slow]
-[Row("G9")]
+[Row("G52")]
 public sealed class EarlyIdleWaitTests
 {
     [Theory]

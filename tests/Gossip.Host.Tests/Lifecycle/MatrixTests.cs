@@ -4,7 +4,7 @@ using Xunit.Sdk;
 
 namespace Gossip.Host.Tests.Lifecycle;
 
-[Row("G9")]
+[Row("G52")]
 public sealed class MatrixTests
 {
     [Fact]

@@ -5,7 +5,7 @@ namespace Gossip.Host.Tests.Lifecycle;
 
 /// <summary>Runs the cells of the <see cref="Matrix"/> in which a node takes a seat.</summary>
 [Slow]
-[Row("G9")]
+[Row("G52")]
 [Collection(ListensToProcess.Name)]
 public sealed class SeatLifecycleTests(PostgresServer server) : IClassFixture<PostgresServer>
 {

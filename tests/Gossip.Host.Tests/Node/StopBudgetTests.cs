@@ -1,6 +1,5 @@
 using System.Net.Sockets;
 using System.Text;
-using Gossip.Actors;
 using Gossip.Host.Node;
 using Gossip.Host.Tests.Api;
 using Gossip.Host.Tests.Configuration.Keys;
@@ -12,8 +11,6 @@ namespace Gossip.Host.Tests.Node;
 [Row("G27")]
 public sealed class StopBudgetTests
 {
-    private static readonly TimeSpan Budget = new GossipTimeoutOptions().StopTimeout;
-
     [Fact]
     public async Task A_stalled_upload_neither_keeps_the_node_from_stopping_nor_extends_its_time()
     {
@@ -26,34 +23,27 @@ public sealed class StopBudgetTests
             + "Content-Type: application/octet-stream\r\nExpect: 100-continue\r\n\r\n"));
         Assert.Contains("100 Continue", await reader.ReadLineAsync());
 
-        var stopped = NodeProcess.StopAsync(rig.Node, rig.Server, Budget, new HaltingTime());
+        var stopped = NodeProcess.StopAsync(rig.Node, rig.Server, new HaltingTime());
 
         await Assert.ThrowsAnyAsync<OperationCanceledException>(
             () => Task.Delay(GossipProcess.Deadline, TimeProvider.System, rig.Node.Stopping));
         socket.Close();
         Assert.True(await stopped);
-        Assert.True(nodeTime.Saw(TimeSpan.FromSeconds(6.5 - 2)));
+
+        // The stage intake had all of its time, and the later deadlines were shortened by its use.
+        var plan = rig.Node.Lifecycle.Plan;
+        Assert.True(nodeTime.Saw(plan.Flush));
+        Assert.False(nodeTime.Saw(plan.Handover) || nodeTime.Saw(plan.Deadline));
     }
 
     /// <summary>Lets two seconds pass as soon as somebody waits for them, and no more.</summary>
     private sealed class HaltingTime : TimeProvider
     {
-        private long _ticks;
-
-        public override long TimestampFrequency => TimeSpan.TicksPerSecond;
-
-        public override long GetTimestamp() => _ticks;
-
         public override ITimer CreateTimer(
             TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
         {
-            if (dueTime > TimeSpan.FromSeconds(2))
-            {
-                return base.CreateTimer(callback, state, Timeout.InfiniteTimeSpan, period);
-            }
-
-            _ticks = dueTime.Ticks;
-            return base.CreateTimer(callback, state, TimeSpan.Zero, period);
+            var due = dueTime > TimeSpan.FromSeconds(2) ? Timeout.InfiniteTimeSpan : TimeSpan.Zero;
+            return base.CreateTimer(callback, state, due, period);
         }
     }
 }

@@ -82,14 +82,78 @@ public sealed class HandlerShutdownTests
         await host.StopAsync();
     }
 
-    /// <summary>Starts a host with Akka.Hosting or, without HOCON, with AddGossip.</summary>
-    private async Task<IHost> StartAsync(string? hocon, int stopSeconds, int hostSeconds)
+    /// <summary>By default, both would be canceled after 2.5 s, and at the latest after 10 s.
+    /// </summary>
+    [Theory]
+    [InlineData("")]
+    [InlineData(null)]
+    public async Task One_setting_lets_a_handler_and_a_responder_finish(string? hocon)
     {
-        var options = new GossipOptions
+        var times = new GossipTimeoutOptions { HandlerStopTimeout = TimeSpan.FromMinutes(5) };
+        using var host = await StartAsync(hocon, times, hostSeconds: 600);
+        var node = host.Services.GetRequiredService<GossipNode>();
+        using var began = new SemaphoreSlim(0);
+        var (answer, finish) = (new TaskCompletionSource(), new TaskCompletionSource());
+        _rig.Before = (_, token) => WorkAsync(finish.Task, token);
+        await _rig.JoinAsync(node, "a", new());
+        await _rig.PublishAsync(node, "slow");
+        await node.StartResponderAsync<string, string>("prices", async (request, token) =>
         {
-            Listen = null,
-            Times = new() { StopTimeout = TimeSpan.FromSeconds(stopSeconds) },
-        };
+            await WorkAsync(answer.Task, token);
+            return request.Value;
+        });
+        var reply = node.RequestAsync<string, string>(
+            "prices", "tea", new() { Timeout = TimeSpan.FromMinutes(5) });
+        await Task.WhenAll(began.WaitAsync(), began.WaitAsync());
+
+        var stopped = host.StopAsync();
+
+        // The responder stops in an earlier stage than the worker.
+        foreach (var release in (TaskCompletionSource[])[answer, finish])
+        {
+            await Task.Delay(TimeSpan.FromSeconds(11), TimeProvider.System);
+            release.SetResult();
+        }
+
+        await stopped;
+
+        Assert.Equal("tea", await reply);
+        Assert.Equal(["slow"], _rig.Messages);
+        Assert.Empty(_warnings.With("handler"));
+
+        Task WorkAsync(Task release, CancellationToken token)
+        {
+            began.Release();
+            return release.WaitAsync(token);
+        }
+    }
+
+    [Theory]
+    [InlineData(null, null, 30, "only 30 s", "HostOptions.ShutdownTimeout from 30 s to 60 s")]
+    [InlineData("", null, 30, "only 30 s", "HostOptions.ShutdownTimeout from 30 s to 60 s")]
+    [InlineData(null, 10, 90, "only 2.5 s", "times.stop-timeout from 10 s to 240 s")]
+    [InlineData($"{PhaseTimeout} = 20s", null, 90, "only 5 s", "timeout from 20 s to 240 s")]
+    public async Task A_node_names_the_limit_that_shortens_its_time_for_handlers(
+        string? hocon, int? stopSeconds, int hostSeconds, string time, string remedy)
+    {
+        var times = new GossipTimeoutOptions { HandlerStopTimeout = TimeSpan.FromMinutes(1) };
+        times = stopSeconds is { } set ? times with { StopTimeout = new(0, 0, set) } : times;
+
+        using var host = await StartAsync(hocon, times, hostSeconds);
+
+        var warning = Assert.Single(_warnings.With("times.handler-stop-timeout is 60 s"));
+        Assert.Contains(time, warning);
+        Assert.Contains(remedy, warning);
+        await host.StopAsync();
+    }
+
+    private Task<IHost> StartAsync(string? hocon, int stopSeconds, int hostSeconds) => StartAsync(
+        hocon, new GossipTimeoutOptions { StopTimeout = new(0, 0, stopSeconds) }, hostSeconds);
+
+    /// <summary>Starts a host with Akka.Hosting or, without HOCON, with AddGossip.</summary>
+    private async Task<IHost> StartAsync(string? hocon, GossipTimeoutOptions times, int hostSeconds)
+    {
+        var options = new GossipOptions { Listen = null, Times = times };
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Services.AddSingleton<ILoggerFactory>(_warnings).Configure<HostOptions>(
             host => host.ShutdownTimeout = TimeSpan.FromSeconds(hostSeconds));

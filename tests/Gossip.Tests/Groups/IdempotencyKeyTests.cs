@@ -149,7 +149,7 @@ public sealed class IdempotencyKeyTests
         clock.Shift = TimeSpan.FromHours(25);
         node = await cluster.StartAsync("a", null);
         var expired = clock.GetUtcNow() - node.Options.Retention.MessageIdWindow;
-        await CoreOf(node).MessageIds.Store!.ExpireIdsAsync(
+        await CoreOf(node).Messaging.Ids.Store!.ExpireIdsAsync(
             expired.ToUnixTimeMilliseconds(), default);
         await node.PublishAsync("orders", "paid", Order);
 

@@ -29,7 +29,7 @@ public sealed partial class BackgroundWorkTests
         ]),
         ("It runs during or after the stop, when jobs have ended.",
         [
-            ("Lifecycle/NodeCore.cs", 1), ("Lifecycle/ApplicationShutdown.cs", 1),
+            ("Stages/NodeLifecycle.cs", 1), ("Lifecycle/AkkaShutdown.cs", 1),
             ("TopicActors/TopicActorContext.cs", 1), ("Facts/JoinedTopic.cs", 1),
         ]),
         ("It only brings forward what a timer or the next use does in any case.",

@@ -103,7 +103,7 @@ public sealed class PublishedHeaderTests : IAsyncLifetime
         options = hasId ? options with { MessageId = "x" } : options with { Key = new("x") };
         var former = new Payload(
             "done"u8.ToArray(), [new("content-type", Label), new("partition-key", "")]);
-        var first = await CoreOf(_node).Publisher.PublishAsync(
+        var first = await CoreOf(_node).Messaging.Publisher.PublishAsync(
             TopicId.OfPublic(Cluster.Topic), [hasId ? former.WithMessageId("x") : former], options,
             default);
 

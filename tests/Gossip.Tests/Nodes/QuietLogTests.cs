@@ -47,12 +47,13 @@ public sealed class QuietLogTests : IAsyncLifetime
     {
         var node = await _cluster.StartAsync("a", o => o with { Listen = null });
         var atStart = _log.With("");
+        var ofSlowMachine = _log.With("has been in the stage").Length;
 
         await new GroupRig().JoinAsync(node, "a", new());
         await node.OpenLatestAsync<string>("readings");
         await node.PublishAsync("timers", "tick", new() { Delay = TimeSpan.FromHours(1) });
 
-        Assert.InRange(atStart.Length, 1, 2);
+        Assert.InRange(atStart.Length - ofSlowMachine, 1, 2);
         Assert.Equal(atStart, _log.With(""));
     }
 

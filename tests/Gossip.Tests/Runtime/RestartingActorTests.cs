@@ -36,8 +36,8 @@ public sealed class RestartingActorTests : Akka.TestKit.Xunit2.TestKit
     public RestartingActorTests()
         : base(NodeSystem.RemotingOf(new()))
     {
-        _outputs = new(new(), new(Some.Author(1), 0), TimeProvider.System);
         _context = new(new(Some.Author(1), 1, "test", ""), new(), _clock, _log, default);
+        _outputs = new(_context);
         _node = new(_context, _store, _outputs, _topics, new(_context, _outputs.Facts));
         _actors = new(_node.Router);
     }

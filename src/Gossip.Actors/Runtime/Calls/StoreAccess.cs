@@ -11,17 +11,17 @@ internal sealed class StoreAccess(IEntryStore store)
 {
     private readonly Lock _gate = new();
     private Task? _testWrite;
-    private int _isStopping;
+    private volatile bool _isStopping;
 
     /// <summary>The store itself, for code that handles a <see cref="StoreException"/>.</summary>
     public IEntryStore Store => store;
 
     public StoreFeatures Features { get; } = StoreFeatures.Of(store);
 
-    public bool IsStopping => Volatile.Read(ref _isStopping) != 0;
+    public bool IsStopping => _isStopping;
 
-    /// <summary>Refuses all later calls. Returns false if it refuses them already.</summary>
-    public bool BeginStop() => Interlocked.Exchange(ref _isStopping, 1) == 0;
+    /// <summary>Refuses all later calls.</summary>
+    public void BeginStop() => _isStopping = true;
 
     /// <exception cref="GossipException">stopped.</exception>
     public void ThrowIfStopping()

@@ -34,7 +34,7 @@ internal sealed class MemberHistory
     private volatile HashSet<(Did Member, long Seen)> _expired = [];
 
     /// <summary>The time that a test skips must not end the grace of a member.</summary>
-    public Func<long> ReadClockAdvance { get; set; } = () => 0;
+    public Func<long> ReadClockAdvance { get; init; } = () => 0;
 
     /// <summary>Completes at the next change.</summary>
     public Task NextChange => _changes.Next;

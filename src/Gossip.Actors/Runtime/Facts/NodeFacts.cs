@@ -22,7 +22,7 @@ internal sealed class NodeFacts
     public TrustGatePolicies Policies { get; } = new();
 
     /// <summary>The nodes whose message ids count in public topics.</summary>
-    public MemberHistory Members { get; } = new();
+    public MemberHistory Members { get; init; } = new();
 
     public ContactRecord Contact { get; } = new();
 

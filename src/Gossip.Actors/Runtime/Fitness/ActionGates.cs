@@ -33,6 +33,21 @@ internal sealed class ActionGates(
     /// </summary>
     private TimeSpan AskInterval => ActionGate.IdleTime + node.Options.Retention.SweepInterval;
 
+    public static ActionGates Build(
+        NodeFrame frame, TopicConditions conditions, ISeatCatchUp? seats,
+        Func<TopicId, bool> awaitsCopies)
+    {
+        var gates = new ActionGates(
+            frame.Node, frame.Topics, frame.Facts, frame.Outputs.Faults, conditions,
+            frame.Rollbacks, frame.Connections, frame.Router, frame.Calls)
+        {
+            AwaitsCopies = awaitsCopies,
+            Seats = seats,
+        };
+        frame.Problems.AddSource(gates.FindProblems);
+        return gates;
+    }
+
     /// <summary>
     /// Judges a topic. Call it only when a step is due, after reading what it depends on, and again
     /// at least every few seconds while the step waits.

@@ -70,6 +70,26 @@ internal sealed class TopicConditions(
 
     private TimeSpan Uptime => node.Now.Elapsed - _startedAt ?? TimeSpan.Zero;
 
+    public static TopicConditions Build(
+        NodeFrame frame, IPeerExpectations peers, Func<IEnumerable<string>> discovered,
+        Func<IEnumerable<TopicActorStatus>> actors)
+    {
+        var (node, store) = (frame.Node, frame.Storage.Store);
+        var observer = new TopicObserver(
+            node, store, frame.Facts, frame.Outputs.Faults, frame.Topics, frame.Connections,
+            frame.Router, peers)
+        {
+            Discovered = discovered,
+            Actors = actors,
+        };
+        var conditions = new TopicConditions(
+            node, frame.Topics, frame.Facts, frame.Router, observer, new(store), peers);
+        frame.Problems.AddSource(conditions.FindProblems);
+        frame.Lifecycle.OnStart(StartStage.Peers, () => conditions.Start(frame.Jobs));
+        frame.Lifecycle.OnStop(StopStage.Save, stop => stop.WaitAsync(conditions.Ended));
+        return conditions;
+    }
+
     /// <summary>Adds a topic to the store. Call <see cref="AddAsync"/> next.</summary>
     /// <exception cref="Storage.StoreException">The store cannot write.</exception>
     public async Task StoreAsync(

@@ -147,12 +147,12 @@ internal sealed class GroupDirectory(
     /// <inheritdoc cref="GroupStateWriter.WriteLastAsync"/>
     public Task WriteLastAsync() => _writer?.WriteLastAsync() ?? Task.CompletedTask;
 
-    /// <summary>Lets all workers leave, and waits for at most twice their handlers' time.</summary>
-    public async Task LeaveAllAsync(TimeSpan handlerTime)
+    /// <summary>Lets all workers leave, and waits for as long as the plan allows.</summary>
+    public async Task LeaveAllAsync(StopPlan plan)
     {
         _isClosed = true;
-        await Task.WhenAll(Workers.Select(worker => worker.LeaveAsync(handlerTime)))
-            .WaitAsync(handlerTime * 2, node.Time)
+        await Task.WhenAll(Workers.Select(worker => worker.LeaveAsync(plan.Handlers)))
+            .WaitAsync(plan.Workers, node.Time)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 

@@ -1,4 +1,6 @@
+using Akka.Actor;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Threading;
 
 namespace Gossip.Actors.Runtime;
 
@@ -43,6 +45,41 @@ internal sealed class GroupParts
 
     public GroupDirectory Directory { get; }
 
+    public static GroupParts Build(
+        NodeFrame frame, MessagingParts messaging, TopicAdministration administration,
+        TopicConditions conditions, IPeerExpectations expectations, IPeerFloors peers,
+        ISeatCatchUp? seats)
+    {
+        var groups = new GroupParts(
+            frame.Node, frame.Jobs, frame.Storage, frame.Watermarks, frame.Topics, administration,
+            messaging.Publisher, frame.Calls, messaging.Incoming, conditions, expectations)
+        {
+            Peers = peers,
+            Seats = seats,
+        };
+        var (directory, lifecycle) = (groups.Directory, frame.Lifecycle);
+        frame.Problems.AddSource(directory.FindProblems);
+        lifecycle.OnStop(StopStage.Handlers, stop => directory.LeaveAllAsync(stop.Plan));
+
+        // A member that has just connected gets the progress of the groups before the goodbye.
+        lifecycle.OnStop(StopStage.Handover, stop => Task.WhenAny(
+            SendProgressAsync(frame, stop).ObserveFailure(), frame.System.WhenTerminated));
+
+        // After the sessions: a worker that has just left relies on this node's acknowledgement.
+        lifecycle.OnStop(StopStage.Goodbye, stop => stop.WaitAsync(directory.FlushAsync()));
+        lifecycle.OnStop(StopStage.Actors, stop => stop.WaitAsync(directory.WriteLastAsync()));
+        lifecycle.OnStop(StopStage.Close, stop =>
+        {
+            if (string.Join(", ", directory.Handlers.MessageIds) is [_, ..] ids)
+            {
+                stop.Shortfall = $"and abandoned the handlers of these messages: {ids}";
+            }
+
+            return Task.CompletedTask;
+        });
+        return groups;
+    }
+
     /// <summary>The messages that are delivered here, and that a group has not finished.</summary>
     public MessageFrontier WaitingFor(GroupId id, GroupState state) =>
         Reader.Readable(id.Topic).Except(state.Progress);
@@ -53,4 +90,13 @@ internal sealed class GroupParts
     /// <exception cref="GossipException">groups-too-many, topic-busy, stopped.</exception>
     public Task<T> CallAsync<T>(Func<CallId, GroupCall> call) =>
         _calls.CallAsync<T>(new MachineId.Groups(), call);
+
+    private static async Task SendProgressAsync(NodeFrame frame, NodeStop stop)
+    {
+        var groups = new MachineId.Groups();
+        var actor = frame.Router.ActorOf(groups);
+        var (call, answer) = frame.Outputs.Calls.Begin<bool>(groups);
+        actor.Tell(new MachineActor.Awaited(new Signal.Stopping(), call), ActorRefs.NoSender);
+        await answer.WaitOrAbandonAsync(stop.HandoverDeadline).ConfigureAwait(false);
+    }
 }

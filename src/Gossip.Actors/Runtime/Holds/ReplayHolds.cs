@@ -21,7 +21,7 @@ internal sealed class ReplayHolds(TimeProvider time)
         new();
 
     /// <summary>Called with the actor's name when a hold ends because of its size.</summary>
-    public Action<string>? Exceeded { get; set; }
+    public Action<string>? Exceeded { get; init; }
 
     /// <summary>Creates the holds of an actor that do not exist yet.</summary>
     /// <param name="topic">The actor's topic.</param>

@@ -22,6 +22,23 @@ internal sealed class LatestTopics(LatestParts parts, Func<TopicName, bool> hasA
 
     public long MemoryUsed => parts.Memory.Used;
 
+    public static LatestTopics Build(
+        NodeFrame frame, TopicConditions conditions, ActionGates gates, Publisher publisher,
+        Func<TopicName, bool> hasActors)
+    {
+        var parts = new LatestParts(
+            frame.Node, frame.Jobs, frame.Storage, frame.Topics, frame.Facts, frame.Watermarks,
+            frame.Outputs.Holds.Latest, conditions, gates, publisher, frame.Router);
+        var latest = new LatestTopics(parts, hasActors);
+        frame.Problems.AddSource(latest.FindProblems);
+        if (!frame.IsVacantSeat)
+        {
+            frame.Lifecycle.OnStart(StartStage.Services, latest.BeginAsync);
+        }
+
+        return latest;
+    }
+
     public LatestTopic? Find(TopicId topic) => _open.GetValueOrDefault(topic);
 
     public IEnumerable<NodeProblem> FindProblems() =>
@@ -29,7 +46,7 @@ internal sealed class LatestTopics(LatestParts parts, Func<TopicName, bool> hasA
 
     /// <summary>Starts the joined topics that have a hold, or that the settings name.</summary>
     /// <exception cref="GossipException">latest-topic-conflict, store-….</exception>
-    public async Task BeginAsync(CancellationToken stop)
+    private async Task BeginAsync(CancellationToken stop)
     {
         foreach (var topic in parts.Topics.All.ToArray())
         {

@@ -5,26 +5,35 @@ using Microsoft.Extensions.Logging;
 namespace Gossip.Actors.Runtime;
 
 /// <summary>
-/// The settings that can end the handlers of consumer groups at shutdown, before their
-/// <see cref="ConsumerGroupOptions.LeaveTimeout"/> is over. Thread-safe.
+/// Warns of the settings that end handlers at a stop before the time that the application has
+/// chosen for them. Thread-safe.
 /// </summary>
-internal sealed partial class HandlerTimeLimits(ILogger logger)
+internal sealed partial class HandlerTimeLimits
 {
-    /// <summary>
-    /// Handlers get a quarter of the time in which a node stops. The rest is for reporting their
-    /// progress, closing the connections and leaving the cluster.
-    /// </summary>
-    public const int StopTimeoutDivisor = 4;
+    private readonly ConcurrentQueue<Limit> _limits = new();
+    private readonly ILogger _logger;
+    private readonly TimeSpan? _chosen;
 
-    private static readonly TimeSpan DefaultLeaveTimeout = new ConsumerGroupOptions().LeaveTimeout;
+    /// <param name="node">The node.</param>
+    /// <param name="plan">Its plan, which the application's actor system may have shortened.
+    /// </param>
+    public HandlerTimeLimits(NodeContext node, StopPlan plan)
+    {
+        (_logger, _chosen) = (node.Logger, plan.HandlersMax);
+        var total = node.Options.Times.StopTimeout;
+        if (_chosen is { } chosen)
+        {
+            Add(new("times.handler-stop-timeout", chosen, IsTotal: false));
+        }
 
-    private readonly ConcurrentQueue<(string Setting, TimeSpan Value, int Divisor)> _limits = new();
+        Add(new("times.stop-timeout", total, IsTotal: true));
+        if (plan.Total < total)
+        {
+            Add(new(AkkaShutdown.TimeoutSetting, plan.Total, IsTotal: true));
+        }
+    }
 
-    /// <param name="setting">The name under which a user can change the limit.</param>
-    /// <param name="value">Its value.</param>
-    /// <param name="divisor">Handlers get the value divided by this number.</param>
-    public void Add(string setting, TimeSpan value, int divisor) =>
-        _limits.Enqueue((setting, value, divisor));
+    public void AddHost(string setting, TimeSpan value) => Add(new(setting, value, IsTotal: false));
 
     /// <summary>
     /// Warns of the limits that shorten a timeout that the application has chosen. With the
@@ -32,16 +41,13 @@ internal sealed partial class HandlerTimeLimits(ILogger logger)
     /// </summary>
     public void Report(string topic, string group, TimeSpan wanted)
     {
-        var shorter = _limits.Where(limit => limit.Value / limit.Divisor < wanted).ToArray();
-        if (shorter.Length == 0 || wanted == DefaultLeaveTimeout)
+        var shorter = _limits.Where(limit => limit.Granted < wanted).ToArray();
+        if (shorter.Length > 0 && wanted != StopPlan.DefaultLeave(_chosen))
         {
-            return;
+            var granted = Show(shorter.Min(limit => limit.Granted));
+            var remedy = string.Join(", and ", shorter.Select(limit => limit.RemedyFor(wanted)));
+            LogShortened(_logger, group, topic, Show(wanted), granted, remedy);
         }
-
-        var granted = Show(shorter.Min(limit => limit.Value / limit.Divisor));
-        var remedy = string.Join(", and ", shorter.Select(limit =>
-            $"{limit.Setting} from {Show(limit.Value)} to {Show(wanted * limit.Divisor)}"));
-        LogShortened(logger, group, topic, Show(wanted), granted, remedy);
     }
 
     private static string Show(TimeSpan time) =>
@@ -54,4 +60,30 @@ internal sealed partial class HandlerTimeLimits(ILogger logger)
     private static partial void LogShortened(
         ILogger logger, string group, string topic, string leaveTimeout, string granted,
         string remedy);
+
+    [LoggerMessage(791, LogLevel.Warning,
+        "times.handler-stop-timeout is {wanted}, but at shutdown handlers can count on only "
+        + "{granted}. To give them the whole time, raise {remedy}.")]
+    private static partial void LogTooShort(
+        ILogger logger, string wanted, string granted, string remedy);
+
+    private void Add(Limit limit)
+    {
+        _limits.Enqueue(limit);
+        if (_chosen is { } wanted && limit.Granted < wanted)
+        {
+            LogTooShort(_logger, Show(wanted), Show(limit.Granted), limit.RemedyFor(wanted));
+        }
+    }
+
+    /// <param name="Setting">The name under which a user can change the limit.</param>
+    /// <param name="Value">Its value.</param>
+    /// <param name="IsTotal">Whether it limits the whole stop, and not only the handlers.</param>
+    private sealed record Limit(string Setting, TimeSpan Value, bool IsTotal)
+    {
+        public TimeSpan Granted => IsTotal ? new StopPlan(Value).Handlers : Value;
+
+        public string RemedyFor(TimeSpan wanted) =>
+            $"{Setting} from {Show(Value)} to {Show(IsTotal ? StopPlan.TotalFor(wanted) : wanted)}";
+    }
 }

@@ -5,64 +5,67 @@ using Gossip.Actors.Remoting;
 namespace Gossip.Actors.Runtime;
 
 /// <summary>Starts the supervisor, has it start its children in order, and stops it.</summary>
-internal sealed class NodeActors(ActorSystem system, ActorParts parts, SupervisedMachines machines)
+internal sealed class NodeActors
 {
-    public IActorRef Supervisor { get; } = StartSupervisor(system, parts);
+    private readonly NodeFrame _frame;
 
-    /// <summary>Completes when the actor system has ended, which may be before the node stops.
-    /// </summary>
-    public Task Ended => system.WhenTerminated;
-
-    /// <summary>False for a node that must delete nothing.</summary>
-    public bool HasRetention { get; init; } = true;
-
-    /// <summary>Starts all state machines; fails with the reason if one cannot start.</summary>
-    /// <param name="startTopics">Calls <see cref="StartTopicAsync"/> for each topic.</param>
-    public async Task StartAsync(Func<Task> startTopics)
+    public NodeActors(NodeFrame frame, ActorParts parts)
     {
-        // First, so that the others know from their start which peers are barred.
-        await StartAsync(new MachineId.Reputation()).ConfigureAwait(false);
-        await StartAsync(new MachineId.VersionVectors()).ConfigureAwait(false);
-        await StartAsync(new MachineId.AntiEntropy()).ConfigureAwait(false);
-        if (HasRetention)
-        {
-            await StartAsync(new MachineId.Retention()).ConfigureAwait(false);
-        }
+        _frame = frame;
+        Supervisor = frame.System.ActorOf(
+            ActorProps.Of<NodeSupervisor>(() => new(parts)), ActorPaths.Node);
+        frame.Jobs.RunBelow(Supervisor);
 
-        await StartAsync(new MachineId.Groups()).ConfigureAwait(false);
-        if (parts.Node.Options.Discovery.Exchange)
-        {
-            await StartAsync(new MachineId.PeerExchange()).ConfigureAwait(false);
-        }
+        var lifecycle = frame.Lifecycle;
+        lifecycle.OnStart(StartStage.Actors, _ => StartMachinesAsync());
 
-        await startTopics().ConfigureAwait(false);
-
-        // Last, because it dials: peers that answer find every topic here.
-        await StartAsync(new MachineId.PeerBook()).ConfigureAwait(false);
+        // It is the last, because it dials: peers that answer find every topic here.
+        lifecycle.OnStart(StartStage.Topics, _ => StartAsync(new MachineId.PeerBook()));
+        lifecycle.OnStart(
+            StartStage.Peers, () => Supervisor.Tell(new NodeSupervisor.NodeStarted()));
+        lifecycle.OnStop(StopStage.Goodbye, EndSessionsAsync);
+        lifecycle.OnStop(
+            StopStage.Actors,
+            stop => stop.WaitForActorsAsync(Supervisor.GracefulStop(stop.Plan.Total)));
     }
+
+    public IActorRef Supervisor { get; }
 
     /// <summary>Starts the actor of a topic that is listed in <see cref="CarriedTopics"/>.
     /// </summary>
     public Task StartTopicAsync(TopicId topic) => StartAsync(new MachineId.Topic(topic));
 
-    /// <summary>Stops every actor immediately, and waits for it.</summary>
-    public Task StopAsync(TimeSpan timeout) => Supervisor.GracefulStop(timeout);
-
-    private static IActorRef StartSupervisor(ActorSystem system, ActorParts parts)
+    private async Task StartMachinesAsync()
     {
-        var supervisor =
-            system.ActorOf(ActorProps.Of<NodeSupervisor>(() => new(parts)), ActorPaths.Node);
-        parts.Jobs.RunBelow(supervisor);
-        return supervisor;
+        // First, so that the others know from their start which peers are barred.
+        await StartAsync(new MachineId.Reputation()).ConfigureAwait(false);
+        await StartAsync(new MachineId.VersionVectors()).ConfigureAwait(false);
+        await StartAsync(new MachineId.AntiEntropy()).ConfigureAwait(false);
+        if (!_frame.IsVacantSeat)
+        {
+            await StartAsync(new MachineId.Retention()).ConfigureAwait(false);
+        }
+
+        await StartAsync(new MachineId.Groups()).ConfigureAwait(false);
+        if (_frame.Node.Options.Discovery.Exchange)
+        {
+            await StartAsync(new MachineId.PeerExchange()).ConfigureAwait(false);
+        }
+    }
+
+    private Task EndSessionsAsync(NodeStop stop)
+    {
+        _frame.Router.TellSessions(new Signal.Stopping());
+        return stop.WaitAsync(_frame.Connections.DrainAsync());
     }
 
     /// <summary>Completes when the first generation runs, or fails with the reason.</summary>
     private async Task StartAsync(MachineId id)
     {
-        var machine = machines.Add(id);
+        var machine = _frame.Machines.Add(id);
 
         // An actor that is stopped while it starts never reports a result.
-        using var stopping = parts.Node.Stopping.Register(
+        using var stopping = _frame.Node.Stopping.Register(
             () => machine.Started.TrySetException(CallErrors.Stopped));
         Supervisor.Tell(machine);
         await machine.Started.Task.ConfigureAwait(false);

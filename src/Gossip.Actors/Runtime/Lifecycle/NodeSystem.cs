@@ -11,7 +11,7 @@ namespace Gossip.Actors.Runtime;
 /// <summary>
 /// The actor system that a node lives in: one of its own, which ends with it, or an application's.
 /// </summary>
-internal sealed class NodeSystem : IAsyncDisposable
+internal sealed class NodeSystem
 {
     /// <summary>Time for all members to agree that this one leaves.</summary>
     private static readonly TimeSpan LeaveTimeout = TimeSpan.FromSeconds(1.5);
@@ -23,8 +23,15 @@ internal sealed class NodeSystem : IAsyncDisposable
     private readonly bool _isOwn;
     private IActorRef? _membership;
 
-    public NodeSystem(ActorSystem system, GossipSetup setup) =>
+    public NodeSystem(ActorSystem system, GossipSetup setup, NodeLifecycle lifecycle)
+    {
         (System, _connections, _isOwn) = (system, setup.Connections, setup.IsOwn);
+        lifecycle.OnStop(StopStage.Actors, stop => stop.WaitForActorsAsync(EndAsync()));
+        if (!_isOwn)
+        {
+            lifecycle.OnStart(StartStage.Intake, () => AkkaShutdown.Include(system, lifecycle));
+        }
+    }
 
     public ActorSystem System { get; }
 
@@ -53,6 +60,7 @@ internal sealed class NodeSystem : IAsyncDisposable
     /// <exception cref="GossipException">options-invalid: Akka.NET refuses the HOCON.</exception>
     public static ActorSystem Start(GossipSetup setup, ILogger logger)
     {
+        using var measurement = setup.Stages.Begin(StartStage.Build);
         var config = ConfigOf(setup.Options, setup.Parts.Akka);
         ActorSystem system;
         try
@@ -71,29 +79,31 @@ internal sealed class NodeSystem : IAsyncDisposable
     }
 
     /// <summary>Joins the cluster when the node runs; members then become peers.</summary>
-    public void Begin(NodeContext node, PeerAdministration peers, Action<StatusView> report)
+    public void AddCluster(NodeFrame frame, PeerAdministration peers)
     {
-        if (_isOwn && node.Options.Cluster)
+        if (!_isOwn || !frame.Node.Options.Cluster)
         {
-            _membership = System.ActorOf(
-                ActorProps.Of<ClusterMembership>(() => new(node, peers, report, _connections)),
-                ClusterMembership.Name);
+            return;
         }
+
+        // It is set afterwards, because the membership is built on the parts that report it.
+        frame.Effects.Reports.Vanished =
+            member => _membership?.Tell(new ClusterMembership.Vanished(member));
+        var (node, report) = (frame.Node, (Action<StatusView>)frame.Outputs.Show);
+        frame.Lifecycle.OnStart(StartStage.Intake, () => _membership = System.ActorOf(
+            ActorProps.Of<ClusterMembership>(() => new(node, peers, report, _connections)),
+            ClusterMembership.Name));
     }
 
     /// <summary>Removes a member that is gone for good from the cluster's list.</summary>
     public void Remove(string member) =>
         _membership?.Tell(new ClusterMembership.Remove(member));
 
-    /// <summary>Removes a member that is presumed to be gone, as soon as that is safe.</summary>
-    public void RemoveVanished(Did member) =>
-        _membership?.Tell(new ClusterMembership.Vanished(member));
-
     /// <summary>
     /// Leaves the cluster and ends the system. Without a coordinated shutdown, since a system can
     /// have only one in its lifetime.
     /// </summary>
-    public async ValueTask DisposeAsync()
+    private async Task EndAsync()
     {
         if (!_isOwn)
         {

@@ -1,5 +1,7 @@
 using System.Collections.Immutable;
+using Gossip.Actors.Diagnostics;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Threading;
 using Microsoft.Extensions.Logging;
 
 namespace Gossip.Actors.Runtime;
@@ -10,19 +12,13 @@ namespace Gossip.Actors.Runtime;
 /// </summary>
 internal sealed class ShutdownHandover(
     NodeContext node, NodeFacts facts, CarriedTopics topics, MachineCalls calls, EntryTracer tracer,
-    PeerCopies copies, PeerExpectations expectations, GroupParts groups)
+    PeerCopies copies, PeerExpectations expectations, GroupParts groups, StopPlan plan)
 {
     /// <summary>After so many rounds without progress, members do not want the rest.</summary>
     private const int IdleRoundsMax = 3;
 
     /// <summary>More names would make a log line unreadable, so the others are counted.</summary>
     private const int NamesMax = 10;
-
-    /// <summary>
-    /// Members get this part of the stop timeout to join an offered topic. A join takes one commit,
-    /// and a member that declines the offer does not say so.
-    /// </summary>
-    private const int JoinTimeDivisor = 5;
 
     private static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(50);
 
@@ -49,16 +45,46 @@ internal sealed class ShutdownHandover(
         || (expectations.HasBootstrap && !node.Options.IsSite)
         || (expectations.DiscoversPeers && expectations.CanHaveMembers);
 
-    /// <summary>
-    /// The time for which running writes delay the handover. A commit takes milliseconds, and one
-    /// that hangs must not use up the time of all other entries. A late entry is still pushed.
-    /// </summary>
-    public static TimeSpan WaitForWrites(TimeSpan stopTimeout) =>
-        TimeSpan.FromSeconds(Math.Min(1, stopTimeout.TotalSeconds / 10));
+    public static void AddTo(
+        NodeFrame frame, StoreLifetime store, Publisher publisher, EntryTracer tracer,
+        PeerCopies copies, PeerExpectations expectations, GroupParts groups)
+    {
+        var (node, ended) = (frame.Node, frame.System.WhenTerminated);
+        var handover = new ShutdownHandover(
+            node, frame.Facts, frame.Topics, frame.Calls, tracer, copies, expectations, groups,
+            frame.Lifecycle.Plan);
+        frame.Lifecycle.OnStart(StartStage.Intake, () =>
+        {
+            if (store == StoreLifetime.Process && !expectations.IsStandalone)
+            {
+                node.Logger.NothingIsKept();
+            }
+        });
+        frame.Lifecycle.OnStop(StopStage.Handover, async stop =>
+        {
+            publisher.Close();
+            var writes = FinishWritesAsync(stop);
+            await writes.WaitAsync(stop.Plan.Writes, node.Time)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (!frame.IsVacantSeat)
+            {
+                var running = handover.RunAsync(store, stop.HandoverDeadline).IgnoreFailureAsync();
+                await stop.WaitAsync(Task.WhenAny(running, ended)).ConfigureAwait(false);
+            }
+
+            await writes.ConfigureAwait(false);
+        });
+
+        async Task FinishWritesAsync(NodeStop stop)
+        {
+            await stop.WaitAsync(frame.Outputs.Calls.IdleAsync()).ConfigureAwait(false);
+            await stop.WaitAsync(frame.Calls.FlushPushesAsync(ended)).ConfigureAwait(false);
+        }
+    }
 
     /// <param name="store">Whether the entries outlive this node.</param>
     /// <param name="deadline">Ends the wait for members.</param>
-    public async Task RunAsync(StoreLifetime store, CancellationToken deadline)
+    private async Task RunAsync(StoreLifetime store, CancellationToken deadline)
     {
         if (expectations.NeedsHandover)
         {
@@ -101,7 +127,7 @@ internal sealed class ShutdownHandover(
 
     private async Task ServeAsync(StoreLifetime store, CancellationToken deadline)
     {
-        var joinsEnd = node.Now.Elapsed + (node.Options.Times.StopTimeout / JoinTimeDivisor);
+        var joinsEnd = node.Now.Elapsed + plan.Joins;
         try
         {
             do

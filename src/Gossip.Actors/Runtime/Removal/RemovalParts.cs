@@ -1,22 +1,34 @@
 namespace Gossip.Actors.Runtime;
 
-/// <summary>The parts of a node that leave and purge topics.</summary>
+/// <summary>The parts of a node that leave, purge and merge topics.</summary>
 internal sealed class RemovalParts
 {
     public RemovalParts(
-        NodeContext node, StoreAccess storage, NodeOutputs outputs, CarriedTopics topics,
-        SignalRouter router, SupervisedMachines machines, TopicAdministration administration,
-        Publisher publisher, TopicActors actors, GroupParts groups, PeerCopies copies,
-        LatestTopics latest)
+        NodeFrame frame, TopicAdministration administration, Publisher publisher,
+        TopicActors actors, GroupParts groups, PeerCopies copies, LatestTopics latest,
+        NodeWithdrawals withdrawals)
     {
+        var (node, storage, outputs) = (frame.Node, frame.Storage, frame.Outputs);
         OnDemand = new(actors);
         var checks = new RemovalChecks(
             node, storage, outputs.Facts, outputs.Watermarks, groups, OnDemand, copies);
         Leaving = new(
             node, storage, outputs.Calls, outputs.Foreign, outputs.Holds, outputs.Watermarks,
-            topics, router, machines, administration, groups, actors.Stored, OnDemand, checks,
-            latest);
+            frame.Topics, frame.Router, frame.Machines, administration, groups, actors.Stored,
+            OnDemand, checks, latest);
         Purge = new(node, storage, outputs.Facts, outputs.Purges, publisher, actors, checks);
+        var forwarder = new MessageForwarder(node, storage, outputs.Watermarks, withdrawals.Host);
+        var duplicates = new DuplicateTopics(
+            node, storage, frame.Topics, outputs.Facts, administration, Leaving, latest, forwarder,
+            frame.HubTopics);
+
+        frame.Problems.AddSource(duplicates.FindProblems);
+        frame.Lifecycle.OnStart(StartStage.Topics, duplicates.RenameStoredAsync);
+        frame.Lifecycle.OnStart(StartStage.Topics, Leaving.BeginAsync);
+        frame.StartJobAt(StartStage.Services, new(
+            "left-topics", "The node cannot delete the topics that it has left",
+            Leaving.DeleteLeftAsync));
+        frame.StartJobAt(StartStage.Peers, duplicates.Job);
     }
 
     public OnDemandActors OnDemand { get; }

@@ -11,10 +11,13 @@ namespace Gossip.Actors.Runtime;
 /// </summary>
 internal sealed class NodeOutputs
 {
-    public NodeOutputs(GossipOptions options, DuplicateIdentityWrites foreign, TimeProvider time)
+    public NodeOutputs(NodeContext node)
     {
-        (Foreign, Readers, ReplicationAcks) = (foreign, new(time), new(options, time));
-        (Faults, ReplayHolds) = (new(time), new(time));
+        var (options, time) = (node.Options, node.Time);
+        Facts = new() { Members = new() { ReadClockAdvance = () => node.Clock.Advance } };
+        Foreign = new(node.Self.Did, node.Now.UnixMilliseconds);
+        (Readers, ReplicationAcks, Faults) = (new(time), new(options, time), new(time));
+        ReplayHolds = new(time) { Exceeded = node.Logger.HoldExceeded };
         PeerProblems = new(options.Times, time);
         ReaderWatch = new(Watermarks, time);
         History = new(options.Sizes.TracesMax);
@@ -22,7 +25,7 @@ internal sealed class NodeOutputs
     }
 
     /// <summary>What the node bases decisions on.</summary>
-    public NodeFacts Facts { get; } = new();
+    public NodeFacts Facts { get; }
 
     /// <summary>What status commands show.</summary>
     public NodeReadModel Status { get; } = new();

@@ -33,6 +33,15 @@ internal sealed class SeatCatchUp(
 
     private TimeSpan Timeout => node.Options.Times.CatchUpTimeout;
 
+    public static SeatCatchUp Build(NodeFrame frame, SeatLease lease, TopicConditions conditions)
+    {
+        var (node, topics, outputs) = (frame.Node, frame.Topics, frame.Outputs);
+        var questions = new SeatQuestions(node, lease, frame.Facts);
+        var groups = new SeatGroups(
+            node, lease.Registry.Reader, questions, topics, frame.Router, outputs.Calls);
+        return new(node, lease, questions, groups, outputs, frame.Calls, topics, conditions);
+    }
+
     public bool Covers(TopicId topic) => _followed.ContainsKey(topic);
 
     /// <summary>Starts a topic, and then its first catch-up.</summary>

@@ -1,5 +1,6 @@
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Storage;
+using Gossip.Actors.Transport;
 using Microsoft.Extensions.Logging;
 
 namespace Gossip.Actors.Runtime;
@@ -28,11 +29,42 @@ internal sealed class SeatUpkeep(
     public Task Lost => field ??= LogLossAsync();
 
     /// <summary>Completes when no vacant seat is being read any more, after the stop.</summary>
-    public Task ReadingEnded { get; private set; } = Task.CompletedTask;
+    private Task ReadingEnded { get; set; } = Task.CompletedTask;
+
+    public static SeatUpkeep Build(
+        NodeFrame frame, SeatLease lease, SeatTransport? transport, SeatCatchUp catchUp,
+        PeerAdministration administration, TopicAdministration joining, TopicLeaving leaving,
+        LatestTopics latest, GroupDirectory groups,
+        Func<VacantSeatParts, CancellationToken, Task<IVacantSeatNode>> startVacantSeat)
+    {
+        var (node, facts, all, dialer) = (frame.Node, frame.Facts, frame.Topics, frame.Dialer);
+        var watch = new SeatWatch(node, lease, frame.Storage, facts, all, latest, dialer);
+        var topics = new SeatTopics(
+            node, lease, watch, frame.Storage, facts, all, joining, leaving, latest);
+        var vacant = new VacantSeats(
+            node, lease, watch, frame.Outputs, all, administration, frame.Connections, frame.Calls,
+            frame.Router, groups)
+        {
+            StartNode = startVacantSeat,
+        };
+        var links = transport is null ? null : new SeatLinks(node, transport, dialer);
+        var peers = new SeatPeers(node, administration, dialer, links);
+        var services = new OtherServices(node, lease, facts, all, frame.Outputs.PeerProblems);
+        var seats =
+            new SeatUpkeep(node, frame.Problems, watch, peers, topics, vacant, catchUp, services);
+
+        var (lifecycle, jobs) = (frame.Lifecycle, frame.Jobs);
+        frame.Problems.AddSource(seats.FindProblems);
+        lifecycle.OnStart(StartStage.Store, stop => seats.BeginAsync(jobs, stop));
+        lifecycle.OnStart(StartStage.Services, stop => seats.JoinTopicsAsync(jobs, stop));
+        lifecycle.OnStart(StartStage.CatchUp, stop => seats.ConnectAsync(jobs, stop));
+        lifecycle.OnStop(StopStage.Close, stop => stop.WaitAsync(seats.ReadingEnded));
+        return seats;
+    }
 
     /// <summary>Reads the seats, and renews the own one from now on.</summary>
     /// <exception cref="StoreException">The database cannot be used.</exception>
-    public async Task BeginAsync(NodeJobs jobs, CancellationToken stop)
+    private async Task BeginAsync(NodeJobs jobs, CancellationToken stop)
     {
         await watch.BeginAsync(stop).ConfigureAwait(false);
         jobs.Start(new("seat", "The node cannot renew its seat in the database", watch.RefreshAsync)
@@ -45,7 +77,7 @@ internal sealed class SeatUpkeep(
     }
 
     /// <summary>Joins the application's topics. Call it before peers can connect.</summary>
-    public async Task JoinTopicsAsync(NodeJobs jobs, CancellationToken stop)
+    private async Task JoinTopicsAsync(NodeJobs jobs, CancellationToken stop)
     {
         var failure = await Attempts.CatchAsync(topics.FollowAsync(stop)).ConfigureAwait(false);
         jobs.Start(new(
@@ -60,7 +92,7 @@ internal sealed class SeatUpkeep(
 
     /// <summary>Connects to the other instances, and catches up with the database.</summary>
     /// <exception cref="StoreException">The database cannot be used.</exception>
-    public async Task ConnectAsync(NodeJobs jobs, CancellationToken stop)
+    private async Task ConnectAsync(NodeJobs jobs, CancellationToken stop)
     {
         watch.IsAccepting = true;
         jobs.Start(new(
@@ -96,7 +128,7 @@ internal sealed class SeatUpkeep(
         Task PauseAsync() => Task.Delay(SeatLease.RenewalInterval, node.Time, stop);
     }
 
-    public IEnumerable<NodeProblem> FindProblems() => watch.Lost.IsCompleted
+    private IEnumerable<NodeProblem> FindProblems() => watch.Lost.IsCompleted
         ? [DescribeLoss()]
         : peers.FindProblems(watch.View).Concat(vacant.FindProblems())
             .Concat(catchUp.FindProblems()).Concat(services.FindProblems());

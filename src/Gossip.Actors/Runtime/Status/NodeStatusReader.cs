@@ -10,7 +10,7 @@ internal sealed class NodeStatusReader(
     PeerProblems peerProblems, NodeProblems nodeProblems, NodeReadModel readModel,
     CarriedTopics topics, NodeReadiness readiness, IListener? listener, Func<bool> isClusterMember,
     Func<IEnumerable<KeyValuePair<string, long>>> otherCounters, TopicActors actors,
-    UnsentMessages unsent)
+    UnsentMessages unsent, StageWatch stages)
 {
     /// <summary>Anyone can cause one, and people read the list.</summary>
     private const int PeerWarningsMax = 10;
@@ -54,6 +54,7 @@ internal sealed class NodeStatusReader(
             NotListening = (listener as LateListener)?.Fault,
             ConsumerFault = consumerFault.Length > 0 ? consumerFault : null,
             AbsentActors = [.. actors.Stored.Absent],
+            StartStages = stages.Durations,
         };
     }
 

@@ -26,6 +26,34 @@ internal sealed class TopicActors(TopicActorParts parts) : IDisposable
             .ThenBy(s => s.Name, StringComparer.Ordinal),
     ];
 
+    public static TopicActors Build(
+        NodeFrame frame, MessagingParts messaging, TopicAdministration administration)
+    {
+        var (node, outputs, lifecycle) = (frame.Node, frame.Outputs, frame.Lifecycle);
+        var host = new TopicActorHost(
+            frame.Topics, administration, messaging.Outgoing, frame.Facts.Policies, frame.Router);
+        var persistence = new ActorPersistence(node.Options, frame.System, frame.Files)
+        {
+            Seat = node.Options.HasSeat ? frame.Storage.Features.Database : null,
+        };
+        var actors = new TopicActors(new(
+            node, frame.Storage, frame.Watermarks, frame.Facts, outputs.ReaderWatch,
+            outputs.ReplayHolds, outputs.Events, host, messaging.Types,
+            new StoredActorNames(node, frame.Storage.Store), persistence));
+        frame.Problems.AddSource(actors.FindProblems);
+        lifecycle.OnStart(StartStage.Services, _ => actors.Stored.BeginAsync(node.Stopping));
+        lifecycle.OnStop(StopStage.Handlers, async stop =>
+        {
+            if (!await actors.StopAsync(stop.Plan).ConfigureAwait(false))
+            {
+                stop.HasBlockedActor = true;
+                stop.Shortfall = "and abandoned a topic actor that had not ended";
+            }
+        });
+        lifecycle.OnStop(StopStage.Close, actors.Dispose);
+        return actors;
+    }
+
     public static GossipException ParkedError(TopicActorProgress actor) => new(
         "actor-parked",
         ProblemOf(actor)?.Message ?? $"Topic actor '{actor.Registration.Name}' was parked.");
@@ -196,15 +224,15 @@ internal sealed class TopicActors(TopicActorParts parts) : IDisposable
     }
 
     /// <summary>
-    /// Stops all topic actors, each after its current entry, which is cancelled after half the
-    /// time. Those that do not end in time are abandoned.
+    /// Stops all topic actors, each after its current entry, which is canceled if it takes too
+    /// long. Those that do not end in time are abandoned.
     /// </summary>
     /// <returns>Whether all have ended.</returns>
-    public async Task<bool> StopAsync(TimeSpan timeout)
+    public async Task<bool> StopAsync(StopPlan plan)
     {
         Task stopped = Task.WhenAll(_attached.Values.Select(a =>
-            a.Actor.GracefulStop(timeout, new TopicActorMessage.Stop())));
-        await stopped.WaitAsync(timeout / 2, parts.Node.Time)
+            a.Actor.GracefulStop(plan.TopicActors, new TopicActorMessage.Stop())));
+        await stopped.WaitAsync(plan.TopicActorHandlers, parts.Node.Time)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
         // An actor's own callbacks on the token may throw; that is ignored.

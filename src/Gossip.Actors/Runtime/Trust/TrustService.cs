@@ -104,6 +104,16 @@ internal sealed class TrustService(
         }
     }
 
+    public static TrustService Build(
+        NodeFrame frame, Publisher publisher, TopicAdministration topics, ITrustSource? own)
+    {
+        var trust = new TrustService(
+            frame.Node, frame.Storage, frame.Outputs.Events, frame.Facts, frame.Outputs.Status,
+            frame.Watermarks, frame.Topics, publisher, topics, own);
+        frame.Lifecycle.OnStop(StopStage.Handlers, _ => trust.StopAsync());
+        return trust;
+    }
+
     /// <summary>Reads attestations into the graph, once their topic is joined.</summary>
     public Task ReadGraphAsync(CancellationToken stop) => _life = UntilStopAsync(
         async ended =>

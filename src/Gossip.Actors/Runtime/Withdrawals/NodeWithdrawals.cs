@@ -16,9 +16,24 @@ internal sealed class NodeWithdrawals(
 
     private readonly ConcurrentDictionary<JoinedTopic, Tracked> _tracked = new();
 
-    /// <summary>Call it before peers can connect, so that the forks in the store count as old.
-    /// </summary>
-    public void Start()
+    public IWithdrawalHost Host => host;
+
+    public static NodeWithdrawals Build(
+        NodeFrame frame, MessagingParts messaging, Func<TopicId, TimeSpan?> keepDeletions)
+    {
+        var host = new WithdrawalHost(
+            frame.Node, frame.Facts, messaging.Ids, messaging.Publisher, frame.Router,
+            keepDeletions);
+        var withdrawals = new NodeWithdrawals(
+            frame.Node, frame.Jobs, frame.Storage, frame.Topics, frame.Facts, host);
+        frame.Problems.AddSource(withdrawals.FindProblems);
+
+        // The stage precedes all connections, so the forks in the store count as old.
+        frame.Lifecycle.OnStart(StartStage.Services, withdrawals.Start);
+        return withdrawals;
+    }
+
+    private void Start()
     {
         foreach (var topic in topics.Joined.Where(IsAffected))
         {

@@ -70,6 +70,10 @@ internal static class StatusCommand
             + "one of them, or give it its own data directory";
     }
 
+    private static string Text(StartStageShape[] stages) =>
+        $"{stages.Sum(stage => stage.Milliseconds)} ms: "
+        + string.Join(", ", stages.Select(stage => $"{stage.Stage} {stage.Milliseconds}"));
+
     private static string Text(UnsentShape unsent) => unsent.Messages == 0
         ? "none"
         : $"{Plural.Of(unsent.Messages, "message")} that the hub lacks, the oldest from "
@@ -104,6 +108,7 @@ internal static class StatusCommand
             $"listen   {status.Address ?? "none (outbound connections only)"}",
             $"store    {status.Store}",
             $"uptime   {TimeSpan.FromSeconds(status.UptimeMilliseconds / 1000):c}",
+            .. status.StartStages is { } all ? [$"start    {Text(all)}"] : Array.Empty<string>(),
             $"peers    {status.PeersConnected} connected",
             $"cluster  {status.Cluster}",
             .. status.Unsent is { } unsent ? [$"unsent   {Text(unsent)}"] : Array.Empty<string>(),

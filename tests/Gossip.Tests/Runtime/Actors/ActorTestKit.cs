@@ -41,7 +41,7 @@ public abstract class ActorTestKit : Akka.TestKit.Xunit2.TestKit
         _time = new(_timers);
         var clock = new NodeClock(_time);
         Node = new(new(_signer.Self, 1, "test", ""), options, clock, Warnings, _stopping.Token);
-        Outputs = new(options, new(_signer.Self, 0), _time);
+        Outputs = new(Node);
         Storage = new(Store);
         Problems = new(Node, () => Storage.IsStopping, text => text);
         var jobs = new NodeJobs(Node, Problems, () => Storage.IsStopping);

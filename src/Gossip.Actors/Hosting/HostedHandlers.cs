@@ -1,5 +1,7 @@
 using System.Collections.Concurrent;
 using Gossip.Actors.Packages;
+using Gossip.Actors.Runtime;
+using Gossip.Actors.Threading;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -8,11 +10,10 @@ namespace Gossip.Actors.Hosting;
 
 /// <summary>
 /// Tells registered handlers whether the application's services are running, and lets them finish
-/// before the first service stops. A host calls every <c>StoppingAsync</c> before any
-/// <c>StopAsync</c>, so the order of registration does not matter. Thread-safe.
+/// before the first service stops. Thread-safe.
 /// </summary>
-internal sealed class HostLifecycle(
-    IHostApplicationLifetime? host = null, ILoggerFactory? logs = null) : IHostedLifecycleService
+internal sealed class HostedHandlers(
+    IHostApplicationLifetime? host = null, ILoggerFactory? logs = null) : IHostedPart
 {
     private readonly ConcurrentQueue<Lazy<Task>> _drains = new();
 
@@ -33,8 +34,8 @@ internal sealed class HostLifecycle(
         _isStartedByHost && host is { ApplicationStarted.IsCancellationRequested: false };
 
     /// <summary>Without <c>AddGossipNode</c>, only the actor system waits for handlers.</summary>
-    public static HostLifecycle Of(IServiceProvider services) =>
-        services.GetService<HostLifecycle>()
+    public static HostedHandlers Of(IServiceProvider services) =>
+        services.GetService<HostedHandlers>()
         ?? new(
             services.GetService<IHostApplicationLifetime>(), services.GetService<ILoggerFactory>())
         {
@@ -75,35 +76,22 @@ internal sealed class HostLifecycle(
     /// <param name="drain">Ends the handlers, which may run for the given time.</param>
     public void AddDrain(GossipNode node, Func<TimeSpan, Task> drain)
     {
-        // As much time again is for reporting what the handlers have done.
-        var limit = node.HandlerStopTime;
-        _drains.Enqueue(new(() => Clocks.WaitInShutdownAsync(drain(limit), 2 * limit, node.Time)));
+        var (plan, time) = (node.Lifecycle.Plan, node.Time);
+        _drains.Enqueue(
+            new(() => Clocks.WaitInShutdownAsync(drain(plan.Handlers), plan.Workers, time)));
         host?.ApplicationStopping.Register(BeginDrain);
-        node.Flushes.Beginning += BeginDrain;
-        AkkaDrainPhase.Add(node, "gossip-handlers", DrainAsync);
+        node.Lifecycle.IntakeEnding += BeginDrain;
+        AkkaShutdown.AddDrain(node.System, time, "gossip-handlers", DrainAsync);
         if (IsStopping)
         {
             BeginDrain();
         }
     }
 
-    public Task StartingAsync(CancellationToken cancellationToken)
-    {
-        _isStartedByHost = true;
-        return Task.CompletedTask;
-    }
+    public void NoteHostStart() => _isStartedByHost = true;
 
-    public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-    public Task StartedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-    public async Task StoppingAsync(CancellationToken cancellationToken) =>
-        await DrainAsync().WaitAsync(cancellationToken)
-            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-
-    public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-    public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    public Task FinishAsync(CancellationToken late) =>
+        DrainAsync().WaitAsync(late).IgnoreFailureAsync();
 
     /// <summary>It must not block, because a handler may be what stops the application.</summary>
     private void BeginDrain() => _ = DrainAsync();

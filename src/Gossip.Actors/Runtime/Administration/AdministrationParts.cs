@@ -1,0 +1,43 @@
+using Gossip.Actors.Keys;
+using Gossip.Actors.Protocol;
+using Gossip.Actors.Storage;
+
+namespace Gossip.Actors.Runtime;
+
+/// <summary>The parts of a node that join topics, change their policies and rotate its key.
+/// </summary>
+internal sealed class AdministrationParts
+{
+    public AdministrationParts(
+        NodeFrame frame, TopicConditions conditions, Publisher publisher, ISigner signer,
+        PendingKeyFile? nextKey, SeatLease? lease, Func<TopicRef, TopicOrigin, Task> startTopic)
+    {
+        var (node, topics) = (frame.Node, frame.Topics);
+        Forgotten = new(node, topics, frame.Facts);
+        Topics = new(
+            node, frame.Jobs, frame.Storage, topics, conditions, publisher, signer, Forgotten,
+            startTopic)
+        {
+            PrepareJoin = lease is null ? null : lease.PrepareJoinAsync,
+        };
+        KeyRotation = new(
+            node, nextKey, frame.Files, topics, publisher, frame.Calls, frame.Effects.Reports,
+            frame.Outputs.Status);
+
+        frame.Problems.AddSource(Forgotten.FindProblems);
+        frame.Lifecycle.OnStart(
+            StartStage.CatchUp,
+            stop => KeyRotation.IsUnfinished ? KeyRotation.RunAsync(stop) : Task.CompletedTask);
+        if (node.Options.JoinsMemberTopics)
+        {
+            frame.Lifecycle.OnStart(
+                StartStage.Peers, () => Topics.FollowMembers(frame.Facts.OfferedTopics));
+        }
+    }
+
+    public ForgottenTopics Forgotten { get; }
+
+    public TopicAdministration Topics { get; }
+
+    public KeyRotationProcess KeyRotation { get; }
+}

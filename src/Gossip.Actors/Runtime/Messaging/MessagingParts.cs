@@ -1,0 +1,65 @@
+using System.Collections.Immutable;
+using Gossip.Actors.Protocol;
+
+namespace Gossip.Actors.Runtime;
+
+/// <summary>The pipelines through which a node publishes and reads messages.</summary>
+internal sealed class MessagingParts
+{
+    public MessagingParts(
+        NodeFrame frame, MessageTypes types, IPeerExpectations peers, TopicConditions conditions,
+        ISeatCatchUp? seats,
+        Func<TopicId, ImmutableArray<Receipt>, int, AcknowledgementException> explainMissingAcks)
+    {
+        var (node, storage, topics) = (frame.Node, frame.Storage, frame.Topics);
+        var (outputs, facts) = (frame.Outputs, frame.Facts);
+        Types = types;
+        types.WarnThrough(node.Logger);
+        Ids = new(node, storage, frame.Watermarks, facts, topics);
+        KeyRecovery = new(
+            node, storage, frame.Watermarks, facts, topics, frame.Calls, frame.Rollbacks, peers);
+        Publisher = new(
+            frame.Router, outputs.Calls, outputs.Status, KeyRecovery,
+            node.Options.Sizes.PublishesMax, node);
+        PeerWait = new(node, storage, outputs.ReplicationAcks, frame.Calls, explainMissingAcks);
+        var writer = new BatchWriter(types, node.Options.Sizes, node.Clock);
+        var repeats = new RepeatFinder(node, Ids, KeyRecovery, Publisher.ThrowIfClosed);
+        Outgoing = new(writer, new HeaderReview(node.Logger), repeats, Publisher, PeerWait)
+        {
+            Order = seats is null ? null : Publisher.CreateOrder(seats),
+        };
+        Incoming = new(
+            node, storage, topics, frame.Watermarks, facts, Ids, outputs.ReaderWatch,
+            topic => new CursorCatchUp(node, conditions, topic))
+        {
+            AreAnchorsUnderstood = () => !outputs.PeerHistory.HasEarlierMember(
+                node.Now.UnixMilliseconds),
+            OnResumed = new UnheldEntries(node, frame.Jobs, facts, conditions, frame.Calls).Check,
+        };
+
+        if (Ids.Store is { } ids)
+        {
+            var upkeep = new MessageIdUpkeep(node, ids, facts.Members, frame.Connections)
+            {
+                IsCatchingUp = () => topics.All.Any(topic =>
+                    conditions.LastReportOf(topic.Id).Condition
+                        is not (TopicCondition.Current or TopicCondition.WaitingForPolicy)),
+            };
+            frame.Lifecycle.OnStart(StartStage.State, stop => upkeep.BeginAsync(frame.Jobs, stop));
+        }
+    }
+
+    public MessageTypes Types { get; }
+
+    public MessageIdIndex Ids { get; }
+
+    public PublishKeyRecovery KeyRecovery { get; }
+
+    public Publisher Publisher { get; }
+
+    public PeerWait PeerWait { get; }
+
+    public OutgoingPipeline Outgoing { get; }
+
+    public IncomingPipeline Incoming { get; }
+}

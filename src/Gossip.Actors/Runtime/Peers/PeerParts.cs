@@ -1,0 +1,87 @@
+using Gossip.Actors.Discovery;
+using Gossip.Actors.Threading;
+
+namespace Gossip.Actors.Runtime;
+
+/// <summary>The parts of a node that find its peers, and remember them and their clocks.</summary>
+internal sealed class PeerParts
+{
+    /// <param name="frame">The node's frame.</param>
+    /// <param name="sources">The application's sources of addresses.</param>
+    /// <param name="resolvesNames">Whether bootstrap addresses are those of a network.</param>
+    /// <param name="removeMember">Removes a member from the Akka cluster.</param>
+    public PeerParts(
+        NodeFrame frame, IReadOnlyList<IPeerSource> sources, bool resolvesNames,
+        Action<string> removeMember)
+    {
+        var (node, outputs, lifecycle) = (frame.Node, frame.Outputs, frame.Lifecycle);
+        Known = new(node.Options.DataDirectory);
+        Administration = new(
+            node, frame.Storage, outputs.Calls, frame.Facts, outputs.PeerHistory, outputs.Status,
+            frame.Router, frame.Topics, removeMember)
+        {
+            IsLinked = frame.Dialer.IsLinked,
+        };
+        Expectations = new(
+            node, Administration, frame.Facts, outputs.PeerHistory, Known, sources.Count > 0,
+            frame.Dialer.IsSecretNew);
+        var history = new PeerHistoryUpkeep(node, outputs.PeerHistory, Administration.FindInvited);
+        var clock = new ClockUpkeep(
+            node, new(frame.Storage.Features.Database, node.Options.DataDirectory));
+        ConnectDialer(frame);
+
+        frame.Problems.AddSource(() => ClockProblems.Of(node.Clock.Judge()));
+        lifecycle.OnStart(StartStage.State, stop => clock.BeginAsync(frame.Jobs, stop));
+        lifecycle.OnStart(StartStage.Actors, AwaitClockWitness);
+        lifecycle.OnStart(StartStage.Actors, _ => frame.Connections.Ages.StartAsync());
+        lifecycle.OnStart(StartStage.Services, () => history.Start(frame.Jobs));
+        lifecycle.OnStart(StartStage.Peers, AcceptAndFindPeers);
+        lifecycle.OnStop(StopStage.Save, stop => stop.WaitAsync(clock.Ended));
+        lifecycle.OnStop(
+            StopStage.Close, _ => Task.WhenAll(Known.Saved, history.Ended).IgnoreFailureAsync());
+
+        void AwaitClockWitness()
+        {
+            if (Expectations.ExpectsClockWitness
+                && frame.Facts.Seats?.AgreesWithServerClock != true)
+            {
+                node.Clock.AwaitWitness(node.Options.Times.CatchUpTimeout);
+            }
+        }
+
+        void AcceptAndFindPeers()
+        {
+            // The waits for other nodes run from here, however long the start has taken.
+            AwaitClockWitness();
+            frame.Facts.Contact.Start(node.Now.Elapsed);
+            frame.Dialer.Accept();
+            var names = resolvesNames ? BootstrapNames.WantedBy(node) : [];
+            Administration.FindPeers(sources.Concat(names), frame.Jobs);
+        }
+    }
+
+    public KnownPeersFile Known { get; }
+
+    public PeerAdministration Administration { get; }
+
+    public PeerExpectations Expectations { get; }
+
+    /// <summary>
+    /// These callbacks are set afterwards, because Akka.Remote needs the connections when the actor
+    /// system starts, which is before the node is built.
+    /// </summary>
+    private static void ConnectDialer(NodeFrame frame)
+    {
+        var (dialer, reports, options) = (frame.Dialer, frame.Effects.Reports, frame.Node.Options);
+        dialer.Exceeded = (limit, detail) => reports.Exceed(limit, 1, detail);
+        dialer.RefusedFirstRelease = reports.RefuseFirstRelease;
+        dialer.RefusedStranger = reports.RefuseStranger;
+        dialer.Greeted = reports.Greeted;
+        dialer.KnownMembers = () => frame.Facts.Members.All;
+        if (options.HasGuests)
+        {
+            dialer.AdmitGuests(
+                peer => options.JoinOffersFrom.Contains(peer) || frame.Topics.Invites(peer));
+        }
+    }
+}

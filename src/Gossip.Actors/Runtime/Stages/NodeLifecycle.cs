@@ -1,0 +1,137 @@
+using System.Collections.Immutable;
+using Gossip.Actors.Diagnostics;
+using Gossip.Actors.Threading;
+using Microsoft.Extensions.Logging;
+
+namespace Gossip.Actors.Runtime;
+
+/// <summary>
+/// Runs the steps that the parts of a node have registered, stage by stage. The steps of a stage
+/// start in the order of their registration, and stop in the reverse order. Only those of the
+/// stop's first three stages, which wait for the application, run side by side. Thread-safe.
+/// </summary>
+internal sealed class NodeLifecycle(
+    StopPlan plan, StageWatch watch, TimeProvider time, ILogger logger)
+{
+    private readonly List<(StartStage Stage, Func<CancellationToken, Task> Run)> _starts = [];
+    private readonly TaskCompletionSource _stopped =
+        new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    private ImmutableList<(StopStage Stage, Func<NodeStop, Task> Run)> _stops = [];
+    private volatile StopStage _stage;
+    private int _isStopping;
+
+    /// <summary>
+    /// Tells the handlers of a host to take no more work, without waiting for them. Their container
+    /// may be disposed of already, so they would fail for as long as the stop takes.
+    /// </summary>
+    public event Action? IntakeEnding;
+
+    public StopPlan Plan => plan;
+
+    public StageWatch Watch => watch;
+
+    /// <summary>The name of the stage that the stop has reached.</summary>
+    public string StopStageName => StageWatch.NameOf(_stage);
+
+    /// <summary>Adds a step to the start. Call it while the node is being built.</summary>
+    public void OnStart(StartStage stage, Func<CancellationToken, Task> step) =>
+        _starts.Add((stage, step));
+
+    /// <inheritdoc cref="OnStart(StartStage, Func{CancellationToken, Task})"/>
+    public void OnStart(StartStage stage, Action step) => OnStart(stage, _ => RunNow(step));
+
+    /// <summary>Adds a step to the stop. It also runs after a start that has failed.</summary>
+    public void OnStop(StopStage stage, Func<NodeStop, Task> step) =>
+        ImmutableInterlocked.Update(ref _stops, all => all.Add((stage, step)));
+
+    /// <inheritdoc cref="OnStop(StopStage, Func{NodeStop, Task})"/>
+    public void OnStop(StopStage stage, Action step) => OnStop(stage, _ => RunNow(step));
+
+    /// <summary>Raises <see cref="IntakeEnding"/>, which the stop does in any case.</summary>
+    public void EndIntake() => IntakeEnding?.Invoke();
+
+    public async Task StartAsync(CancellationToken stop)
+    {
+        foreach (var steps in _starts.GroupBy(step => step.Stage).OrderBy(steps => steps.Key))
+        {
+            using var measurement = watch.Begin(steps.Key);
+            foreach (var step in steps)
+            {
+                await step.Run(stop).ConfigureAwait(false);
+            }
+        }
+    }
+
+    /// <summary>Stops the node within the time of the plan. Every call waits for the same stop.
+    /// </summary>
+    public Task StopAsync()
+    {
+        if (Interlocked.Exchange(ref _isStopping, 1) == 0)
+        {
+            _ = RunStopAsync().ContinueWith(_stopped.SetFromTask, TaskScheduler.Default);
+        }
+
+        return _stopped.Task;
+    }
+
+    private static Task RunNow(Action step)
+    {
+        step();
+        return Task.CompletedTask;
+    }
+
+    private async Task RunStopAsync()
+    {
+        EndIntake();
+        var rest = await PrepareAsync(StopStage.Intake, plan).ConfigureAwait(false);
+        rest = await PrepareAsync(StopStage.Flush, rest).ConfigureAwait(false);
+
+        using var deadline = new CancellationTokenSource(rest.Deadline, time);
+        using var handover = new CancellationTokenSource(rest.Handover, time);
+        var stop = new NodeStop(rest, time, deadline.Token) { HandoverDeadline = handover.Token };
+        string? late = null;
+        for (var stage = StopStage.Handlers; stage <= StopStage.Close; stage++)
+        {
+            await RunAsync(stage, stop).ConfigureAwait(false);
+            late ??= deadline.IsCancellationRequested
+                ? $"at the shutdown deadline, which passed in the stage '{StopStageName}'"
+                : null;
+        }
+
+        logger.NodeStopped(stop.Shortfall ?? late ?? "cleanly");
+    }
+
+    /// <summary>
+    /// Runs a stage in which the node still works, and returns the plan for the rest. Hosts and
+    /// packages add its steps, and their failure must not keep the node from stopping.
+    /// </summary>
+    private async Task<StopPlan> PrepareAsync(StopStage stage, StopPlan rest)
+    {
+        var began = time.GetTimestamp();
+        using var deadline = new CancellationTokenSource(rest.Flush, time);
+        var running = RunAsync(stage, new(rest, time, deadline.Token)).IgnoreFailureAsync();
+        var hasWaited = !running.IsCompleted;
+        await running.ConfigureAwait(false);
+        return hasWaited ? rest.After(time.GetElapsedTime(began)) : rest;
+    }
+
+    private async Task RunAsync(StopStage stage, NodeStop stop)
+    {
+        _stage = stage;
+        using var watching = watch.Begin(stage);
+        var steps = _stops.Where(step => step.Stage == stage);
+        if (stage <= StopStage.Handlers)
+        {
+            // A step that throws at once must not keep the others from beginning.
+            var running = steps.Select(async step => await step.Run(stop).ConfigureAwait(false));
+            await Task.WhenAll(running).ConfigureAwait(false);
+            return;
+        }
+
+        foreach (var step in steps.Reverse())
+        {
+            await step.Run(stop).ConfigureAwait(false);
+        }
+    }
+}

@@ -1,0 +1,61 @@
+using System.Globalization;
+using System.Text.RegularExpressions;
+using Gossip.Actors;
+using Gossip.Actors.Runtime;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace Gossip.Tests.Lifecycle;
+
+/// <summary>Compares the tables of the page on stages with a running node.</summary>
+[Row("G52")]
+public sealed partial class LifecyclePageTests
+{
+    private static readonly string Page = SourceTree.Read("docs/internals/lifecycle.md");
+
+    [Fact]
+    public async Task A_node_starts_in_the_stages_of_the_page()
+    {
+        await using var node = await StartAsync();
+
+        var stages = node.Status().StartStages;
+
+        Assert.Equal(RowsOf("The start").Select(row => row.Stage), stages.Select(s => s.Stage));
+        Assert.All(stages, stage => Assert.True(stage.Duration > TimeSpan.Zero, stage.Stage));
+    }
+
+    [Fact]
+    public async Task A_node_stops_in_the_stages_and_with_the_limits_of_the_page()
+    {
+        var node = await StartAsync();
+        var (lifecycle, plan) = (node.Lifecycle, node.Lifecycle.Plan);
+        List<string> seen = [];
+        foreach (var stage in Enum.GetValues<StopStage>())
+        {
+            lifecycle.OnStop(stage, () => seen.Add(lifecycle.StopStageName));
+        }
+
+        await node.DisposeAsync();
+
+        TimeSpan[] limits =
+        [
+            plan.Responders + plan.Replies, plan.Flush, plan.TopicActors, plan.Handover,
+            plan.Deadline, plan.Deadline, plan.Deadline + plan.Close, plan.Total,
+        ];
+        var texts = limits.Select(
+            limit => string.Create(CultureInfo.InvariantCulture, $"{limit.TotalSeconds} s"));
+        Assert.Equal(RowsOf("The stop"), seen.Zip(texts));
+    }
+
+    private static Task<GossipNode> StartAsync() => GossipNode.StartAsync(
+        new() { Listen = null }, NullLoggerFactory.Instance, TimeProvider.System);
+
+    private static IEnumerable<(string Stage, string Last)> RowsOf(string heading)
+    {
+        var section = Page.Split("\n## ")
+            .Single(text => text.StartsWith($"{heading}\n", StringComparison.Ordinal));
+        return Row().Matches(section).Select(row => (row.Groups[1].Value, row.Groups[2].Value));
+    }
+
+    [GeneratedRegex(@"^\| `([\w-]+)` .*\| ([^|]+) \|$", RegexOptions.Multiline)]
+    private static partial Regex Row();
+}

@@ -1,0 +1,86 @@
+using System.Text.RegularExpressions;
+using Gossip.Actors;
+
+namespace Gossip.Tests.Lifecycle;
+
+[Row("G52")]
+public sealed partial class StopPlanTests
+{
+    private const string Limit =
+        @"(?:\.StopTimeout|[Pp]lan\.(?:Total|Handlers|Workers|Flush|Handover|Deadline))\b";
+
+    private static IEnumerable<string> Sources =>
+        SourceTree.CSharp.Where(file => file.StartsWith("src/", StringComparison.Ordinal));
+
+    [Theory]
+    [InlineData(null, null, 10, 2.5, 10)]
+    [InlineData(60, null, 240, 60, 60)]
+    [InlineData(1, null, 10, 1, 10)]
+    [InlineData(60, 10, 10, 2.5, 60)]
+    [InlineData(5, 240, 240, 5, 10)]
+    [InlineData(null, 240, 240, 60, 10)]
+    [InlineData(3600, null, 3600, 900, 3600)]
+    public void The_other_limits_follow_the_time_for_handlers_unless_they_are_set(
+        int? setting, int? stopTimeout, double total, double handlers, double leave)
+    {
+        var times = stopTimeout is { } chosen
+            ? new GossipTimeoutOptions { StopTimeout = TimeSpan.FromSeconds(chosen) }
+            : new();
+        times = times with { HandlerStopTimeout = setting * TimeSpan.FromSeconds(1) };
+
+        Assert.Equal(total, times.StopTimeout.TotalSeconds);
+        Assert.Equal(handlers, times.StopPlan.Handlers.TotalSeconds);
+        Assert.Equal(handlers, times.StopPlan.TopicActorHandlers.TotalSeconds);
+        Assert.Equal(leave, new ConsumerGroupOptions().For(times).LeaveTimeout.TotalSeconds);
+        Assert.Equal(leave, new ResponderOptions().For(times).LeaveTimeout.TotalSeconds);
+        Assert.Empty(new GossipOptions { Times = times }.Refusals());
+    }
+
+    [Fact]
+    public void A_leave_timeout_that_is_set_to_its_default_stays()
+    {
+        var times = new GossipTimeoutOptions { HandlerStopTimeout = TimeSpan.FromMinutes(1) };
+        var ten = TimeSpan.FromSeconds(10);
+
+        Assert.Equal(ten, new ConsumerGroupOptions { LeaveTimeout = ten }.For(times).LeaveTimeout);
+        Assert.Equal(ten, new ResponderOptions { LeaveTimeout = ten }.For(times).LeaveTimeout);
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(10_000)]
+    [InlineData(3_600_000)]
+    public void However_late_a_stop_is_each_stage_after_the_flush_keeps_time(int milliseconds)
+    {
+        var total = TimeSpan.FromMilliseconds(milliseconds);
+        var plan = new StopPlan(total).After(total).After(total);
+
+        Assert.Equal(TimeSpan.Zero, plan.Flush);
+        Assert.True(plan.Flush < plan.TopicActors);
+        Assert.True(plan.TopicActors < plan.Handover && plan.Handover < plan.Deadline);
+    }
+
+    [Fact]
+    public void Only_the_plan_divides_the_time_of_a_stop()
+    {
+        Assert.Matches(Arithmetic(), "WaitAsync(options.Times.StopTimeout / 4)");
+        Assert.Matches(Arithmetic(), "WaitAsync(2 * stop.Plan.Handlers)");
+        Assert.DoesNotContain(Sources, file => Arithmetic().IsMatch(SourceTree.Read(file)));
+
+        // A class that reads the setting could pass it on under another name.
+        Assert.Equal(
+            ["GossipSetup.cs", "HandlerTimeLimits.cs"],
+            NamesOfFilesWith(new("Times\\.StopTimeout")));
+    }
+
+    [Fact]
+    public void One_class_follows_the_life_cycle_of_a_host() =>
+        Assert.Equal(["HostBridge.cs"], NamesOfFilesWith(new("IHostedLifecycleService")));
+
+    private static IEnumerable<string?> NamesOfFilesWith(Regex text) => Sources
+        .Where(file => text.IsMatch(SourceTree.Read(file)))
+        .Select(Path.GetFileName).Order(StringComparer.Ordinal);
+
+    [GeneratedRegex($@"{Limit} [*/] | [*/] [\w.]*{Limit}")]
+    private static partial Regex Arithmetic();
+}
