@@ -34,6 +34,9 @@ internal static class NodePeers
 
     public static bool IsConnected(PeerView peer) => peer.IsConnected;
 
+    public static bool IsBootstrap(GossipNode node, PeerView peer) =>
+        node.Options.Bootstrap.Contains(peer.Address);
+
     public static bool IncludeConnectedMember(GossipNode node) => !node.Contact.Links.IsEmpty;
 
     /// <summary>Whether a connected peer counts toward <see cref="Acks.Peers"/>.</summary>

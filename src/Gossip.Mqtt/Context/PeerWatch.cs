@@ -46,7 +46,7 @@ internal sealed class PeerWatch(ListenerContext context, IrreversibleSteps steps
     private bool HasUnmetPeer => !HasMetPeer || context.Node.Peers().Any(
         peer => !NodePeers.IsConnected(peer) && peer.Did != _self
             && !_direct.ContainsKey(peer.Did ?? "")
-            && !(HasOnlySeats && context.Node.Options.Bootstrap.Contains(peer.Address)));
+            && !(HasOnlySeats && NodePeers.IsBootstrap(context.Node, peer)));
 
     /// <summary>Whether only the instances of this node's database can run listeners.</summary>
     private bool HasOnlySeats =>
