@@ -44,7 +44,7 @@ internal static class NodePeers
 
     /// <summary>Lists the peers at the node's bootstrap addresses, connected or not.</summary>
     public static IEnumerable<PeerView> ListBootstrap(GossipNode node) =>
-        node.Peers().Where(peer => node.Options.Bootstrap.Contains(peer.Address));
+        node.Peers().Where(peer => IsBootstrap(node, peer));
 
     /// <summary>Whether the shared database lists an instance that has not connected yet.</summary>
     public static bool IncludeUnmetSeat(GossipNode node) =>

@@ -171,7 +171,7 @@ public sealed class JobTests : ActorTestKit
         }));
         ExpectMsg("began");
 
-        await NodeActors.StopAsync(Patience);
+        await NodeActors.Supervisor.GracefulStop(Patience);
         var late = Jobs.Start(new("late", "It cannot work", WaitForStopAsync));
         late.Stop();
 

@@ -1,6 +1,5 @@
 using Gossip.Actors.Keys;
 using Gossip.Actors.Protocol;
-using Gossip.Actors.Storage;
 
 namespace Gossip.Actors.Runtime;
 
@@ -10,7 +9,8 @@ internal sealed class AdministrationParts
 {
     public AdministrationParts(
         NodeFrame frame, TopicConditions conditions, Publisher publisher, ISigner signer,
-        PendingKeyFile? nextKey, SeatLease? lease, Func<TopicRef, TopicOrigin, Task> startTopic)
+        PendingKeyFile? nextKey, Func<TopicName, CancellationToken, Task>? prepareJoin,
+        Func<TopicRef, TopicOrigin, Task> startTopic)
     {
         var (node, topics) = (frame.Node, frame.Topics);
         Forgotten = new(node, topics, frame.Facts);
@@ -18,7 +18,7 @@ internal sealed class AdministrationParts
             node, frame.Jobs, frame.Storage, topics, conditions, publisher, signer, Forgotten,
             startTopic)
         {
-            PrepareJoin = lease is null ? null : lease.PrepareJoinAsync,
+            PrepareJoin = prepareJoin,
         };
         KeyRotation = new(
             node, nextKey, frame.Files, topics, publisher, frame.Calls, frame.Effects.Reports,

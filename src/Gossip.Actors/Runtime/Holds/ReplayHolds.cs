@@ -2,6 +2,8 @@ using System.Collections.Concurrent;
 using System.Globalization;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Storage;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Gossip.Actors.Runtime;
 
@@ -11,7 +13,7 @@ namespace Gossip.Actors.Runtime;
 /// <see cref="RemovalMarks"/>, so it also applies before the actor is attached.
 /// </summary>
 /// <param name="time">Tells when a hold has ended.</param>
-internal sealed class ReplayHolds(TimeProvider time)
+internal sealed partial class ReplayHolds(TimeProvider time)
 {
     private const string Prefix = "\treplay/";
     private const int PageEntries = 1024;
@@ -20,8 +22,7 @@ internal sealed class ReplayHolds(TimeProvider time)
     private readonly ConcurrentDictionary<(TopicId Topic, ConsumerOffset Mark), Scan> _scans =
         new();
 
-    /// <summary>Called with the actor's name when a hold ends because of its size.</summary>
-    public Action<string>? Exceeded { get; init; }
+    public ILogger Logger { get; init; } = NullLogger.Instance;
 
     /// <summary>Creates the holds of an actor that do not exist yet.</summary>
     /// <param name="topic">The actor's topic.</param>
@@ -100,12 +101,18 @@ internal sealed class ReplayHolds(TimeProvider time)
             scan.Add(page);
             if (scan.Bytes > bytesMax)
             {
-                Exceeded?.Invoke(parts[1]);
+                HoldExceeded(Logger, parts[1]);
             }
         }
 
         return scan.Bytes <= bytesMax ? scan.First : null;
     }
+
+    [LoggerMessage(
+        227, LogLevel.Warning,
+        "Retention no longer keeps the messages of unknown types that topic actor {name} has "
+        + "skipped, because more than KeepUnknownBytes have arrived since.")]
+    private static partial void HoldExceeded(ILogger logger, string name);
 
     private async Task RemoveAsync(
         TopicId topic, ConsumerOffset mark, IEntryStore store, CancellationToken stop)

@@ -31,8 +31,6 @@ internal sealed class NodeJobs
 
     public bool IsNodeStopping => _isNodeStopping();
 
-    /// <summary>Names the node's supervisor, which is created after the parts that have jobs.
-    /// </summary>
     public void RunBelow(IActorRef supervisor) => _supervisor = supervisor;
 
     /// <summary>Starts a job, which ends when any of the tokens is canceled or the node stops.

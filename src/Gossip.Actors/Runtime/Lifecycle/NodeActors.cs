@@ -7,16 +7,18 @@ namespace Gossip.Actors.Runtime;
 /// <summary>Starts the supervisor, has it start its children in order, and stops it.</summary>
 internal sealed class NodeActors
 {
-    private readonly NodeFrame _frame;
+    private readonly ActorParts _parts;
+    private readonly SupervisedMachines _machines;
 
-    public NodeActors(NodeFrame frame, ActorParts parts)
+    public NodeActors(
+        ActorSystem system, NodeLifecycle lifecycle, SupervisedMachines machines, ActorParts parts)
     {
-        _frame = frame;
-        Supervisor = frame.System.ActorOf(
-            ActorProps.Of<NodeSupervisor>(() => new(parts)), ActorPaths.Node);
-        frame.Jobs.RunBelow(Supervisor);
+        (_parts, _machines) = (parts, machines);
+        Supervisor =
+            system.ActorOf(ActorProps.Of<NodeSupervisor>(() => new(parts)), ActorPaths.Node);
 
-        var lifecycle = frame.Lifecycle;
+        // It is set afterwards, because the supervisor is created after the parts that have jobs.
+        parts.Jobs.RunBelow(Supervisor);
         lifecycle.OnStart(StartStage.Actors, _ => StartMachinesAsync());
 
         // It is the last, because it dials: peers that answer find every topic here.
@@ -31,6 +33,9 @@ internal sealed class NodeActors
 
     public IActorRef Supervisor { get; }
 
+    /// <summary>False for a node that must delete nothing.</summary>
+    public bool HasRetention { get; init; } = true;
+
     /// <summary>Starts the actor of a topic that is listed in <see cref="CarriedTopics"/>.
     /// </summary>
     public Task StartTopicAsync(TopicId topic) => StartAsync(new MachineId.Topic(topic));
@@ -41,13 +46,13 @@ internal sealed class NodeActors
         await StartAsync(new MachineId.Reputation()).ConfigureAwait(false);
         await StartAsync(new MachineId.VersionVectors()).ConfigureAwait(false);
         await StartAsync(new MachineId.AntiEntropy()).ConfigureAwait(false);
-        if (!_frame.IsVacantSeat)
+        if (HasRetention)
         {
             await StartAsync(new MachineId.Retention()).ConfigureAwait(false);
         }
 
         await StartAsync(new MachineId.Groups()).ConfigureAwait(false);
-        if (_frame.Node.Options.Discovery.Exchange)
+        if (_parts.Node.Options.Discovery.Exchange)
         {
             await StartAsync(new MachineId.PeerExchange()).ConfigureAwait(false);
         }
@@ -55,17 +60,17 @@ internal sealed class NodeActors
 
     private Task EndSessionsAsync(NodeStop stop)
     {
-        _frame.Router.TellSessions(new Signal.Stopping());
-        return stop.WaitAsync(_frame.Connections.DrainAsync());
+        _parts.Effects.Router.TellSessions(new Signal.Stopping());
+        return stop.WaitAsync(_parts.Connections.DrainAsync());
     }
 
     /// <summary>Completes when the first generation runs, or fails with the reason.</summary>
     private async Task StartAsync(MachineId id)
     {
-        var machine = _frame.Machines.Add(id);
+        var machine = _machines.Add(id);
 
         // An actor that is stopped while it starts never reports a result.
-        using var stopping = _frame.Node.Stopping.Register(
+        using var stopping = _parts.Node.Stopping.Register(
             () => machine.Started.TrySetException(CallErrors.Stopped));
         Supervisor.Tell(machine);
         await machine.Started.Task.ConfigureAwait(false);

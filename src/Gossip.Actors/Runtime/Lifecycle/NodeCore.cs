@@ -47,8 +47,8 @@ internal sealed class NodeCore : IVacantSeatNode
             frame, given.Messages, expected, Conditions, _seatCatchUp, missingAcks.Explain);
         var publisher = Messaging.Publisher;
         Administration = new(
-            frame, Conditions, publisher, resources.Signer, resources.PendingKey, lease,
-            StartTopicAsync);
+            frame, Conditions, publisher, resources.Signer, resources.PendingKey,
+            lease is null ? null : lease.PrepareJoinAsync, StartTopicAsync);
         var topics = Administration.Topics;
         Gates = ActionGates.Build(frame, Conditions, _seatCatchUp, AwaitsCopies);
 
@@ -77,7 +77,7 @@ internal sealed class NodeCore : IVacantSeatNode
         ShutdownHandover.AddTo(
             frame, setup.StoreLifetime, publisher, Tracing.Tracer, copies, expected, Groups);
         Lifecycle.OnStart(StartStage.Topics, StartStoredTopicsAsync);
-        Actors = new(frame, new()
+        var parts = new ActorParts
         {
             Node = Context,
             Jobs = frame.Jobs,
@@ -100,7 +100,11 @@ internal sealed class NodeCore : IVacantSeatNode
             JoinOffered = topics.JoinOfferedAsync,
             BeforeTrim = TopicActors.SaveAsync,
             ActorPosition = TopicActors.LowestPositionIn,
-        });
+        };
+        Actors = new(system, Lifecycle, frame.Machines, parts)
+        {
+            HasRetention = !frame.IsVacantSeat,
+        };
     }
 
     public GossipSetup Setup { get; }

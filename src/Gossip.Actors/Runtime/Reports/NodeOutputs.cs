@@ -17,7 +17,7 @@ internal sealed class NodeOutputs
         Facts = new() { Members = new() { ReadClockAdvance = () => node.Clock.Advance } };
         Foreign = new(node.Self.Did, node.Now.UnixMilliseconds);
         (Readers, ReplicationAcks, Faults) = (new(time), new(options, time), new(time));
-        ReplayHolds = new(time) { Exceeded = node.Logger.HoldExceeded };
+        ReplayHolds = new(time) { Logger = node.Logger };
         PeerProblems = new(options.Times, time);
         ReaderWatch = new(Watermarks, time);
         History = new(options.Sizes.TracesMax);

@@ -48,12 +48,6 @@ internal static partial class TopicActorLog
     public static partial void TooManyUnknownTypes(this ILogger logger, string name);
 
     [LoggerMessage(
-        227, LogLevel.Warning,
-        "Retention no longer keeps the messages of unknown types that topic actor {name} has "
-        + "skipped, because more than KeepUnknownBytes have arrived since.")]
-    public static partial void HoldExceeded(this ILogger logger, string name);
-
-    [LoggerMessage(
         228, LogLevel.Warning,
         "The retention hold for messages that topic actor {name} has skipped could not be "
         + "stored: {reason}")]

@@ -125,7 +125,10 @@ public abstract class ActorTestKit : Akka.TestKit.Xunit2.TestKit
 
     private protected SignalRouter Router => Parts.Effects.Router;
 
-    private protected NodeActors NodeActors => field ??= new(Sys, Parts, Machines);
+    private protected NodeLifecycle Lifecycle =>
+        field ??= new(new(Patience), new(TimeProvider.System, Warnings), Node.Time, Warnings);
+
+    private protected NodeActors NodeActors => field ??= new(Sys, Lifecycle, Machines, Parts);
 
     /// <summary>Starts the real actor of a state machine.</summary>
     private protected Task StartAsync(MachineId id)

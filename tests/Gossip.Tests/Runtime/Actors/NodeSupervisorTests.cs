@@ -10,8 +10,7 @@ public sealed class NodeSupervisorTests : ActorTestKit
     public async Task Each_path_is_served_by_its_actor_class()
     {
         await JoinAsync();
-        await NodeActors.StartAsync(() => NodeActors.StartTopicAsync(News.Id));
-        NodeActors.Supervisor.Tell(new NodeSupervisor.NodeStarted());
+        await StartNodeAsync(() => NodeActors.StartTopicAsync(News.Id));
 
         (string Path, Type Class)[] children =
         [
@@ -44,7 +43,7 @@ public sealed class NodeSupervisorTests : ActorTestKit
     {
         string[] before = [];
 
-        await NodeActors.StartAsync(() =>
+        await StartNodeAsync(() =>
         {
             before = [.. Machines.All.Select(actor => actor.Path)];
             return Task.CompletedTask;
@@ -52,5 +51,14 @@ public sealed class NodeSupervisorTests : ActorTestKit
 
         Assert.Contains("/user/gossip/scores", before);
         Assert.Equal(["/user/gossip/peers"], Machines.All.Select(a => a.Path).Except(before));
+    }
+
+    /// <summary>The step for the topics precedes the actors in the list, as it does in a node.
+    /// </summary>
+    private Task StartNodeAsync(Func<Task> startTopics)
+    {
+        Lifecycle.OnStart(StartStage.Topics, _ => startTopics());
+        _ = NodeActors;
+        return Lifecycle.StartAsync(default);
     }
 }
