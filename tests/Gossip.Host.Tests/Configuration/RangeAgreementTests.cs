@@ -70,7 +70,8 @@ public sealed class RangeAgreementTests : IDisposable
         {
             var property = new SettingProperty<GossipOptions>(key.Name);
             var (min, max) = key.Type.Bounds!.Value;
-            foreach (var (value, isAllowed) in Around(min, max, property.Get(new())!.GetType()))
+            var type = property.Get(new())?.GetType() ?? typeof(TimeSpan?);
+            foreach (var (value, isAllowed) in Around(min, max, type))
             {
                 var refusal = $"{key.Name.Split('.')[^1]}: must be from ";
 

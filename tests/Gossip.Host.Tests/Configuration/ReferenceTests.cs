@@ -231,6 +231,6 @@ public sealed partial class ReferenceTests
     [GeneratedRegex("[A-Z]")]
     private static partial Regex Capital();
 
-    [GeneratedRegex("from (.*) to (.*)$")]
+    [GeneratedRegex("from (.*) to (.*?)(?:, or null: .*)?$")]
     private static partial Regex Range();
 }
