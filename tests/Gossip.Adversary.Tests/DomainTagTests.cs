@@ -53,7 +53,7 @@ public sealed partial class DomainTagTests
             1, "shortens the filters of a session for a comparison, and is never signed by itself"),
         ["src/Gossip.Mqtt/Upkeep/WillPublisher.cs"] = (
             1, "shortens a client's name for a message id, and is never signed by itself"),
-        ["Entities/Runtime/EntityRegion.Commands.cs"] = (
+        ["Features/Entities/Runtime/EntityRegion.Commands.cs"] = (
             1, "of a state, for people who compare two nodes, never signed"),
         ["Protocol/Entries/EntryValidator.cs"] = (
             2, "as in LogWriter.cs; and of an end, which has none"),

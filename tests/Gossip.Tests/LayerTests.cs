@@ -125,7 +125,7 @@ public sealed partial class LayerTests
         References.Of(typeof(IStateMachine).Assembly, Namespace)
             .Where(reference => ReadOfStatus().IsMatch(reference))
             .Select(reference => PlaceOf(reference.Split(" -> ")[0]))
-            .Where(reader => reader.Folder is not ("Runtime/Status" or "Runtime/Tracing"))
+            .Where(reader => reader.Folder is not ("Runtime/Status" or "Features/Tracing"))
             .Select(reader => reader.Type)
             .Distinct()
             .Order(StringComparer.Ordinal));
@@ -145,11 +145,12 @@ public sealed partial class LayerTests
         return new(names[2], names[^1]); // Made by the compiler of gossip.proto.
     }
 
-    /// <summary>A subfolder counts as its parent, unless that is Runtime or Messaging.</summary>
+    /// <summary>A subfolder counts as its parent, unless that is Runtime, Features or Messaging.
+    /// </summary>
     private static string FolderOfFile(string file) => file[Library.Length..].Split('/') switch
     {
         ["Runtime", "Messaging", var folder, _, ..] => $"Runtime/Messaging/{folder}",
-        ["Runtime", var folder, _, ..] => $"Runtime/{folder}",
+        [("Runtime" or "Features") and var parent, var folder, _, ..] => $"{parent}/{folder}",
         [var folder, _, ..] => folder,
         _ => Root,
     };
