@@ -11,7 +11,8 @@ public sealed partial class BackgroundWorkTests
 {
     private const string Library = "src/Gossip.Actors/";
 
-    /// <summary>Files below Runtime/ with their number of unsupervised tasks.</summary>
+    /// <summary>Files below Runtime/ and Features/ with their number of unsupervised tasks.
+    /// </summary>
     private static readonly (string Reason, (string File, int Count)[] Places)[] Exceptions =
     [
         ("It is an actor's own task, and its failure fails that actor or answers its caller.",
@@ -26,6 +27,7 @@ public sealed partial class BackgroundWorkTests
             ("Integrity/TopicVerifier.cs", 1), ("TopicActors/ActorPersistence.cs", 1),
             ("Status/BackgroundReading.cs", 1), ("Messaging/Outgoing/CallerWatch.cs", 1),
             ("Messaging/Outgoing/KeyOrder.cs", 1), ("Seats/SharedQuestion.cs", 1),
+            ("Requests/RequestChannel.cs", 2),
         ]),
         ("It runs during or after the stop, when jobs have ended.",
         [
@@ -36,6 +38,7 @@ public sealed partial class BackgroundWorkTests
         [
             ("Messaging/Outgoing/PeerWait.cs", 1), ("Messaging/Outgoing/PublishKeyRecovery.cs", 3),
             ("Groups/GroupDirectory.cs", 1), ("Groups/GroupDeadLetters.cs", 1),
+            ("Entities/Runtime/EntityRegion.Checkpoints.cs", 1),
         ]),
         ("It is a single write of a hint, which handles a failure of the store itself.",
         [
@@ -96,12 +99,12 @@ public sealed partial class BackgroundWorkTests
         var found =
             from file in SourceTree.CSharp
             where file.StartsWith($"{Library}Runtime/", StringComparison.Ordinal)
-                || file.StartsWith($"{Library}Delayed/", StringComparison.Ordinal)
+                || file.StartsWith($"{Library}Features/", StringComparison.Ordinal)
             let count = Unsupervised().Count(SourceTree.Read(file))
             where count > 0
-            select $"{file[Library.Length..]} {count}";
+            select $"{file[Library.Length..].Split('/', 2)[1]} {count}";
         var listed = Exceptions.SelectMany(exception => exception.Places)
-            .Select(place => $"Runtime/{place.File} {place.Count}");
+            .Select(place => $"{place.File} {place.Count}");
 
         Assert.Empty(found.Except(listed));
         Assert.Empty(listed.Except(found));
