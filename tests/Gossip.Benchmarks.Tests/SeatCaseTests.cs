@@ -10,6 +10,7 @@ public sealed class SeatCaseTests
 {
     [PostgresTheory]
     [InlineData("deployments --count 12 --nodes 2", "seats", 2)]
+    [InlineData("first-message --count 1", "first_message_p99_seconds", 1)]
     [InlineData("seat-keys --only rates", "per_second", 7)]
     [InlineData("seat-link --count 3", "request_p50_ms", 2)]
     [InlineData("seat-start --count 10", "ratio", 2)]

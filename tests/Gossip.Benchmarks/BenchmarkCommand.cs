@@ -19,6 +19,7 @@ internal static class BenchmarkCommand
         ["seat-keys"] = () => new SeatKeys(),
         ["seat-link"] = () => new SeatLink(),
         ["seat-start"] = () => new SeatStart(),
+        ["first-message"] = () => new FirstMessage(),
         ["deployments"] = () => new Deployments(),
         ["many-logs"] = () => new ManyLogs(),
         ["ageing"] = () => new Ageing(),
@@ -117,7 +118,7 @@ internal static class BenchmarkCommand
             + "Sites: fleet 500, fleet-failover 50. idle-topics: topics, 1,000. "
             + "mqtt-resume: unrelated messages, 30,000. growth: N in every dimension. "
             + "memory: restarts, 300. seat-start: messages, 1,000,000. deployments: 200. "
-            + "seat-keys: idle topics, 2,000.",
+            + "seat-keys: idle topics, 2,000. first-message: starts, 20.",
     };
 
     private static readonly Option<int?> Concurrency = new("--concurrency")

@@ -43,6 +43,8 @@ internal sealed class ServiceWorker(bool hasSeat) : WorkerLoop
                     ["peers"] = _node.Status().PeersConnected,
                     ["messages"] = await CountMessagesAsync(_node),
                 };
+            case "first-message":
+                return new() { ["seconds"] = await MeasureFirstMessageAsync() };
             case "stop":
                 await _node.DisposeAsync();
                 return [];
@@ -75,6 +77,23 @@ internal sealed class ServiceWorker(bool hasSeat) : WorkerLoop
         }
 
         return _node.Address ?? "";
+    }
+
+    /// <summary>Starts a worker with the default options, and gives it one message.</summary>
+    private async Task<double> MeasureFirstMessageAsync()
+    {
+        var began = TimeProvider.System.GetTimestamp();
+        var handled =
+            new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        await _node.Groups.JoinAsync<ReadOnlyMemory<byte>>(
+            Topic, "workers", (_, _) => Task.FromResult(handled.TrySetResult()));
+        await PublishAsync(new byte[256]);
+        await handled.Task;
+        var elapsed = TimeProvider.System.GetElapsedTime(began);
+
+        // Otherwise the next start could be timed with this message.
+        await _node.Groups.WaitUntilIdleAsync(Topic, "workers");
+        return elapsed.TotalSeconds;
     }
 
     private Task HandleAsync(Message<ReadOnlyMemory<byte>> message, CancellationToken stop)
