@@ -79,8 +79,9 @@ public sealed record ConsumerGroupOptions
     public TimeSpan WorkerTimeout { get; init; } = WorkerSettings.DefaultTimeout;
 
     /// <summary>
-    /// How long a new worker waits for word from a running one before it starts without. The
-    /// default of 5 seconds lets a node that has just started connect to its peers.
+    /// The longest time for which a new worker waits for word from a running one. The default of 5
+    /// seconds lets a node that has just started connect to its peers. If all members share one
+    /// database, the worker waits only until the other running instances have answered.
     /// </summary>
     public TimeSpan JoinTimeout { get; init; } = TimeSpan.FromSeconds(5);
 

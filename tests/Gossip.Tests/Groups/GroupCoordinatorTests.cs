@@ -19,8 +19,8 @@ public sealed partial class GroupCoordinatorTests
     private static readonly SimulatedKeys Peer = new(2);
     private static readonly LogKey Log = LogKey.Of(Some.Log(1));
 
-    private readonly GroupCoordinator _machine = new(new(Keys.Self, 0, "test", ""), Keys, () => 7);
     private readonly Outbox _outbox = new();
+    private GroupCoordinator _machine = new(new(Keys.Self, 0, "test", ""), Keys, () => 7);
     private TimeSpan _now = TimeSpan.FromSeconds(1);
 
     [Fact]

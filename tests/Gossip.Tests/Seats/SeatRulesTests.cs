@@ -32,6 +32,40 @@ public sealed class SeatRulesTests
         Assert.Equal(SeatState.Vacant, list.StateOf(seat with { IsReleased = true }));
     }
 
+    [Theory]
+    [InlineData(true, 1, 100, true)]
+    [InlineData(true, 29, 100, true)]
+    [InlineData(true, 30, 100, false)]
+    [InlineData(false, 29, 100, true)]
+    [InlineData(false, 30, 100, false)]
+    [InlineData(false, 500, 29, true)]
+    public void An_instance_may_run_until_its_seat_is_released_or_taken_or_its_lease_ends(
+        bool isLocked, int secondsSinceRenewal, int uptime, bool mayRun)
+    {
+        var seat = Held(2) with
+        {
+            Application = "other",
+            IsLocked = isLocked,
+            SinceRenewal = TimeSpan.FromSeconds(secondsSinceRenewal),
+        };
+
+        Assert.Equal(mayRun ? [seat.Did] : [], OccupantsBeside(seat));
+        Assert.Empty(OccupantsBeside(seat with { IsReleased = true }));
+        Assert.Empty(OccupantsBeside(seat with { Claim = new(2, Instance: 99) }));
+
+        IEnumerable<Did> OccupantsBeside(Seat other) =>
+            (ListOf(other) with { ServerUptime = TimeSpan.FromSeconds(uptime) })
+                .FindOccupants(Own)!;
+    }
+
+    [Fact]
+    public void An_instance_that_has_lost_its_seat_does_not_take_itself_for_the_only_one()
+    {
+        var taken = Own with { Claim = new(2, Instance: 99), Occupant = 99 };
+
+        Assert.Null(new SeatList([taken], Now, 13).FindOccupants(Own));
+    }
+
     [Fact]
     public void An_instance_takes_the_last_used_seat_that_its_application_and_release_can_use()
     {

@@ -84,6 +84,12 @@ internal sealed class ConsumerGroupsActor(
                     return new GroupSignal.SeatsRead(id, request);
                 });
                 break;
+            case GroupEffect.ListOccupants when !groups.Expectations.HasOnlySeatedMembers:
+                break;
+            case GroupEffect.ListOccupants(var id):
+                Read(id, async () => new GroupSignal.OccupantsListed(
+                    id, await groups.Seats!.ListOccupantsAsync(id.Topic).ConfigureAwait(false)));
+                break;
             case GroupEffect.Forget(var id):
                 groups.Directory.Forget(id);
                 Node.Logger.DeletionForgotten(

@@ -29,9 +29,7 @@ internal sealed class OtherServices(
 
     /// <summary>Reads the notes. Call it before any topic waits for members.</summary>
     /// <exception cref="StoreException">The database cannot be read.</exception>
-    public Task BeginAsync(CancellationToken stop) => node.Options.HasSeatlessMembers
-        ? ChangeNotesAsync(NoteChanges.None, stop)
-        : Task.CompletedTask;
+    public Task BeginAsync(CancellationToken stop) => ChangeNotesAsync(NoteChanges.None, stop);
 
     /// <summary>A service that has once answered may be scaled to zero, which is no problem.
     /// </summary>
@@ -84,7 +82,8 @@ internal sealed class OtherServices(
         {
             var today = view.List.ServerTime / TimeSpan.MillisecondsPerDay;
             var changes = known.Plan(DescribeContacts(), today);
-            if (!changes.IsEmpty || node.Now.Elapsed - _readAt >= ReadInterval)
+            var isOld = node.Now.Elapsed - _readAt >= ReadInterval;
+            if (!changes.IsEmpty || (isOld && node.Options.HasSeatlessMembers))
             {
                 await ChangeNotesAsync(changes, stop).ConfigureAwait(false);
             }

@@ -30,6 +30,7 @@ internal sealed class SeatCatchUp(
     private readonly Dictionary<Followed, Task> _open = [];
     private readonly Lock _gate = new();
     private readonly Pulse _openings = new();
+    private readonly SharedQuestion<SeatList> _list = new(_ => lease.Registry.ListAsync(default));
 
     private TimeSpan Timeout => node.Options.Times.CatchUpTimeout;
 
@@ -118,6 +119,14 @@ internal sealed class SeatCatchUp(
         {
             throw CallErrors.Of(e);
         }
+    }
+
+    public async Task<IReadOnlyList<Did>?> ListOccupantsAsync(TopicId topic)
+    {
+        // The renewal reports a database that cannot be used.
+        var list = _list.AskAsync(topic);
+        var failure = await Attempts.CatchAsync(list).ConfigureAwait(false);
+        return failure is null ? (await list.ConfigureAwait(false)).FindOccupants(lease.Own) : null;
     }
 
     public bool IsCurrent(TopicId topic, TimeSpan resumedAt, TimeSpan askInterval)

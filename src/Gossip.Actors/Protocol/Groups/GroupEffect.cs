@@ -39,6 +39,9 @@ internal abstract record GroupEffect : Effect.OfGroups
     /// </summary>
     public sealed record ReadSeats(GroupId Group, long Request) : GroupEffect;
 
+    /// <summary>Asks who runs in the other seats. Only answered if all members have one.</summary>
+    public sealed record ListOccupants(GroupId Group) : GroupEffect;
+
     /// <summary>Removes the last trace of a group that was deleted long ago.</summary>
     public sealed record Forget(GroupId Group) : GroupEffect;
 

@@ -159,6 +159,9 @@ internal sealed class GroupReplica(
                 _worker?.NoteSeatsRead(request);
                 _isChanged = true;
                 break;
+            case GroupSignal.OccupantsListed(_, var nodes):
+                _worker?.NoteOccupants(nodes, now);
+                break;
             case GroupSignal answer:
                 if (answer is GroupSignal.PageRead read)
                 {

@@ -39,6 +39,9 @@ internal abstract record GroupSignal : Signal.ForGroups
     /// <summary>Answers <see cref="GroupEffect.ReadSeats"/>.</summary>
     public sealed record SeatsRead(GroupId Group, long Request) : OfGroup(Group);
 
+    /// <summary>Answers <see cref="GroupEffect.ListOccupants"/>.</summary>
+    public sealed record OccupantsListed(GroupId Group, IReadOnlyList<Did>? Nodes) : OfGroup(Group);
+
     /// <summary>Answers <see cref="GroupEffect.FindStart"/>.</summary>
     public sealed record StartFound(GroupId Group, long Time, MessageFrontier Skipped)
         : OfGroup(Group);

@@ -5,6 +5,9 @@ internal sealed class GroupWorker(
     GroupId group, Did self, WorkerSettings settings, WorkQueue queue, TimeSpan joinedAt,
     bool readsSeats)
 {
+    /// <summary>An instance that is awaited may stop instead of answering.</summary>
+    private static readonly TimeSpan ListInterval = TimeSpan.FromMilliseconds(500);
+
     private readonly List<CallId> _leaveCalls = [];
 
     /// <summary>When the present role ends, even if something is still awaited.</summary>
@@ -15,6 +18,10 @@ internal sealed class GroupWorker(
     /// <summary>The number of the running request for the progress in other seats.</summary>
     private long? _seatRequest;
     private bool _hasReadSeats;
+
+    /// <summary>The other nodes that can have a worker; null while any node can.</summary>
+    private IReadOnlyList<Did>? _occupants;
+    private TimeSpan _listAt = readsSeats ? joinedAt : TimeSpan.MaxValue;
 
     public WorkerSettings Settings => settings;
 
@@ -81,6 +88,12 @@ internal sealed class GroupWorker(
         }
     }
 
+    public void NoteOccupants(IReadOnlyList<Did>? nodes, TimeSpan now)
+    {
+        _occupants = nodes;
+        _listAt = now + ListInterval;
+    }
+
     /// <summary>Takes the next role if it can. Returns when it should be called again.</summary>
     public TimeSpan Proceed(StatusExchange others, bool isGroupNew, TimeSpan now, Outbox outbox)
     {
@@ -89,12 +102,11 @@ internal sealed class GroupWorker(
             case WorkerRole.Joining when readsSeats && !_hasReadSeats:
                 break;
             case WorkerRole.Joining:
-                // Without word from a running worker, connections may still be missing.
                 var alone = joinedAt + settings.JoinTimeout;
                 if (now < _deadline && !(others.HaveAllSeen(AwaitedVersion)
-                    && (now >= alone || others.Workers.Any(w => w.Role != WorkerRole.Joining))))
+                    && (now >= alone || KnowsAllWorkers(others))))
                 {
-                    return now < alone ? alone : _deadline;
+                    return now < alone ? ListOccupantsIfDue(now, alone, outbox) : _deadline;
                 }
 
                 if (isGroupNew && settings.HasStart && Start is null)
@@ -122,6 +134,26 @@ internal sealed class GroupWorker(
         }
 
         return TimeSpan.MaxValue;
+    }
+
+    /// <summary>
+    /// A running worker relays the statuses of the others. Without one, connections may still be
+    /// missing, unless all occupants have answered. A later occupant waits for this node in turn.
+    /// </summary>
+    private bool KnowsAllWorkers(StatusExchange others) =>
+        others.Workers.Any(other => other.Role != WorkerRole.Joining)
+        || _occupants?.All(node => others.Of(node)?.SeenOf(self) >= AwaitedVersion) == true;
+
+    /// <summary>Returns when the worker should look again.</summary>
+    private TimeSpan ListOccupantsIfDue(TimeSpan now, TimeSpan latest, Outbox outbox)
+    {
+        if (now >= _listAt)
+        {
+            _listAt = TimeSpan.MaxValue;
+            outbox.Add(new GroupEffect.ListOccupants(group));
+        }
+
+        return _listAt < latest ? _listAt : latest;
     }
 
     private void AskForStart(GroupPeers peers, Outbox outbox)

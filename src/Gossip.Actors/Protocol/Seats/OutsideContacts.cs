@@ -30,13 +30,15 @@ internal sealed class OutsideContacts
                 let day = long.Parse(parts[0], CultureInfo.InvariantCulture)
                 select (Seen: parts[1], Row: (day, note)))
             .ToLookup(note => note.Seen, note => note.Row, StringComparer.Ordinal);
-        AreAllServices = _notes.Contains(Service) && !_notes.Contains(Disk)
+        AreAllServices = options.HasSeatlessMembers && _notes.Contains(Service) && !HasMetDisk
             && options.Members.Count == 0
             && _bootstrap.All(address => _notes.Contains(SeatAt(address)));
     }
 
     /// <summary>Whether the members outside this database are known to be other services.</summary>
     public bool AreAllServices { get; }
+
+    public bool HasMetDisk => _notes.Contains(Disk);
 
     /// <summary>Describes a member that has no seat in this database.</summary>
     public static string NameMember(Peer member) => member.Service is null ? Disk : Service;

@@ -57,6 +57,16 @@ internal sealed record SeatList(ImmutableArray<Seat> Seats, TimeSpan ServerUptim
 
     public bool IsUnoccupied(Seat seat) => StateOf(seat) is SeatState.Vacant or SeatState.BeingRead;
 
+    /// <summary>Lists who may run in the other seats; null if the own seat is lost.</summary>
+    /// <remarks>A free lock excludes nobody, because its instance may be reconnecting.</remarks>
+    public IReadOnlyList<Did>? FindOccupants(Seat own) => !IsStillHeld(own) ? null :
+    [
+        .. from seat in Seats
+           where seat.Id != own.Id && !seat.IsReleased && seat.Claim.Instance == seat.Occupant
+           where seat.SinceRenewal < Lease || !IsUnoccupied(seat)
+           select seat.Did,
+    ];
+
     public bool IsTooNew(Seat seat) => seat.Format > Format;
 
     /// <summary>Lists the other seats whose tables exist, and have a known format.</summary>

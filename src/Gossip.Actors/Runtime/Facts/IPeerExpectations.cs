@@ -18,6 +18,9 @@ internal interface IPeerExpectations
     /// <summary>Whether a member can connect without having heard from this node.</summary>
     bool AwaitsMembers { get; }
 
+    /// <summary>Whether every member is known to have a seat in this node's database.</summary>
+    bool HasOnlySeatedMembers { get; }
+
     /// <summary>Whether to wait for a peer that returns entries which the store has lost.</summary>
     /// <param name="isRestored">Whether the store is known to be an older copy.</param>
     /// <param name="isInDoubt">Whether the store merely cannot rule that out.</param>

@@ -30,7 +30,7 @@ internal sealed class NodeFacts
     /// </summary>
     public SeatView? Seats { get; set; }
 
-    /// <summary>Null unless the node has a seat, and can have members without one there.</summary>
+    /// <summary>Null unless the node has a seat.</summary>
     public OutsideContacts? Outside { get; set; }
 
     /// <summary>Where this process runs the node of a vacant seat, while it reads one.</summary>

@@ -25,6 +25,9 @@ internal interface ISeatCatchUp
     /// <exception cref="GossipException">store-…, stopped.</exception>
     Task MergeGroupsAsync(TopicId topic);
 
+    /// <summary>Lists who may run in the other seats now; null if that is unknown.</summary>
+    Task<IReadOnlyList<Did>?> ListOccupantsAsync(TopicId topic);
+
     /// <summary>
     /// Returns whether the node has just caught up. If not, it keeps catching up in the background
     /// until the caller asks again.

@@ -22,6 +22,10 @@ internal sealed class PeerExpectations(
     public bool AwaitsMembers =>
         CanHaveOlderMembers && _isKnownToMembers && facts.Outside?.AreAllServices != true;
 
+    // A member with a disk can dial in with the database's secret, which no setting shows.
+    public bool HasOnlySeatedMembers =>
+        !_options.HasSeatlessMembers && !DiscoversPeers && facts.Outside?.HasMetDisk == false;
+
     /// <summary>Whether the settings let any peer replicate a public topic.</summary>
     public bool CanSharePublicTopics => CanHaveMembers || !_options.HasGuests;
 

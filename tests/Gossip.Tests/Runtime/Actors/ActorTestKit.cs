@@ -246,6 +246,8 @@ public abstract class ActorTestKit : Akka.TestKit.Xunit2.TestKit
 
         public bool AwaitsMembers => false;
 
+        public bool HasOnlySeatedMembers => false;
+
         public bool ExpectsOwnEntries(bool isRestored, bool isInDoubt) => false;
     }
 }
