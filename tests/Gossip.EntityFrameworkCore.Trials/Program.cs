@@ -8,6 +8,12 @@ if (args is [TrialInstance.Command, .. var settings])
     return 0;
 }
 
+if (args is [StartingService.Command, var database, var hasGossip])
+{
+    await StartingService.RunAsync(database, bool.Parse(hasGossip));
+    return 0;
+}
+
 var postgres = new Option<bool>("--postgres")
 {
     Description = "Start a PostgreSQL server instead of using SQLite.",
@@ -21,6 +27,8 @@ Add("throughput", "Compare a message with a plain row.", "--seconds", 10,
 Add("one-caller", "The same with a single caller.", "--seconds", 10,
     (shop, seconds) => Throughput.RunAsync(shop, seconds, callers: 1));
 Add("latency", "Compare the outbox with a direct publish.", "--messages", 200, Latency.RunAsync);
+Add("service-start", "Compare a start with and without Gossip.", "--pairs", 10,
+    ServiceStart.RunAsync);
 return await root.Parse(args).InvokeAsync();
 
 void Add<T>(string name, string help, string flag, int full, Func<Shop, int, Task<T>> run)
