@@ -56,7 +56,7 @@ public sealed class ConsumerGroups
         ConsumerGroupOptions? options = null, CancellationToken cancellationToken = default)
         where T : notnull
     {
-        options = ForThisNode(topic, group, (options ?? Defaults).For(_context.Options.Times));
+        options = ForThisNode(topic, group, options ?? Defaults);
         IFetchingWorker worker = TopicsMatching(topic) is { } matching
             ? await _starter.StartAsync(matching, group, handler, options, cancellationToken)
                 .ConfigureAwait(false)
@@ -77,7 +77,7 @@ public sealed class ConsumerGroups
         string topic, string group, ConsumerGroupOptions? options = null,
         CancellationToken cancellationToken = default)
     {
-        options = ForThisNode(topic, group, (options ?? Defaults).For(_context.Options.Times));
+        options = ForThisNode(topic, group, options ?? Defaults);
         IFetchingWorker worker = TopicsMatching(topic) is { } matching
             ? await _starter.StartAsync(matching, group, options, cancellationToken)
                 .ConfigureAwait(false)
@@ -403,10 +403,14 @@ public sealed class ConsumerGroups
         return new(worker, name, group);
     }
 
-    /// <summary>A worker that is certainly alone need not wait for word from others.</summary>
+    /// <summary>Adapts the default times to this node's settings and peers.</summary>
     private ConsumerGroupOptions ForThisNode(
         string topic, string group, ConsumerGroupOptions options)
     {
+        var leaveTimeout = _node.Lifecycle.Plan.LeaveTime(options.LeaveTimeout);
+        options = options with { LeaveTimeout = leaveTimeout };
+
+        // A worker that is certainly alone need not wait for word from others.
         var isFirst = GossipSetup.Get(_node.System).Parts.IsFirstInGroup(topic, group);
         return options.JoinTimeout == Defaults.JoinTimeout
             && (isFirst || _node.PeerExpectations.IsStandalone)

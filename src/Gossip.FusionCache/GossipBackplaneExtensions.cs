@@ -16,7 +16,7 @@ public static class GossipBackplaneExtensions
     public static IFusionCacheBuilder WithGossipBackplane(this IFusionCacheBuilder builder)
     {
         ArgumentNullException.ThrowIfNull(builder);
-        HostBridge.AddHostedPart<BackplaneHost>(builder.Services);
+        HostBridge.Add<BackplaneHost>(builder.Services);
         var setup = new CacheSetup(builder);
         return builder.WithoutBackplane().WithOptions(setup.Prepare).WithPostSetup(setup.Connect);
     }

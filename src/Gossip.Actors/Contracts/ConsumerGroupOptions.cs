@@ -86,23 +86,11 @@ public sealed record ConsumerGroupOptions
     public TimeSpan JoinTimeout { get; init; } = TimeSpan.FromSeconds(5);
 
     /// <summary>
-    /// How long a leaving worker lets its handlers run before it cancels them. The default is 10
-    /// seconds, or the node's <see cref="GossipTimeoutOptions.HandlerStopTimeout"/> if that is
-    /// longer. When the node shuts down, its own time for handlers applies if that is shorter.
+    /// How long a leaving worker lets its handlers run before it cancels them. The default value of
+    /// 10 seconds grows with <see cref="GossipTimeoutOptions.HandlerStopTimeout"/>. When the node
+    /// shuts down, its own time for handlers applies if that is shorter.
     /// </summary>
-    public TimeSpan LeaveTimeout
-    {
-        get => ChosenLeaveTimeout ?? StopPlan.DefaultLeave(null);
-        init => ChosenLeaveTimeout = value;
-    }
-
-    private TimeSpan? ChosenLeaveTimeout { get; init; }
-
-    /// <summary>Returns the options with the defaults that follow from a node's settings.</summary>
-    internal ConsumerGroupOptions For(GossipTimeoutOptions node) => this with
-    {
-        LeaveTimeout = ChosenLeaveTimeout ?? StopPlan.DefaultLeave(node.HandlerStopTimeout),
-    };
+    public TimeSpan LeaveTimeout { get; init; } = StopPlan.Default;
 
     /// <summary>
     /// The time after which a fetched message that was not acknowledged counts as failed. It does

@@ -148,7 +148,7 @@ public static class GossipServiceCollectionExtensions
         var builder = new GossipBuilder { Services = services };
         services.AddSingleton(p => new GossipService(p, builder, _ => source(p, builder)));
         services.AddSingleton<IHostedService>(p => p.GetRequiredService<GossipService>());
-        HostBridge.AddHostedPart<GossipService>(services);
+        HostBridge.Add<GossipService>(services);
         services.AddNode(p => new(
             () => p.GetRequiredService<GossipService>().Started,
             () => p.GetRequiredService<GossipService>().StartNodeAsync()));
@@ -182,7 +182,7 @@ public static class GossipServiceCollectionExtensions
                 ?? p.GetRequiredService<HostedGossip>().Resolve()))
             .AddSingleton(p => p.GetRequiredService<HostedGossip>().Resolve())
             .AddSingleton<SubscriberDrain>();
-        HostBridge.AddHostedPart<HostedHandlers>(services);
+        HostBridge.Add<HostedHandlers>(services);
 
         // A fake that a test has registered before stays in place.
         services.TryAddSingleton(p =>

@@ -632,6 +632,8 @@ public sealed record GossipTimeoutOptions
     /// </summary>
     public TimeSpan? HandlerStopTimeout { get; init; }
 
+    // It must follow the property above: .NET binds them in order, and writes each default back.
+
     /// <summary>
     /// Time within which a stop of the node must finish. The default is 10 seconds, or four times
     /// <see cref="HandlerStopTimeout"/> if that is longer, up to one hour.

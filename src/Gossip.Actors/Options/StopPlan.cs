@@ -14,7 +14,8 @@ internal readonly record struct StopPlan(TimeSpan Total, TimeSpan? HandlersMax =
     /// </summary>
     private const int HandlerDivisor = 4;
 
-    private static readonly TimeSpan Default = TimeSpan.FromSeconds(10);
+    /// <summary>The default of the stop timeout, and of each <c>LeaveTimeout</c>.</summary>
+    public static readonly TimeSpan Default = TimeSpan.FromSeconds(10);
 
     /// <summary>The time after which running handlers are canceled.</summary>
     public TimeSpan Handlers => Shorter(Total / HandlerDivisor, HandlersMax);
@@ -43,8 +44,11 @@ internal readonly record struct StopPlan(TimeSpan Total, TimeSpan? HandlersMax =
     /// <summary>The time that is left for the packages to send what they have queued.</summary>
     public TimeSpan Flush => Until(0.4);
 
-    /// <summary>The time after which topic actors that have not ended are abandoned.</summary>
-    public TimeSpan TopicActors => Until(0.5);
+    /// <summary>
+    /// The time after which topic actors that have not ended are abandoned. A slow flush does not
+    /// shorten a time that the application has chosen.
+    /// </summary>
+    public TimeSpan TopicActors => HandlersMax is null ? Until(0.5) : Workers;
 
     /// <summary>The time after which the current entry of a topic actor is canceled.</summary>
     public TimeSpan TopicActorHandlers => Shorter(TopicActors / 2, HandlersMax);
@@ -81,9 +85,12 @@ internal readonly record struct StopPlan(TimeSpan Total, TimeSpan? HandlersMax =
         ? TotalFor(Shorter(GossipTimeoutOptions.Longest / HandlerDivisor, handlers))
         : Default;
 
-    /// <summary>Returns the time for leaving of a consumer that has no option for it.</summary>
-    public static TimeSpan DefaultLeave(TimeSpan? handlers) =>
-        handlers > Default ? handlers.Value : Default;
+    /// <summary>
+    /// Returns a consumer's time for leaving. The default is recognized by its value, because .NET
+    /// writes every default back when it binds options.
+    /// </summary>
+    public TimeSpan LeaveTime(TimeSpan option) =>
+        option == Default && HandlersMax > option ? HandlersMax.Value : option;
 
     /// <summary>
     /// Returns the plan for the rest of a stop. However late that is, each stage after the flush

@@ -5,46 +5,38 @@ using Microsoft.Extensions.Hosting;
 namespace Gossip.Actors.Packages;
 
 /// <summary>
-/// Maps the life cycle of a .NET host onto the node and the packages. Parts open in the order of
-/// their registration, and finish side by side, so that none uses up the time of another.
+/// Maps the life cycle of a .NET host onto a part of the node or of a package. Each part has its
+/// own bridge, and so keeps its position among the application's services.
 /// </summary>
-internal sealed class HostBridge(IEnumerable<IHostedPart> parts) : IHostedLifecycleService
+internal class HostBridge(IHostedPart part) : IHostedLifecycleService
 {
     /// <summary>Registers a part and its service, once however often it is called.</summary>
-    public static void AddHostedPart<T>(IServiceCollection services)
+    public static void Add<T>(IServiceCollection services)
         where T : class, IHostedPart
     {
         services.TryAddSingleton<T>();
-        services.TryAddEnumerable(
-            ServiceDescriptor.Singleton<IHostedPart, T>(found => found.GetRequiredService<T>()));
-        services.AddHostedService<HostBridge>();
+        services.AddHostedService(found => new Of<T>(found.GetRequiredService<T>()));
     }
-
-    public static void AddHostedPart(
-        IServiceCollection services, Func<IServiceProvider, IHostedPart> find) =>
-        services.AddSingleton(find).AddHostedService<HostBridge>();
 
     public Task StartingAsync(CancellationToken cancellationToken)
     {
-        parts.ToList().ForEach(part => part.NoteHostStart());
+        part.NoteHostStart();
         return Task.CompletedTask;
     }
 
     public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    public async Task StartedAsync(CancellationToken cancellationToken)
-    {
-        foreach (var part in parts)
-        {
-            await part.OpenAsync(cancellationToken).ConfigureAwait(false);
-        }
-    }
+    public Task StartedAsync(CancellationToken cancellationToken) =>
+        part.OpenAsync(cancellationToken);
 
     public Task StoppingAsync(CancellationToken cancellationToken) =>
-        Task.WhenAll(parts.Select(part => part.FinishAsync(cancellationToken)));
+        part.FinishAsync(cancellationToken);
 
     public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    public Task StoppedAsync(CancellationToken cancellationToken) =>
-        Task.WhenAll(parts.Select(part => part.CloseAsync()));
+    public Task StoppedAsync(CancellationToken cancellationToken) => part.CloseAsync();
+
+    /// <summary>The container recognizes a repeated registration by its type.</summary>
+    private sealed class Of<T>(T part) : HostBridge(part)
+        where T : IHostedPart;
 }

@@ -21,7 +21,7 @@ public static class GossipSignalRBuilderExtensions
         ArgumentNullException.ThrowIfNull(builder);
         var services = builder.Services;
         services.AddLogging().Configure(configure ?? (_ => { }));
-        HostBridge.AddHostedPart<BackplaneService>(services);
+        HostBridge.Add<BackplaneService>(services);
         services.TryAddSingleton<BackplaneDisposal>();
         services.AddHostedService(provider => provider.GetRequiredService<BackplaneService>());
         services.AddSingleton(typeof(HubLifetimeManager<>), typeof(GossipHubLifetimeManager<>));

@@ -57,6 +57,9 @@ internal sealed class RelayService(
             Time = outbox.Time,
             Owner = outbox.Name,
             DescribeFailure = outbox.Monitor.DescribeFailure,
+
+            // A host that is only disposed of closes its container before it ends this service.
+            IsExpected = e => e is ObjectDisposedException { ObjectName: nameof(IServiceProvider) },
         };
         outbox.Monitor.Jobs = jobs;
         var check = new PackageJob("outbox-check", "read its table", CheckDatabaseAsync)

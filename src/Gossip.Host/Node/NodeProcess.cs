@@ -101,10 +101,15 @@ internal static class NodeProcess
 
         if (!ended)
         {
+            // If the node itself has stopped, a request or the MQTT listener is still running.
+            var stage = node.Lifecycle.StopAsync().IsCompleted
+                ? StageWatch.NameOf(StopStage.Intake)
+                : node.Lifecycle.StopStageName;
+
             // Exit at once: returning would wait for whatever still runs.
             Environment.Exit(terminal.Fail(new(ExitCode.Unfinished, "stop-timeout",
-                "The node stopped before it could shut down cleanly, in the stage "
-                + $"'{node.Lifecycle.StopStageName}'. Raise times.stop-timeout.")));
+                $"The node stopped before it could shut down cleanly, in the stage '{stage}'. "
+                + "Raise times.stop-timeout.")));
         }
 
         if (node.FileFault is { } fault)

@@ -4,6 +4,7 @@ using Gossip.Actors.Packages;
 using Gossip.Mqtt.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Hosting;
 
 namespace Gossip.Mqtt;
 
@@ -63,7 +64,7 @@ public static class MqttServiceCollectionExtensions
         var earlier = services.Count(service => service.ServiceType == typeof(MqttService));
         var name = earlier == 0 ? "gossip-mqtt" : $"gossip-mqtt-{earlier + 1}";
         services.AddKeyedSingleton(name, (provider, _) => create(provider));
-        HostBridge.AddHostedPart(services, Find);
+        services.AddSingleton<IHostedService>(provider => new HostBridge(Find(provider)));
         services.AddSingleton(provider => Find(provider).Listener);
         services.AddLogging().AddHealthChecks().Add(new(name, Find, null, ["gossip"]));
         return services;

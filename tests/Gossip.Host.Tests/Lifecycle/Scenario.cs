@@ -40,6 +40,11 @@ internal sealed class Scenario(Cell cell, Site site, Peer peer)
             }
 
             Assert.False(site.Log.HasErrors, $"An error was logged:\n{site.Log}");
+            Assert.DoesNotContain("A step of the node's stop failed", $"{site.Log}");
+            Assert.DoesNotContain(
+                $"{site.Log}".Split('\n'),
+                line => line.Contains("outbox", StringComparison.OrdinalIgnoreCase)
+                    && line.Contains("disposed object", StringComparison.Ordinal));
         }
 
         var exceptions = unobserved.Collect();

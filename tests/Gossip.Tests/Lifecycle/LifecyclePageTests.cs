@@ -39,11 +39,11 @@ public sealed partial class LifecyclePageTests
         TimeSpan[] limits =
         [
             plan.Responders + plan.Replies, plan.Flush, plan.TopicActors, plan.Handover,
-            plan.Deadline, plan.Deadline, plan.Deadline + plan.Close, plan.Total,
+            plan.Deadline, plan.Deadline,
         ];
         var texts = limits.Select(
             limit => string.Create(CultureInfo.InvariantCulture, $"{limit.TotalSeconds} s"));
-        Assert.Equal(RowsOf("The stop"), seen.Zip(texts));
+        Assert.Equal(RowsOf("The stop"), seen.Zip([.. texts, "They have ended", "It is done"]));
     }
 
     private static Task<GossipNode> StartAsync() => GossipNode.StartAsync(

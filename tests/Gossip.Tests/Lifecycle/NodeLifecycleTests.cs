@@ -76,6 +76,24 @@ public sealed class NodeLifecycleTests : IDisposable
         await _lifecycle.StopAsync();
 
         Assert.Equal(["flush", "close"], _steps);
+        Assert.Single(_log.With("failed in the stage 'flush'"));
+    }
+
+    [Fact]
+    public async Task The_resources_are_released_before_the_failure_of_a_step_is_thrown()
+    {
+        _lifecycle.OnStop(StopStage.Actors, stop => stop.WaitForActorsAsync(Hang()));
+        _lifecycle.OnStop(
+            StopStage.Actors,
+            stop => stop.WaitForActorsAsync(Task.FromException(new TimeoutException())));
+        _lifecycle.OnStop(StopStage.Close, () => _steps.Add("close"));
+
+        var stopped = _lifecycle.StopAsync();
+        _time.Advance(Seconds(2.5));
+
+        await Assert.ThrowsAsync<TimeoutException>(() => stopped);
+        Assert.Equal(["close"], _steps);
+        Assert.Single(_log.With("The node stopped with errors."));
     }
 
     [Theory]
@@ -133,8 +151,7 @@ public sealed class NodeLifecycleTests : IDisposable
     [Fact]
     public async Task A_stop_that_reaches_its_deadline_names_the_stage()
     {
-        _lifecycle.OnStop(
-            StopStage.Goodbye, stop => stop.WaitAsync(new TaskCompletionSource().Task));
+        _lifecycle.OnStop(StopStage.Goodbye, stop => stop.WaitAsync(Hang()));
 
         var stopped = _lifecycle.StopAsync();
         _time.Advance(Seconds(7.5));
@@ -143,6 +160,8 @@ public sealed class NodeLifecycleTests : IDisposable
         Assert.Single(_log.With("stop has been in the stage 'goodbye'"));
         Assert.Single(_log.With("deadline, which passed in the stage 'goodbye'"));
     }
+
+    private static Task Hang() => new TaskCompletionSource().Task;
 
     private static TimeSpan Seconds(double seconds) => TimeSpan.FromSeconds(seconds);
 }

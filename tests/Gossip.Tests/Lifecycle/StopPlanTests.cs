@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using Gossip.Actors;
+using Microsoft.Extensions.Configuration;
 
 namespace Gossip.Tests.Lifecycle;
 
@@ -31,19 +32,23 @@ public sealed partial class StopPlanTests
         Assert.Equal(total, times.StopTimeout.TotalSeconds);
         Assert.Equal(handlers, times.StopPlan.Handlers.TotalSeconds);
         Assert.Equal(handlers, times.StopPlan.TopicActorHandlers.TotalSeconds);
-        Assert.Equal(leave, new ConsumerGroupOptions().For(times).LeaveTimeout.TotalSeconds);
-        Assert.Equal(leave, new ResponderOptions().For(times).LeaveTimeout.TotalSeconds);
+        Assert.Equal(leave, times.StopPlan.LeaveTime(StopPlan.Default).TotalSeconds);
         Assert.Empty(new GossipOptions { Times = times }.Refusals());
     }
 
     [Fact]
-    public void A_leave_timeout_that_is_set_to_its_default_stays()
+    public void A_chosen_time_is_shortened_neither_by_a_slow_flush_nor_by_bound_defaults()
     {
-        var times = new GossipTimeoutOptions { HandlerStopTimeout = TimeSpan.FromMinutes(1) };
-        var ten = TimeSpan.FromSeconds(10);
+        var configuration = new ConfigurationBuilder().AddInMemoryCollection(
+            [new("Times:HandlerStopTimeout", "00:01:00"), new("Group:Concurrency", "2")]).Build();
+        var group = configuration.GetSection("Group").Get<ConsumerGroupOptions>()!;
 
-        Assert.Equal(ten, new ConsumerGroupOptions { LeaveTimeout = ten }.For(times).LeaveTimeout);
-        Assert.Equal(ten, new ResponderOptions { LeaveTimeout = ten }.For(times).LeaveTimeout);
+        var plan = configuration.Get<GossipOptions>()!.Times.StopPlan.After(TimeSpan.FromHours(1));
+
+        Assert.Equal(240, plan.Total.TotalSeconds);
+        Assert.Equal(60, plan.TopicActorHandlers.TotalSeconds);
+        Assert.Equal(60, plan.LeaveTime(group.LeaveTimeout).TotalSeconds);
+        Assert.Equal(15, plan.LeaveTime(TimeSpan.FromSeconds(15)).TotalSeconds);
     }
 
     [Theory]

@@ -25,28 +25,19 @@ public sealed record ResponderOptions
 
     /// <summary>
     /// How long a stopping responder lets its handlers run before it cancels them, up to one hour.
-    /// The default is 10 seconds, like the timeout of a request, or the node's
-    /// <see cref="GossipTimeoutOptions.HandlerStopTimeout"/> if that is longer. When the node shuts
-    /// down, its own time for handlers applies if that is shorter.
+    /// The default value of 10 seconds is the default timeout of a request, and grows with
+    /// <see cref="GossipTimeoutOptions.HandlerStopTimeout"/>. When the node shuts down, its own
+    /// time for handlers applies if that is shorter.
     /// </summary>
     /// <exception cref="ArgumentOutOfRangeException">It is negative, or too long.</exception>
     public TimeSpan LeaveTimeout
     {
-        get => ChosenLeaveTimeout ?? StopPlan.DefaultLeave(null);
-        init => ChosenLeaveTimeout =
-            value >= TimeSpan.Zero && value <= GossipRequestOptions.TimeoutMax
-                ? value
-                : throw new ArgumentOutOfRangeException(
-                    nameof(LeaveTimeout), value, "LeaveTimeout must be from zero to one hour.");
-    }
-
-    private TimeSpan? ChosenLeaveTimeout { get; init; }
-
-    /// <inheritdoc cref="ConsumerGroupOptions.For"/>
-    internal ResponderOptions For(GossipTimeoutOptions node) => this with
-    {
-        LeaveTimeout = ChosenLeaveTimeout ?? StopPlan.DefaultLeave(node.HandlerStopTimeout),
-    };
+        get;
+        init => field = value >= TimeSpan.Zero && value <= GossipRequestOptions.TimeoutMax
+            ? value
+            : throw new ArgumentOutOfRangeException(
+                nameof(LeaveTimeout), value, "LeaveTimeout must be from zero to one hour.");
+    } = StopPlan.Default;
 
     /// <summary>
     /// While it returns true, the responder takes only those requests of its own node that have

@@ -74,7 +74,10 @@ internal sealed class RequestService
         where TRequest : notnull
         where TReply : notnull
     {
-        options = options.For(_parts.Context.Options.Times);
+        options = options with
+        {
+            LeaveTimeout = _node.Lifecycle.Plan.LeaveTime(options.LeaveTimeout),
+        };
         var handler = new RequestHandler.Of<TRequest, TReply>(_parts, respond)
         {
             IsRelay = options.IsRelay,

@@ -42,7 +42,7 @@ internal sealed partial class HandlerTimeLimits
     public void Report(string topic, string group, TimeSpan wanted)
     {
         var shorter = _limits.Where(limit => limit.Granted < wanted).ToArray();
-        if (shorter.Length > 0 && wanted != StopPlan.DefaultLeave(_chosen))
+        if (shorter.Length > 0 && wanted != StopPlan.Default && wanted != _chosen)
         {
             var granted = Show(shorter.Min(limit => limit.Granted));
             var remedy = string.Join(", and ", shorter.Select(limit => limit.RemedyFor(wanted)));

@@ -170,23 +170,29 @@ internal sealed class NodeCore : IVacantSeatNode
         ActorSystem system, ILogger logger, Func<NodeCore, T> extend, CancellationToken stop)
     {
         var setup = GossipSetup.Get(system);
-        IAsyncDisposable begun = setup;
+        NodeCore? core = null;
         try
         {
-            NodeCore core;
             T node;
             using (setup.Stages.Begin(StartStage.Build))
             {
-                begun = core = new(system, setup, logger);
+                core = new(system, setup, logger);
                 node = extend(core);
             }
 
             await core.Lifecycle.StartAsync(stop).ConfigureAwait(false);
+            if (!setup.IsOwn)
+            {
+                AkkaShutdown.Include(system, core.Lifecycle);
+            }
+
             return node;
         }
         catch (Exception e)
         {
-            await begun.DisposeAsync().ConfigureAwait(false);
+            // A failure of the stop is logged, and must not hide that of the start.
+            var ended = core?.Lifecycle.StopAsync() ?? setup.DisposeAsync().AsTask();
+            await ended.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (e is StoreException)
             {
                 throw CallErrors.Of(e);

@@ -27,10 +27,6 @@ internal sealed class NodeSystem
     {
         (System, _connections, _isOwn) = (system, setup.Connections, setup.IsOwn);
         lifecycle.OnStop(StopStage.Actors, stop => stop.WaitForActorsAsync(EndAsync()));
-        if (!_isOwn)
-        {
-            lifecycle.OnStart(StartStage.Intake, () => AkkaShutdown.Include(system, lifecycle));
-        }
     }
 
     public ActorSystem System { get; }

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
+using System.Runtime.ExceptionServices;
 using Gossip.Actors.Diagnostics;
-using Gossip.Actors.Threading;
 using Microsoft.Extensions.Logging;
 
 namespace Gossip.Actors.Runtime;
@@ -10,7 +10,7 @@ namespace Gossip.Actors.Runtime;
 /// start in the order of their registration, and stop in the reverse order. Only those of the
 /// stop's first three stages, which wait for the application, run side by side. Thread-safe.
 /// </summary>
-internal sealed class NodeLifecycle(
+internal sealed partial class NodeLifecycle(
     StopPlan plan, StageWatch watch, TimeProvider time, ILogger logger)
 {
     private readonly List<(StartStage Stage, Func<CancellationToken, Task> Run)> _starts = [];
@@ -20,6 +20,7 @@ internal sealed class NodeLifecycle(
     private ImmutableList<(StopStage Stage, Func<NodeStop, Task> Run)> _stops = [];
     private volatile StopStage _stage;
     private int _isStopping;
+    private Exception? _failure;
 
     /// <summary>
     /// Tells the handlers of a host to take no more work, without waiting for them. Their container
@@ -63,7 +64,9 @@ internal sealed class NodeLifecycle(
         }
     }
 
-    /// <summary>Stops the node within the time of the plan. Every call waits for the same stop.
+    /// <summary>
+    /// Stops the node within the time of the plan. Every call waits for the same stop. All steps
+    /// run even if one fails, and the first failure of the node's own steps is thrown afterwards.
     /// </summary>
     public Task StopAsync()
     {
@@ -80,6 +83,10 @@ internal sealed class NodeLifecycle(
         step();
         return Task.CompletedTask;
     }
+
+    [LoggerMessage(792, LogLevel.Warning,
+        "A step of the node's stop failed in the stage '{stage}'.")]
+    private static partial void StepFailed(ILogger logger, Exception error, string stage);
 
     private async Task RunStopAsync()
     {
@@ -99,18 +106,21 @@ internal sealed class NodeLifecycle(
                 : null;
         }
 
-        logger.NodeStopped(stop.Shortfall ?? late ?? "cleanly");
+        var otherwise = _failure is null ? "cleanly" : "with errors";
+        logger.NodeStopped(stop.Shortfall ?? late ?? otherwise);
+        if (_failure is not null)
+        {
+            ExceptionDispatchInfo.Throw(_failure);
+        }
     }
 
-    /// <summary>
-    /// Runs a stage in which the node still works, and returns the plan for the rest. Hosts and
-    /// packages add its steps, and their failure must not keep the node from stopping.
+    /// <summary>Runs a stage in which the node still works, and returns the plan for the rest.
     /// </summary>
     private async Task<StopPlan> PrepareAsync(StopStage stage, StopPlan rest)
     {
         var began = time.GetTimestamp();
         using var deadline = new CancellationTokenSource(rest.Flush, time);
-        var running = RunAsync(stage, new(rest, time, deadline.Token)).IgnoreFailureAsync();
+        var running = RunAsync(stage, new(rest, time, deadline.Token));
         var hasWaited = !running.IsCompleted;
         await running.ConfigureAwait(false);
         return hasWaited ? rest.After(time.GetElapsedTime(began)) : rest;
@@ -120,18 +130,38 @@ internal sealed class NodeLifecycle(
     {
         _stage = stage;
         using var watching = watch.Begin(stage);
-        var steps = _stops.Where(step => step.Stage == stage);
-        if (stage <= StopStage.Handlers)
+        var steps = _stops.Where(step => step.Stage == stage).Select(step => step.Run);
+        if (stage is StopStage.Intake or StopStage.Flush or StopStage.Handlers)
         {
-            // A step that throws at once must not keep the others from beginning.
-            var running = steps.Select(async step => await step.Run(stop).ConfigureAwait(false));
-            await Task.WhenAll(running).ConfigureAwait(false);
+            // They begin in the order of their registration, so those of the frame come first.
+            await Task.WhenAll(steps.Select(step => TryAsync(step, stop))).ConfigureAwait(false);
             return;
         }
 
         foreach (var step in steps.Reverse())
         {
-            await step.Run(stop).ConfigureAwait(false);
+            await TryAsync(step, stop).ConfigureAwait(false);
+        }
+    }
+
+    private async Task TryAsync(Func<NodeStop, Task> step, NodeStop stop)
+    {
+        // Hosts and packages add the steps of the first two stages, and report their own losses.
+        var isOwn = _stage > StopStage.Flush;
+        try
+        {
+            await step(stop).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (!isOwn)
+        {
+            // The deadline of the stage has ended the step.
+        }
+#pragma warning disable CA1031 // The later steps must still release the store and the directory.
+        catch (Exception e)
+#pragma warning restore CA1031
+        {
+            StepFailed(logger, e, StopStageName);
+            _failure ??= isOwn ? e : null;
         }
     }
 }

@@ -28,6 +28,9 @@ internal sealed class NodeStop(StopPlan plan, TimeProvider time, CancellationTok
     public async Task WaitForActorsAsync(Task end)
     {
         using var late = HasBlockedActor ? new CancellationTokenSource(plan.Close, time) : null;
-        await (late is null ? end : end.WaitOrAbandonAsync(late.Token)).ConfigureAwait(false);
+        var wait = late is null ? end : end.WaitOrAbandonAsync(late.Token);
+        await wait.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        HasBlockedActor |= !wait.IsCompletedSuccessfully;
+        await wait.ConfigureAwait(false);
     }
 }

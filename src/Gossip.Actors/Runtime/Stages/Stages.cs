@@ -22,7 +22,7 @@ internal enum StartStage
     /// <summary>The stored and the configured topics start.</summary>
     Topics,
 
-    /// <summary>The features that need the topics start, before any peer can connect.</summary>
+    /// <summary>The features that need the topics start, before connections are accepted.</summary>
     Services,
 
     /// <summary>The node accepts connections, and looks for peers.</summary>
