@@ -22,8 +22,14 @@ internal sealed class AkkaNode(
     private readonly Lock _gate = new();
     private Task<GossipNode>? _node;
 
-    /// <summary>Opens the node's resources, and adds it to the future actor system.</summary>
+    /// <summary>Blocks, because Akka.Hosting creates the actor system synchronously.</summary>
     public static AkkaConfigurationBuilder Add(
+        AkkaConfigurationBuilder akka, Action<GossipBuilder>? configure,
+        Func<GossipBuilder, OptionsSource> sourceOf, bool expectsServices = true) =>
+        AddAsync(akka, configure, sourceOf, expectsServices).GetAwaiter().GetResult();
+
+    /// <summary>Opens the node's resources, and adds it to the future actor system.</summary>
+    public static async Task<AkkaConfigurationBuilder> AddAsync(
         AkkaConfigurationBuilder akka, Action<GossipBuilder>? configure,
         Func<GossipBuilder, OptionsSource> sourceOf, bool expectsServices = true)
     {
@@ -34,11 +40,10 @@ internal sealed class AkkaNode(
         var parts =
             builder.PartsOf(new NoServices()) with { ConsumerStarts = registered.ConsumerStarts };
 
-        // Akka.Hosting creates the actor system synchronously, and needs the setup for it.
-        // It passes no services, so a registered clock is out of reach.
-        var setup = GossipSetup
+        // Akka.Hosting passes no services, so a registered clock is out of reach.
+        var setup = await GossipSetup
             .PrepareAsync(source.Options, parts, Clocks.Default, CancellationToken.None)
-            .GetAwaiter().GetResult();
+            .ConfigureAwait(false);
         var starter = new AkkaNode(source, registered, expectsServices);
         akka.AddSetup(setup)
             .AddSetup(starter)

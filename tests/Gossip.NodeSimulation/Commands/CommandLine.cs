@@ -11,7 +11,8 @@ internal static class CommandLine
         new("story") { Description = "A seed, or the file of a story." };
 
     private static readonly Option<string[]> Features = ListOption(
-        "--features", "Use exactly these features. Seeds add load to seats or ephemeral alone.",
+        "--features",
+        "Use exactly these features. Seeds add load to seats, ephemeral and akka-hosting.",
         Feature.CreateAll().Select(f => f.Name));
 
     private static readonly Option<string[]> Faults = ListOption(

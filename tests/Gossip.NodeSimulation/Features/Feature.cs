@@ -67,8 +67,12 @@ internal abstract class Feature
 
     public virtual GossipOptions Configure(Machine machine, GossipOptions options) => options;
 
-    public virtual void AddServices(
-        Instance instance, GossipBuilder gossip, IServiceCollection services)
+    public virtual void AddServices(Instance instance, IServiceCollection services)
+    {
+    }
+
+    /// <summary>Under Akka.Hosting, this runs after the services have been built.</summary>
+    public virtual void AddToNode(Instance instance, GossipBuilder gossip)
     {
     }
 

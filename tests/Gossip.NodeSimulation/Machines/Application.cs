@@ -1,5 +1,8 @@
+using Akka.Actor;
+using Akka.Hosting;
 using Gossip.Actors;
 using Gossip.Actors.Hosting;
+using Gossip.Actors.Runtime;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -20,16 +23,87 @@ internal static class Application
         akka.persistence.dispatchers.default-stream-dispatcher = ${pool}
         """;
 
+    /// <summary>
+    /// An application's system keeps the other defaults of Akka.NET. Its usual tick would multiply
+    /// the cost of idle time, and its hook would outlive the run in the real process.
+    /// </summary>
+    private const string AkkaOfApplication = $"""
+        {Akka}
+        akka.scheduler.tick-duration = 100ms
+        akka.coordinated-shutdown.run-by-clr-shutdown-hook = off
+        akka.loglevel = WARNING
+        akka.stdout-loglevel = OFF
+        akka.loggers = []
+        """;
+
     public static IHost Build(World world, Instance instance)
     {
         var host = Host.CreateEmptyApplicationBuilder(new());
         host.Logging.AddProvider(new InstanceLogger(world, instance));
         host.Services.AddSingleton<IHostLifetime, SupervisedLifetime>();
-        host.Services.AddSingleton<TimeProvider>(instance.Process.Clock);
-        var gossip = host.Services.AddGossip(OptionsOf(world, instance.Machine));
+        if (world.Story.HasAkkaHosting)
+        {
+            AddAkkaHosting(world, instance, host.Services);
+        }
+        else
+        {
+            host.Services.AddSingleton<TimeProvider>(instance.Process.Clock);
+            var gossip = host.Services.AddGossip(OptionsOf(world, instance.Machine));
+            Configure(world, instance, gossip);
+        }
+
+        foreach (var feature in world.FeaturesOf(instance.Machine))
+        {
+            feature.AddServices(instance, host.Services);
+        }
+
+        return host.Build();
+    }
+
+    public static async Task StartAsync(World world, Instance instance, IHost host)
+    {
+        // WithGossip blocks until it has a seat, which would stop the only thread and the time.
+        if (world.Story is { HasAkkaHosting: true, HasSeats: true })
+        {
+            var options = OptionsOf(world, instance.Machine);
+            await AkkaNode.AddAsync(
+                host.Services.GetRequiredService<AkkaConfigurationBuilder>(),
+                gossip => Configure(world, instance, gossip),
+                gossip => OptionsSource.Of(options, gossip));
+        }
+
+        // Creating the system blocks, and other work then runs on the same thread. Such work would
+        // pass the container's lock, and create a second system.
+        if (world.Story.HasAkkaHosting)
+        {
+            host.Services.GetRequiredService<ActorSystem>();
+        }
+
+        await host.StartAsync();
+    }
+
+    /// <summary>The node takes the system's clock, which the hooks make that of its process.
+    /// </summary>
+    private static void AddAkkaHosting(World world, Instance instance, IServiceCollection services)
+    {
+        services.AddGossipNode().AddAkka("application", (akka, provider) =>
+        {
+            var logger = provider.GetRequiredService<ILoggerFactory>().CreateLogger("Akka");
+            akka.AddHocon(AkkaOfApplication, HoconAddMode.Prepend);
+            akka.WithActors((system, _) => system.ActorOf(AkkaLog.Of(logger), "log"));
+            if (!world.Story.HasSeats)
+            {
+                var options = OptionsOf(world, instance.Machine);
+                akka.WithGossip(options, gossip => Configure(world, instance, gossip));
+            }
+        });
+    }
+
+    private static void Configure(World world, Instance instance, GossipBuilder gossip)
+    {
         gossip.WithParts(_ => new()
         {
-            Akka = Akka,
+            Akka = world.Story.HasAkkaHosting ? "" : Akka,
             AkkaOfVacantSeats = Akka,
             CreateSeatRegistry = user => instance.Machine.Database!.Connect(instance, user),
             CreateTransport = (options, key, times, time) =>
@@ -38,10 +112,8 @@ internal static class Application
         });
         foreach (var feature in world.FeaturesOf(instance.Machine))
         {
-            feature.AddServices(instance, gossip, host.Services);
+            feature.AddToNode(instance, gossip);
         }
-
-        return host.Build();
     }
 
     private static GossipOptions OptionsOf(World world, Machine machine)

@@ -177,7 +177,7 @@ internal sealed class Instance
     {
         try
         {
-            await host.StartAsync();
+            await Application.StartAsync(_world, this, host);
         }
         catch (Exception e)
         {

@@ -28,6 +28,9 @@ internal sealed record Story
     /// <summary>The checks that the story fails, because of a fault that is not fixed.</summary>
     public IReadOnlyList<KnownFault> Expected { get; init; } = [];
 
+    public bool HasAkkaHosting =>
+        Features.Any(feature => feature.Name == AkkaHostingFeature.FeatureName);
+
     public bool HasSeats => Seats is not null;
 
     /// <summary>Whether seats that cannot dial each other must connect through the database.

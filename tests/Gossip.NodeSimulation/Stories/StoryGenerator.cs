@@ -34,6 +34,11 @@ internal sealed record StoryGenerator(IReadOnlyList<string> Features, IReadOnlyL
     {
         var dice = new Dice(seed, "story");
         var features = ChooseFeatures(new(seed, "features"));
+        if (UsesAkkaHosting(seed))
+        {
+            features.Add(new AkkaHostingFeature());
+        }
+
         var hasSites = features.Exists(feature => feature.IsForSites);
         var loads = features.FindAll(feature => feature is not DeploymentFeature);
         var kind = ChoosePlotKind(seed, loads, dice);
@@ -78,9 +83,14 @@ internal sealed record StoryGenerator(IReadOnlyList<string> Features, IReadOnlyL
             Command.Parse($"{feature.Name} {feature.PlanSettings(new(seed, feature.Name))}");
     }
 
+    /// <summary>It has dice of its own, so a seed has the same steps under either host.</summary>
+    private bool UsesAkkaHosting(long seed) => Features.Count == 0
+        ? new Dice(seed, "host").Chance(0.2)
+        : Features.Contains(AkkaHostingFeature.FeatureName);
+
     private List<Feature> ChooseFeatures(Dice dice)
     {
-        var all = Feature.CreateAll().ToList();
+        var all = Feature.CreateAll().Where(feature => feature is not AkkaHostingFeature).ToList();
         var needsSeats = Features.Contains(ServicesFeature.FeatureName);
         var given = all.FindAll(
             feature => Features.Contains(feature.Name) || (needsSeats && feature is SeatsFeature));

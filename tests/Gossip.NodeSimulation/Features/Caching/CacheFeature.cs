@@ -1,4 +1,3 @@
-using Gossip.Actors.Hosting;
 using Gossip.FusionCache;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -74,8 +73,7 @@ internal sealed class CacheFeature : Feature
         new WitnessPlan(plan).AddSteps();
     }
 
-    public override void AddServices(
-        Instance instance, GossipBuilder gossip, IServiceCollection services)
+    public override void AddServices(Instance instance, IServiceCollection services)
     {
         // FusionCache's log has ids of operations that differ between runs.
         var cache = services.AddFusionCache().WithoutLogger().WithOptions(options =>

@@ -1,6 +1,8 @@
 namespace Gossip.NodeSimulation;
 
-/// <summary>A way of running the members, without load of its own. A story has at most one.
+/// <summary>
+/// A way of running the members, without load of its own. A story has at most one, apart from
+/// <see cref="AkkaHostingFeature"/>.
 /// </summary>
 internal abstract class DeploymentFeature : Feature
 {

@@ -107,12 +107,18 @@ internal sealed class EntitiesFeature : Feature
         };
     }
 
-    public override void AddServices(
-        Instance instance, GossipBuilder gossip, IServiceCollection services)
+    public override void AddServices(Instance instance, IServiceCollection services)
     {
         if (Owned is null)
         {
             services.AddSingleton(this).AddSingleton(instance);
+        }
+    }
+
+    public override void AddToNode(Instance instance, GossipBuilder gossip)
+    {
+        if (Owned is null)
+        {
             gossip.WithReplicatedEntity<Notebook>(Name);
         }
     }

@@ -83,8 +83,10 @@ internal sealed class LatestFeature : Feature
         }
     }
 
-    public override void AddServices(
-        Instance instance, GossipBuilder gossip, IServiceCollection services) =>
+    public override void AddServices(Instance instance, IServiceCollection services) =>
+        services.AddGossipLatest<string>(Topic, new() { KeepDeletions = KeepDeletions });
+
+    public override void AddToNode(Instance instance, GossipBuilder gossip) =>
         gossip.AddLatest<string>(Topic, new() { KeepDeletions = KeepDeletions });
 
     public override void OnStarted(Instance instance)

@@ -1,6 +1,5 @@
 using System.Text;
 using Gossip.Actors;
-using Gossip.Actors.Hosting;
 using Gossip.Actors.Protocol;
 using Gossip.Mqtt;
 using Microsoft.Extensions.DependencyInjection;
@@ -82,8 +81,7 @@ internal sealed class MqttFeature : Feature
             : options with { TopicScopes = [.. options.TopicScopes, .. own] };
     }
 
-    public override void AddServices(
-        Instance instance, GossipBuilder gossip, IServiceCollection services) =>
+    public override void AddServices(Instance instance, IServiceCollection services) =>
         services.AddGossipMqtt(new MqttOptions
         {
             Acks = Acks,

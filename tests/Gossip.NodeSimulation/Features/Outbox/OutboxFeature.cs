@@ -1,5 +1,4 @@
 using Gossip.Actors;
-using Gossip.Actors.Hosting;
 using Gossip.Actors.Protocol;
 using Gossip.EntityFrameworkCore;
 using Microsoft.Extensions.DependencyInjection;
@@ -65,8 +64,7 @@ internal sealed class OutboxFeature : Feature
     public override GossipOptions Configure(Machine machine, GossipOptions options) =>
         options with { Topics = [.. options.Topics, TopicRef.Parse(Topic)] };
 
-    public override void AddServices(
-        Instance instance, GossipBuilder gossip, IServiceCollection services)
+    public override void AddServices(Instance instance, IServiceCollection services)
     {
         Instances.Add(instance);
         Rows.WatchClockAfterStart(instance);

@@ -1,7 +1,6 @@
 using System.Globalization;
 using Gossip.Actors;
 using Gossip.Actors.Hosting;
-using Microsoft.Extensions.DependencyInjection;
 
 namespace Gossip.NodeSimulation;
 
@@ -38,8 +37,7 @@ internal sealed class RecurringFeature : Feature
         }
     }
 
-    public override void AddServices(
-        Instance instance, GossipBuilder gossip, IServiceCollection services)
+    public override void AddToNode(Instance instance, GossipBuilder gossip)
     {
         Declare(_tick, _period, Settings.Has("missed") ? Settings.Number("missed") : 1);
         if (_soloStep?.Text("at") == instance.Machine.Name)

@@ -75,8 +75,7 @@ internal sealed class RequestsFeature : Feature
         }
     }
 
-    public override void AddServices(
-        Instance instance, GossipBuilder gossip, IServiceCollection services)
+    public override void AddServices(Instance instance, IServiceCollection services)
     {
         if (HasResponder(instance.Machine))
         {
@@ -84,6 +83,13 @@ internal sealed class RequestsFeature : Feature
                 instance, Settings.Duration("service"), () => AskFromServiceAsync(instance));
             services.AddHostedService(_ => resource);
             services.AddSingleton(new PlannedResponder(this, instance, resource));
+        }
+    }
+
+    public override void AddToNode(Instance instance, GossipBuilder gossip)
+    {
+        if (HasResponder(instance.Machine))
+        {
             gossip.WithResponder<PlannedResponder, string, string>(Topic, new()
             {
                 MaxConcurrency = Concurrency,

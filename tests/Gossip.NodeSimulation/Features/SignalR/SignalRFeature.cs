@@ -1,4 +1,3 @@
-using Gossip.Actors.Hosting;
 using Microsoft.AspNetCore.SignalR.Protocol;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -27,8 +26,7 @@ internal sealed class SignalRFeature : Feature
 
     public override void Plan(Planner plan) => new SignalRPlan(plan).AddSteps();
 
-    public override void AddServices(
-        Instance instance, GossipBuilder gossip, IServiceCollection services) =>
+    public override void AddServices(Instance instance, IServiceCollection services) =>
         services.AddSignalR().AddGossipBackplane(options => options.ApplicationName = "chat");
 
     public override void OnStarted(Instance instance)

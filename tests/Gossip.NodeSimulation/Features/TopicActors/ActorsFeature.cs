@@ -77,11 +77,14 @@ internal sealed class ActorsFeature : Feature
         },
     };
 
-    public override void AddServices(
-        Instance instance, GossipBuilder gossip, IServiceCollection services)
+    public override void AddServices(Instance instance, IServiceCollection services)
     {
         services.AddSingleton(instance);
         services.AddSingleton(_ => HistoryOf(instance));
+    }
+
+    public override void AddToNode(Instance instance, GossipBuilder gossip)
+    {
         gossip.AddMessage<ListActor.Persist>("actor-event");
         gossip.WithTopicActor<ListActor>(Topic, ActorName, new()
         {
