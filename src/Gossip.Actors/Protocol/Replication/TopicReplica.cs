@@ -86,7 +86,6 @@ public sealed class TopicReplica : IStateMachine
     /// <inheritdoc cref="LimitChoice.Declared"/>
     internal TopicLimits? DeclaredLimits
     {
-        get => _limits.Declared;
         init => _limits.Declared = value;
     }
 
@@ -100,42 +99,36 @@ public sealed class TopicReplica : IStateMachine
     /// <inheritdoc cref="HistorySkipping.NeedsHistory"/>
     internal Func<bool> NeedsHistory
     {
-        get => _sync.Pulls.History.NeedsHistory;
         init => _sync.Pulls.History.NeedsHistory = value;
     }
 
     /// <inheritdoc cref="HistorySkipping.Needed"/>
     internal NeededPeriod? Needed
     {
-        get => _sync.Pulls.History.Needed;
         init => _sync.Pulls.History.Needed = value;
     }
 
     /// <inheritdoc cref="MissedEntryReports.ArePossible"/>
     internal Func<bool> ReportsMissed
     {
-        get => _missed.ArePossible;
         init => _missed.ArePossible = value;
     }
 
     /// <inheritdoc cref="MissedEntryReports.WasJoinedEarlier"/>
     internal bool WasJoinedEarlier
     {
-        get => _missed.WasJoinedEarlier;
         init => _missed.WasJoinedEarlier = value;
     }
 
     /// <inheritdoc cref="AbsenceWatch.Awaited"/>
     internal AwaitedMembers? AwaitedMembers
     {
-        get => _memory?.Absence.Awaited;
         init => _memory?.Absence.Awaited = value;
     }
 
     /// <summary>Null if the stored logs can be continued without asking a peer.</summary>
     internal RollbackRisk? RollbackRisk
     {
-        get => _guard.Risk;
         init => _guard.Risk = _memory is null ? value : null;
     }
 

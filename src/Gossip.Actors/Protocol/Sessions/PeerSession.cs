@@ -58,7 +58,6 @@ public sealed class PeerSession(
     /// <inheritdoc cref="SharedTopics.RequestScopes"/>
     internal IReadOnlyDictionary<TopicId, TopicScope>? RequestScopes
     {
-        get => _topics.RequestScopes;
         init => _topics.RequestScopes = value;
     }
 
