@@ -17,4 +17,14 @@ internal static class HeaderReader
                 ? [head]
                 : held;
     }
+
+    /// <summary>Finds the position and arrival of the entry in one slot; null if there is none.
+    /// </summary>
+    public static async Task<StoredEntry?> LocateAsync(
+        IEntryStore store, TopicId topic, LogId log, long seq, CancellationToken stop) =>
+        await store.ReadHeadersAsync(topic, log, new(seq, seq), 1, stop).ConfigureAwait(false)
+            is [{ Id: var entry }]
+        && await store.LocateAsync(entry, entry, 1, stop).ConfigureAwait(false) is [var stored]
+            ? stored
+            : null;
 }

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Threading;
 using Microsoft.Extensions.Logging;
 
 namespace Gossip.Actors.Runtime;
@@ -61,14 +62,8 @@ internal sealed partial class SiteEnrolment
             where hub.Governs(site) && roster.HasNodes(label.Site) && Fits(label)
                 && Array.TrueForAll(hub.FindAll($"{label}"), hub.Governs)
             select CompleteValuesAsync(label, site, replaced);
-        var steps = new List<Task>();
-        foreach (var some in pending.Chunk(SitesAtOnce))
-        {
-            steps.Add(Task.WhenAll(some));
-            await steps[^1].ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
-
-        await Task.WhenAll(steps).ConfigureAwait(false);
+        await InTurn.RunAsync(pending.Chunk(SitesAtOnce), some => Task.WhenAll(some))
+            .ConfigureAwait(false);
         return _completeSets.TryAdd(set, true);
     });
 
@@ -127,13 +122,7 @@ internal sealed partial class SiteEnrolment
         var hasChanged = false;
         foreach (var label in labels)
         {
-            var (topic, isNew) = await PrepareTopicAsync($"{label}", stop).ConfigureAwait(false);
-            hasChanged |= isNew;
-            foreach (var did in site.Nodes.Select(ParseNode))
-            {
-                hasChanged |=
-                    await InviteAsync(topic, did, writes: true, stop).ConfigureAwait(false);
-            }
+            hasChanged |= await AddTopicAsync($"{label}", site, stop).ConfigureAwait(false);
 
             // The site keeps the nodes that the call does not name.
             await CompleteValuesAsync(label, FindTopicOf(site.Name)!.Value, replaced)

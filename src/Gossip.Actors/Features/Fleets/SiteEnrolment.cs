@@ -299,9 +299,14 @@ internal sealed partial class SiteEnrolment(
             return false;
         }
 
-        var (topic, hasChanged) =
-            await PrepareTopicAsync(FleetTopics.MemorySitePrefix + site.Name, stop)
-                .ConfigureAwait(false);
+        return await AddTopicAsync(FleetTopics.MemorySitePrefix + site.Name, site, stop)
+            .ConfigureAwait(false);
+    }
+
+    /// <summary>Prepares a topic, and invites the nodes of a site as its writers.</summary>
+    private async Task<bool> AddTopicAsync(string label, FleetSite site, CancellationToken stop)
+    {
+        var (topic, hasChanged) = await PrepareTopicAsync(label, stop).ConfigureAwait(false);
         foreach (var did in site.Nodes.Select(ParseNode))
         {
             hasChanged |= await InviteAsync(topic, did, writes: true, stop).ConfigureAwait(false);

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Storage;
 
 namespace Gossip.Actors.Runtime;
 
@@ -91,9 +92,8 @@ internal sealed class SiteFigures(
     private Task<DateTimeOffset?> ReadArrivalAsync(
         TopicId topic, LogId log, long slot, CancellationToken stop) =>
         storage.AskAsync<DateTimeOffset?>(async store =>
-            await store.ReadHeadersAsync(topic, log, new(slot, slot), 1, stop).ConfigureAwait(false)
-                is [{ Id: var entry }]
-            && await store.LocateAsync(entry, entry, 1, stop).ConfigureAwait(false) is [var stored]
+            await HeaderReader.LocateAsync(store, topic, log, slot, stop).ConfigureAwait(false)
+                is { } stored
                 ? DateTimeOffset.FromUnixTimeMilliseconds(stored.ArrivedAt)
                 : null);
 

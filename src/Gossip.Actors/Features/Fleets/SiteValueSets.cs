@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Threading;
 
 namespace Gossip.Actors.Runtime;
 
@@ -38,8 +39,8 @@ internal sealed class SiteValueSets(
                 Failure = "The hub cannot update the sets of latest values of its sites",
                 Owner = "sets",
                 Run = _ => Task.WhenAll(
-                    ForEachAsync(hub.Values, enrolment.RevokeRemovedAsync),
-                    ForEachAsync(enrolment.IncompleteSets, enrolment.CompleteSetAsync)),
+                    InTurn.RunAsync(hub.Values, enrolment.RevokeRemovedAsync),
+                    InTurn.RunAsync(enrolment.IncompleteSets, enrolment.CompleteSetAsync)),
             });
         }
     }
@@ -70,7 +71,7 @@ internal sealed class SiteValueSets(
         enrolment.NoteSet(set);
         await enrolment.CompleteSetAsync(set)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await ForEachAsync(TopicsOf(set), topic => OpenAsync(topic, node.Stopping).AsTask())
+        await InTurn.RunAsync(TopicsOf(set), topic => OpenAsync(topic, node.Stopping).AsTask())
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
@@ -96,26 +97,13 @@ internal sealed class SiteValueSets(
         JoinedTopic topic, CancellationToken stop) =>
         latest.Find(topic.Id) ?? await OpenAsync(topic, stop).ConfigureAwait(false);
 
-    /// <summary>An item that fails does not keep the others from their turn.</summary>
-    private static async Task ForEachAsync<T>(IEnumerable<T> items, Func<T, Task> run)
-    {
-        var steps = new List<Task>();
-        foreach (var item in items)
-        {
-            steps.Add(run(item));
-            await steps[^1].ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
-
-        await Task.WhenAll(steps).ConfigureAwait(false);
-    }
-
     private ValueTask<LatestTopic> OpenAsync(JoinedTopic topic, CancellationToken stop) =>
         latest.OpenAsync(
             new(topic.Id, topic.Name),
             _options.GetValueOrDefault(ValuesLabel.Of(topic.Name)!.Set) ?? new(),
             stop);
 
-    private Task OptInAsync(CancellationToken stop) => ForEachAsync(
+    private Task OptInAsync(CancellationToken stop) => InTurn.RunAsync(
         from topic in topics.Joined
         where hub.IsValues(topic.Name) && latest.Find(topic.Id) is null
             && topics.IsReady(topic.Name)

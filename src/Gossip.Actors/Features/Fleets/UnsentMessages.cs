@@ -1,4 +1,5 @@
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Storage;
 
 namespace Gossip.Actors.Runtime;
 
@@ -158,10 +159,8 @@ internal sealed class UnsentMessages(
     private Task<long> PositionOfAsync(
         TopicId topic, LogId log, long seq, CancellationToken stop) =>
         storage.AskAsync(async store =>
-            await store.ReadHeadersAsync(topic, log, new(seq, seq), 1, stop).ConfigureAwait(false)
-                is [{ Id: var entry }]
-            && await store.LocateAsync(entry, entry, 1, stop).ConfigureAwait(false)
-                is [{ Position: > 0 and var position }]
+            await HeaderReader.LocateAsync(store, topic, log, seq, stop).ConfigureAwait(false)
+                is { Position: > 0 and var position }
                 ? position
                 : long.MaxValue);
 
