@@ -63,7 +63,7 @@ internal sealed class LatestLimit(
                 continue;
             }
 
-            var (current, content) = (Find(key), KeyedWrite.ContentOf(message));
+            var (current, content) = (reader.FindWinner(key), KeyedWrite.ContentOf(message));
             var isDeletion = KeyedWrite.IsDeletionIn(content);
 
             // The headers of a deletion can be larger than the value that it removes.
@@ -82,14 +82,6 @@ internal sealed class LatestLimit(
         if (refusal is not null)
         {
             throw new GossipException("latest-full", $"{refusal}");
-        }
-    }
-
-    private KeyedWrite? Find(string key)
-    {
-        lock (reader.Gate)
-        {
-            return reader.Table.Find(key);
         }
     }
 }

@@ -47,6 +47,15 @@ internal sealed class LatestReader
     /// <summary>The last entry that had a malformed message.</summary>
     public Dot? LastMalformed { get; private set; }
 
+    /// <summary>Returns the winning write of a key, even a deletion or an expired one.</summary>
+    public KeyedWrite? FindWinner(string key)
+    {
+        lock (Gate)
+        {
+            return Table.Find(key);
+        }
+    }
+
     /// <summary>Applies all that was delivered when the topic made a report.</summary>
     /// <param name="delivery">The report.</param>
     /// <param name="policy">The policy of an owned topic.</param>

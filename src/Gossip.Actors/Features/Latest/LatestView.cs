@@ -12,14 +12,8 @@ internal sealed class LatestView(
 
     private long Now => node.Clock.Judge().ExpiredBy;
 
-    /// <summary>Returns the winning write of a key, even a deletion or an expired one.</summary>
-    public KeyedWrite? FindWinner(string key)
-    {
-        lock (reader.Gate)
-        {
-            return reader.Table.Find(key);
-        }
-    }
+    /// <inheritdoc cref="LatestReader.FindWinner"/>
+    public KeyedWrite? FindWinner(string key) => reader.FindWinner(key);
 
     /// <summary>It reads the clock only for a value that can expire.</summary>
     public KeyedWrite? FindValue(string key) =>
