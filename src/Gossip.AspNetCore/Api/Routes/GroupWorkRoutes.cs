@@ -32,7 +32,8 @@ internal sealed class GroupWorkRoutes(
         routes.MapPost($"{one}/leave", Json(LeaveAsync)).AcceptsPattern().Needs(Scope.Read);
         routes.MapDelete(one, Json(DeleteAsync)).Needs(Scope.Admin);
         MapSettle("acknowledge", (worker, tokens, _) => worker.AcknowledgeAsync(tokens));
-        MapSettle("reject", RejectAsync);
+        MapSettle("reject", (worker, tokens, asked) => worker.RejectAsync(
+            tokens, asked.Error ?? "The client rejected the message.", asked.Permanent == true));
         MapSettle("release", (worker, tokens, _) => worker.ReleaseAsync(tokens));
         MapSettle("extend", (worker, tokens, _) => Task.FromResult(worker.Extend(tokens)));
 
@@ -45,15 +46,6 @@ internal sealed class GroupWorkRoutes(
                 return new SettledShape(
                     Find(name) is { } worker ? await settle(worker, tokens, asked) : 0);
             })).AcceptsPattern().ReadsBody().Needs(Scope.Read);
-    }
-
-    private static Task<int> RejectAsync(
-        SharedGroupWorker worker, long[] tokens, SettleRequestShape asked)
-    {
-        var error = asked.Error ?? "The client rejected the message.";
-        return asked.Permanent == true
-            ? worker.RejectPermanentlyAsync(tokens, error)
-            : worker.RejectAsync(tokens, error);
     }
 
     private static async Task<(long[] Tokens, SettleRequestShape Asked)> ReadTokensAsync(

@@ -99,11 +99,10 @@ internal sealed class SharedGroupWorker
     public Task<int> AcknowledgeAsync(long[] tokens) =>
         SettleAsync(tokens, (worker, held) => worker.AcknowledgeAsync(held));
 
-    public Task<int> RejectAsync(long[] tokens, string error) =>
-        SettleAsync(tokens, (worker, held) => worker.RejectAsync(held, error));
-
-    public Task<int> RejectPermanentlyAsync(long[] tokens, string error) =>
-        SettleAsync(tokens, (worker, held) => worker.RejectPermanentlyAsync(held, error));
+    public Task<int> RejectAsync(long[] tokens, string error, bool isPermanent) =>
+        SettleAsync(tokens, (worker, held) => isPermanent
+            ? worker.RejectPermanentlyAsync(held, error)
+            : worker.RejectAsync(held, error));
 
     public Task<int> ReleaseAsync(long[] tokens) =>
         SettleAsync(tokens, (worker, held) => worker.ReleaseAsync(held));
@@ -230,7 +229,9 @@ internal sealed class SharedGroupWorker
 
         foreach (var tokens in fetches)
         {
-            await RejectAsync(isStopping ? [] : tokens[..1], "It was not acknowledged in time.");
+            await RejectAsync(
+                isStopping ? [] : tokens[..1], "It was not acknowledged in time.",
+                isPermanent: false);
             await ReleaseAsync(tokens);
         }
     }
