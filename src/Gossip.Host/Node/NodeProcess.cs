@@ -176,8 +176,7 @@ internal static class NodeProcess
             await (node?.DisposeAsync() ?? default);
             if (e is GossipException refusal)
             {
-                throw new CommandException(
-                    ExitCode.AtStart(refusal.Code), refusal.Code, refusal.Message);
+                throw CommandException.AtStart(refusal);
             }
 
             throw;

@@ -1,3 +1,5 @@
+using Gossip.Actors;
+
 namespace Gossip.Host.Output;
 
 /// <summary>
@@ -16,6 +18,10 @@ internal class CommandException(
 
     public static CommandException Failed(string code, string message) =>
         new(Contracts.ExitCode.Failed, code, message);
+
+    /// <summary>The error of a node, or of its listener, that could not start.</summary>
+    public static CommandException AtStart(GossipException refusal) =>
+        new(Contracts.ExitCode.AtStart(refusal.Code), refusal.Code, refusal.Message);
 
     /// <summary>Reads a file that a user named.</summary>
     /// <exception cref="CommandException">usage: it cannot be read.</exception>

@@ -1,6 +1,5 @@
 using Gossip.Actors;
 using Gossip.Host.Configuration;
-using Gossip.Host.Contracts;
 using Gossip.Host.Output;
 using Gossip.Mqtt;
 using Gossip.Mqtt.Transport;
@@ -77,8 +76,7 @@ internal sealed class MqttServer(MqttListener listener, MqttAuthentication authe
 
             if (e is GossipException refusal)
             {
-                throw new CommandException(
-                    ExitCode.AtStart(refusal.Code), refusal.Code, refusal.Message);
+                throw CommandException.AtStart(refusal);
             }
 
             throw;
