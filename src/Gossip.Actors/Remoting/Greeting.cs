@@ -39,11 +39,6 @@ internal sealed record Greeting(AkkaAddress Address, bool IsMember)
     /// <summary>Null unless the peer is a member with a seat in another database.</summary>
     public ServiceSeat? ServiceSeat { get; init; }
 
-    /// <exception cref="TransportException">The peer disconnected, or does not greet.</exception>
-    public static Task<Greeting> ExchangeAsync(
-        IConnection connection, LocalGreeting self, Membership members, CancellationToken stop) =>
-        ExchangeAsync(connection, self, members, readsFirst: false, isAccepted: false, stop);
-
     /// <summary>
     /// Exchanges greetings. With <paramref name="readsFirst"/>, this side greets only after the
     /// peer has, because the <see cref="FirstRelease"/> bans a node that keeps greeting it.

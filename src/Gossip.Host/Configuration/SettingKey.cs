@@ -31,8 +31,6 @@ internal sealed class SettingKey(string name, SettingType type, string owner = "
     /// <summary>Whether a variable or a flag may say none.</summary>
     public bool IsNullable => type.IsNullable;
 
-    public string LastWord => Path[(Path.LastIndexOf('.') + 1)..];
-
     /// <summary>Environment variable, such as GOSSIP_TIMES_ROUND_INTERVAL.</summary>
     public string Variable => OptionKey.VariableOf(name);
 

@@ -76,17 +76,6 @@ internal sealed class ApiServer : IAsyncDisposable
 
     public IReadOnlyList<Endpoint> Endpoints => _api.Endpoints;
 
-    /// <exception cref="IOException">The address is taken.</exception>
-    /// <exception cref="CommandException">Tokens or TLS cannot be used.</exception>
-    public static async Task<ApiServer> StartAsync(
-        GossipNode node, Settings settings, ILoggerFactory logs, TimeProvider time,
-        CancellationToken stop)
-    {
-        var server = await new ApiServer(settings, logs, time).ListenAsync(stop);
-        server.Serve(node, settings.Options, time);
-        return server;
-    }
-
     /// <summary>Starts listening; reports "not ready" until <see cref="Serve"/>.</summary>
     /// <exception cref="IOException">The address is taken; the server is disposed.</exception>
     public async Task<ApiServer> ListenAsync(CancellationToken stop)

@@ -104,8 +104,15 @@ internal sealed class CheckpointRig : IDisposable
         await _store.JoinAsync(Topic, null, default);
         await _store.LoadAsync(Topic, 1, default);
         await StoreAsync(stored);
-        await Node.Entities.KeepWithdrawnAsync(_store, View);
-        var standing = View.Standing;
+        var view = View;
+        await foreach (var (payload, entry) in new CheckpointCatalog(_store)
+            .ReadWithdrawnAsync(view, new Notebook().TypeName, default))
+        {
+            Checkpoints.Add(payload, entry, isWithdrawn: true);
+        }
+
+        var standing = view.Standing;
+        Node.Entities.Follow(standing);
         Node.Receive(stored.Where(entry => !standing.IsWithdrawn(CheckpointSource.Of(entry.Dot))));
     }
 

@@ -36,11 +36,11 @@ public sealed class MerkleSetTests
 
             if (i % elements == 0)
             {
-                Assert.Equal(MerkleTree.Root(ElementSet.Of(held)), set.Root);
+                Assert.Equal(MerkleTree.Of(ElementSet.Of(held)).Hash, set.Root);
             }
         }
 
         held.ToList().ForEach(set.Remove);
-        Assert.Equal(MerkleTree.Root(ElementSet.Of([])), set.Root);
+        Assert.Equal(MerkleTree.Of(ElementSet.Of([])).Hash, set.Root);
     }
 }

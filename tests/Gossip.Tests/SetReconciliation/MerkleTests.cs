@@ -12,14 +12,14 @@ public sealed class MerkleTests
         foreach (var count in new[] { 0, 1, 16, 17, 300, 5000 })
         {
             var elements = SetPair.Elements(random, count);
-            var root = MerkleTree.Root(ElementSet.Of(elements));
+            var root = MerkleTree.Of(ElementSet.Of(elements)).Hash;
             random.Shuffle(elements);
 
-            Assert.Equal(root, MerkleTree.Root(ElementSet.Of([.. elements, .. elements])));
-            Assert.NotEqual(root, MerkleTree.Root(ElementSet.Of(elements.Append(7u))));
+            Assert.Equal(root, MerkleTree.Of(ElementSet.Of([.. elements, .. elements])).Hash);
+            Assert.NotEqual(root, MerkleTree.Of(ElementSet.Of(elements.Append(7u))).Hash);
             if (count > 0)
             {
-                Assert.NotEqual(root, MerkleTree.Root(ElementSet.Of(elements.Skip(1))));
+                Assert.NotEqual(root, MerkleTree.Of(ElementSet.Of(elements.Skip(1))).Hash);
             }
         }
     }

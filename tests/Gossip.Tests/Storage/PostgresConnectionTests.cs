@@ -188,7 +188,8 @@ public sealed class PostgresConnectionTests(PostgresServer server) : IClassFixtu
 
     private Task RunSlowStatementAsync() => Task.Run(() =>
     {
-        var database = new PostgresDatabase($"{server.DefaultDatabase};Command Timeout=0");
+        var database = new PostgresDatabase(
+            new PostgresConnections(new($"{server.DefaultDatabase};Command Timeout=0")));
         using var session = database.OpenReader();
         var backend = session.Scalar("SELECT pg_backend_pid()");
 

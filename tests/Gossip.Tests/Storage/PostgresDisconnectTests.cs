@@ -35,7 +35,8 @@ public sealed class PostgresDisconnectTests(PostgresServer server) : IClassFixtu
     [StoreFact]
     public void An_error_on_a_working_connection_is_unchanged()
     {
-        using var session = new PostgresDatabase(server.DefaultDatabase).OpenReader();
+        var connections = new PostgresConnections(new(server.DefaultDatabase));
+        using var session = new PostgresDatabase(connections).OpenReader();
 
         Assert.Throws<InvalidCastException>(() => session.Scalar("SELECT ?1", new Version()));
     }

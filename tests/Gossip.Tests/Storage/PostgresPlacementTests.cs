@@ -55,7 +55,7 @@ public sealed class PostgresPlacementTests(PostgresServer server)
             names.Select(name => $"CREATE TABLE public.{name} AS SELECT 1 AS own;")));
 
         Assert.Null(await WriteAsync(_database));
-        new PostgresActorTables(new(_database), NullLogger.Instance).Prepare("news/actor/1");
+        ActorTablesOf(_database).Prepare("news/actor/1");
 
         Assert.Equal((long)names.Length, await QueryAsync(
             "SELECT count(*) FROM information_schema.columns WHERE table_schema = 'public'"));
@@ -69,7 +69,7 @@ public sealed class PostgresPlacementTests(PostgresServer server)
         await QueryAsync(ToPublic);
 
         Assert.Matches("^1 .*stay in the schema public", await DescribeAsync(AsRole));
-        var actors = new PostgresActorTables(new(AsRole), NullLogger.Instance);
+        var actors = ActorTablesOf(AsRole);
         actors.Prepare("news/actor/1");
         Assert.Null(actors.Schema);
 
@@ -108,7 +108,7 @@ public sealed class PostgresPlacementTests(PostgresServer server)
     public async Task No_schema_is_created_that_hides_the_journal_from_others_with_the_role()
     {
         await QueryAsync("CREATE TABLE public.journal(own text)");
-        var actors = new PostgresActorTables(new(_database), NullLogger.Instance);
+        var actors = ActorTablesOf(_database);
         actors.Prepare("news/actor/1");
         Assert.Null(actors.Schema);
         Assert.Equal("public", await QueryAsync("SELECT current_schema()"));
@@ -141,6 +141,9 @@ public sealed class PostgresPlacementTests(PostgresServer server)
         Assert.Contains("host:port:database:user:password", refusal.Message);
         Assert.DoesNotContain("only-the-password", refusal.Message);
     }
+
+    private static PostgresActorTables ActorTablesOf(string database) =>
+        new(new(new PostgresConnections(new(database))), NullLogger.Instance);
 
     private Task<object?> QueryAsync(string sql) => PostgresServer.QueryAsync(_database, sql);
 

@@ -14,7 +14,7 @@ internal sealed class MerkleSet
 
     private readonly Node _root = new(0);
 
-    /// <summary>The same as <see cref="MerkleTree.Root"/> of the elements.</summary>
+    /// <summary>The same as the hash of a <see cref="MerkleTree"/> of the elements.</summary>
     public UInt128 Root => _root.Hash;
 
     public void Add(UInt128 element) => _root.Add(element);

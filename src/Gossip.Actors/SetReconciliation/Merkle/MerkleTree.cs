@@ -63,9 +63,6 @@ internal sealed class MerkleTree
     public static MerkleTree Of(ElementSet set, int bucketLevel = BucketLevel) =>
         new(set, bucketLevel, 0, 0, 0, set.Count);
 
-    /// <summary>Two sets are equal if their roots are.</summary>
-    public static UInt128 Root(ElementSet set) => Of(set).Hash;
-
     /// <summary>The next 4 bits of an element, or of a prefix, below a node of a level.</summary>
     public static int ChildOf(UInt128 element, int level) =>
         (int)(element >> (124 - (4 * level))) & (Fanout - 1);

@@ -7,11 +7,6 @@ namespace Gossip.Actors.Storage;
 /// <summary>A database of PostgreSQL, as a store uses it.</summary>
 internal class PostgresDatabase(PostgresConnections connections) : ISqlDatabase
 {
-    public PostgresDatabase(string connectionString)
-        : this(new PostgresConnections(new(connectionString)))
-    {
-    }
-
     /// <summary>The schema of the store; see <see cref="PostgresPlacement"/>.</summary>
     public string Schema { get; set; } = PostgresSchema.Name;
 

@@ -50,18 +50,6 @@ internal sealed class ModelEntities<TCommand, TEvent, TState> : IDisposable
         }
     }
 
-    /// <summary>Reads the withdrawn checkpoints; call it before the first entry.</summary>
-    public async Task KeepWithdrawnAsync(IEntryStore store, CheckpointView view)
-    {
-        await foreach (var (payload, entry) in new CheckpointCatalog(store)
-            .ReadWithdrawnAsync(view, _entity.TypeName, default).ConfigureAwait(false))
-        {
-            Index.Checkpoints.Add(payload, entry, isWithdrawn: true);
-        }
-
-        Follow(view.Standing);
-    }
-
     public void Erase(Entry entry) => Update(Replica.Erase(entry));
 
     public EntityFold<TEvent, TState> FoldOf(string id) => HistoryOf(id).Current;

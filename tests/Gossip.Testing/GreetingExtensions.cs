@@ -1,0 +1,17 @@
+using Gossip.Actors.Remoting;
+using Gossip.Actors.Transport;
+
+namespace Gossip.Tests;
+
+internal static class GreetingExtensions
+{
+    extension(Greeting)
+    {
+        /// <summary>Exchanges greetings as the side that has dialled, and greets first.</summary>
+        public static Task<Greeting> ExchangeAsync(
+            IConnection connection, LocalGreeting self, Membership members,
+            CancellationToken stop) =>
+            Greeting.ExchangeAsync(
+                connection, self, members, readsFirst: false, isAccepted: false, stop);
+    }
+}
