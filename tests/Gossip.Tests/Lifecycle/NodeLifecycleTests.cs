@@ -1,4 +1,3 @@
-using Gossip.Actors;
 using Gossip.Actors.Runtime;
 using Gossip.Tests.Nodes;
 using Microsoft.Extensions.Logging;
