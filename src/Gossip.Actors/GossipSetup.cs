@@ -221,7 +221,7 @@ public sealed class GossipSetup : Setup, IAsyncDisposable
 
         if (!IsOwn)
         {
-            AkkaShutdown.Allow(Options.Times.StopTimeout, system.Settings);
+            AkkaShutdown.LengthenPhase(Options.Times.StopTimeout, system.Settings);
         }
     }
 

@@ -1,4 +1,6 @@
+using System.Collections.Immutable;
 using System.Globalization;
+using System.Runtime.CompilerServices;
 using System.Text.RegularExpressions;
 using Gossip.Actors;
 using Gossip.Actors.Runtime;
@@ -45,6 +47,31 @@ public sealed partial class LifecyclePageTests
             limit => string.Create(CultureInfo.InvariantCulture, $"{limit.TotalSeconds} s"));
         Assert.Equal(RowsOf("The stop"), seen.Zip([.. texts, "They have ended", "It is done"]));
     }
+
+    /// <summary>The order follows from the list of parts, where a move would go unnoticed.
+    /// </summary>
+    [Theory]
+    [InlineData(nameof(StopStage.Handover), "ShutdownHandover GroupParts")]
+    [InlineData(nameof(StopStage.Goodbye), "NodeActors GroupParts NodeFrame")]
+    [InlineData(nameof(StopStage.Actors), "NodeActors GroupParts NodeLifecycle NodeSystem")]
+    [InlineData(nameof(StopStage.Close), "GroupParts NodeLifecycle PeerParts ResourceSteps")]
+    public async Task The_steps_that_depend_on_each_other_stop_in_order(string stage, string parts)
+    {
+        await using var node = await StartAsync();
+
+        // NodeLifecycle stands for a step without a wait, which that class wraps.
+        var owners =
+            from step in StopsOf(node.Lifecycle).Reverse()
+            where step.Stage == Enum.Parse<StopStage>(stage)
+            let type = step.Run.Method.DeclaringType!
+            select (type.DeclaringType ?? type).Name;
+
+        Assert.Equal(parts, string.Join(' ', owners));
+    }
+
+    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_stops")]
+    private static extern ref ImmutableList<(StopStage Stage, Func<NodeStop, Task> Run)> StopsOf(
+        NodeLifecycle lifecycle);
 
     private static Task<GossipNode> StartAsync() => GossipNode.StartAsync(
         new() { Listen = null }, NullLoggerFactory.Instance, TimeProvider.System);

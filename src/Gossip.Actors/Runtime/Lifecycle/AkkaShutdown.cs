@@ -26,7 +26,7 @@ internal static class AkkaShutdown
     /// Lengthens the phase to the stop timeout, unless the application has set a timeout for it.
     /// Akka.NET reads the phases once, so this must happen while the system starts.
     /// </summary>
-    public static void Allow(TimeSpan stopTimeout, Settings settings)
+    public static void LengthenPhase(TimeSpan stopTimeout, Settings settings)
     {
         var builtIn = ConfigurationFactory.Default().GetTimeSpan(DefaultTimeoutSetting);
         if (stopTimeout > builtIn && settings.Config.GetTimeSpan(DefaultTimeoutSetting) == builtIn)

@@ -30,7 +30,7 @@ internal sealed class NodeCore : IVacantSeatNode
             resources.Files, setup.Connections, given.DecorateJob,
             IsVacantSeat: given.VacantSeat is not null, RefusesPublishes));
         var damaged = new DamagedEntries(logger);
-        new ResourceSteps(frame, setup, damaged).Register();
+        ResourceSteps.AddTo(frame, setup, damaged);
         HandlerTimeLimits = new(frame.Node, plan);
 
         // Peers, and whether the topics have caught up with them.
@@ -69,7 +69,7 @@ internal sealed class NodeCore : IVacantSeatNode
             frame, lease, resources.SeatTransport, _seatCatchUp!, peers, topics, Removal.Leaving,
             Latest, Groups.Directory, StartVacantSeatAsync);
 
-        // What covers all features.
+        // What covers all features. The handover and the sessions end before the groups' steps.
         Status = new(
             frame, resources.Listener, resources.DialingTransport, () => akka.IsMember, Messaging,
             Conditions, Administration.KeyRotation, damaged, TopicActors, Latest, Trust,

@@ -12,14 +12,15 @@ internal sealed class ResourceSteps(NodeFrame frame, GossipSetup setup, DamagedE
 {
     private ILogger Logger => frame.Node.Logger;
 
-    public void Register()
+    public static void AddTo(NodeFrame frame, GossipSetup setup, DamagedEntries damaged)
     {
+        var steps = new ResourceSteps(frame, setup, damaged);
         var replayed = setup.Options.LatestTopics.Select(topic => topic.Name.Value);
         replayed.Concat(setup.Parts.ActorTopics).ToList().ForEach(frame.Replayed.Add);
-        frame.Lifecycle.OnStart(StartStage.Store, ReportSettings);
-        frame.Lifecycle.OnStart(StartStage.Store, WatchResources);
-        frame.Lifecycle.OnStart(StartStage.Intake, LogStart);
-        frame.Lifecycle.OnStop(StopStage.Close, ReleaseAsync);
+        frame.Lifecycle.OnStart(StartStage.Store, steps.ReportSettings);
+        frame.Lifecycle.OnStart(StartStage.Store, steps.WatchResources);
+        frame.Lifecycle.OnStart(StartStage.Intake, steps.LogStart);
+        frame.Lifecycle.OnStop(StopStage.Close, steps.ReleaseAsync);
     }
 
     private static IEnumerable<NodeProblem> FindProblemsOf(LateListener late)
