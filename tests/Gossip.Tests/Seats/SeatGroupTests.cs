@@ -93,24 +93,42 @@ public sealed class SeatGroupTests(PostgresServer server) : IClassFixture<Postgr
     }
 
     [StoreFact]
-    public async Task An_instance_waits_if_a_member_with_a_disk_has_used_the_exported_secret()
+    public Task An_instance_waits_if_a_member_with_a_disk_has_used_the_exported_secret() =>
+        WaitForFormerMemberAsync(keepsNotes: true);
+
+    /// <summary>Release 0.5.0 kept no notes, but remembered its members in its store.</summary>
+    [StoreFact]
+    public Task An_instance_waits_for_a_member_that_only_an_earlier_release_has_met() =>
+        WaitForFormerMemberAsync(keepsNotes: false);
+
+    private async Task WaitForFormerMemberAsync(bool keepsNotes)
     {
         await using var shop = await CreateAsync(server);
         await using var disks = new Cluster();
         var first = await shop.StartAsync(InNetwork);
         var secret = await shop.QueryAsync("SELECT member_secret FROM gossip_seats.networks");
         var member = await disks.StartAsync("a", o => o with { MemberSecret = $"{secret}" }, first);
-        await UntilAsync(
-            () => !first.PeerExpectations.HasOnlySeatedMembers, "The member is not recorded.");
+        const string Notes = "gossip_seats.left_topics WHERE name LIKE 'note %'";
+        await Cluster.UntilAsync(
+            async () => await shop.QueryAsync($"SELECT count(*) FROM {Notes}") is > 0L,
+            () => "The member is not recorded.");
         await disks.StopAsync(member);
         await first.DisposeAsync();
+        await shop.QueryAsync(keepsNotes
+            ? "INSERT INTO gossip_seats.left_topics SELECT network, application, "
+                + $"replace(name, ' disk', ' watch') FROM {Notes} ON CONFLICT DO NOTHING"
+            : $"DELETE FROM {Notes}");
 
         var next = await shop.StartAsync(InNetwork);
 
         await AssertThatWorkerWaitsAsync(next);
 
-        static GossipOptions InNetwork(GossipOptions options) =>
-            options with { Network = RigDefaults.Network };
+        // An instance trusts its own notes only once its members have had time to dial it.
+        static GossipOptions InNetwork(GossipOptions options) => options with
+        {
+            Network = RigDefaults.Network,
+            Times = options.Times with { RedialMax = TimeSpan.FromHours(1) },
+        };
     }
 
     private async Task StartTogetherAsync(Func<GossipOptions, GossipOptions> with)

@@ -34,28 +34,37 @@ public sealed class SeatRulesTests
 
     [Theory]
     [InlineData(true, 1, 100, true)]
-    [InlineData(true, 29, 100, true)]
-    [InlineData(true, 30, 100, false)]
-    [InlineData(false, 29, 100, true)]
-    [InlineData(false, 30, 100, false)]
-    [InlineData(false, 500, 29, true)]
-    public void An_instance_may_run_until_its_seat_is_released_or_taken_or_its_lease_ends(
+    [InlineData(true, 599, 1000, true)]
+    [InlineData(true, 600, 1000, false)]
+    [InlineData(false, 45, 1000, true)]
+    [InlineData(false, 600, 1000, false)]
+    [InlineData(false, 5000, 29, true)]
+    public void An_instance_may_run_until_it_releases_its_seat_or_any_outage_is_over(
         bool isLocked, int secondsSinceRenewal, int uptime, bool mayRun)
     {
-        var seat = Held(2) with
-        {
-            Application = "other",
-            IsLocked = isLocked,
-            SinceRenewal = TimeSpan.FromSeconds(secondsSinceRenewal),
-        };
+        var silence = TimeSpan.FromSeconds(secondsSinceRenewal);
+        var seat = Held(2) with { IsLocked = isLocked, SinceRenewal = silence, SinceUse = silence };
 
         Assert.Equal(mayRun ? [seat.Did] : [], OccupantsBeside(seat));
         Assert.Empty(OccupantsBeside(seat with { IsReleased = true }));
-        Assert.Empty(OccupantsBeside(seat with { Claim = new(2, Instance: 99) }));
 
         IEnumerable<Did> OccupantsBeside(Seat other) =>
             (ListOf(other) with { ServerUptime = TimeSpan.FromSeconds(uptime) })
-                .FindOccupants(Own)!;
+                .FindOccupants(Own, TimeSpan.Zero)!;
+    }
+
+    [Theory]
+    [InlineData(4, true)]
+    [InlineData(5, false)]
+    public void An_instance_whose_seat_is_taken_gets_time_to_end_its_handlers(
+        int seconds, bool mayRun)
+    {
+        var since = TimeSpan.FromSeconds(seconds);
+        var read = Held(2) with { Claim = new(2, Instance: 99), SinceRenewal = since };
+        var takenOver = Own with { IsTakenOver = true };
+
+        Assert.Equal(mayRun ? [read.Did] : [], ListOf(read).FindOccupants(Own, TimeSpan.Zero)!);
+        Assert.Equal(mayRun, ListOf().FindOccupants(takenOver, since) is null);
     }
 
     [Fact]
@@ -63,7 +72,7 @@ public sealed class SeatRulesTests
     {
         var taken = Own with { Claim = new(2, Instance: 99), Occupant = 99 };
 
-        Assert.Null(new SeatList([taken], Now, 13).FindOccupants(Own));
+        Assert.Null(new SeatList([taken], Now, 13).FindOccupants(Own, Now));
     }
 
     [Fact]

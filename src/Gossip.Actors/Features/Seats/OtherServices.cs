@@ -118,7 +118,14 @@ internal sealed class OtherServices(
             where facts.HoldingsOf(topic.Id)?.Copies
                 .Any(copy => members.Any(member => member.Did == copy.Did)) == true
             select OutsideContacts.NameTopic(topic.Id);
-        return [.. members.Select(OutsideContacts.NameMember), .. answered, .. own, .. shared];
+        HashSet<string> seen =
+            [.. members.Select(OutsideContacts.NameMember), .. answered, .. own, .. shared];
+        if (facts.RemembersSeatlessMember && node.Now.Elapsed > node.Options.Times.RedialWait)
+        {
+            seen.Add(OutsideContacts.Watch);
+        }
+
+        return seen;
     }
 
     private void LogApplications()

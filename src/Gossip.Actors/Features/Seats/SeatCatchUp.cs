@@ -126,7 +126,9 @@ internal sealed class SeatCatchUp(
         // The renewal reports a database that cannot be used.
         var list = _list.AskAsync(topic);
         var failure = await Attempts.CatchAsync(list).ConfigureAwait(false);
-        return failure is null ? (await list.ConfigureAwait(false)).FindOccupants(lease.Own) : null;
+        return failure is null
+            ? (await list.ConfigureAwait(false)).FindOccupants(lease.Own, node.Now.Elapsed)
+            : null;
     }
 
     public bool IsCurrent(TopicId topic, TimeSpan resumedAt, TimeSpan askInterval)

@@ -80,6 +80,7 @@ internal sealed class SeatLease : ISeatAdmission, IAsyncDisposable
                 if (await TryFollowAsync(registry, choice, passphrase, stop).ConfigureAwait(false)
                     is var (own, signer))
                 {
+                    own = own with { IsTakenOver = list.Find(own.Id) is { } it && list.MayRun(it) };
                     return new(registry, own, secret, passphrase, time) { Signer = signer };
                 }
 

@@ -11,6 +11,10 @@ namespace Gossip.Actors.Protocol;
 /// <remarks>Each note is the number of a day, followed by what was seen on that day.</remarks>
 internal sealed class OutsideContacts
 {
+    /// <summary>Says that an instance which keeps notes has run for long enough to be dialed.
+    /// </summary>
+    public const string Watch = "watch";
+
     /// <summary>A member that has been away for this many days is no longer expected.</summary>
     private const int DaysKept = 7;
 
@@ -40,6 +44,9 @@ internal sealed class OutsideContacts
 
     public bool HasMetDisk => _notes.Contains(Disk);
 
+    /// <summary>Release 0.5.0 kept no notes, so it may have met a disk unnoticed.</summary>
+    public bool HasWatched => _notes.Contains(Watch);
+
     /// <summary>Describes a member that has no seat in this database.</summary>
     public static string NameMember(Peer member) => member.Service is null ? Disk : Service;
 
@@ -63,7 +70,8 @@ internal sealed class OutsideContacts
     /// </summary>
     public NoteChanges Plan(IReadOnlySet<string> seen, long today)
     {
-        var lasting = _bootstrap.Select(SeatAt).Concat(_bootstrap.Select(DiskAt)).Append(Service);
+        var lasting = _bootstrap.Select(SeatAt).Concat(_bootstrap.Select(DiskAt))
+            .Concat([Service, Watch]);
         var added =
             from one in seen
             where !_notes[one].Any(row => row.Day >= today)

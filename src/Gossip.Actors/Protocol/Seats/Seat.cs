@@ -25,6 +25,9 @@ internal sealed record Seat(long Id, Did Did, string Application)
     /// <summary>Whether the holder has given it back.</summary>
     public bool IsReleased { get; init; }
 
+    /// <summary>Whether this instance has taken it from one that may have been running.</summary>
+    public bool IsTakenOver { get; init; }
+
     /// <summary>Whether the holder is connected to the database.</summary>
     public bool IsLocked { get; init; }
 

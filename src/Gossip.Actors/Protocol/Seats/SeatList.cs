@@ -27,6 +27,12 @@ internal sealed record SeatList(ImmutableArray<Seat> Seats, TimeSpan ServerUptim
     /// <summary>Most readings take about a second. A starting instance ends a longer one.</summary>
     private static readonly TimeSpan ReadingWaitMax = TimeSpan.FromSeconds(5);
 
+    /// <summary>It outlasts a failover of a managed database.</summary>
+    private static readonly TimeSpan OutageMax = TimeSpan.FromMinutes(10);
+
+    /// <summary>An instance notices the loss of its seat, and ends its handlers, by then.</summary>
+    private static readonly TimeSpan NoticeTime = TimeSpan.FromSeconds(5);
+
     public static SeatList Empty { get; } = new([], default, 0);
 
     /// <summary>The topics that this application has left, and that some seat may still have.
@@ -57,15 +63,22 @@ internal sealed record SeatList(ImmutableArray<Seat> Seats, TimeSpan ServerUptim
 
     public bool IsUnoccupied(Seat seat) => StateOf(seat) is SeatState.Vacant or SeatState.BeingRead;
 
-    /// <summary>Lists who may run in the other seats; null if the own seat is lost.</summary>
-    /// <remarks>A free lock excludes nobody, because its instance may be reconnecting.</remarks>
-    public IReadOnlyList<Did>? FindOccupants(Seat own) => !IsStillHeld(own) ? null :
-    [
-        .. from seat in Seats
-           where seat.Id != own.Id && !seat.IsReleased && seat.Claim.Instance == seat.Occupant
-           where seat.SinceRenewal < Lease || !IsUnoccupied(seat)
-           select seat.Did,
-    ];
+    /// <summary>Whether the last occupant of a seat may still be handling messages.</summary>
+    /// <remarks>
+    /// Neither a free lock nor the end of the lease shows that it is gone, because it may be
+    /// reconnecting after an outage of which a new instance knows nothing.
+    /// </remarks>
+    public bool MayRun(Seat seat) => seat.Claim.Instance == seat.Occupant
+        ? !seat.IsReleased && (seat.SinceUse < OutageMax || !IsUnoccupied(seat))
+        : seat.SinceUse < OutageMax && seat.SinceRenewal < NoticeTime;
+
+    /// <summary>Lists who may run in the other seats; null if the own seat is in doubt.</summary>
+    /// <param name="own">The seat of this instance.</param>
+    /// <param name="uptime">For how long this instance has run in it.</param>
+    public IReadOnlyList<Did>? FindOccupants(Seat own, TimeSpan uptime) =>
+        !IsStillHeld(own) || (own.IsTakenOver && uptime < NoticeTime)
+            ? null
+            : [.. Seats.Where(seat => seat.Id != own.Id && MayRun(seat)).Select(seat => seat.Did)];
 
     public bool IsTooNew(Seat seat) => seat.Format > Format;
 

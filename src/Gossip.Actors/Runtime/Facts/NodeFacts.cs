@@ -122,6 +122,9 @@ internal sealed class NodeFacts
 
     public bool HasSeatHere(Did peer) => Seats?.List.Find(peer) is not null;
 
+    /// <summary>Whether a former member has a disk, or had a seat that has been deleted.</summary>
+    public bool RemembersSeatlessMember => !Members.Remembered.All(HasSeatHere);
+
     /// <summary>Lists the remembered members that may return, unlike vacant and deleted seats.
     /// </summary>
     public IEnumerable<Did> FindAwaitedMembers(NodeContext node) =>

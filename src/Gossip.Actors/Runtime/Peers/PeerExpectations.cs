@@ -23,8 +23,9 @@ internal sealed class PeerExpectations(
         CanHaveOlderMembers && _isKnownToMembers && facts.Outside?.AreAllServices != true;
 
     // A member with a disk can dial in with the database's secret, which no setting shows.
-    public bool HasOnlySeatedMembers =>
-        !_options.HasSeatlessMembers && !DiscoversPeers && facts.Outside?.HasMetDisk == false;
+    public bool HasOnlySeatedMembers => !_options.HasSeatlessMembers && !DiscoversPeers
+        && facts.Outside is { HasMetDisk: false } notes
+        && (notes.HasWatched || !facts.RemembersSeatlessMember);
 
     /// <summary>Whether the settings let any peer replicate a public topic.</summary>
     public bool CanSharePublicTopics => CanHaveMembers || !_options.HasGuests;
