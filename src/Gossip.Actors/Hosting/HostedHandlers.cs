@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using Gossip.Actors.Packages;
 using Gossip.Actors.Runtime;
-using Gossip.Actors.Threading;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -20,6 +19,7 @@ internal sealed class HostedHandlers(
     /// <summary>A program that starts the hosted services itself never reports its start.</summary>
     private volatile bool _isStartedByHost;
     private volatile bool _isDraining;
+    private volatile StageWatch? _watch;
     private bool _hasWarnedOfSlowStart;
 
     public bool IsRunning => !IsStarting && !IsStopping;
@@ -77,6 +77,7 @@ internal sealed class HostedHandlers(
     public void AddDrain(GossipNode node, Func<TimeSpan, Task> drain)
     {
         var (plan, time) = (node.Lifecycle.Plan, node.Time);
+        _watch = node.Lifecycle.Watch;
         _drains.Enqueue(
             new(() => Clocks.WaitInShutdownAsync(drain(plan.Handlers), plan.Workers, time)));
         host?.ApplicationStopping.Register(BeginDrain);
@@ -90,8 +91,11 @@ internal sealed class HostedHandlers(
 
     public void NoteHostStart() => _isStartedByHost = true;
 
-    public Task FinishAsync(CancellationToken late) =>
-        DrainAsync().WaitAsync(late).IgnoreFailureAsync();
+    public async Task FinishAsync(CancellationToken late)
+    {
+        using var watching = _watch?.Begin(StopStage.Intake);
+        await DrainAsync().WaitAsync(late).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
 
     /// <summary>It must not block, because a handler may be what stops the application.</summary>
     private void BeginDrain() => _ = DrainAsync();

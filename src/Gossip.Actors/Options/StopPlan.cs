@@ -65,6 +65,9 @@ internal readonly record struct StopPlan(TimeSpan Total, TimeSpan? HandlersMax =
     /// </summary>
     public TimeSpan Joins => Total / 5;
 
+    /// <summary>The time that a peer gets to name its topics after its first connection.</summary>
+    public TimeSpan Greeting => Shorter(Total / 10, Default);
+
     /// <summary>The time after which the node no longer waits for members to fetch.</summary>
     public TimeSpan Handover => Until(0.65);
 

@@ -88,7 +88,7 @@ internal static partial class GroupLog
         "Consumer group '{group}' of topic '{topic}' canceled the handler of message {id}, because "
         + "its worker is leaving. The message will be handled again. A handler gets LeaveTimeout "
         + "to finish, and at shutdown at most a quarter of times.stop-timeout. To give it more, "
-        + "set times.handler-stop-timeout.")]
+        + "raise those that you have set, and times.handler-stop-timeout.")]
     public static partial void HandlerCanceled(
         this ILogger logger, string group, TopicName topic, string id);
 

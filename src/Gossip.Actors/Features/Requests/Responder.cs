@@ -338,8 +338,8 @@ internal sealed partial class Responder(
 
     [LoggerMessage(1202, LogLevel.Warning,
         "The responder of '{name}' stops, and cancels {count} requests that have not finished "
-        + "within {seconds} s. To give them more time, set times.handler-stop-timeout, and "
-        + "raise its LeaveTimeout if you have set one.")]
+        + "within {seconds} s. To give them more time, raise times.handler-stop-timeout, and "
+        + "also LeaveTimeout and times.stop-timeout if you have set them.")]
     private static partial void LogAbandoned(
         ILogger logger, string name, int count, double seconds);
 

@@ -6,6 +6,13 @@ namespace Gossip.Actors.Runtime;
 internal static partial class TopicActorLog
 {
     [LoggerMessage(
+        793, LogLevel.Warning,
+        "Topic actor {name} of {topic} is still busy while the node stops, so it is canceled, and "
+        + "may get its current entry again. To give it more time, set or raise "
+        + "times.handler-stop-timeout.")]
+    public static partial void ActorCanceled(this ILogger logger, string name, string topic);
+
+    [LoggerMessage(
         220, LogLevel.Error,
         "Topic actor {name} of {topic} is parked at position {position}, and will try again by "
         + "itself.")]

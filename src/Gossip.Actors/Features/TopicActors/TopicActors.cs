@@ -16,6 +16,7 @@ internal sealed class TopicActors(TopicActorParts parts) : IDisposable
         new(parts.Node.Options.DataDirectory, parts.Storage.Store, parts.Node.Logger);
 
     private readonly CancellationTokenSource _stop = new();
+    private volatile bool _isStopping;
 
     public StoredActorNames Stored => parts.Stored;
 
@@ -97,6 +98,11 @@ internal sealed class TopicActors(TopicActorParts parts) : IDisposable
         var id = $"{topicName}/{name}/{history.Id}";
         var progress = new TopicActorProgress(registration, topic, id, _bookmarks.Open(id));
         await VerifyAsync(progress, stop).ConfigureAwait(false);
+        if (_isStopping)
+        {
+            throw CallErrors.Stopped;
+        }
+
         if (!_attached.TryAdd((topicName, name), progress))
         {
             throw new GossipException(
@@ -230,10 +236,16 @@ internal sealed class TopicActors(TopicActorParts parts) : IDisposable
     /// <returns>Whether all have ended.</returns>
     public async Task<bool> StopAsync(StopPlan plan)
     {
+        _isStopping = true;
         Task stopped = Task.WhenAll(_attached.Values.Select(a =>
             a.Actor.GracefulStop(plan.TopicActors, new TopicActorMessage.Stop())));
         await stopped.WaitAsync(plan.TopicActorHandlers, parts.Node.Time)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+        foreach (var (topic, name) in _attached.Keys)
+        {
+            parts.Node.Logger.ActorCanceled(name, topic.Value);
+        }
 
         // An actor's own callbacks on the token may throw; that is ignored.
         await _stop.CancelAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

@@ -55,11 +55,10 @@ internal sealed class NodeFrame
         StartJobAt(StartStage.CatchUp, Job.Every(
             NodeProblems.ReadInterval, "problem-log", "The node cannot log its problems",
             () => Problems.Read()));
-        lifecycle.OnStop(StopStage.Handlers, Storage.BeginStop);
         lifecycle.OnStop(StopStage.Goodbye, _ => _stopping.CancelAsync());
         lifecycle.OnStop(StopStage.Actors, Outputs.Dismiss);
 
-        bool IsStopping() => Storage.IsStopping || inputs.RefusesPublishes();
+        bool IsStopping() => lifecycle.IsPastFlush || inputs.RefusesPublishes();
     }
 
     public NodeLifecycle Lifecycle { get; }

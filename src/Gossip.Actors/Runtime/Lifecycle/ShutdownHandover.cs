@@ -62,6 +62,7 @@ internal sealed class ShutdownHandover(
         });
         frame.Lifecycle.OnStop(StopStage.Handover, async stop =>
         {
+            frame.Storage.BeginStop();
             publisher.Close();
             var writes = FinishWritesAsync(stop);
             await writes.WaitAsync(stop.Plan.Writes, node.Time)
@@ -134,7 +135,10 @@ internal sealed class ShutdownHandover(
             {
                 await WaitForMembersAsync(deadline).ConfigureAwait(false);
             }
-            while (await WaitForJoinAsync(joinsEnd, deadline).ConfigureAwait(false)
+            while ((store != StoreLifetime.Shared
+                    && await WaitForFewerAsync(AwaitsFirstPeer, TimeSpan.MaxValue, deadline)
+                        .ConfigureAwait(false))
+                || await WaitForFewerAsync(AwaitsJoin, joinsEnd, deadline).ConfigureAwait(false)
                 || (store is StoreLifetime.Deployment or StoreLifetime.Process
                     && await ExcludeStoppingAsync(deadline).ConfigureAwait(false)));
         }
@@ -172,17 +176,17 @@ internal sealed class ShutdownHandover(
     }
 
     /// <summary>
-    /// Waits for members to join the topics that nobody shares yet, and returns true as soon as
-    /// there are fewer of them. The sessions have offered each topic when this node joined it.
+    /// Waits for members to share some topics, and returns true as soon as fewer are awaited.
     /// </summary>
-    private async Task<bool> WaitForJoinAsync(TimeSpan until, CancellationToken deadline)
+    private async Task<bool> WaitForFewerAsync(
+        Func<TopicId, bool> isAwaited, TimeSpan until, CancellationToken deadline)
     {
-        var unjoined = _remaining.Keys.Count(AwaitsJoin);
-        while (unjoined > 0 && node.Now.Elapsed < until)
+        var awaited = _remaining.Keys.Count(isAwaited);
+        while (awaited > 0 && node.Now.Elapsed < until)
         {
             await Task.Delay(CheckInterval, node.Time, deadline).ConfigureAwait(false);
             await CountAsync().ConfigureAwait(false);
-            if (_remaining.Keys.Count(AwaitsJoin) < unjoined)
+            if (_remaining.Keys.Count(isAwaited) < awaited)
             {
                 return true;
             }
@@ -191,7 +195,21 @@ internal sealed class ShutdownHandover(
         return false;
     }
 
-    /// <summary>Dead letters and schedules are joined after the topic to which they belong.
+    /// <summary>A short job can stop before a running member has answered its first dial.</summary>
+    private bool AwaitsFirstPeer(TopicId topic) =>
+        _awaited[topic].Peers.IsEmpty && !topics.NameOf(topic).IsInMemory
+        && facts.Peers.Any(peer => peer switch
+        {
+            { IsDialed: false } => false,
+            { IsConnected: true, Successes: <= 1 } =>
+                TimeSpan.FromMilliseconds(node.Now.UnixMilliseconds - peer.LastSeen).Duration()
+                    < plan.Greeting,
+            _ => peer is { Successes: 0, LastError: null },
+        });
+
+    /// <summary>
+    /// The sessions have offered each topic when this node joined it. Dead letters and schedules
+    /// are joined after the topic to which they belong.
     /// </summary>
     private bool AwaitsJoin(TopicId topic)
     {

@@ -35,6 +35,9 @@ internal sealed partial class NodeLifecycle(
     /// <summary>The name of the stage that the stop has reached.</summary>
     public string StopStageName => StageWatch.NameOf(_stage);
 
+    /// <summary>Whether the node has begun to end its own parts.</summary>
+    public bool IsPastFlush => _stage > StopStage.Flush;
+
     /// <summary>Adds a step to the start. Call it while the node is being built.</summary>
     public void OnStart(StartStage stage, Func<CancellationToken, Task> step) =>
         _starts.Add((stage, step));
@@ -133,7 +136,6 @@ internal sealed partial class NodeLifecycle(
         var steps = _stops.Where(step => step.Stage == stage).Select(step => step.Run);
         if (stage is StopStage.Intake or StopStage.Flush or StopStage.Handlers)
         {
-            // They begin in the order of their registration, so those of the frame come first.
             await Task.WhenAll(steps.Select(step => TryAsync(step, stop))).ConfigureAwait(false);
             return;
         }
@@ -147,7 +149,7 @@ internal sealed partial class NodeLifecycle(
     private async Task TryAsync(Func<NodeStop, Task> step, NodeStop stop)
     {
         // Hosts and packages add the steps of the first two stages, and report their own losses.
-        var isOwn = _stage > StopStage.Flush;
+        var isOwn = IsPastFlush;
         try
         {
             await step(stop).ConfigureAwait(false);

@@ -9,7 +9,7 @@ namespace Gossip.Actors.Runtime;
 /// </summary>
 internal sealed class NodeReadiness(
     StoreAccess storage, SupervisedMachines machines, FileWatch files, DamagedEntries damaged,
-    KeyRotationProcess rotation, Publisher publisher, TopicConditions conditions)
+    KeyRotationProcess rotation, NodeJobs jobs, TopicConditions conditions)
 {
     /// <summary>A probe must be answered within two seconds, also by a busy process.</summary>
     private static readonly TimeSpan ServerWaitMax = TimeSpan.FromSeconds(1.5);
@@ -84,7 +84,7 @@ internal sealed class NodeReadiness(
             files.Fault,
             damaged.Fault,
             rotation.NotReady,
-            storage.IsStopping || publisher.IsStopping ? "the node is stopping" : null,
+            jobs.IsNodeStopping ? "the node is stopping" : null,
         }.OfType<string>())
         .Distinct();
 }

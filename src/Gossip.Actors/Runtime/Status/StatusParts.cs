@@ -18,7 +18,7 @@ internal sealed class StatusParts
             publisher, frame.Router, topics, listener);
         Lanes = new(frame.Calls, node.Time);
         Readiness = new(
-            storage, frame.Machines, frame.Files, damaged, rotation, publisher, conditions);
+            storage, frame.Machines, frame.Files, damaged, rotation, frame.Jobs, conditions);
         Growth = new(node, storage, topics, latest);
         Topics = new(storage, outputs.Status, outputs.Watermarks, topics, conditions);
         Node = new(
