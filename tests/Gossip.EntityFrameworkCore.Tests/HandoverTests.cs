@@ -43,9 +43,9 @@ public sealed class HandoverTests(PostgresServer server) : DatabaseTests(server)
         var job = await AddSeated("job").StartAsync();
         await job.Node.PublishAsync("sales", "1");
         await job.DisposeAsync();
+        await ReverseKeyAsync();
         var service = await AddSeated("service").StartAsync();
         Assert.Null(service.Node.Find(new("sales")));
-        await ReverseKeyAsync();
 
         await service.SaveAsync("2", topic: "sales");
         await service.SaveAsync("elsewhere", topic: "audit");
