@@ -117,6 +117,25 @@ public sealed class PeerBookTests
             ("connected", "west", true), (shown.State, shown.Region, shown.HasFinalRevocations));
     }
 
+    [Fact]
+    public void Every_peer_that_has_answered_at_a_shared_address_is_shown_as_connected()
+    {
+        Peer[] replicas =
+        [
+            new(Some.Author(2), 7, "peer:2", "seed:1"), new(Some.Author(3), 8, "peer:3", "seed:1"),
+        ];
+
+        var effects = Ask(
+            new Signal.Started(), new Signal.PeerUp(new(1), replicas[0]),
+            new Signal.PeerUp(new(2), replicas[1]));
+
+        var shown = effects.OfType<Effect.Show>().Select(show => show.View)
+            .OfType<StatusView.Peers>().Last().All;
+        Assert.Equal(
+            [($"{replicas[1].Did}", "seed:1"), ($"{replicas[0].Did}", "peer:2")],
+            shown.Where(peer => peer.IsConnected).Select(peer => (peer.Did!, peer.Address)));
+    }
+
     private static IEnumerable<Signal> Discovered(int first, int count) =>
         Enumerable.Range(first, count).Select(i => new Signal.Discovered($"peer:{i}"));
 

@@ -37,6 +37,9 @@ internal sealed class DialTarget(string address)
         || (peer.Did.Equals(Peer?.Did)
             && (peer.Instance == Peer?.Instance || peer.ListenAddress == address));
 
+    /// <summary>An address can lead to several peers, but its row names only the last.</summary>
+    public bool Shows(Peer peer) => IsAt(peer) && peer.Did.Equals(Peer?.Did);
+
     public TargetState State { get; set; }
 
     /// <summary>The peer that answered there last.</summary>

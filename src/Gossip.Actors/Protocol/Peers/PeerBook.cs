@@ -583,7 +583,7 @@ public sealed class PeerBook(
         var dialled =
             from t in _targets.Values
             where !t.IsSelf
-            let linked = _links.Values.FirstOrDefault(l => t.IsAt(l.Peer)).Peer
+            let linked = _links.Values.FirstOrDefault(l => t.Shows(l.Peer)).Peer
             let peer = linked ?? t.Peer
             select new PeerView(
                 t.Peer?.Did.ToString(), t.Address, EnumText<PeerPresence>.Of(t.Presence),
@@ -597,7 +597,7 @@ public sealed class PeerBook(
             };
         var connected = EnumText<PeerPresence>.Of(PeerPresence.Connected);
         var accepted = _links.Values
-            .Where(l => _targets.Count == 0 || !TargetsAt(l.Peer).Any())
+            .Where(l => _targets.Count == 0 || !_targets.Values.Any(t => t.Shows(l.Peer)))
             .Select(l => new PeerView(
                 l.Peer.Did.ToString(), l.Peer.ListenAddress, connected, l.Since, 0, 1, null)
             {

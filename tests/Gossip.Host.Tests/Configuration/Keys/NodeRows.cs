@@ -182,8 +182,8 @@ internal static class NodeRows
                 // Nobody is there to hold it.
             }
         })),
-        new("times.handler-stop-timeout", "100 s", "waits 300000 ms", s =>
-            TimedAsync(s, 300_000, node => node.DisposeAsync().AsTask())),
+        new("times.handler-stop-timeout", "101 s", "waits 303000 ms", s =>
+            TimedAsync(s, 303_000, node => node.DisposeAsync().AsTask())),
         new("times.stop-timeout", "100 s", "waits 75000 ms", s => TimedAsync(s, 75_000, node =>
             node.DisposeAsync().AsTask())),
         new("times.write-timeout", "77 ms", "waits 77 ms", async s =>

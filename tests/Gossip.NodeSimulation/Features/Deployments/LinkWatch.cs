@@ -11,6 +11,10 @@ internal sealed class LinkWatch(SeatsFeature feature, Instance instance)
     /// <summary>The first connection, and the move to a direct route, take no longer.</summary>
     private static readonly TimeSpan GapMax = TimeSpan.FromSeconds(6);
 
+    /// <summary>An application's system keeps Akka.Remote's wait after a closed connection.
+    /// </summary>
+    private static readonly TimeSpan RetryGate = TimeSpan.FromSeconds(5);
+
     /// <summary>A dial that has failed, the longest wait for the next, and that dial.</summary>
     private static readonly TimeSpan RecoveryTime = TimeSpan.FromSeconds(20);
 
@@ -23,6 +27,8 @@ internal sealed class LinkWatch(SeatsFeature feature, Instance instance)
     private readonly Dictionary<Instance, TimeSpan> _linkedSince = [];
 
     private World World => feature.World;
+
+    private TimeSpan Gate => World.Story.HasAkkaHosting ? RetryGate : TimeSpan.Zero;
 
     public async Task RunAsync()
     {
@@ -53,7 +59,7 @@ internal sealed class LinkWatch(SeatsFeature feature, Instance instance)
         {
             _connectedAt[other] = World.Now;
         }
-        else if (World.Now - connectedAt > GapMax)
+        else if (World.Now - connectedAt > GapMax + Gate)
         {
             feature.Fail("unconnected", $"{instance} has no connection with {other}.");
         }
