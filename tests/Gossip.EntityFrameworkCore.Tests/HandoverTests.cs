@@ -43,15 +43,21 @@ public sealed class HandoverTests(PostgresServer server) : DatabaseTests(server)
         var job = await AddSeated("job").StartAsync();
         await job.Node.PublishAsync("sales", "1");
         await job.DisposeAsync();
-        await ReverseKeyAsync();
+
+        // With a damaged key, no instance can run the seat's node, so only its tables can be read.
+        await RunAsync("UPDATE gossip_seats.seats SET private_key = reverse(private_key)");
         var service = await AddSeated("service").StartAsync();
         Assert.Null(service.Node.Find(new("sales")));
+        await RunAsync("ALTER TABLE gossip_seats.seat1_entries RENAME TO hidden");
 
         await service.SaveAsync("2", topic: "sales");
         await service.SaveAsync("elsewhere", topic: "audit");
         await service.ReadAsync<string>(1, "audit");
+
+        // A relay that wrongly goes on gets the time to delete its row.
+        await Task.Delay(TimeSpan.FromSeconds(2), TimeProvider.System);
         await shop.WaitForRowsAsync(1);
-        await ReverseKeyAsync();
+        await RunAsync("ALTER TABLE gossip_seats.hidden RENAME TO seat1_entries");
 
         await shop.WaitForRowsAsync(0);
         var sales = await service.ReadAsync<string>(2, "sales");
@@ -59,12 +65,14 @@ public sealed class HandoverTests(PostgresServer server) : DatabaseTests(server)
 
         ShopInstance AddSeated(string name) => shop.Add(
             FastPolling, onDisk: false,
-            settings: new() { SharedDatabase = shop.Connection, ApplicationName = name });
+            settings: new()
+            {
+                SharedDatabase = shop.Connection,
+                ApplicationName = name,
+                Times = new() { CatchUpTimeout = TimeSpan.FromMinutes(10) },
+            });
 
-        // A seat whose key is damaged cannot be read.
-        Task ReverseKeyAsync() => PostgresServer.QueryAsync(
-            shop.Connection,
-            "UPDATE gossip_seats.seats SET private_key = reverse(private_key) WHERE id = 1");
+        Task RunAsync(string sql) => PostgresServer.QueryAsync(shop.Connection, sql);
     }
 
     [Theory, On(Provider.Sqlite)]

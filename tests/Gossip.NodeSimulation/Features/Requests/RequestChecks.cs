@@ -48,7 +48,10 @@ internal sealed class RequestChecks(RequestsFeature feature)
         }
 
         var left = message.ExpiresAt - responder.Process.Clock.GetUtcNow();
-        if (IsCalm(request) && !((Now + left - request.Deadline)?.Duration() < TravelTime))
+
+        // A node that doubts its clock warns that its deadlines may be too late.
+        if (IsCalm(request) && !responder.Node.Clock.IsInDoubt
+            && !((Now + left - request.Deadline)?.Duration() < TravelTime))
         {
             feature.Fail("wrong-deadline", $"{responder} is given {left} for {request}.");
         }
