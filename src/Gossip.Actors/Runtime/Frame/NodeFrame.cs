@@ -55,6 +55,7 @@ internal sealed class NodeFrame
         StartJobAt(StartStage.CatchUp, Job.Every(
             NodeProblems.ReadInterval, "problem-log", "The node cannot log its problems",
             () => Problems.Read()));
+        lifecycle.OnStop(StopStage.Intake, lifecycle.EndIntake);
         lifecycle.OnStop(StopStage.Goodbye, _ => _stopping.CancelAsync());
         lifecycle.OnStop(StopStage.Actors, Outputs.Dismiss);
 

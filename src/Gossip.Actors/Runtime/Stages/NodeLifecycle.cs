@@ -93,7 +93,6 @@ internal sealed partial class NodeLifecycle(
 
     private async Task RunStopAsync()
     {
-        EndIntake();
         var rest = await PrepareAsync(StopStage.Intake, plan).ConfigureAwait(false);
         rest = await PrepareAsync(StopStage.Flush, rest).ConfigureAwait(false);
 
