@@ -10,6 +10,9 @@ namespace Gossip.Tests.Lifecycle;
 [Slow]
 public sealed class LastWorkTests : IAsyncLifetime
 {
+    /// <summary>The node has to join it first, which needs its store.</summary>
+    private const string Receipts = "receipts";
+
     private readonly LoggedWarnings _warnings = new();
     private readonly Cluster _cluster;
 
@@ -24,7 +27,7 @@ public sealed class LastWorkTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_topic_actor_that_finishes_during_the_stop_publishes_and_is_not_repeated()
+    public async Task A_topic_actor_that_finishes_during_the_stop_can_still_publish()
     {
         var (began, release) = (new TaskCompletionSource(), new TaskCompletionSource());
         var node = await _cluster.StartAsync("a", Patient);
@@ -40,7 +43,10 @@ public sealed class LastWorkTests : IAsyncLifetime
         release.SetResult();
         await stopped;
 
-        Assert.Equal(["last"], await Cluster.ReadAllAsync(await _cluster.StartAsync("a", null)));
+        var next = await _cluster.StartAsync("a", null);
+        var all = new SubscribeOptions { Start = StartAt.Beginning, StopAtEnd = true };
+        var receipt = Assert.Single(await next.SubscribeAsync<string>(Receipts, all).ToListAsync());
+        Assert.Equal("last", receipt.Value);
         Assert.Empty(_warnings.With("is still busy"));
     }
 
@@ -100,7 +106,7 @@ public sealed class LastWorkTests : IAsyncLifetime
         {
             began.TrySetResult();
             await release.WaitAsync(stop);
-            PublishMessage(Cluster.Topic.Value, message);
+            PublishMessage(Receipts, message);
         }
     }
 }
