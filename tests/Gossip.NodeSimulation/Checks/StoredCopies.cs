@@ -87,10 +87,19 @@ internal sealed class StoredCopies(World world)
             store, "SELECT name FROM sqlite_schema WHERE name IN ('entries', 'tail')");
 
         // A record of the tail can continue in the next row.
-        var rows = tables.SelectMany(table => Read<byte[]>(store, $"SELECT * FROM {table}"));
+        var rows =
+            from table in tables
+            from row in Read<byte[]>(store, $"SELECT * FROM {table}")
+            where table == "tail" || !IsDeadLetter(row)
+            select row;
         var lists = ReadLargePayloads(store, original);
         return [.. Markers.FindIn([.. rows.Concat(lists).SelectMany(row => row)])];
     }
+
+    /// <summary>It contains its message, but cannot return that to the readers of its topic.
+    /// </summary>
+    private static bool IsDeadLetter(byte[] entry) =>
+        entry.AsSpan().IndexOf("dead-letter-id"u8) >= 0;
 
     /// <summary>
     /// A large entry, such as the copies after a fork, lies in a file. Its bytes count only once a
