@@ -1,4 +1,5 @@
 using Gossip.Actors;
+using Gossip.AspNetCore.SignalR.Instances;
 using Gossip.AspNetCore.SignalR.Messages;
 using Gossip.Tests;
 using Gossip.Tests.Nodes;
@@ -186,6 +187,21 @@ public sealed class BackplaneFaultTests
 
         static Task FailsAsync(Task call) =>
             Assert.ThrowsAsync<IOException>(() => call.WaitAsync(HubClient.Deadline));
+    }
+
+    [Fact]
+    public async Task A_call_fails_if_its_instance_has_ended_before_its_acceptance_is_handled()
+    {
+        await using var rig = new BackplaneRig();
+        var a = await rig.StartAsync("a");
+        var b = await rig.StartAsync("b");
+        rig.Isolate(b.Node);
+        var ended = new Sender(run: 7, "killed") { State = SenderState.Ended };
+
+        var call = a.Backplane.Calls.AskAsync(new("1", CallKind.Invoke, "hub", "client"), default);
+        a.Backplane.Calls.Accept(ended, new("1", ReplyKind.Accepted));
+
+        await Assert.ThrowsAsync<IOException>(() => call.WaitAsync(HubClient.Deadline));
     }
 
     /// <summary>Sends to nobody until the topic has deleted everything that was sent before.

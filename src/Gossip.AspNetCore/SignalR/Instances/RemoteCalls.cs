@@ -7,6 +7,8 @@ namespace Gossip.AspNetCore.SignalR.Instances;
 internal sealed class RemoteCalls(
     InstanceContext context, BackplaneOutbox outbox, SendWindow window, Roster roster)
 {
+    private const string HolderIsGone = "Its instance has stopped, or cannot be reached.";
+
     private readonly Lock _gate = new();
     private readonly Dictionary<string, Call> _open = [];
     private volatile bool _hasAsked;
@@ -78,6 +80,10 @@ internal sealed class RemoteCalls(
                 call.NoteDecline(sender, reply);
                 EndIfDeclinedByAll(call, roster.FindNodesToAsk());
                 break;
+            case ReplyKind.Accepted when sender.State is SenderState.Lost or SenderState.Ended:
+                // The reply was late, and no further change of its sender would end the call.
+                call.Fail(HolderIsGone);
+                break;
             case ReplyKind.Accepted:
                 call.Holder = sender;
                 break;
@@ -92,7 +98,7 @@ internal sealed class RemoteCalls(
     {
         foreach (var call in Find(call => call.Holder == sender))
         {
-            call.Fail("Its instance has stopped, or cannot be reached.");
+            call.Fail(HolderIsGone);
         }
     }
 
