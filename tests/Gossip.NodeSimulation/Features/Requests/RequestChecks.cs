@@ -50,7 +50,7 @@ internal sealed class RequestChecks(RequestsFeature feature)
         var left = message.ExpiresAt - responder.Process.Clock.GetUtcNow();
 
         // A node that doubts its clock warns that its deadlines may be too late.
-        if (IsCalm(request) && !responder.Node.Clock.IsInDoubt
+        if (IsCalm(request) && responder is not { IsServing: true, Node.Clock.IsInDoubt: true }
             && !((Now + left - request.Deadline)?.Duration() < TravelTime))
         {
             feature.Fail("wrong-deadline", $"{responder} is given {left} for {request}.");
