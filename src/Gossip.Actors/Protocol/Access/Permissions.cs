@@ -3,10 +3,27 @@ using System.Collections.Immutable;
 namespace Gossip.Actors.Protocol;
 
 /// <summary>
-/// Permissions in a topic: who may write, up to which slot, and who may read. Computed from the
-/// signed policy entries that are held, and nothing else. A topic without an owner admits
-/// everybody.
+/// The rights in a topic: who may read, who may write, and up to which slot each log counts. A
+/// topic without an owner admits everybody.
 /// </summary>
+/// <remarks>
+/// <para>
+/// Several keys can change a policy concurrently, and can revoke each other. Their entries arrive
+/// in any order, yet nodes with the same entries must compute the same rights. After each change,
+/// <see cref="TopicPolicyLog"/> therefore computes a new instance from all policy entries and key
+/// rotations that the node holds, and from the extents of the policy logs.
+/// </para>
+/// <para>
+/// Beginning at the founding entry, <see cref="PolicyDelegations"/> builds the tree of those who
+/// may write policy, and <see cref="CountedRevocations"/> judges their revocations in a fixed
+/// order. The constructor then collects the invitations and terms that count. Each log names its
+/// invitation, by which <see cref="RulingOn"/> judges it. The log is admitted if its author is the
+/// invited key or replaced that key, and refused if the invitation is void. It is unknown while a
+/// missing entry could still admit it. Revoking an invitation leaves its logs admitted, and sets
+/// the slots at which they end. In this class, a seat is a delegation, and is unrelated to a shared
+/// database. See "Policies" in Protocol/README.md.
+/// </para>
+/// </remarks>
 internal sealed class Permissions
 {
     /// <summary>Cached permissions of logs; a peer chooses how many logs it names.</summary>

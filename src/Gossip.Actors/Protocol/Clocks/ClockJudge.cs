@@ -3,17 +3,33 @@ using System.Collections.Immutable;
 namespace Gossip.Actors.Protocol;
 
 /// <summary>
-/// The one rule for wall clocks. A node doubts its clock unless more than half of its witnesses,
-/// counting itself, agree with it. A node without witnesses doubts it only after a jump.
+/// Decides whether a node can trust its wall clock, and which time it uses if it cannot.
 /// </summary>
+/// <remarks>
+/// <para>
+/// A wrong clock would expire messages or publish delayed ones early, which cannot be undone, and
+/// no node is known to have the right time. So the node compares its clock with those of its
+/// witnesses, which are the connected cluster members and a site's hub. It represents each clock by
+/// an origin: the time that the clock shows, minus the node's monotonic time. An origin stays the
+/// same while its clock runs evenly, so a change of more than <see cref="Tolerance"/> is a jump.
+/// </para>
+/// <para>
+/// The node doubts its clock unless more than half of the clocks, including its own, agree with it.
+/// While in doubt, it uses the time of a majority or, failing that, of its hub. If it can use
+/// neither, the <see cref="ClockVerdict"/> gives a range of possible times, so that nothing expires
+/// early. Without witnesses, only a jump causes doubt, until the clock returns or has run evenly
+/// for <see cref="SettlingTime"/>. The last votes count for that long after the witnesses have
+/// left, and without a limit while they correct the node. See docs/internals/safeguards.md.
+/// </para>
+/// </remarks>
 internal sealed class ClockJudge
 {
     /// <summary>In milliseconds. Well above the error of an estimate over a slow network.</summary>
     public const long Tolerance = 30_000;
 
     /// <summary>
-    /// How long a clock must run evenly after a jump. It is also how long the last witnesses still
-    /// count after they have left, so that restarting one does not let a wrong clock act.
+    /// Votes outlast their witnesses by this time, so that restarting a witness does not let a
+    /// wrong clock act.
     /// </summary>
     public static readonly TimeSpan SettlingTime = TimeSpan.FromMinutes(10);
 

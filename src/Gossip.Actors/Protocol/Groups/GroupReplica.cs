@@ -4,6 +4,23 @@ namespace Gossip.Actors.Protocol;
 /// One consumer group on one node: its state, the statuses of the other nodes, and this node's
 /// worker if it runs one. After each input, <see cref="Advance"/> does what has become possible.
 /// </summary>
+/// <remarks>
+/// <para>
+/// Workers must share a topic's messages and continue each other's work without a leader or a lock.
+/// The messages are therefore divided into 64 buckets, and the nodes exchange signed statuses. A
+/// status has the group's progress, the buckets that its worker claims, and the versions that its
+/// node has seen of the other statuses. Progress is merged by union, so the order of arrival does
+/// not matter. It can shrink only in a new <see cref="GroupEpoch"/>, as after a reset.
+/// </para>
+/// <para>
+/// Each worker computes its share of the buckets from the statuses, by rendezvous hashing. It
+/// starts on a bucket once every other live worker has seen its claim and does not claim that
+/// bucket (<see cref="BucketClaims"/>). A status that releases a bucket includes the finished work,
+/// so the next worker continues from there. A status that is not renewed expires, which frees the
+/// buckets of a dead worker. A partition looks the same, so both sides can then handle a message.
+/// See "Consumer groups" in Protocol/README.md.
+/// </para>
+/// </remarks>
 internal sealed class GroupReplica(
     GroupId id, LocalNode self, ISigner signer, Func<ulong> draw, SuspectTurn turn,
     ClockReading start)
@@ -474,7 +491,6 @@ internal sealed class GroupReplica(
             queue.Follow(claims.Granted, _state, clock);
         }
 
-        // A status always has all finished work, so a release never travels without its progress.
         claims.Release(queue.Open);
     }
 

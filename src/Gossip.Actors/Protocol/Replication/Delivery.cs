@@ -3,10 +3,26 @@ using System.Collections.Immutable;
 namespace Gossip.Actors.Protocol;
 
 /// <summary>
-/// Delivers entries in causal order: each after everything its author had delivered when it wrote.
-/// Only the next entry of a log can be deliverable.
-/// Source: Birman, Schiper, Stephenson 1991, with dependencies named by (log, seq, id).
+/// Gives the entries of a topic their positions in this node's causal order: each comes after
+/// everything that its author had delivered when it wrote the entry.
 /// </summary>
+/// <remarks>
+/// <para>
+/// Entries arrive in any order, and name their dependencies by log, slot and id. A dependency may
+/// never be delivered, because it was deleted, lost, revoked or written on another branch of a
+/// fork. An entry therefore waits only until each dependency is settled, which means that it was
+/// delivered or is no longer expected (<see cref="IsSettled"/>). The algorithm extends the causal
+/// broadcast of Birman, Schiper and Stephenson (1991).
+/// </para>
+/// <para>
+/// Only the next entry of each log is a candidate. If it has an unsettled dependency, the log is
+/// blocked on that one, and is tried again when the dependency's log changes. A header can omit
+/// what its dependencies imply, so an entry whose predecessor or dependency is settled but
+/// undelivered has an incomplete history. Such an orphan waits until nothing else is deliverable,
+/// and orphans are ordered by their authors' times. An entry that arrives after its slot was given
+/// up is marked as late. Positions are stored with the next commit, so a restart repeats the order.
+/// </para>
+/// </remarks>
 internal sealed class Delivery(TopicState topic, long position)
 {
     /// <summary>An author chooses its slots, and must not be able to use up all positions.
@@ -18,10 +34,6 @@ internal sealed class Delivery(TopicState topic, long position)
     private readonly List<Dot> _late = [];
     private readonly Queue<LogId> _due = [];
 
-    /// <summary>
-    /// Entries that follow an entry which is not delivered here, so that some of their dependencies
-    /// are unknown. They come after all else that is deliverable, by their authors' times.
-    /// </summary>
     private readonly SortedSet<(long Time, LogId Log, long Seq)> _orphans = [];
 
     /// <summary>Headers of the entries that come next.</summary>
@@ -272,7 +284,7 @@ internal sealed class Delivery(TopicState topic, long position)
     /// <summary>
     /// True when the log is delivered, lost or skipped up to this slot or its closure; or the
     /// policy refuses the log; or the slot holds another id, so that what the author saw will never
-    /// count here. See the glossary, "settled".
+    /// count here.
     /// </summary>
     private bool IsSettled(CausalDependency dependency)
     {

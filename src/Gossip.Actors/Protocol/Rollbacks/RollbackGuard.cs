@@ -3,9 +3,25 @@ using System.Collections.Immutable;
 namespace Gossip.Actors.Protocol;
 
 /// <summary>
-/// Protects a topic against nodes that were started from an old or copied disk: it has this node's
-/// logs confirmed, confirms those of peers, and returns withdrawn entries to their author.
+/// Protects a topic against nodes that were started from an old or copied disk.
 /// </summary>
+/// <remarks>
+/// <para>
+/// Such a node cannot always tell that its store is outdated. If it continued its logs, it would
+/// sign other entries for slots that peers already hold. That is a fork, which withdraws
+/// acknowledged messages. The node could also reuse positions that its readers have already seen.
+/// </para>
+/// <para>
+/// After a start, the node therefore sends the heads of its logs to the peers that can confirm them
+/// (<see cref="LogContinuation"/>). A peer confirms them only if it holds nothing newer, and to
+/// only one running copy of the node (<see cref="LogConfirmations"/>). The first publish waits up
+/// to two seconds for the answers. Without a confirmation, or after any refusal, the node begins
+/// new logs, whose slots are unused. If a peer reports or returns entries that the node has lost,
+/// the guard reports the rollback, and skips the positions that may have been used, if the store
+/// can do that. If a fork happens anyway, the guard sends withdrawn entries back to their author,
+/// which publishes them again. See docs/internals/safeguards.md, "Confirming a log".
+/// </para>
+/// </remarks>
 internal sealed class RollbackGuard(
     TopicState topic, Did self, LocalLogs own, Delivery delivery, EntryValidator rules)
 {
@@ -162,7 +178,6 @@ internal sealed class RollbackGuard(
         }
     }
 
-    /// <summary>Readers may hold positions that the lost commits gave to other entries.</summary>
     private void SkipPositions()
     {
         var hasSkipped = _isRolledBack;
