@@ -63,6 +63,9 @@ internal sealed class DbOutbox
     /// </summary>
     public bool DefersDeletions { get; set; }
 
+    /// <summary>The work of <see cref="BeginPreparation"/>, which may fail.</summary>
+    public Task Preparation { get; private set; } = Task.CompletedTask;
+
     /// <exception cref="InvalidOperationException">The context is not set up.</exception>
     public static DbOutbox Of(DbContext db)
     {
@@ -86,6 +89,13 @@ internal sealed class DbOutbox
     /// <inheritdoc cref="GossipNode.Serialize"/>
     public SerializedMessage Serialize(string topic, OutgoingMessage message) =>
         _nodeless.Value?.Serialize(topic, message) ?? Node.Serialize(topic, message);
+
+    /// <summary>
+    /// Builds the model and translates a query, without connecting to the database. The first time,
+    /// that takes about as long as the start of the node, and the relay needs both.
+    /// </summary>
+    public void BeginPreparation() => Preparation = Task.Run(() => UseContextAsync(
+        db => Task.FromResult(OutboxBacklog.SelectTopics(db, now: 0).ToQueryString())));
 
     /// <summary>Runs background work with a context of its own.</summary>
     public async Task<T> UseContextAsync<T>(Func<DbContext, Task<T>> work)

@@ -35,6 +35,7 @@ public static class GossipOutboxServiceExtensions
 
         var name = others.Exists(other => other.Name == type.Name) ? type.ToString() : type.Name;
         services.AddKeyedSingleton(type, (all, _) => new DbOutbox(name, type, options, all));
+        services.AddSingleton(new StartPreparation(all => OutboxIn(all).BeginPreparation()));
         services.AddSingleton(all => CreateRelay(all, OutboxIn(all)));
         services.AddSingleton<IOutboxBacklog>(all => new DueRows(OutboxIn(all)));
         services.ConfigureDbContext<TContext>((all, context) => context

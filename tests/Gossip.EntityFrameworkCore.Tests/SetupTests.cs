@@ -47,6 +47,48 @@ public sealed class SetupTests
     }
 
     [Fact]
+    public async Task The_model_is_built_while_the_node_is_still_starting()
+    {
+        await using var shop = await Shop.CreateAsync(null);
+        var configured =
+            new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var builder = Host.CreateEmptyApplicationBuilder(new());
+        builder.Services.AddGossip(
+            new GossipOptions { SharedDatabase = $"Host={shop.PathOf("no-server")}" });
+        builder.Services.AddGossipOutbox<ShopContext>().AddDbContext<ShopContext>(db =>
+        {
+            db.UseSqlite(shop.Connection);
+            configured.TrySetResult();
+        });
+        using var host = builder.Build();
+        using var abort = new CancellationTokenSource();
+
+        var start = host.StartAsync(abort.Token);
+        await configured.Task.WaitAsync(TimeSpan.FromMinutes(2));
+
+        await abort.CancelAsync();
+        await Assert.ThrowsAnyAsync<Exception>(() => start);
+    }
+
+    [Fact]
+    public async Task A_service_between_the_node_and_the_outbox_can_configure_the_context()
+    {
+        await using var shop = await Shop.CreateAsync(null);
+        var secrets = new SecretLoader(shop.Connection);
+        var builder = Host.CreateEmptyApplicationBuilder(new());
+        builder.Services.AddGossip(new GossipOptions { Listen = null });
+        builder.Services.AddHostedService(_ => secrets).AddGossipOutbox<ShopContext>()
+            .AddDbContextPool<ShopContext>(db => db.UseSqlite(secrets.Connection));
+        using var host = builder.Build();
+        await host.StartAsync();
+
+        await using var scope = host.Services.CreateAsyncScope();
+        var db = scope.ServiceProvider.GetRequiredService<ShopContext>();
+        Assert.Equal(shop.Connection, db.Database.GetConnectionString());
+        await host.StopAsync();
+    }
+
+    [Fact]
     public async Task Two_contexts_have_their_own_outboxes_under_Akka_Hosting()
     {
         await using var shop = await Shop.CreateAsync(null);
@@ -181,5 +223,18 @@ public sealed class SetupTests
 
         protected override void OnModelCreating(ModelBuilder modelBuilder) =>
             modelBuilder.HasDefaultSchema("audit").AddGossipTables("Audit");
+    }
+
+    private sealed class SecretLoader(string connection) : IHostedService
+    {
+        public string? Connection { get; private set; }
+
+        public Task StartAsync(CancellationToken cancellationToken)
+        {
+            Connection = connection;
+            return Task.CompletedTask;
+        }
+
+        public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
     }
 }

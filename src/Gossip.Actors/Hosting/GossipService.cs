@@ -67,7 +67,9 @@ internal sealed class GossipService : IHostedService, IHostedPart, IAsyncDisposa
         try
         {
             using var aborting = cancellationToken.Register(_abort.Cancel);
-            var node = await _node.Value.ConfigureAwait(false);
+            var starting = _node.Value;
+            StartPreparation.BeginAll(_builder.Services!, _services);
+            var node = await starting.ConfigureAwait(false);
             await _builder.AttachAsync(node, _services, cancellationToken).ConfigureAwait(false);
             _started.TrySetResult(node);
         }

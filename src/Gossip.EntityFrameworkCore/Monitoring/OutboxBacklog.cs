@@ -16,16 +16,7 @@ internal sealed record OutboxBacklog(List<OutboxBacklog.Topic> Topics, List<stri
     public static async Task<OutboxBacklog> ReadAsync(
         DbContext db, long now, CancellationToken stop)
     {
-        var topics = await db.Rows<OutboxMessage>().GroupBy(row => row.Topic)
-            .Select(rows => new Topic(
-                rows.Key,
-                rows.Count(row => row.NotBefore <= now || row.Failures > 0),
-                rows.Count(row => row.NotBefore > now && row.Failures == 0),
-                rows.Count(row => row.Failures >= FailuresMin),
-                rows.Count(row => row.Failures == 0 && row.LastError != null),
-                rows.Min(row => row.DueAt),
-                rows.Max(row => row.Failures > 0 ? row.NotBefore : 0)))
-            .ToListAsync(stop).ConfigureAwait(false);
+        var topics = await SelectTopics(db, now).ToListAsync(stop).ConfigureAwait(false);
         if (topics.TrueForAll(topic => topic.Failing == 0))
         {
             return new(topics, []);
@@ -39,6 +30,16 @@ internal sealed record OutboxBacklog(List<OutboxBacklog.Topic> Topics, List<stri
             $"Row {row.Id} (message '{row.MessageId}' for '{row.Topic}') has failed "
             + $"{row.Failures} times: {row.LastError}"));
     }
+
+    public static IQueryable<Topic> SelectTopics(DbContext db, long now) =>
+        db.Rows<OutboxMessage>().GroupBy(row => row.Topic).Select(rows => new Topic(
+            rows.Key,
+            rows.Count(row => row.NotBefore <= now || row.Failures > 0),
+            rows.Count(row => row.NotBefore > now && row.Failures == 0),
+            rows.Count(row => row.Failures >= FailuresMin),
+            rows.Count(row => row.Failures == 0 && row.LastError != null),
+            rows.Min(row => row.DueAt),
+            rows.Max(row => row.Failures > 0 ? row.NotBefore : 0)));
 
     public sealed record Topic(
         string Name, int Waiting, int Delayed, int Failing, int Unacknowledged, long FirstDueAt,

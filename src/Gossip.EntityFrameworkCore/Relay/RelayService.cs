@@ -40,6 +40,9 @@ internal sealed class RelayService(
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
+        // The check below repeats the work of a preparation that fails, and reports the cause.
+        await outbox.Preparation.WaitAsync(stoppingToken)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (await WaitForNodeAsync(stoppingToken).ConfigureAwait(false) is not { } node)
         {
             return;

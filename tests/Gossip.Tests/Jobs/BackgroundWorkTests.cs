@@ -81,9 +81,9 @@ public sealed partial class BackgroundWorkTests
         [
             ("Mqtt/Delivery/SharedWorker.cs", 2),
         ]),
-        ("It only brings forward what the next request for an entity does in any case.",
+        ("It only brings forward what the next request or the relay does in any case.",
         [
-            ("AspNetCore/Api/NodeApi.cs", 1),
+            ("AspNetCore/Api/NodeApi.cs", 1), ("EntityFrameworkCore/DbOutbox.cs", 1),
         ]),
     ];
 
