@@ -22,7 +22,7 @@ public sealed class HelpTests
     ];
 
     private static IEnumerable<(string Path, Command Command)> Commands =>
-        Below("gossip", GossipCommand.Create());
+        Below("gossip", GossipCommand.Create().Subcommands);
 
     [Fact]
     public async Task The_overview_fits_one_screen_and_has_a_line_for_every_command()
@@ -67,11 +67,12 @@ public sealed class HelpTests
         Assert.Equal(Markdown(), SourceTree.Read(Page));
     }
 
-    private static IEnumerable<(string Path, Command Command)> Below(string path, Command parent) =>
-        parent.Subcommands.SelectMany(command =>
-            Below($"{path} {command.Name}", command).Prepend(($"{path} {command.Name}", command)));
+    private static IEnumerable<(string Path, Command Command)> Below(
+        string path, IEnumerable<Command> commands) =>
+        commands.SelectMany(command => Below($"{path} {command.Name}", command.Subcommands)
+            .Prepend(($"{path} {command.Name}", command)));
 
-    /// <summary>The page is an index. Only the help explains each option.</summary>
+    /// <summary>Lists the commands that can be run. Only the help explains each option.</summary>
     private static string Markdown()
     {
         var shared = ConnectionOptions
@@ -95,12 +96,10 @@ public sealed class HelpTests
             {string.Join('\n', shared)}
 
             """);
-        foreach (var command in GossipCommand.Create().Subcommands)
+        foreach (var (title, commands) in GossipCommand.CreateGroups())
         {
-            var path = $"gossip {command.Name}";
-            page.Append("\n## ").Append(path).Append("\n\n");
-            page.Append(LineOf(path, command)).Append('\n');
-            foreach (var found in Below(path, command))
+            page.Append("\n## ").Append(title).Append("\n\n");
+            foreach (var found in Below("gossip", commands).Where(c => c.Command.Action != null))
             {
                 page.Append(LineOf(found.Path, found.Command)).Append('\n');
             }
