@@ -16,10 +16,10 @@ internal sealed class JobFaults(string prefix = "")
     /// <summary>The names of all jobs that packages have started.</summary>
     public string[] PackageJobs => [.. _packageJobs.Keys.Order(StringComparer.Ordinal)];
 
-    /// <summary>Returns the names of a package's jobs in the reference.</summary>
+    /// <summary>Returns the names of a package's jobs in the architecture page.</summary>
     public static string[] ListDocumented(string package) =>
     [
-        .. SourceTree.Read("docs/reference/problems.md").Split('\n')
+        .. SourceTree.Read("docs/internals/architecture.md").Split('\n')
             .Where(row => row.StartsWith($"| {package} | `", StringComparison.Ordinal))
             .Select(row => row.Split('`')[1]).Order(StringComparer.Ordinal),
     ];
