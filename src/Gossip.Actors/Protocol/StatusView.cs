@@ -70,7 +70,7 @@ public abstract record StatusView
             init => Table = new(value);
         }
 
-        internal DigestTable Table { get; private init; } = new(Rows);
+        internal DigestTable Table { get; private init; } = DigestTable.Of(Rows);
 
         /// <summary>What this node lacks of each peer's copy.</summary>
         internal ImmutableArray<MemberCopy> Copies { get; init; } = [];

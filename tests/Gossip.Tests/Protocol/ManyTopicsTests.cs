@@ -24,6 +24,22 @@ public sealed class ManyTopicsTests
         Assert.InRange(CostOfAnEntry(), 1, 2 * few);
     }
 
+    /// <summary>Only the new status view and the list of the compared topics remain.</summary>
+    [Fact]
+    public void An_equal_round_allocates_little_for_each_topic()
+    {
+        const int Topics = 1000;
+        Share(Topics);
+        for (var i = 1; i <= Topics; i++)
+        {
+            Ask(_versions, new Signal.Advanced(Topic(i), Digest));
+        }
+
+        // The first rounds also tell the heads, and hash the roots.
+        var cost = Enumerable.Range(1, 4).Select(CostOfAnEqualRound).ToArray()[^1];
+        Assert.InRange(cost / Topics, 1, 700);
+    }
+
     [Fact]
     public void A_topic_that_is_named_beyond_the_rate_is_shared_later()
     {
@@ -64,7 +80,7 @@ public sealed class ManyTopicsTests
         {
             Ask(
                 _versions, new Signal.TopicCarried(Topic(i), new($"topic-{i}")),
-                new Signal.Subscribed(Link, Their, Topic(i), true));
+                new Signal.Subscribed(Link, Their, Topic(i), true) { ComparesErasures = true });
         }
     }
 
@@ -79,6 +95,25 @@ public sealed class ManyTopicsTests
             Ask(_versions, advanced, new Signal.HeadsDue());
         }
 
+        return GC.GetAllocatedBytesForCurrentThread() - before;
+    }
+
+    /// <summary>In bytes allocated by the side that begins it.</summary>
+    private long CostOfAnEqualRound(int number)
+    {
+        var before = GC.GetAllocatedBytesForCurrentThread();
+        var (id, outbox) = (new RoundId(number, IsOurs: true), new Outbox());
+        var round = new AntiEntropyRound(Link, id, default, new(new(), null), new Random(1))
+        {
+            OpenedAt = TimeSpan.FromSeconds(number),
+        };
+        var taken = Ask(_versions, new Signal.TakeSnapshot(Link, id) { IsKeyed = true });
+        round.Start(((Signal.SnapshotTaken)taken[0]).Topics, outbox);
+        var sent = (Signal.Send)((Effect.Tell)outbox.Drain()[0]).Signal;
+        var summary = (GossipMessage.AntiEntropy)sent.Message;
+        round.Take(summary with { IsInitiator = false, Step = RoundStep.Equal }, outbox);
+        Ask(_versions, ((Effect.Tell)outbox.Drain()[0]).Signal, new Signal.HeadsDue());
+        Assert.True(round.Outcome?.IsEqual);
         return GC.GetAllocatedBytesForCurrentThread() - before;
     }
 

@@ -33,6 +33,23 @@ public sealed class TopicVersionsTests
         Assert.NotEqual(RootOf(Versions(versions.Rows.Values.Skip(1))), RootOf(versions));
     }
 
+    [Fact]
+    public void Rounds_share_a_snapshot_until_a_digest_changes_even_if_the_root_stays()
+    {
+        var digest = DigestOf(1, 2000);
+        var versions = Versions([digest]);
+        var first = versions.SnapshotFor(Link, isKeyed: true);
+        Assert.Same(first, versions.SnapshotFor(Link, isKeyed: true));
+
+        versions.Advance(digest with { Holdings = new(1024, 2000, IntervalSet.Empty) });
+        var trimmed = versions.SnapshotFor(Link, isKeyed: true);
+        Assert.Equal((first.Root, 1024), (trimmed.Root, trimmed.Table[digest.Log].Holdings.Floor));
+
+        versions.Note(Link, Some.Author(2));
+        Assert.True(versions.SnapshotFor(Link, isKeyed: true).IsShared);
+        Assert.NotEqual(first.Root, versions.SnapshotFor(Link, isKeyed: false).Root);
+    }
+
     /// <summary>A scan would make a hash of each log, or at least look at it.</summary>
     [Fact]
     [Slow]

@@ -32,7 +32,10 @@ internal sealed class AntiEntropyRound(
     /// </summary>
     private const int NumberedLogsMax = 150;
 
-    private readonly SortedDictionary<TopicId, TopicRound> _topics = [];
+    /// <summary>Is empty until the summaries differ, which they do not in most rounds.</summary>
+    private readonly SortedList<TopicId, TopicRound> _topics = [];
+
+    private ImmutableArray<TopicSnapshot> _held = [];
     private long _room = ShownBytesMax;
 
     /// <summary>
@@ -110,11 +113,7 @@ internal sealed class AntiEntropyRound(
         }
 
         _isStarted = true;
-        foreach (var topic in topics)
-        {
-            _topics.Add(topic.Topic, new(topic, Key, methods.FullThreshold));
-        }
-
+        _held = topics.Sort((one, other) => one.Topic.CompareTo(other.Topic));
         _summary = Summary();
         if (id.IsOurs)
         {
@@ -127,7 +126,7 @@ internal sealed class AntiEntropyRound(
         }
         else
         {
-            _isAnswered = true;
+            BeginComparing();
             Say(RoundStep.Digests, _summary, [.. Shared.Select(ShowIfSmall())], outbox);
         }
     }
@@ -145,11 +144,11 @@ internal sealed class AntiEntropyRound(
                 EndEqual(outbox);
                 return;
             case RoundStep.Digests:
-                _isAnswered = true;
+                BeginComparing();
                 TakeDigests(said.Topics, outbox);
                 break;
             case RoundStep.Closing:
-                _theirClosing = [];
+                _theirClosing = new(said.Topics.Length);
                 foreach (var topic in said.Topics)
                 {
                     _theirClosing[topic.Topic] = topic.Root;
@@ -167,9 +166,21 @@ internal sealed class AntiEntropyRound(
         if (_topics.TryGetValue(topic, out var round) && round.CatchUp())
         {
             _catchingUp--;
-            TellCompared([], false, [round], outbox);
+            TellCompared([], false, Whole([round]), outbox);
             TellTopics(outbox);
             CloseIfDone(outbox);
+        }
+    }
+
+    private void BeginComparing()
+    {
+        if (!_isAnswered)
+        {
+            (_isAnswered, _topics.Capacity) = (true, _held.Length);
+            foreach (var topic in _held)
+            {
+                _topics.Add(topic.Topic, new(topic, Key, methods.FullThreshold));
+            }
         }
     }
 
@@ -178,10 +189,12 @@ internal sealed class AntiEntropyRound(
     {
         using var sha = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         sha.AppendData("gossip/summary/1"u8);
-        foreach (var topic in Shared)
+        Span<byte> bytes = stackalloc byte[2 * Hash.Bytes];
+        foreach (var topic in _held.Where(topic => topic.IsShared))
         {
-            sha.AppendData(topic.Held.Topic.Hash.ToArray());
-            sha.AppendData(topic.Held.Root.ToArray());
+            topic.Topic.Hash.Write(bytes);
+            topic.Root.Write(bytes[Hash.Bytes..]);
+            sha.AppendData(bytes);
         }
 
         return Hash.Finish(sha);
@@ -279,7 +292,7 @@ internal sealed class AntiEntropyRound(
             }
         }
 
-        TellCompared(differing.Select(t => (t.Held.Topic, t.Theirs)), false, equal, outbox);
+        TellCompared(differing.Select(t => (t.Held.Topic, t.Theirs)), false, Whole(equal), outbox);
         Queue(differing);
         TellTopics(outbox);
         foreach (var some in Wire.MessageCodec.Split(ours, digest => digest.SizeMax))
@@ -358,7 +371,9 @@ internal sealed class AntiEntropyRound(
     {
         if (areRootsEqual)
         {
-            TellHeld(outbox);
+            // The peer holds what was compared, not what came since.
+            TellCompared(
+                Compared.Select(t => (t.Held.Topic, t.HeldByBoth)), true, Whole(Compared), outbox);
         }
 
         var leftOut = string.Join(", ", _topics.Values
@@ -388,28 +403,25 @@ internal sealed class AntiEntropyRound(
 
     private void EndEqual(Outbox outbox)
     {
-        foreach (var topic in Shared)
-        {
-            topic.IsNamed = true;
-        }
-
-        TellHeld(outbox);
+        var shared = _held.Where(t => t.IsShared);
+        TellCompared(
+            shared.Select(t => (t.Topic, new EqualDigests(t.Table, LogRange.All).AsEnumerable())),
+            true, shared.Select(t => t.Topic), outbox);
         Outcome = new(true, "equal", 0, 0);
     }
 
-    /// <summary>Reports that the peer holds what was compared, not what came since.</summary>
-    private void TellHeld(Outbox outbox) => TellCompared(
-        Compared.Select(t => (t.Held.Topic, t.HeldByBoth)), true, Compared, outbox);
+    /// <summary>Of a topic with very many logs, a round covers only a page.</summary>
+    private static IEnumerable<TopicId> Whole(IEnumerable<TopicRound> topics) =>
+        topics.Where(t => t.Through is null).Select(t => t.Held.Topic);
 
     private void TellCompared(
         IEnumerable<(TopicId Topic, IEnumerable<LogDigest> Digests)> topics,
         bool isEqual,
-        IEnumerable<TopicRound> fetched,
+        IEnumerable<TopicId> fetched,
         Outbox outbox) =>
         outbox.Tell(new Signal.PeerCompared(link, [.. topics], isEqual)
         {
-            // Of a topic with very many logs, a round covers only a page.
-            Fetched = [.. fetched.Where(t => t.Through is null).Select(t => t.Held.Topic)],
+            Fetched = [.. fetched],
             AsOf = OpenedAt,
         });
 

@@ -44,6 +44,9 @@ internal sealed record DigestTable : IReadOnlyDictionary<LogId, LogDigest>
         ? digest
         : throw new KeyNotFoundException($"The log {key} has no digest.");
 
+    public static DigestTable Of(ImmutableSortedDictionary<LogId, LogDigest> digests) =>
+        digests.IsEmpty ? Empty : new(digests);
+
     public bool ContainsKey(LogId key) => Others.ContainsKey(key) || FindRow(key) >= 0;
 
     public bool TryGetValue(LogId key, [MaybeNullWhen(false)] out LogDigest value)

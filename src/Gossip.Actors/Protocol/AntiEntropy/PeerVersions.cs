@@ -225,8 +225,11 @@ internal sealed class PeerVersions(Did did, TopicVersions topic, OwnHeadHistory 
     /// <summary>Called after each round, with the monotonic time.</summary>
     public void ReviewFloors(TimeSpan now)
     {
-        _news.UnionWith(_proven.ReviewFloors(now));
-        _news.UnionWith(_proven.CountDeleted(topic));
+        if (_proven.HasDoubts())
+        {
+            _news.UnionWith(_proven.ReviewFloors(now));
+            _news.UnionWith(_proven.CountDeleted(topic));
+        }
     }
 
     /// <summary>
@@ -241,7 +244,7 @@ internal sealed class PeerVersions(Did did, TopicVersions topic, OwnHeadHistory 
             _news.UnionWith(_heldOfOurs.Keys);
         }
 
-        var held = _news
+        var held = _news.Count == 0 ? [] : _news
             .Select(log => KeyValuePair.Create(log, CountsAsCopy ? LastCountedOf(log) : 0))
             .ToArray();
         _news.Clear();
@@ -277,23 +280,30 @@ internal sealed class PeerVersions(Did did, TopicVersions topic, OwnHeadHistory 
     /// </summary>
     public void Learn(IEnumerable<LogDigest> digests, long? equalAt)
     {
-        if (digests is EqualDigests equal)
-        {
-            // The peer has all that this node had, so what was delivered here counts for it too.
-            // If it still waits, then for an entry that this node cannot give it.
-            Claim(
-                [.. _changed.Select(equal.Of).OfType<LogDigest>().Select(AsProvenByRound)],
-                showsFloors: false);
-            _changed.RemoveWhere(log => !topic.Rows.TryGetValue(log, out var mine)
-                || equal.Of(log) == mine);
-            _changed.TrimExcess(_changed.Count + ActiveLogs.CountMax);
-        }
-        else
+        if (digests is not EqualDigests equal)
         {
             Claim(digests, showsDelivery: false);
         }
+        else if (_changed.Count > 0)
+        {
+            ClaimChanged(equal);
+        }
 
         (_isEqual, _comparedAt) = (equalAt is not null, equalAt ?? _comparedAt);
+    }
+
+    /// <summary>
+    /// The peer has all that this node had, so what was delivered here counts for it too. If it
+    /// still waits, then for an entry that this node cannot give it.
+    /// </summary>
+    private void ClaimChanged(EqualDigests equal)
+    {
+        Claim(
+            [.. _changed.Select(equal.Of).OfType<LogDigest>().Select(AsProvenByRound)],
+            showsFloors: false);
+        _changed.RemoveWhere(log => !topic.Rows.TryGetValue(log, out var mine)
+            || equal.Of(log) == mine);
+        _changed.TrimExcess(_changed.Count + ActiveLogs.CountMax);
     }
 
     /// <summary>

@@ -45,13 +45,25 @@ internal sealed class ProvenSlots
         return first != before.First || firstHeld != before.FirstHeld || head != before.Head;
     }
 
+    /// <summary>Whether any log has early slots that do not count yet.</summary>
+    public bool HasDoubts()
+    {
+        foreach (var (_, proof) in _logs)
+        {
+            if (proof.First > 1 || proof.First < proof.FirstHeld)
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
     /// <summary>Ends the doubts that have lasted long enough; returns all logs that had one.
     /// </summary>
     public LogId[] ReviewFloors(TimeSpan now)
     {
-        LogId[] doubted = _logs.Count == 0
-            ? []
-            : [.. _logs.Where(log => log.Value.First > 1).Select(log => log.Key)];
+        LogId[] doubted = [.. _logs.Where(log => log.Value.First > 1).Select(log => log.Key)];
         foreach (var log in doubted)
         {
             var proof = _logs[log];
@@ -68,9 +80,8 @@ internal sealed class ProvenSlots
     /// </summary>
     public LogId[] CountDeleted(TopicVersions topic)
     {
-        LogId[] deleted = _logs.Count == 0
-            ? []
-            : [.. _logs.Where(log => IsDeleted(log.Key, log.Value)).Select(log => log.Key)];
+        LogId[] deleted =
+            [.. _logs.Where(log => IsDeleted(log.Key, log.Value)).Select(log => log.Key)];
         foreach (var log in deleted)
         {
             _logs[log] = _logs[log] with { FirstHeld = _logs[log].First };

@@ -10,8 +10,6 @@ namespace Gossip.Actors.Protocol;
 internal sealed class TopicRound(
     TopicSnapshot held, RoundKey? key, double fullThreshold = IReconciler.DefaultFullThreshold)
 {
-    private readonly SortedDictionary<LogId, LogDigest> _theirs = [];
-
     private KeyedRows? _rows;
     private DigestReconciliation? _reconciliation;
 
@@ -28,6 +26,9 @@ internal sealed class TopicRound(
     private UInt128 _quietRoot;
 
     public TopicSnapshot Held => held;
+
+    /// <summary>Is created on demand, because most topics of a round are equal.</summary>
+    private SortedDictionary<LogId, LogDigest> TheirRows => field ??= [];
 
     /// <summary>Null: the round has no key.</summary>
     private KeyedRows? Rows => key is null ? null : _rows ??= new(key, held.Table);
@@ -85,6 +86,13 @@ internal sealed class TopicRound(
     public IEnumerable<TopicDigest> Show(LogId? after, ref long room, bool isNamed = false)
     {
         Narrow(new(after, null));
+        if (held.Table.IsEmpty)
+        {
+            // Empty topics take no room, so one round can show thousands of them.
+            _shown = ImmutableSortedDictionary<LogId, LogDigest>.Empty;
+            return [PartOf([], isLast: true, isNamed)];
+        }
+
         var last = default(LogId);
         var page = ImmutableSortedDictionary.CreateBuilder<LogId, LogDigest>();
         foreach (var (log, digest) in (_differing ?? held.Table)
@@ -105,15 +113,7 @@ internal sealed class TopicRound(
         var parts = MessageCodec
             .Split(Rows?.InOrder(_shown.Values) ?? _shown.Values, digest => digest.SizeMax)
             .DefaultIfEmpty([]).ToArray();
-        return parts.Select((digests, i) => new TopicDigest(
-            held.Topic, held.Root, true, i == parts.Length - 1, digests)
-        {
-            IsDifferingOnly = HasFound,
-            Range = _range,
-            Erasures = held.Erasures,
-            QuietRoot = _quietRoot,
-            KeyedRows = Write(digests, isNamed),
-        });
+        return parts.Select((digests, i) => PartOf(digests, i == parts.Length - 1, isNamed));
     }
 
     /// <summary>Tells the peer that what it has shown cannot be read here.</summary>
@@ -208,7 +208,7 @@ internal sealed class TopicRound(
         foreach (var digest in rows)
         {
             room -= digest.SizeMax;
-            _theirs[digest.Log] = digest;
+            TheirRows[digest.Log] = digest;
         }
 
         (_range, TheirErasures) = (_range.Intersect(part.Range), part.Erasures);
@@ -218,7 +218,7 @@ internal sealed class TopicRound(
             Narrow(_range);
             if (!part.IsDifferingOnly)
             {
-                Rows?.Compare(_theirs.Keys);
+                Rows?.Compare(TheirRows.Keys);
             }
         }
 
@@ -226,7 +226,7 @@ internal sealed class TopicRound(
     }
 
     /// <summary>All digests that the peer has shown.</summary>
-    public IEnumerable<LogDigest> Theirs => [.. _theirs.Values];
+    public IEnumerable<LogDigest> Theirs => [.. TheirRows.Values];
 
     /// <summary>The digests that both hold if the round ends equal: no others were compared.
     /// </summary>
@@ -235,7 +235,7 @@ internal sealed class TopicRound(
     /// <summary>The peer's digests that differ from what is held here.</summary>
     public ImmutableArray<LogDigest> Differing() =>
     [
-        .. _theirs.Values.Where(
+        .. TheirRows.Values.Where(
             theirs => !held.Table.TryGetValue(theirs.Log, out var mine)
                 || !theirs.IsSameAs(mine)),
     ];
@@ -250,9 +250,9 @@ internal sealed class TopicRound(
             : _reconciliation?.Method ?? ReconciliationMethods.Clock,
         held.Table.Count,
         _shown?.Count ?? 0,
-        _theirs.Count,
+        TheirRows.Count,
         (_reconciliation?.Bytes ?? 0) + (Rows?.Bytes
-            ?? (_shown?.Values ?? []).Concat(_theirs.Values).Sum(digest => (long)digest.SizeMax)),
+            ?? (_shown?.Values ?? []).Concat(TheirRows.Values).Sum(row => (long)row.SizeMax)),
         _reconciliation?.GaveUp)
     {
         Differences = Differing().Length + (_shown?.Values ?? []).LongCount(IsLackedByPeer),
@@ -268,8 +268,8 @@ internal sealed class TopicRound(
     {
         // A peer with the same logs leaves out those that are equal.
         var shown = (_shown?.Values ?? held.Table.Values)
-            .Where(digest => Rows is not { HasSameLogs: true } || _theirs.ContainsKey(digest.Log));
-        return (Lacking(shown, _theirs), Lacking(_theirs.Values, held.Table));
+            .Where(row => Rows is not { HasSameLogs: true } || TheirRows.ContainsKey(row.Log));
+        return (Lacking(shown, TheirRows), Lacking(TheirRows.Values, held.Table));
     }
 
     /// <summary>
@@ -290,7 +290,7 @@ internal sealed class TopicRound(
         }
 
         sha.AppendData("gossip/frontier/2"u8);
-        using var others = _theirs.Values.AsEnumerable().GetEnumerator();
+        using var others = TheirRows.Values.AsEnumerable().GetEnumerator();
         var isOther = others.MoveNext();
         foreach (var (log, mine) in held.Table.Where(digest => _range.Contains(digest.Key)))
         {
@@ -324,10 +324,10 @@ internal sealed class TopicRound(
             ? held.ElementSum
             : held.Table.Values.Where(digest => _range.Contains(digest.Log))
                 .Aggregate(default(UInt128), (sum, digest) => sum + digest.Element);
-        foreach (var log in _shown!.Keys.Union(_theirs.Keys).Order())
+        foreach (var log in _shown!.Keys.Union(TheirRows.Keys).Order())
         {
             var mine = held.Table.GetValueOrDefault(log);
-            var other = _theirs.GetValueOrDefault(log) ?? mine!;
+            var other = TheirRows.GetValueOrDefault(log) ?? mine!;
             Append(mine ?? other, other, sha);
             rest -= mine?.Element ?? 0;
         }
@@ -375,19 +375,29 @@ internal sealed class TopicRound(
 
     /// <summary>Whether both sides know that they hold the same of this log.</summary>
     private bool IsKnownEqual(LogDigest mine) => HasTheirs && Rows is { HasSameLogs: true }
-        && _theirs.GetValueOrDefault(mine.Log)?.IsSameAs(mine) == true;
+        && TheirRows.GetValueOrDefault(mine.Log)?.IsSameAs(mine) == true;
 
     /// <summary>
     /// Whether the peer has shown something else of this log; one with the same logs leaves out
     /// those that are equal.
     /// </summary>
     private bool IsLackedByPeer(LogDigest mine) =>
-        _theirs.TryGetValue(mine.Log, out var theirs)
+        TheirRows.TryGetValue(mine.Log, out var theirs)
             ? !theirs.IsSameAs(mine)
             : Rows is not { HasSameLogs: true };
 
+    private TopicDigest PartOf(ImmutableArray<LogDigest> digests, bool isLast, bool isNamed) =>
+        new(held.Topic, held.Root, true, isLast, digests)
+        {
+            IsDifferingOnly = HasFound,
+            Range = _range,
+            Erasures = held.Erasures,
+            QuietRoot = _quietRoot,
+            KeyedRows = Write(digests, isNamed),
+        };
+
     private ReadOnlyMemory<byte> Write(IEnumerable<LogDigest> digests, bool isNamed = false) =>
-        Rows?.Write(digests, isNamed ? null : log => !HasTheirs || _theirs.ContainsKey(log))
+        Rows?.Write(digests, isNamed ? null : log => !HasTheirs || TheirRows.ContainsKey(log))
         ?? default;
 
     private IReadOnlyCollection<LogDigest>? Read(TopicDigest part, ref int rowsLeft) =>
@@ -402,8 +412,8 @@ internal sealed class TopicRound(
         if (_range != LogRange.All)
         {
             _shown = _shown?.RemoveRange(_shown.Keys.Where(log => !_range.Contains(log)));
-            _theirs.Keys.Where(log => !_range.Contains(log)).ToList()
-                .ForEach(log => _theirs.Remove(log));
+            TheirRows.Keys.Where(log => !_range.Contains(log)).ToList()
+                .ForEach(log => TheirRows.Remove(log));
         }
     }
 

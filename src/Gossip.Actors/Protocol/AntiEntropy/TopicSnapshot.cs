@@ -29,7 +29,7 @@ public sealed record TopicSnapshot(
         init => Table = new(value);
     }
 
-    internal DigestTable Table { get; private init; } = new(Digests);
+    internal DigestTable Table { get; private init; } = DigestTable.Of(Digests);
 
     /// <summary>The sum of the digests' elements, for a round with a key.</summary>
     public UInt128 ElementSum { get; init; }

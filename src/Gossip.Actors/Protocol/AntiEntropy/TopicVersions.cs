@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Collections.Immutable;
+using System.Runtime.InteropServices;
 using Gossip.Actors.SetReconciliation;
 
 namespace Gossip.Actors.Protocol;
@@ -33,6 +34,9 @@ internal sealed class TopicVersions(TopicId id, TopicName name, Did self)
     private Hash? _listRoot;
     private StatusView.Topic? _shown;
 
+    /// <summary>The last snapshot, which further rounds share until a log changes.</summary>
+    private TopicSnapshot? _snapshot;
+
     public TopicId Id => id;
 
     public TopicName Name => name;
@@ -42,7 +46,12 @@ internal sealed class TopicVersions(TopicId id, TopicName name, Did self)
     /// <inheritdoc cref="ErasureTallies.Root"/>
     public UInt128 Erasures { get; set; }
 
-    public SortedDictionary<Link, PeerVersions> Peers { get; } = [];
+    /// <summary>A list, because each round visits the peers of every topic.</summary>
+    public SortedList<Link, PeerVersions> Peers { get; } = [];
+
+    /// <summary>Whether any peer may have to be told heads, now or later.</summary>
+    public bool HasNews => _news.Count + _earlier.Count + _unreported.Count > 0
+        || HasPeer(peer => peer.HasUntoldHeads);
 
     public DeliveryQueries Queries => field ??= new(this);
 
@@ -51,9 +60,9 @@ internal sealed class TopicVersions(TopicId id, TopicName name, Did self)
     /// <summary>Whether only peers with a disk count as copies.</summary>
     public bool RequiresDisk { get; set; }
 
-    public UncountedPeers Uncounted => Peers.Values.All(peer => peer.CountsAsCopy)
-        ? UncountedPeers.None
-        : new(FindPeers(peer => peer.KeepsLess), FindPeers(peer => peer.LacksRequiredDisk));
+    public UncountedPeers Uncounted => HasPeer(peer => !peer.CountsAsCopy)
+        ? new(FindPeers(peer => peer.KeepsLess), FindPeers(peer => peer.LacksRequiredDisk))
+        : UncountedPeers.None;
 
     /// <inheritdoc cref="Signal.TopicCarried.HasUnconfirmed"/>
     public bool HasUnconfirmed { get; set; }
@@ -106,7 +115,7 @@ internal sealed class TopicVersions(TopicId id, TopicName name, Did self)
         }
 
         UpdateElements();
-        (Rows, _root, _listRoot) = (digests, null, null);
+        (Rows, _root, _listRoot, _snapshot) = (digests, null, null, null);
         _unhashed = digests.Values;
         foreach (var digest in digests.Values)
         {
@@ -161,11 +170,9 @@ internal sealed class TopicVersions(TopicId id, TopicName name, Did self)
         Peers.GetValueOrDefault(link) switch
         {
             null => Snapshot(isKeyed, isShared: false),
-            { ComparesErasures: true } =>
-                Snapshot(isKeyed, isShared: true).WithErasures(Erasures) with
-                {
-                    Active = isKeyed ? SummarizeActive(now) : null,
-                },
+            { ComparesErasures: true } when isKeyed && SummarizeActive(now) is { } active =>
+                Snapshot(isKeyed, isShared: true).WithErasures(Erasures) with { Active = active },
+            { ComparesErasures: true } => Snapshot(isKeyed, isShared: true).WithErasures(Erasures),
             _ => WithoutDeletedLogs().Snapshot(isKeyed, isShared: true),
         };
 
@@ -266,12 +273,11 @@ internal sealed class TopicVersions(TopicId id, TopicName name, Did self)
     /// <summary>Returns the status view; null when nothing changed since the last time.</summary>
     public StatusView.Topic? TakeView()
     {
-        var view = new StatusView.Topic(
-            id, name, Rows, [.. Peers.Values.Select(p => p.Lag)])
+        var view = new StatusView.Topic(id, name, Rows, OfEachPeer(peer => peer.Lag))
         {
-            Copies = [.. Peers.Values.Select(p => p.Backlog.Describe())],
+            Copies = OfEachPeer(peer => peer.Backlog.Describe()),
             Uncounted = Uncounted,
-            HasCountedPeer = Peers.Values.Any(peer => peer.CountsAsCopy),
+            HasCountedPeer = HasPeer(peer => peer.CountsAsCopy),
         };
         var isNews = _shown is null
             || _shown.Table != view.Table
@@ -310,8 +316,13 @@ internal sealed class TopicVersions(TopicId id, TopicName name, Did self)
     private LogDigest[] DigestsOf(IReadOnlyCollection<LogId> logs) =>
         logs.Count == 0 ? [] : [.. logs.Select(Rows.GetValueOrDefault).OfType<LogDigest>()];
 
-    private TopicSnapshot Snapshot(bool isKeyed, bool isShared) =>
-        new(id, name, isKeyed ? Root : ListRoot, Rows, isShared) { ElementSum = _elementSum };
+    private TopicSnapshot Snapshot(bool isKeyed, bool isShared)
+    {
+        var root = isKeyed ? Root : ListRoot;
+        return _snapshot?.Root == root && _snapshot.IsShared == isShared
+            ? _snapshot
+            : _snapshot = new(id, name, root, Rows, isShared) { ElementSum = _elementSum };
+    }
 
     private ActiveLogSummary? SummarizeActive(TimeSpan now)
     {
@@ -347,7 +358,7 @@ internal sealed class TopicVersions(TopicId id, TopicName name, Did self)
             - (old is { IsDeleted: true } ? 1 : 0);
         _undeleted = null;
         _changed.TryAdd(log, old);
-        (_root, _listRoot) = (null, null);
+        (_root, _listRoot, _snapshot) = (null, null, null);
     }
 
     private void UpdateElements()
@@ -408,6 +419,28 @@ internal sealed class TopicVersions(TopicId id, TopicName name, Did self)
         || theirs.Holdings.Floor < mine.Holdings.Floor
         || (theirs.Holdings.Head == mine.Holdings.Head
             && theirs.HeadIdPrefix != mine.HeadIdPrefix);
+
+    private bool HasPeer(Predicate<PeerVersions> matches)
+    {
+        var index = 0;
+        while (index < Peers.Count && !matches(Peers.GetValueAtIndex(index)))
+        {
+            index++;
+        }
+
+        return index < Peers.Count;
+    }
+
+    private ImmutableArray<T> OfEachPeer<T>(Func<PeerVersions, T> describe)
+    {
+        var all = new T[Peers.Count];
+        for (var i = 0; i < all.Length; i++)
+        {
+            all[i] = describe(Peers.GetValueAtIndex(i));
+        }
+
+        return ImmutableCollectionsMarshal.AsImmutableArray(all);
+    }
 
     private ImmutableArray<Did> FindPeers(Func<PeerVersions, bool> matches) =>
         [.. Peers.Values.Where(matches).Select(peer => peer.Did).Distinct()];

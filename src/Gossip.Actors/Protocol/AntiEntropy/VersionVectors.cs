@@ -19,7 +19,7 @@ public sealed class VersionVectors(LocalNode self, GossipOptions options) : ISta
     private const int PromptViewPeersMax = 16;
 
     private readonly SortedDictionary<TopicId, TopicVersions> _topics = [];
-    private readonly SortedSet<TopicId> _changed = [];
+    private readonly HashSet<TopicId> _changed = [];
     private readonly Dictionary<Link, SortedSet<TopicId>> _shared = [];
 
     /// <summary>Topics whose view is updated with the next report to authors.</summary>
@@ -209,11 +209,17 @@ public sealed class VersionVectors(LocalNode self, GossipOptions options) : ISta
     {
         _headsDue = false;
         TopicVersions[] topics = [.. _changed.Select(id => _topics[id])];
+        Array.Sort(topics, (one, other) => one.Id.CompareTo(other.Id));
         _changed.Clear();
         foreach (var topic in topics)
         {
-            Tell(topic, options.Push ? topic.News(options.Mesh, now.Elapsed) : [], outbox);
-            ScheduleRest(topic, outbox);
+            // A round marks every topic as changed, although most have only a new view.
+            if (topic.HasNews)
+            {
+                Tell(topic, options.Push ? topic.News(options.Mesh, now.Elapsed) : [], outbox);
+                ScheduleRest(topic, outbox);
+            }
+
             topic.OwnCopies.TellNews(outbox);
             if (topic.TakeView() is { } view)
             {
