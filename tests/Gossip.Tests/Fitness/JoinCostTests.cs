@@ -1,4 +1,5 @@
 using Gossip.Actors;
+using Gossip.Actors.Keys;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Storage;
 using Gossip.Tests.Groups;
@@ -17,6 +18,8 @@ public sealed class JoinCostTests : IAsyncLifetime
 {
     private const int Topics = 200;
 
+    private static readonly TimeSpan CatchUpTimeout = TimeSpan.FromSeconds(2);
+
     private readonly FakeTimeProvider _clock = new(TimeProvider.System.GetUtcNow());
     private readonly JudgmentCounter _judgments = new();
     private readonly Cluster _cluster;
@@ -25,7 +28,11 @@ public sealed class JoinCostTests : IAsyncLifetime
     public JoinCostTests() => _cluster = new(onDisk: false)
     {
         Time = name => name == "node" ? _clock : TimeProvider.System,
-        Tune = (_, options) => options with { Topics = [] },
+        Tune = (_, options) => options with
+        {
+            Topics = [],
+            Times = options.Times with { CatchUpTimeout = CatchUpTimeout },
+        },
     };
 
     public async Task InitializeAsync() =>
@@ -73,10 +80,7 @@ public sealed class JoinCostTests : IAsyncLifetime
     [Fact]
     public async Task Creating_a_topic_beside_a_peer_does_not_judge_the_other_topics()
     {
-        await _cluster.StartAsync("peer", null, _node);
-        await GroupRig.UntilAsync(
-            () => _node.Peers().Any(peer => peer.State == "connected"),
-            () => "the peer has not connected");
+        await ConnectPeerAsync();
 
         for (var i = 0; i < Topics; i++)
         {
@@ -84,6 +88,39 @@ public sealed class JoinCostTests : IAsyncLifetime
         }
 
         Assert.InRange(_judgments.Count, Topics, 3 * Topics);
+    }
+
+    /// <summary>Up to two periodic passes over all topics fall into the counted time.</summary>
+    [Fact]
+    public async Task Topics_that_have_timed_out_are_not_judged_as_often_as_a_new_one()
+    {
+        await ConnectPeerAsync();
+        var owner = P256Signer.Generate().Self;
+        var overdue = Enumerable.Range(0, Topics).Select(TopicThatNobodyHas).ToList();
+        await Task.WhenAll(overdue.Select(topic => _node.JoinAsync(topic, default)));
+        _clock.Advance(CatchUpTimeout);
+        Assert.All(overdue, topic => Assert.True(_node.Conditions.Check(topic.Id).IsProblem));
+        var before = _judgments.Count;
+
+        await _node.JoinAsync(TopicThatNobodyHas(Topics), default);
+        for (var i = 0; i < 9; i++)
+        {
+            await Task.Delay(TimeSpan.FromMilliseconds(50), TimeProvider.System);
+            _clock.Advance(TimeSpan.FromMilliseconds(100));
+        }
+
+        Assert.InRange(_judgments.Count - before, 1, 3 * Topics);
+
+        TopicRef TopicThatNobodyHas(int number) =>
+            new(new(new(1, 0, 0, (ulong)number)), new($"topic-{number}@{owner}"));
+    }
+
+    private async Task ConnectPeerAsync()
+    {
+        await _cluster.StartAsync("peer", null, _node);
+        await GroupRig.UntilAsync(
+            () => _node.Peers().Any(peer => peer.State == "connected"),
+            () => "the peer has not connected");
     }
 
     /// <summary>Each judgment of a topic reads the store's fault once.</summary>

@@ -74,14 +74,17 @@ internal sealed class CatchUp(TimeSpan timeout, TimeSpan quietSince)
     private FitnessCause FindAwaited(TopicObservation seen, TimeSpan now)
     {
         var members = seen.Members;
-        _unfinished.ExceptWith(members.Where(HasSentAll).Select(m => m.Did));
-        _unfinished.ExceptWith(seen.Unawaited);
+        if (_unfinished.Count > 0)
+        {
+            _unfinished.ExceptWith(members.Where(HasSentAll).Select(m => m.Did));
+            _unfinished.ExceptWith(seen.Unawaited);
+        }
+
         AllowTimeForFirstRound(seen, now);
-        var senders = members.Where(m => m.IsUnfetched && m.LacksSince is not null).ToList();
-        if (senders.Count > 0 || seen.SeatStage == SeatStage.Fetching)
+        if (members.Any(IsSending) || seen.SeatStage == SeatStage.Fetching)
         {
             Stage = CatchUpStage.Receiving;
-            AwaitEntries(senders, now);
+            AwaitEntries(members.Where(IsSending), now);
             return FitnessCause.Receiving;
         }
 
@@ -92,15 +95,17 @@ internal sealed class CatchUp(TimeSpan timeout, TimeSpan quietSince)
         }
 
         var hasSource = members.Any(m => m.Stage == CatchUpStage.Established && m.IsFetchedWhole);
-        var relays = members.Where(IsPassingOn).ToList();
-        if (!hasSource && relays.Count > 0)
+        if (!hasSource && members.Any(IsPassingOn))
         {
-            AwaitEntries(relays, now);
+            AwaitEntries(members.Where(IsPassingOn), now);
             return FitnessCause.MembersReceiving;
         }
 
         return HasTimedOut(seen, now) ? JudgeSilence(seen, hasSource) : Search(seen, hasSource);
     }
+
+    private static bool IsSending(MemberCopy member) =>
+        member.IsUnfetched && member.LacksSince is not null;
 
     private static bool HasSentAll(MemberCopy member) => member.IsFetchedWhole
         || member is { Stage: CatchUpStage.Searching, FetchedAsOf: not null, LacksSince: null };
@@ -150,7 +155,7 @@ internal sealed class CatchUp(TimeSpan timeout, TimeSpan quietSince)
         }
     }
 
-    private void AwaitEntries(List<MemberCopy> members, TimeSpan now)
+    private void AwaitEntries(IEnumerable<MemberCopy> members, TimeSpan now)
     {
         _unfinished.UnionWith(members.Select(member => member.Did));
         _gapSince = null;
@@ -202,6 +207,6 @@ internal sealed class CatchUp(TimeSpan timeout, TimeSpan quietSince)
         return !isCutOff && seen.Members.All(IsSettled) ? FitnessCause.None : FitnessCause.NoAnswer;
     }
 
-    private bool IsInterrupted(TopicObservation seen) =>
-        _unfinished.Except(seen.Members.Select(member => member.Did)).Any();
+    private bool IsInterrupted(TopicObservation seen) => _unfinished.Count > 0
+        && _unfinished.Except(seen.Members.Select(member => member.Did)).Any();
 }

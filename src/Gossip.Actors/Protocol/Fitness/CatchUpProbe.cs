@@ -1,5 +1,3 @@
-using System.Collections.Immutable;
-
 namespace Gossip.Actors.Protocol;
 
 /// <summary>
@@ -35,9 +33,7 @@ internal sealed class CatchUpProbe
 
         _asked = null;
         _completeSince = pong.Stage < CatchUpStage.Searching ? _completeSince ?? now : null;
-        return new(
-            pong.Stage, _completeSince ?? now,
-            asked.Topics.ToImmutableDictionary(topic => topic, has));
+        return new(pong.Stage, _completeSince ?? now, asked.Topics.ToDictionary(id => id, has));
     }
 }
 
@@ -46,4 +42,4 @@ internal sealed class CatchUpProbe
 /// <param name="CompleteSince">See <see cref="MemberCopy.CompleteSince"/>.</param>
 /// <param name="Topics">For each topic that was asked about, whether the peer has it.</param>
 internal sealed record ProbeAnswer(
-    CatchUpStage Stage, TimeSpan CompleteSince, ImmutableDictionary<TopicId, bool> Topics);
+    CatchUpStage Stage, TimeSpan CompleteSince, IReadOnlyDictionary<TopicId, bool> Topics);

@@ -483,7 +483,10 @@ internal sealed class TopicConditions(
             }
             else if (_expectsAnswers && (around.HasPeer || _hadPeer))
             {
-                JudgeAndProbe([.. _unsettled.Values], around);
+                // While a member joins topic after topic, all the earlier ones stay unsettled.
+                // Those that have timed out would not shorten the interval if they were alone.
+                var due = _unsettled.Values.Where(t => t.ExpectsAnswers || !t.Fitness.IsCatchingUp);
+                JudgeAndProbe([.. due], around);
             }
 
             _hadPeer = around.HasPeer;

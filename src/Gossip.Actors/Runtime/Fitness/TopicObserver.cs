@@ -69,16 +69,9 @@ internal sealed class TopicObserver(
         var needsStore = !name.IsInMemory || !name.IsPublic;
         return new()
         {
-            Members = [.. MembersOf(tracked, around).Select(link => CopyAt(link, id, copies))],
-            Seats = copies.RemoveAll(
-                copy => !facts.IsReadDirectly(copy.Did, id) || facts.IsVacant(copy.Did)),
-            Unawaited =
-            [
-                .. from seat in facts.Seats?.List.Seats ?? []
-                   where facts.IsVacant(seat.Did) || facts.IsReadDirectly(seat.Did, id)
-                   select seat.Did,
-                .. facts.Absent.Where(peer => peer.Service is not null).Select(peer => peer.Did),
-            ],
+            Members = ImmutableArray.CreateRange(MembersOf(tracked, around), CopyAt, (id, copies)),
+            Seats = facts.Seats is null ? [] : SeatsAmong(copies, id),
+            Unawaited = facts is { Seats: null, Absent: [] } ? [] : FindUnawaited(id),
             SeatStage = facts.SeatStages.GetValueOrDefault(id),
             Search = !SearchesMembers(tracked) ? new()
                 : isNew && peers.AwaitsMembers ? around.Search with { MayHaveMembers = true }
@@ -103,10 +96,10 @@ internal sealed class TopicObserver(
         var questions =
             from tracked in open
             from link in MembersOf(tracked, around)
-            group tracked.Topic.Id by link.Id;
+            group tracked by link.Id;
         foreach (var asked in questions)
         {
-            router.Tell(new Signal.ProbeAsked(asked.Key, [.. asked]));
+            router.Tell(new Signal.ProbeAsked(asked.Key, [.. asked.Select(t => t.Topic.Id)]));
         }
     }
 
@@ -126,9 +119,25 @@ internal sealed class TopicObserver(
                 || (IsSeatOutdated && !facts.IsOnlyInThisDatabase(tracked.Topic.Id)))
             : !IsKeptFromGuests(tracked.Topic.Name) || peers.CanHaveOlderMembers;
 
-    private IEnumerable<PeerLink> MembersOf(TrackedTopic tracked, Surroundings around) =>
-        SourcesOf(tracked, around)
-            .Where(link => !facts.IsReadDirectly(link.Peer, tracked.Topic.Id));
+    private ImmutableArray<MemberCopy> SeatsAmong(ImmutableArray<MemberCopy> copies, TopicId id) =>
+        copies.RemoveAll(copy => !facts.IsReadDirectly(copy.Did, id) || facts.IsVacant(copy.Did));
+
+    private ImmutableArray<Did> FindUnawaited(TopicId topic) =>
+    [
+        .. from seat in facts.Seats?.List.Seats ?? []
+           where facts.IsVacant(seat.Did) || facts.IsReadDirectly(seat.Did, topic)
+           select seat.Did,
+        .. facts.Absent.Where(peer => peer.Service is not null).Select(peer => peer.Did),
+    ];
+
+    /// <summary>Every topic is judged each second, and usually all have the same members.</summary>
+    private ImmutableArray<PeerLink> MembersOf(TrackedTopic tracked, Surroundings around) =>
+        facts.Seats is null && around.Others.Count == 0 && !IsKeptFromGuests(tracked.Topic.Name)
+            ? around.Trusted
+            : SelectMembers(tracked, around);
+
+    private ImmutableArray<PeerLink> SelectMembers(TrackedTopic tracked, Surroundings around) =>
+        [.. SourcesOf(tracked, around).Where(l => !facts.IsReadDirectly(l.Peer, tracked.Topic.Id))];
 
     /// <summary>
     /// A stranger must not be able to make this node ready, or keep it from that. Nor may one slow
@@ -153,15 +162,24 @@ internal sealed class TopicObserver(
         topic.IsPublic && node.Options is { HasGuests: true, GroupsMembersOnly: true };
 
     private static MemberCopy CopyAt(
-        PeerLink link, TopicId topic, ImmutableArray<MemberCopy> copies)
+        PeerLink link, (TopicId Id, ImmutableArray<MemberCopy> Copies) topic)
     {
-        var copy = copies.FirstOrDefault(copy => copy.Did == link.Peer, new(link.Peer));
-        return link.ProbeAnswer is { } answer && answer.Topics.TryGetValue(topic, out var hasTopic)
+        var copy = new MemberCopy(link.Peer);
+        foreach (var known in topic.Copies)
+        {
+            if (known.Did == link.Peer)
+            {
+                copy = known;
+                break;
+            }
+        }
+
+        return link.ProbeAnswer is { } answer && answer.Topics.TryGetValue(topic.Id, out var has)
             ? copy with
             {
                 Stage = answer.Stage,
                 CompleteSince = answer.CompleteSince,
-                HasTopic = copy.HasTopic || hasTopic,
+                HasTopic = copy.HasTopic || has,
             }
             : copy;
     }
