@@ -56,9 +56,10 @@ public sealed class BenchmarkCommandTests
             ["payloads_per_second"] = (digit - '0') * 1000,
             ["cpu_seconds_per_1000_deliveries"] = 0.004,
             ["p50_ms"] = 1,
+            ["p99_ms"] = 6,
         }));
         Assert.Matches(
-            "1 caller.*NATS core.*3,000.*4.0 µs.*32 callers.*NATS core.*7,000",
+            "1 caller.*NATS core.*3,000.*4.0 µs.*1.0 ms.*6.0 ms.*32 callers.*NATS core.*7,000",
             XDocument.Parse(picture).Root!.Value);
     }
 

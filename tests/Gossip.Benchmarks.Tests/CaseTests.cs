@@ -33,7 +33,9 @@ public sealed class CaseTests
         "latest --count 500 --writes-per-key 3 --grace 1 --against none",
         "gossip_per_second wire_bytes live_bytes stored_bytes disk_bytes")]
     [InlineData("mqtt-sessions --clients 100", "added_memory_bytes resume_seconds")]
-    [InlineData("mqtt-resume --count 10", "resume_ms resume_ms_behind_tenfold ratio")]
+    [InlineData(
+        "mqtt-resume --count 10",
+        "resume_ms resume_p99_ms resume_ms_behind_tenfold resume_p99_ms_behind_tenfold ratio")]
     [InlineData("idle-topics --count 5", "kind heap_bytes_per_topic cpu_percent")]
     [InlineData("latest-memory --count 12", "run refused counted_bytes heap_bytes")]
     [InlineData("memory --count 1", "busy_disk_bytes heap_bytes missed_by_stopped_reader")]
@@ -149,7 +151,7 @@ public sealed class CaseTests
 
     [ShellFact("command -v mosquitto")]
     public Task The_memory_topic_of_MQTT_is_compared_with_Mosquitto() => A_case_prints_its_figures(
-        "mqtt-memory", "system disk_bytes_per_message cpu_ms_per_message p50_ms p50_ratio");
+        "mqtt-memory", "system disk_bytes_per_message cpu_ms_per_message p50_ms p99_ms p50_ratio");
 
     [Fact]
     public Task The_first_minute_of_an_application_is_measured() => A_case_prints_its_figures(

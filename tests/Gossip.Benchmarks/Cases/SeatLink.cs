@@ -59,6 +59,7 @@ internal sealed class SeatLink : ICase
             ["case"] = "seat-link",
             ["connections"] = hasRoutes ? "routes" : "database",
             ["request_p50_ms"] = Math.Round(Load.Percentile([.. times.Order()], 0.5), 2),
+            ["request_p99_ms"] = Math.Round(Load.Percentile([.. times.Order()], 0.99), 2),
             ["notify_commits_beside_idle"] = Math.Round(besideIdle),
             ["notify_commits_beside_requests"] = Math.Round(besideRequests),
             ["idle_statements"] = Math.Round(idle, 1),

@@ -45,11 +45,15 @@ internal sealed class SeatStart : ICase
                 ["case"] = "seat-start",
                 ["messages"] = await CountAsync(seats.Nodes[0]),
                 ["disk_seconds"] = MedianOf(onDisk),
+                ["disk_p99_seconds"] = TailOf(onDisk),
                 ["seat_seconds"] = MedianOf(rolling),
+                ["seat_p99_seconds"] = TailOf(rolling),
                 ["ratio"] = Math.Round(MedianOf(rolling) / MedianOf(onDisk), 2),
                 ["spare_seat_seconds"] = MedianOf(spare),
+                ["spare_seat_p99_seconds"] = TailOf(spare),
                 ["spare_ratio"] = Math.Round(MedianOf(spare) / MedianOf(onDisk), 2),
                 ["first_seat_seconds"] = MedianOf(alone),
+                ["first_seat_p99_seconds"] = TailOf(alone),
                 ["first_ratio"] = Math.Round(MedianOf(alone) / MedianOf(onDisk), 2),
             });
         }
@@ -57,6 +61,8 @@ internal sealed class SeatStart : ICase
 
     private static double MedianOf(List<double> values) =>
         Load.Percentile([.. values.Order()], 0.5);
+
+    private static double TailOf(List<double> values) => Load.Percentile([.. values.Order()], 0.99);
 
     private static async Task<long> CountAsync(NodeProcess node) =>
         (long)(await node.AskAsync("status"))["messages"]!;

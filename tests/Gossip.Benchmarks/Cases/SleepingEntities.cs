@@ -42,6 +42,7 @@ internal static class SleepingEntities
             ["start_seconds"] = seconds,
             ["empty_start_seconds"] = emptySeconds,
             ["wake_ms"] = Cluster.Load.Percentile([.. wakes.Order()], 0.5),
+            ["wake_p99_ms"] = Cluster.Load.Percentile([.. wakes.Order()], 0.99),
             ["memory_bytes_per_live_entity"] = bytes / wakes.Length,
         });
     }

@@ -9,7 +9,7 @@ namespace Gossip.Benchmarks.Pictures;
 /// </summary>
 internal sealed class ComparisonBars(IEnumerable<JsonNode> figures)
 {
-    public const int Width = NameWidth + (3 * ColumnWidth);
+    public const int Width = NameWidth + (4 * ColumnWidth);
 
     private const int NameWidth = 280;
     private const int ColumnWidth = 190;
@@ -23,6 +23,7 @@ internal sealed class ComparisonBars(IEnumerable<JsonNode> figures)
         ("CPU for a delivery", "cpu_seconds_per_1000_deliveries",
             cpu => cpu < 0.1 ? $"{cpu * 1000:F1} µs" : $"{cpu * 1000:N0} µs"),
         ("Median latency", "p50_ms", milliseconds => $"{milliseconds:F1} ms"),
+        ("99th percentile", "p99_ms", milliseconds => $"{milliseconds:F1} ms"),
     ];
 
     private readonly (int Callers, ILookup<string, JsonNode> Systems)[] _panels =

@@ -33,8 +33,12 @@ internal static class Latency
             outbox.Add(await MeasureAsync(Stopwatch.GetTimestamp()));
         }
 
-        return $"Median of a direct publish: {direct.Order().ElementAt(messages / 2):F1} ms. "
-            + $"Median through the outbox: {outbox.Order().ElementAt(messages / 2):F1} ms.";
+        return $"Median of a direct publish: {Describe(direct)}. "
+            + $"Median through the outbox: {Describe(outbox)}.";
+
+        string Describe(List<double> times) =>
+            $"{times.Order().ElementAt(messages / 2):F1} ms, "
+            + $"99th percentile {times.Order().ElementAt(messages * 99 / 100):F1} ms";
 
         async Task<double> MeasureAsync(long start)
         {

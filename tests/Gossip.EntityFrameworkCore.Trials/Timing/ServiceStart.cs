@@ -33,21 +33,25 @@ internal static class ServiceStart
         var stages =
             from stage in with.SelectMany(start => start.Stages)
             group stage.Duration.TotalMilliseconds by stage.Stage into times
-            select $"{times.Key} {Median(times):F0}";
+            select $"{times.Key} {Median(times):F0} ({Percentile(times, 99):F0})";
         return $"With Gossip: {Describe(with)}\nWithout it: {Describe(without)}\n"
-            + $"Median ratio: {ratio:F2}. Stages in ms: {string.Join(", ", stages)}.";
+            + $"Median ratio: {ratio:F2}. Stages in ms, with the 99th percentile in brackets: "
+            + $"{string.Join(", ", stages)}.";
     }
 
     private static string Describe(List<Start> starts) =>
-        $"ready after {Median(starts.Select(start => start.Seconds)):F2} s, at most "
+        $"ready after {Median(starts.Select(start => start.Seconds)):F2} s, 99th percentile "
+        + $"{Percentile(starts.Select(start => start.Seconds), 99):F2} s, at most "
         + $"{starts.Max(start => start.Seconds):F2} s, with "
         + $"{Median(starts.Select(start => start.CpuSeconds)):F2} CPU s and "
         + $"{Median(starts.Select(start => (double)start.CompiledMethods)):F0} compiled methods.";
 
-    private static double Median(IEnumerable<double> values)
+    private static double Median(IEnumerable<double> values) => Percentile(values, 50);
+
+    private static double Percentile(IEnumerable<double> values, int percent)
     {
         double[] sorted = [.. values.Order()];
-        return sorted[sorted.Length / 2];
+        return sorted[sorted.Length * percent / 100];
     }
 
     /// <summary>This program has the runtime settings of a node, unlike an application.</summary>

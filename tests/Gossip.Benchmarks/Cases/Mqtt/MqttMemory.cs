@@ -64,14 +64,17 @@ internal sealed class MqttMemory : ICase
             ["idle_disk_bytes"] = idle.DiskBytes,
             ["cpu_ms_per_message"] = Math.Round(cost.CpuMilliseconds, 3),
             ["p50_ms"] = Math.Round(cost.MedianMilliseconds, 3),
+            ["p99_ms"] = Load.Percentile(cost.SortedMilliseconds, 0.99),
             ["cpu_ratio"] = mosquitto.CpuMilliseconds > 0
                 ? Math.Round(cost.CpuMilliseconds / mosquitto.CpuMilliseconds, 1)
                 : null,
             ["p50_ratio"] = Math.Round(cost.MedianMilliseconds / mosquitto.MedianMilliseconds, 1),
         };
 
-    private sealed record Cost(int Messages, Taken Taken, double MedianMilliseconds)
+    private sealed record Cost(int Messages, Taken Taken, double[] SortedMilliseconds)
     {
+        public double MedianMilliseconds => SortedMilliseconds[Messages / 2];
+
         public double CpuMilliseconds => 1000 * Taken.CpuSeconds / Messages;
     }
 
@@ -112,7 +115,7 @@ internal sealed class MqttMemory : ICase
                 () => Task.FromResult(_latencies.Count >= count), MqttClients.Deadline,
                 $"{name} did not deliver every message.");
             var taken = usage.Stop();
-            return new(count, taken, _latencies.Order().ElementAt(count / 2).TotalMilliseconds);
+            return new(count, taken, [.. _latencies.Select(t => t.TotalMilliseconds).Order()]);
         }
 
         /// <summary>Measures the server while its clients are connected, but silent.</summary>

@@ -35,15 +35,18 @@ internal sealed class MqttResume : ICase
             {
                 ["case"] = "mqtt-resume",
                 ["unrelated_messages"] = count,
-                ["resume_ms"] = Math.Round(few, 1),
-                ["resume_ms_behind_tenfold"] = Math.Round(many, 1),
-                ["ratio"] = Math.Round(many / few, 2),
+                ["resume_ms"] = Math.Round(few.Median, 1),
+                ["resume_p99_ms"] = Math.Round(few.P99, 1),
+                ["resume_ms_behind_tenfold"] = Math.Round(many.Median, 1),
+                ["resume_p99_ms_behind_tenfold"] = Math.Round(many.P99, 1),
+                ["ratio"] = Math.Round(many.Median / few.Median, 2),
             });
         }
     }
 
-    /// <summary>Returns the median in milliseconds. Half of the devices change nodes.</summary>
-    private static async Task<double> MeasureAsync(Uri[] nodes, int unrelated, Settings settings)
+    /// <summary>Returns the times in milliseconds. Half of the devices change nodes.</summary>
+    private static async Task<(double Median, double P99)> MeasureAsync(
+        Uri[] nodes, int unrelated, Settings settings)
     {
         using var clients = new MqttClients();
         using var received = new SemaphoreSlim(0);
@@ -75,6 +78,7 @@ internal sealed class MqttResume : ICase
             times.Add(watch.Elapsed.TotalMilliseconds);
         }
 
-        return times.Order().ElementAt(Devices / 2);
+        double[] sorted = [.. times.Order()];
+        return (Load.Percentile(sorted, 0.5), Load.Percentile(sorted, 0.99));
     }
 }
