@@ -30,8 +30,19 @@ internal static class NodeDimensions
         });
         await run.StepAsync("list", () => run.Node.TopicsAsync());
         await run.IdleAsync();
-        await run.StepAsync("restart", run.RestartAsync);
+        await run.StepAsync("restart", async () =>
+        {
+            await run.RestartAsync();
+
+            // A round covers only the topics that are shared so far, and the next step would be
+            // charged for sharing the others.
+            await run.ForEachAsync(i => GrowthRun.UntilAsync(
+                () => IsShared(NameOf(i)), "The nodes did not share a topic again."));
+        });
         await run.OneByOneAsync("remove", i => run.Node.LeaveTopicAsync(NameOf(i), force: true));
+
+        bool IsShared(string topic) => run.Node.ConnectedPeersOf(topic).Count > 0
+            && run.Peer.ConnectedPeersOf(topic).Count > 0;
     }
 
     /// <summary>Each group has a topic of its own, and a worker on each node.</summary>
