@@ -35,6 +35,7 @@ public sealed class CompareTests
         Assert.Equal(
             ("ours", 3, 0.5),
             ((string)row["reference"]!, (double)row["ratio"]!, (double)row["p50_ratio"]!));
+        Assert.Equal(0.25, (double)row["p99_ratio"]!);
 
         static JsonObject Row(string system, int callers, double rate, double median) => new()
         {
@@ -42,6 +43,7 @@ public sealed class CompareTests
             ["callers"] = callers,
             ["payloads_per_second"] = rate,
             ["p50_ms"] = median,
+            ["p99_ms"] = median * median,
         };
     }
 

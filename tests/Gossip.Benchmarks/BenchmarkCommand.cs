@@ -77,7 +77,7 @@ internal static class BenchmarkCommand
     {
         Description =
             "Seconds of the same work before, for the JIT compiler: 10; latency 30, idle 40; "
-            + "compare at most 20.",
+            + "compare 20.",
     };
 
     private static readonly Option<int> Repetitions = new("--repetitions")

@@ -16,11 +16,13 @@ internal sealed class DeliveredCache
     /// </summary>
     private const long BytesMax = 16 * 1024 * 1024;
 
-    /// <summary>
-    /// Kept of earlier commits that nobody is about to read: two large entries, or thousands of
-    /// small ones.
-    /// </summary>
+    /// <summary>Kept of earlier commits that nobody is about to read: two large entries.</summary>
     private const long EarlierBytesMax = 2 * 1024 * 1024;
+
+    /// <summary>
+    /// The same for small entries. Each one that survives a garbage collection lengthens its pause.
+    /// </summary>
+    private const int EarlierEntriesMax = 256;
 
     private readonly Lock _gate = new();
 
@@ -83,7 +85,7 @@ internal sealed class DeliveredCache
         var entries = commit.Entries.ToDictionary(e => e.Dot);
         lock (_gate)
         {
-            Evict(EarlierBytesMax, sparesNext: true);
+            Evict(EarlierBytesMax, EarlierEntriesMax, sparesNext: true);
             foreach (var placement in commit.Placements)
             {
                 if (entries.TryGetValue(placement.Dot, out var entry))
@@ -150,16 +152,16 @@ internal sealed class DeliveredCache
         cached[delivered.Position] = delivered;
         _all.Enqueue(delivered);
         _bytes += delivered.Entry.Size;
-        Evict(BytesMax, sparesNext: false);
+        Evict(BytesMax, int.MaxValue, sparesNext: false);
     }
 
     /// <summary>
     /// Drops the oldest entries. It may stop at one that a consumer reads next: reading from the
     /// disk is slower, so one that has to falls behind for good.
     /// </summary>
-    private void Evict(long bytesMax, bool sparesNext)
+    private void Evict(long bytesMax, int entriesMax, bool sparesNext)
     {
-        while (_bytes > bytesMax && _all.TryPeek(out var oldest))
+        while ((_bytes > bytesMax || _all.Count > entriesMax) && _all.TryPeek(out var oldest))
         {
             var its = oldest.Entry.SignedHeader.Topic;
             if (sparesNext && _next.GetValueOrDefault(its) == oldest.Position)

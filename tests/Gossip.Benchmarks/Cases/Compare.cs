@@ -14,11 +14,9 @@ internal sealed class Compare : ICase
     /// <summary>Short, because there are many systems and rows.</summary>
     public const double DefaultSeconds = 3;
 
-    /// <summary>The warm-up of a row ends earlier when no process compiles any more.</summary>
-    private const double WarmUpSecondsMax = 20;
-
-    /// <summary>The share of a core below which the JIT compilers count as finished.</summary>
-    private const double CompilerShareMax = 0.05;
+    /// <summary>The JIT compiler optimizes in bursts, so a pause does not show that it is done.
+    /// </summary>
+    private const double DefaultWarmUpSeconds = 20;
 
     // Some systems never make a publisher wait, so a burst has a size as well as a duration.
     private const int BurstPayloadsMax = 100_000;
@@ -69,6 +67,7 @@ internal sealed class Compare : ICase
         row["reference"] = (string)ours["system"]!;
         row["ratio"] = RatioOf("payloads_per_second");
         row["p50_ratio"] = RatioOf("p50_ms");
+        row["p99_ratio"] = RatioOf("p99_ms");
 
         double RatioOf(string figure) =>
             Math.Round((double)ours[figure]! / (double)row[figure]!, 2);
@@ -117,7 +116,7 @@ internal sealed class Compare : ICase
             Count = settings.Count ?? Math.Min(BurstPayloadsMax, BurstBytesMax / settings.Size),
             Seconds = Math.Min(BurstSecondsMax, settings.Seconds),
         };
-        var warmUp = await WarmUpAsync(cluster, load, burst, settings.WarmUp ?? WarmUpSecondsMax);
+        var warmUp = await RepeatAsync(load, burst, settings.WarmUp ?? DefaultWarmUpSeconds);
         var bursts = await RepeatAsync(load, burst, settings.Seconds);
         var paced = await load.RunAsync(
             new Work(burst.Concurrency) { Rate = settings.Rate, Seconds = settings.Seconds });
@@ -143,30 +142,9 @@ internal sealed class Compare : ICase
             ["p50_ms"] = Load.Percentile(latencies, 0.5),
             ["p99_ms"] = Load.Percentile(latencies, 0.99),
             ["lost"] = bursts.Sum(b => b.Lost) + paced.Lost,
-            ["warm_up_seconds"] = Math.Round(warmUp, 1),
+            ["warm_up_seconds"] = Math.Round(warmUp.Sum(phase => phase.Taken.Seconds), 1),
             ["memory_bytes_max"] = cluster.Processes.Sum(Machine.MemoryBytesMax),
         };
-    }
-
-    /// <summary>Publishes until the JIT compilers rest for two seconds; returns the time.</summary>
-    private static async Task<double> WarmUpAsync(
-        NodeCluster cluster, Load load, Work burst, double secondsMax)
-    {
-        var elapsed = 0.0;
-        for (var quiet = 0; quiet < 2 && elapsed < secondsMax;)
-        {
-            var before = cluster.Processes.Select(Machine.CompilerSeconds).ToArray();
-            var seconds = (await RepeatAsync(load, burst, burst.Seconds)).Sum(b => b.Taken.Seconds);
-
-            // The compiler's thread ends when it is idle, and its time then disappears.
-            var compiled = cluster.Processes
-                .Select((process, i) => Math.Max(0, Machine.CompilerSeconds(process) - before[i]))
-                .Sum();
-            quiet = compiled < CompilerShareMax * seconds ? quiet + 1 : 0;
-            elapsed += seconds;
-        }
-
-        return elapsed;
     }
 
     private static async Task<List<Phase>> RepeatAsync(Load load, Work burst, double seconds)

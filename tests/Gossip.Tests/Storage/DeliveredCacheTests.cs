@@ -23,6 +23,21 @@ public sealed class DeliveredCacheTests
     }
 
     [Fact]
+    public void It_keeps_few_small_entries_unless_a_reader_needs_them_next()
+    {
+        _tail.Add(_log.Append(1, 400, position: 1));
+        Assert.Equal([1L], Read(after: 0, entriesMax: 1)!);
+
+        _tail.Add(_log.Append(401, 401, position: 401));
+        Assert.Null(Read(after: 0));
+        Assert.Equal(300, Read(after: 1, entriesMax: 300, bytesMax: int.MaxValue)!.Count());
+
+        _tail.Add(_log.Append(402, 402, position: 402));
+        Assert.Null(Read(after: 144));
+        Assert.Equal([146L], Read(after: 145, entriesMax: 1)!);
+    }
+
+    [Fact]
     public void A_page_ends_at_its_entries_and_at_its_bytes_but_the_first_travels_alone()
     {
         _tail.Add(_log.Append(1, 5, position: 1));

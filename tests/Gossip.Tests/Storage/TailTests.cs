@@ -3,6 +3,7 @@ using System.Reflection;
 using Gossip.Actors;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Storage;
+using Gossip.Tests.Nodes;
 using Microsoft.Data.Sqlite;
 
 namespace Gossip.Tests.Storage;
@@ -41,6 +42,30 @@ public sealed class TailTests : SqliteTestBase
 
         Assert.Equal(first + 199, (await store.StatisticsAsync(Log.Topic, Go)).Entries);
         Assert.InRange(new FileInfo(DbFile + "-wal").Length / FrameBytes, 200, 320);
+    }
+
+    [Fact]
+    public async Task Only_commits_in_quick_succession_are_merged_before_the_tail_is_full()
+    {
+        await using var store = await FilledAsync(1);
+        await AppendAsync(2, 200, millisecondsApart: 1000);
+        await store.Writer.TryWriteAsync(Go);
+        Assert.Equal(1L, CountRows());
+
+        await AppendAsync(201, 328, millisecondsApart: 5);
+
+        await Cluster.UntilAsync(
+            () => Task.FromResult(CountRows() is 328L), () => "The tail was not merged.");
+
+        async Task AppendAsync(int first, int last, long millisecondsApart)
+        {
+            for (var seq = first; seq <= last; seq++)
+            {
+                var arrived = (10_000L * first) + (seq * millisecondsApart);
+                var commit = Log.Append(seq, seq, seq) with { Arrived = arrived };
+                await store.CommitAsync(commit, 1, Go);
+            }
+        }
     }
 
     [Theory]
@@ -95,7 +120,10 @@ public sealed class TailTests : SqliteTestBase
             log.PayloadBytes = random.Next(8) == 0 ? random.Next(3000, 6000) : random.Next(1, 900);
             var last = positions[log.Topic] = positions.GetValueOrDefault(log.Topic) + count;
             var commit = log.Append(heads[at] + 1, heads[at] += count, last - count + 1);
-            return (random.Next(2) == 0 ? Keyed(commit) : commit) with { Arrived = step };
+
+            // With the first seed, commits arrive so quickly that the tail is merged early.
+            var arrived = seed == 1 ? step : 1000 * step;
+            return (random.Next(2) == 0 ? Keyed(commit) : commit) with { Arrived = arrived };
         }
 
         Task BothAsync(Func<IEntryStore, Task> work) => Task.WhenAll(work(model), work(store));

@@ -1,5 +1,4 @@
 using System.Runtime.InteropServices;
-using System.Text;
 using Gossip.Actors.Platform;
 
 namespace Gossip.Actors.Storage;
@@ -19,28 +18,30 @@ internal sealed record FileIdentity(string Device, string Inode, string Machine)
     /// <summary>Reads a file's identity. Unknown parts are empty.</summary>
     public static FileIdentity Of(string path)
     {
-        var (device, inode, _, _, _) = Stat(path);
+        var key = Stat(path)?.Key;
+        var inode = key?.Born is { } born ? $"{key?.Inode}@{born}" : $"{key?.Inode}";
         return new(
-            device, SystemServices.Current.MapFileAttribute(path, inode), ReadId(MachineFile));
+            key is { } known ? $"{known.DeviceMajor}:{known.DeviceMinor}" : "",
+            SystemServices.Current.MapFileAttribute(path, inode), ReadId(MachineFile));
     }
 
     /// <summary>
     /// Reads when the file's content or metadata changed last; empty when unknown. Only the system
     /// sets this time, so restoring an old content does not restore it.
     /// </summary>
-    public static string ChangeOf(string path) =>
-        SystemServices.Current.MapFileAttribute(path, Stat(path, wantsChange: true).Change);
+    public static string ChangeOf(string path) => SystemServices.Current.MapFileAttribute(
+        path, Stat(path, wantsChange: true)?.Change.ToString() ?? "");
 
     /// <summary>Whether a path leads to a pipe; false when unknown.</summary>
-    public static bool IsPipe(string path) => Stat(path).IsPipe;
+    public static bool IsPipe(string path) => Stat(path)?.IsPipe == true;
 
     /// <summary>
     /// Reads which file a path names now, and its length. Returns null when there is none. The
-    /// identity is empty where the system does not report one.
+    /// identity is empty where the system does not report one. Every commit calls it.
     /// </summary>
-    public static (string Identity, long Length)? Find(string path) =>
-        Stat(path) is { Inode.Length: > 0 } found ? ($"{found.Device} {found.Inode}", found.Length)
-        : new FileInfo(path) is { Exists: true } file ? ("", file.Length)
+    public static (Key Identity, long Length)? Find(string path) =>
+        Stat(path) is { } found ? (found.Key, found.Length)
+        : new FileInfo(path) is { Exists: true } file ? (default(Key), file.Length)
         : null;
 
     /// <summary>Describes a difference from the recorded identity; null without one.</summary>
@@ -74,8 +75,7 @@ internal sealed record FileIdentity(string Device, string Inode, string Machine)
     /// and 140. Once the time of change was asked for, Linux 6.13 and later write the file's inode
     /// at its next flush, which would cost each commit another write.
     /// </summary>
-    private static (string Device, string Inode, string Change, long Length, bool IsPipe) Stat(
-        string path, bool wantsChange = false)
+    private static Status? Stat(string path, bool wantsChange = false)
     {
         const int CurrentDirectory = -100;
         const int TypeBits = 0xF000;
@@ -85,49 +85,56 @@ internal sealed record FileIdentity(string Device, string Inode, string Machine)
         const uint InodeWanted = 0x100;
         const uint LengthWanted = 0x200;
         const uint BirthWanted = 0x800;
-        var buffer = new byte[256];
         if (!OperatingSystem.IsLinux())
         {
-            return ("", "", "", 0, false);
+            return null;
         }
 
+        Span<byte> buffer = stackalloc byte[256];
+        var wanted = TypeWanted | InodeWanted | LengthWanted | BirthWanted
+            | (wantsChange ? ChangeWanted : 0);
         try
         {
-            byte[] name = [.. Encoding.UTF8.GetBytes(path), 0];
-            var wanted = TypeWanted | InodeWanted | LengthWanted | BirthWanted
-                | (wantsChange ? ChangeWanted : 0);
-            var born = "";
-            if (Native.Statx(CurrentDirectory, name, 0, wanted, buffer) != 0)
+            if (Native.Statx(CurrentDirectory, path, 0, wanted, ref buffer[0]) != 0)
             {
-                return ("", "", "", 0, false);
+                return null;
             }
-
-            if ((At32(0) & BirthWanted) != 0)
-            {
-                born = $"@{Time(80)}";
-            }
-
-            return (
-                $"{At32(136)}:{At32(140)}", $"{At64(32)}{born}", wantsChange ? Time(96) : "",
-                (long)At64(40), (BitConverter.ToUInt16(buffer, 28) & TypeBits) == Pipe);
         }
         catch (Exception e) when (e is EntryPointNotFoundException or DllNotFoundException)
         {
-            return ("", "", "", 0, false);
+            return null;
         }
 
-        string Time(int offset) => $"{At64(offset)}.{At32(offset + 8):d9}";
-
-        ulong At64(int offset) => BitConverter.ToUInt64(buffer, offset);
-
-        uint At32(int offset) => BitConverter.ToUInt32(buffer, offset);
+        var hasBirth = (BitConverter.ToUInt32(buffer) & BirthWanted) != 0;
+        var key = new Key(
+            BitConverter.ToUInt32(buffer[136..]), BitConverter.ToUInt32(buffer[140..]),
+            BitConverter.ToUInt64(buffer[32..]), hasBirth ? Time.Read(buffer[80..]) : null);
+        return new(
+            key, Time.Read(buffer[96..]), BitConverter.ToInt64(buffer[40..]),
+            (BitConverter.ToUInt16(buffer[28..]) & TypeBits) == Pipe);
     }
+
+    /// <summary>Identifies a file on this machine.</summary>
+    internal readonly record struct Key(
+        uint DeviceMajor, uint DeviceMinor, ulong Inode, Time? Born);
+
+    /// <summary>Its text is part of stored identities.</summary>
+    internal readonly record struct Time(ulong Seconds, uint Nanoseconds)
+    {
+        public static Time Read(ReadOnlySpan<byte> bytes) =>
+            new(BitConverter.ToUInt64(bytes), BitConverter.ToUInt32(bytes[8..]));
+
+        public override string ToString() => $"{Seconds}.{Nanoseconds:d9}";
+    }
+
+    private readonly record struct Status(Key Key, Time Change, long Length, bool IsPipe);
 
     private static class Native
     {
-        [DllImport("libc", EntryPoint = "statx")]
+        [DllImport("libc", EntryPoint = "statx", BestFitMapping = false)]
         [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
         public static extern int Statx(
-            int directory, byte[] path, int flags, uint mask, byte[] buffer);
+            int directory, [MarshalAs(UnmanagedType.LPUTF8Str)] string path, int flags, uint mask,
+            ref byte buffer);
     }
 }

@@ -37,29 +37,8 @@ internal sealed class SqlCommit(SqlSession session, SqlTopicCache topics)
             }
         }
 
-        var placed = commit.Placements.ToDictionary(p => p.Dot, p => p.Position);
-        foreach (var entry in commit.Entries)
-        {
-            var log = LogOf(topic, entry.Header.Log);
-            long? position = placed.Remove(entry.Dot, out var given) ? given : null;
-            Insert(topic, log, entry, position, commit.Arrived);
-        }
-
-        SqlSegments.Add(session, commit, log => LogOf(topic, log).Number);
-        SqlEntryAges.Add(session, commit, log => LogOf(topic, log).Number);
-
-        foreach (var (dot, position) in placed)
-        {
-            Place(topic, dot, position);
-        }
-
-        foreach (var late in commit.Placements.Where(p => p.IsLate))
-        {
-            MarkLate(topic, late.Position);
-        }
-
-        SqlPublishKeys.Write(session, topic.Number, commit, log => LogOf(topic, log).Number);
-        SqlMessageIds.Write(session, commit, log => LogOf(topic, log).Number);
+        WriteEntries(topic, commit);
+        AddToSegments([commit]);
 
         foreach (var policy in commit.Policies)
         {
@@ -79,6 +58,63 @@ internal sealed class SqlCommit(SqlSession session, SqlTopicCache topics)
         WriteLogs(topic, commit);
         WriteTopic(topic, commit);
     }
+
+    /// <summary>
+    /// Writes batches that only append entries. The rows that all of them change are written once.
+    /// </summary>
+    public void Append(IReadOnlyList<TopicCommit> commits)
+    {
+        var (changedTopics, changedLogs) = (new HashSet<SqlTopic>(), new HashSet<SqlLog>());
+        foreach (var commit in commits)
+        {
+            var topic = topics.Get(commit.Topic, commit.Topic);
+            CommitValidator.Check(commit, topic.Position);
+            WriteEntries(topic, commit);
+            topic.Position = commit.Placements[^1].Position;
+            changedTopics.Add(topic);
+            changedLogs.UnionWith(commit.Entries.Select(entry => topic.Logs[entry.Header.Log]));
+        }
+
+        AddToSegments(commits);
+        foreach (var log in changedLogs)
+        {
+            WriteTally(log);
+        }
+
+        foreach (var topic in changedTopics)
+        {
+            TopicPosition.Write(session, topic.Number, topic.Position);
+        }
+    }
+
+    private void WriteEntries(SqlTopic topic, TopicCommit commit)
+    {
+        var placed = commit.Placements.ToDictionary(p => p.Dot, p => p.Position);
+        foreach (var entry in commit.Entries)
+        {
+            var log = LogOf(topic, entry.Header.Log);
+            long? position = placed.Remove(entry.Dot, out var given) ? given : null;
+            Insert(topic, log, entry, position, commit.Arrived);
+        }
+
+        SqlEntryAges.Add(session, commit, log => LogOf(topic, log).Number);
+
+        foreach (var (dot, position) in placed)
+        {
+            Place(topic, dot, position);
+        }
+
+        foreach (var late in commit.Placements.Where(p => p.IsLate))
+        {
+            MarkLate(topic, late.Position);
+        }
+
+        SqlPublishKeys.Write(session, topic.Number, commit, log => LogOf(topic, log).Number);
+        SqlMessageIds.Write(session, commit, log => LogOf(topic, log).Number);
+    }
+
+    private void AddToSegments(IEnumerable<TopicCommit> commits) => SqlSegments.Add(
+        session, commits, (topic, log) => LogOf(topics.Get(topic, topic), log).Number);
 
     /// <summary>
     /// Moves the end of a log. Entries from there on are disputed: kept, but no longer

@@ -14,11 +14,16 @@ internal static class SqlSegments
 
     private const string Below = "FROM entries WHERE log = ?1 AND seq < ?2";
 
-    /// <summary>Adds a commit's entries to their segments, each segment in one write.</summary>
-    public static void Add(SqlSession session, TopicCommit commit, Func<LogId, long> numberOf)
+    /// <summary>Adds the entries of commits to their segments, each segment in one write.</summary>
+    public static void Add(
+        SqlSession session, IEnumerable<TopicCommit> commits, Func<TopicId, LogId, long> numberOf)
     {
-        foreach (var part in commit.Entries
-            .GroupBy(e => (e.Header.Log, Number: Segment.NumberOf(e.Header.Seq))))
+        var parts = commits
+            .SelectMany(commit => commit.Entries, (commit, entry) => (Commit: commit, Entry: entry))
+            .GroupBy(each => (
+                each.Commit.Topic, each.Entry.Header.Log,
+                Number: Segment.NumberOf(each.Entry.Header.Seq)));
+        foreach (var part in parts)
         {
             session.Run(
                 "INSERT INTO segments(log, number, entries, bytes, newest, latest) "
@@ -27,9 +32,9 @@ internal static class SqlSegments
                 + "bytes = segments.bytes + excluded.bytes, "
                 + "newest = greatest(segments.newest, excluded.newest), "
                 + "latest = greatest(segments.latest, excluded.latest)",
-                numberOf(part.Key.Log), part.Key.Number, part.Count(),
-                part.Sum(e => (long)e.Size),
-                commit.Arrived, part.Max(e => e.Header.Time));
+                numberOf(part.Key.Topic, part.Key.Log), part.Key.Number, part.Count(),
+                part.Sum(each => (long)each.Entry.Size), part.Max(each => each.Commit.Arrived),
+                part.Max(each => each.Entry.Header.Time));
         }
     }
 

@@ -26,6 +26,9 @@ internal sealed class SqlWriter
     /// <summary>Wait before erased payloads that could not be removed are tried again.</summary>
     private static readonly TimeSpan ReclaimInterval = TimeSpan.FromSeconds(1);
 
+    /// <summary>A caller in a loop commits again within this time, and so is not held up.</summary>
+    private static readonly TimeSpan PauseBeforeMerge = TimeSpan.FromMilliseconds(1);
+
     private readonly Channel<Job> _jobs = Channel.CreateBounded<Job>(
         new BoundedChannelOptions(WaitingMax) { SingleReader = true });
 
@@ -41,6 +44,7 @@ internal sealed class SqlWriter
 
     private readonly IWorkLoop _loop;
     private StoreException? _lost;
+    private bool _hasPaused;
     private volatile string? _fault;
     private volatile int _progress;
 
@@ -280,7 +284,9 @@ internal sealed class SqlWriter
         }
         else if (!_jobs.Reader.TryPeek(out var job))
         {
-            return isReclaimed ? Timeout.InfiniteTimeSpan : ReclaimInterval;
+            return _fault is null && _tail?.NeedsEarlyMerge == true ? MergeAfterPause()
+                : isReclaimed ? Timeout.InfiniteTimeSpan
+                : ReclaimInterval;
         }
         else if (job.Commit is null)
         {
@@ -289,6 +295,20 @@ internal sealed class SqlWriter
         }
 
         _progress++;
+        _hasPaused = false;
+        return TimeSpan.Zero;
+    }
+
+    /// <summary>Merges the tail between two commits. A failure becomes the fault.</summary>
+    private TimeSpan MergeAfterPause()
+    {
+        if (!_hasPaused)
+        {
+            _hasPaused = true;
+            return PauseBeforeMerge;
+        }
+
+        Merge();
         return TimeSpan.Zero;
     }
 

@@ -17,6 +17,14 @@ internal sealed class SqliteTail
     /// </summary>
     private const int PauseCommits = 8;
 
+    /// <summary>So many commits are merged in about the time of two more commits.</summary>
+    private const int EarlyMergeCommits = 128;
+
+    /// <summary>
+    /// If they take longer to arrive, a full merge delays very few of them, and writes less.
+    /// </summary>
+    private const int BusyMilliseconds = 2000;
+
     private readonly SqliteSession _session;
     private readonly SqlTopicCache _topics;
     private readonly TailTable _table;
@@ -38,6 +46,12 @@ internal sealed class SqliteTail
     }
 
     public TailView View { get; }
+
+    /// <summary>
+    /// Whether commits arrive so quickly that several would wait for the merge of a full tail.
+    /// </summary>
+    public bool NeedsEarlyMerge => View.Commits is { Count: >= EarlyMergeCommits } commits
+        && commits[^1].Arrived - commits[^EarlyMergeCommits].Arrived is > 0 and <= BusyMilliseconds;
 
     /// <summary>Takes a commit if it can. If not, merge the tail and write the tables.</summary>
     public bool TryAdd(TopicCommit commit)

@@ -71,17 +71,10 @@ internal static class TailReplay
 
     /// <summary>Whether every commit is intact and continues the positions of its topic.</summary>
     public static bool IsIntact(SqlSession session, List<TailCommit?> commits) =>
-        !commits.Contains(null) && commits.GroupBy(commit => commit!.Topic).All(topic =>
-        {
-            var last = session.Scalar(
-                "SELECT position FROM topics WHERE id = ?1", topic.Key.Hash.ToArray()) as long?;
-            foreach (var commit in topic)
-            {
-                last = commit!.Position == last + 1 ? last + commit.Entries.Length : null;
-            }
-
-            return last is not null;
-        });
+        !commits.Contains(null) && ContinuesPositions(
+            commits.OfType<TailCommit>(),
+            topic => session.Scalar(
+                "SELECT position FROM topics WHERE id = ?1", topic.Hash.ToArray()) as long?);
 
     /// <exception cref="FormatException">The tail is damaged.</exception>
     public static List<TailCommit> ReadIntact(SqlSession session) =>
@@ -91,30 +84,36 @@ internal static class TailReplay
     public static void Apply(
         SqlSession session, SqlTopicCache topics, IReadOnlyList<TailCommit> commits)
     {
-        var tables = new SqlCommit(session, topics);
-        var heads = new Dictionary<SqlLog, Entry>();
-        foreach (var commit in commits)
+        if (!ContinuesPositions(commits, topic => topics.Find(topic)?.Position))
         {
-            if (topics.Find(commit.Topic) is not { } topic || commit.Position != topic.Position + 1)
-            {
-                throw Damaged();
-            }
-
-            tables.Apply(commit.ToCommit());
-            foreach (var entry in commit.Entries)
-            {
-                heads[topic.Logs[entry.Header.Log]] = entry;
-            }
+            throw Damaged();
         }
 
-        foreach (var (log, head) in heads)
+        new SqlCommit(session, topics).Append([.. commits.Select(commit => commit.ToCommit())]);
+        var heads = commits.SelectMany(commit => commit.Entries).Reverse()
+            .DistinctBy(entry => (entry.SignedHeader.Topic, entry.Header.Log));
+        foreach (var head in heads)
         {
+            var log = topics.Find(head.SignedHeader.Topic)!.Logs[head.Header.Log];
             session.Run(
                 "UPDATE logs SET head = ?2, head_id = ?3, delivered = ?2, delivered_id = ?3 "
                 + "WHERE number = ?1",
                 log.Number, head.Header.Seq, head.Id.Hash.ToArray());
         }
     }
+
+    private static bool ContinuesPositions(
+        IEnumerable<TailCommit> commits, Func<TopicId, long?> findPosition) =>
+        commits.GroupBy(commit => commit.Topic).All(topic =>
+        {
+            var last = findPosition(topic.Key);
+            foreach (var commit in topic)
+            {
+                last = commit.Position == last + 1 ? last + commit.Entries.Length : null;
+            }
+
+            return last is not null;
+        });
 
     /// <summary>Writes a commit whose predecessors may be lost, but not the heads of its logs.
     /// </summary>
