@@ -40,6 +40,7 @@ internal sealed class SignalRBroadcast : ICase
             {
                 redis["ratio"] = RatioOf("broadcasts_per_second");
                 redis["p50_ratio"] = RatioOf("p50_ms");
+                redis["p99_ratio"] = RatioOf("p99_ms");
                 report.Add(redis);
             }
 
