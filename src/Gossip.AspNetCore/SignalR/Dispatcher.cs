@@ -55,15 +55,19 @@ internal sealed class Dispatcher(Backplane backplane, BackplaneProblems problems
 
     /// <summary>Passes on a message of another instance or, without a sender, of this one.
     /// </summary>
-    public void Deliver(Sender? sender, Delivery delivery, TimeSpan sentBy)
+    /// <returns>A task that completes when a message of this instance has left its batches.
+    /// </returns>
+    public Task Deliver(Sender? sender, Delivery delivery, TimeSpan sentBy)
     {
         var (hub, audience, message) = delivery;
-        var pauseBytes =
-            backplane.Hubs.Find(hub)?.Send(audience, message, sender?.Node, sentBy) ?? 0;
+        var (pauseBytes, passedOn) = backplane.Hubs.Find(hub)
+            ?.Send(audience, message, sender?.Node, sentBy) ?? (0, Task.CompletedTask);
         if (pauseBytes > 0)
         {
             SendReport(new(sender?.Run ?? backplane.Context.Run, hub, audience, pauseBytes));
         }
+
+        return passedOn;
     }
 
     private void AcceptReport(Sender sender, PaceReport report)

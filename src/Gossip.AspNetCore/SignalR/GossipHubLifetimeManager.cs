@@ -231,7 +231,10 @@ internal sealed class GossipHubLifetimeManager<THub>(
         // The other instances go first, so that nobody gets a message that is too large for them.
         var delivery = new Delivery(HubName, audience, message);
         var queued = onlyRecipient is null ? backplane.QueueAsync(delivery) : Task.CompletedTask;
-        backplane.Dispatcher.Deliver(sender: null, delivery, backplane.Context.Now);
+
+        // The caller may close a recipient or stop the host next, which would discard a batch.
+        await backplane.Dispatcher.Deliver(sender: null, delivery, backplane.Context.Now)
+            .ConfigureAwait(false);
         await queued.WaitAsync(stop).ConfigureAwait(false);
         if (backplane.Pauses.Find(HubName, audience) is { Ticks: > 0 } pause)
         {

@@ -29,6 +29,30 @@ public sealed class BackplaneFlowTests
         Assert.Equal(700, await client.ExportAsync(700, 20_000, ending));
     }
 
+    /// <summary>The rows fit into a connection's own buffer, so no client can fall behind.
+    /// </summary>
+    [Theory]
+    [InlineData(ExportEnding.Return)]
+    [InlineData(ExportEnding.Abort)]
+    public async Task Completed_broadcasts_arrive_before_a_result_or_an_abort(ExportEnding ending)
+    {
+        await using var rig = new BackplaneRig();
+        var a = await rig.StartAsync("a");
+        var clients = await Task.WhenAll(
+            Enumerable.Range(0, 40).Select(_ => SocketClient.ConnectAsync($"{a.Address}/chat")));
+        try
+        {
+            Assert.Equal(100, await clients[0].BroadcastAsync(100, ending));
+
+            var rows = await Task.WhenAll(clients[1..].Select(each => each.CountRowsAsync(100)));
+            Assert.All(rows, count => Assert.Equal(100, count));
+        }
+        finally
+        {
+            Array.ForEach(clients, client => client.Dispose());
+        }
+    }
+
     [Fact]
     public async Task A_large_audience_gets_broadcasts_and_direct_messages_in_order()
     {

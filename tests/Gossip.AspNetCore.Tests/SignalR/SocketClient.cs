@@ -51,6 +51,13 @@ internal sealed class SocketClient : IDisposable
         return await CountRowsAsync(int.MaxValue);
     }
 
+    /// <inheritdoc cref="ExportAsync"/>
+    public async Task<int> BroadcastAsync(int count, ExportEnding ending)
+    {
+        await InvokeAsync("Broadcast", count, ending);
+        return await CountRowsAsync(int.MaxValue);
+    }
+
     /// <summary>Reads so many rows, or those up to a result or a close.</summary>
     public async Task<int> CountRowsAsync(int rowsMax)
     {

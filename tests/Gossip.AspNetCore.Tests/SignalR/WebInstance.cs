@@ -117,6 +117,16 @@ internal sealed class WebInstance(Application app, GossipNode node) : IAsyncDisp
                 Context.Abort();
             }
         }
+
+        public async Task Broadcast(int count, ExportEnding ending)
+        {
+            await Task.WhenAll(
+                Enumerable.Range(0, count).Select(row => Clients.All.SendAsync("Row", row)));
+            if (ending == ExportEnding.Abort)
+            {
+                Context.Abort();
+            }
+        }
     }
 
     internal sealed class NewsHub : ChatHub;

@@ -9,12 +9,22 @@ namespace Gossip.AspNetCore.SignalR.Clients;
 /// </summary>
 internal sealed class BatchWriter
 {
-    private readonly ConcurrentQueue<LocalClient> _due = new();
+    private readonly ConcurrentQueue<Action> _due = new();
     private int _unfinished;
 
-    public void Schedule(LocalClient client)
+    /// <summary>Completes when the batches so far have had their turn. No client can delay that.
+    /// </summary>
+    public Task FlushAsync()
     {
-        _due.Enqueue(client);
+        var flushed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        Schedule(flushed.SetResult);
+        return flushed.Task;
+    }
+
+    /// <summary>Queues a step, which must neither wait nor throw.</summary>
+    public void Schedule(Action step)
+    {
+        _due.Enqueue(step);
         if (Interlocked.Increment(ref _unfinished) == 1)
         {
             _ = WriteAllAsync();
@@ -24,11 +34,23 @@ internal sealed class BatchWriter
     private async Task WriteAllAsync()
     {
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-        do
+        while (WriteRound())
         {
-            _due.TryDequeue(out var client);
-            client!.WriteBatch();
+            // The connections send this round first, and meanwhile the next batches grow.
+            await Task.Yield();
         }
-        while (Interlocked.Decrement(ref _unfinished) > 0);
+    }
+
+    /// <summary>Returns whether further steps have become due.</summary>
+    private bool WriteRound()
+    {
+        var steps = Volatile.Read(ref _unfinished);
+        for (var i = 0; i < steps; i++)
+        {
+            _due.TryDequeue(out var step);
+            step!();
+        }
+
+        return Interlocked.Add(ref _unfinished, -steps) > 0;
     }
 }

@@ -1,5 +1,8 @@
+using System.Buffers;
+using System.Runtime.CompilerServices;
 using Gossip.AspNetCore.SignalR.Messages;
 using Gossip.AspNetCore.SignalR.Reports;
+using Microsoft.AspNetCore.Connections.Abstractions;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.SignalR;
 using Microsoft.AspNetCore.SignalR.Protocol;
@@ -10,12 +13,16 @@ namespace Gossip.AspNetCore.SignalR.Clients;
 /// A connection to this instance. It gets its messages in order, and is closed if too much is
 /// waiting for it. Thread-safe.
 /// </summary>
+/// <remarks>
+/// The methods that run for each recipient of a broadcast are optimized from their first call,
+/// because a busy instance would run them unoptimized for a long time.
+/// </remarks>
 internal sealed class LocalClient(
     HubConnectionContext connection, TimeSpan connectedAt, long bufferBytes, ILogger logger)
 {
     /// <summary>
     /// So many broadcasts wait in the connection itself. There they keep their order with the
-    /// results of hub methods, but each costs some hundred bytes.
+    /// results of hub methods, but each costs some hundred bytes and its own write to the socket.
     /// </summary>
     private const int OpenWritesMax = 32;
 
@@ -26,8 +33,20 @@ internal sealed class LocalClient(
     /// </summary>
     private const int UnusedPauseBytesMax = 3 << 20;
 
-    /// <summary>A larger batch would save no further writes to the socket.</summary>
-    private const int BatchBytesMax = 16 << 10;
+    /// <summary>A connection's own buffer holds so much by default.</summary>
+    private const int JoinedBytesMax = 64 << 10;
+
+    /// <summary>With the message that exceeds this, a batch usually still fits into one write.
+    /// </summary>
+    private const int BatchBytesMax = 56 << 10;
+
+    /// <summary>The queue keeps its capacity, which tiny messages would make large.</summary>
+    private const int BatchMessagesMax = 256;
+
+#pragma warning disable CA2252 // The feature is a preview, but only its presence matters here.
+    /// <summary>With stateful reconnects, SignalR numbers each write as one message.</summary>
+    private readonly bool _mayJoin = connection.Features.Get<IStatefulReconnectFeature>() is null;
+#pragma warning restore CA2252
 
     private readonly Lock _gate = new();
     private readonly Queue<PendingWrite> _waiting = new();
@@ -129,6 +148,7 @@ internal sealed class LocalClient(
         return true;
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     private ClientPace Send(HubPayload message, TaskCompletionSource? written, BatchWriter? batches)
     {
         try
@@ -140,7 +160,7 @@ internal sealed class LocalClient(
                     logger.ProtocolMissing(Id, Protocol.Name);
                 }
             }
-            else if (TryEnqueue(new(message.Serialized, bytes, written), batches) is { } pace)
+            else if (TryEnqueue(new(message, bytes, written), batches) is { } pace)
             {
                 return pace;
             }
@@ -165,6 +185,7 @@ internal sealed class LocalClient(
         }
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     private ClientPace? TryEnqueue(PendingWrite write, BatchWriter? batches)
     {
         using var scope = _gate.EnterScope();
@@ -182,14 +203,15 @@ internal sealed class LocalClient(
 
         _waitingBytes += write.Bytes;
         _waiting.Enqueue(write);
-        if (batches is null || _waitingBytes > BatchBytesMax || !IsKeepingUp)
+        var isFull = _waitingBytes > BatchBytesMax || _waiting.Count >= BatchMessagesMax;
+        if (batches is null || isFull || !IsKeepingUp)
         {
             WriteWaiting(endsWithDirect: write.Written is not null);
         }
         else if (!_isBatchScheduled)
         {
             _isBatchScheduled = true;
-            batches.Schedule(this);
+            batches.Schedule(WriteBatch);
         }
 
         return IsKeepingUp ? ClientPace.KeepingUp
@@ -198,22 +220,56 @@ internal sealed class LocalClient(
     }
 
     /// <summary>
-    /// Passes on as many messages as may wait in the connection. A direct message does not stay
-    /// here behind a few broadcasts, because a hub method's result could overtake it.
+    /// Passes on what the connection takes at once, and a short backlog, which a hub method's
+    /// result could overtake here. A long one stays, so that it later shares writes to the socket.
     /// </summary>
     private void WriteWaiting(bool endsWithDirect = false)
     {
-        while ((_openWrites < OpenWritesMax || (endsWithDirect && _waiting.Count <= OpenWritesMax))
-            && _waiting.TryDequeue(out var next))
+        while (_waiting.Count > 0 && (_openWrites == 0
+            || _waiting.Count + (endsWithDirect ? 0 : _openWrites) <= OpenWritesMax))
         {
-            Write(next);
+            if (_mayJoin && _openWrites == 0 && _waiting.Count > 1 && IsNextJoinable(0))
+            {
+                WriteJoined();
+            }
+            else
+            {
+                Write(_waiting.Dequeue());
+            }
+        }
+    }
+
+    private bool IsNextJoinable(int length) => _waiting.TryPeek(out var next)
+        && next.Written is null && next.Bytes <= JoinedBytesMax - length;
+
+    /// <summary>Copying a message costs far less than a write of its own.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
+    private void WriteJoined()
+    {
+        var buffer = ArrayPool<byte>.Shared.Rent(JoinedBytesMax);
+        var length = 0;
+        while (IsNextJoinable(length))
+        {
+            var bytes = _waiting.Dequeue().Message.BytesFor(Protocol)!.Value.Span;
+            bytes.CopyTo(buffer.AsSpan(length));
+            length += bytes.Length;
+        }
+
+        // The connection takes them at once, even if it is full afterwards, so they are no backlog.
+        _waitingBytes -= length;
+        Write(new(new([new(Protocol.Name, buffer.AsMemory(0, length))]), Bytes: 0, Written: null));
+
+        // An open write may not have copied the buffer yet.
+        if (_openWrites == 0)
+        {
+            ArrayPool<byte>.Shared.Return(buffer);
         }
     }
 
     /// <summary>The connection handles a failed write itself, by logging it and ending.</summary>
     private void Write(PendingWrite write)
     {
-        var writing = connection.WriteAsync(write.Message);
+        var writing = connection.WriteAsync(write.Message.Serialized);
         if (writing.IsCompletedSuccessfully)
         {
             Finish(write);
@@ -246,7 +302,7 @@ internal sealed class LocalClient(
     }
 
     private readonly record struct PendingWrite(
-        SerializedHubMessage Message, int Bytes, TaskCompletionSource? Written);
+        HubPayload Message, int Bytes, TaskCompletionSource? Written);
 }
 
 internal enum ClientPace

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Runtime.CompilerServices;
 using Gossip.AspNetCore.SignalR.Messages;
 
 namespace Gossip.AspNetCore.SignalR.Clients;
@@ -7,8 +8,8 @@ namespace Gossip.AspNetCore.SignalR.Clients;
 internal sealed class LocalHub
 {
     /// <summary>
-    /// The reader of the topic writes to so many recipients itself. If it did so for hundreds, it
-    /// would be too slow for two messages ever to share a write to a socket.
+    /// A sender writes to an audience of this size itself. If it did so for hundreds, it would be
+    /// too slow for two messages ever to share a write to a socket.
     /// </summary>
     private const int UnbatchedRecipientsMax = 16;
 
@@ -70,30 +71,31 @@ internal sealed class LocalHub
 
     /// <summary>Sends to those clients that were part of the audience by a time.</summary>
     /// <returns>
-    /// The bytes for which the sender should pause. It is zero if any recipient keeps up.
+    /// The bytes for which the sender should pause, which are zero if any recipient keeps up, and
+    /// a task that completes when a message of this instance is in no batch any more.
     /// </returns>
-    public int Send(Audience audience, HubPayload message, string? node, TimeSpan sentBy)
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
+    public (int PauseBytes, Task PassedOn) Send(
+        Audience audience, HubPayload message, string? node, TimeSpan sentBy)
     {
         var excluded = audience.Excluded is [] ? null : audience.Excluded.ToHashSet();
         LocalClient? behind = null;
         var isAnyKeepingUp = false;
-        var recipients = 0;
-
-        // A local sender may close a recipient or stop the host next, which would discard a batch.
-        var batches = node is null ? null : _batches;
-        foreach (var (client, membership) in MembersOf(audience))
+        var members = MembersOf(audience);
+        var batches = members.Skip(UnbatchedRecipientsMax).Any() ? _batches : null;
+        foreach (var (client, membership) in members)
         {
             if (membership.Covers(node, sentBy) && excluded?.Contains(client.Id) != true)
             {
-                recipients++;
-                var mayBatch = recipients > UnbatchedRecipientsMax;
-                var pace = client.Send(message, mayBatch ? batches : null);
+                var pace = client.Send(message, batches);
                 isAnyKeepingUp |= pace == ClientPace.KeepingUp;
                 behind ??= pace == ClientPace.Behind ? client : null;
             }
         }
 
-        return isAnyKeepingUp || behind is null ? 0 : behind.CountTowardPause(message);
+        return (
+            isAnyKeepingUp || behind is null ? 0 : behind.CountTowardPause(message),
+            node is null && batches is not null ? batches.FlushAsync() : Task.CompletedTask);
     }
 
     public bool IsAnyKeepingUp(Audience audience) => MembersOf(audience)

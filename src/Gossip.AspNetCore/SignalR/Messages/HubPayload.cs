@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Runtime.CompilerServices;
 using Microsoft.AspNetCore.SignalR;
 using Microsoft.AspNetCore.SignalR.Protocol;
 
@@ -20,6 +21,7 @@ internal sealed class HubPayload(SerializedMessage[] forms)
         new([.. protocols.Select(p => new SerializedMessage(p.Name, p.GetMessageBytes(message)))]);
 
     /// <summary>Returns null if the message was not serialized for the protocol.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     public ReadOnlyMemory<byte>? BytesFor(IHubProtocol protocol)
     {
         foreach (var form in forms)
