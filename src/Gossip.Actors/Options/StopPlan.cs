@@ -29,6 +29,9 @@ internal readonly record struct StopPlan(TimeSpan Total, TimeSpan? HandlersMax =
     /// <summary>The time in which the last replies must leave.</summary>
     public TimeSpan Replies => Total / 20;
 
+    /// <summary>The time that SignalR's clients get for their last messages.</summary>
+    public TimeSpan Clients => Total / 5;
+
     /// <summary>The time that the command gives its MQTT listener to save the sessions.</summary>
     public TimeSpan Listener => Total / 3;
 

@@ -13,6 +13,9 @@ internal static class NodeShutdown
     public static void AddFlush(GossipNode node, Func<CancellationToken, Task> flush) =>
         node.Lifecycle.OnStop(StopStage.Flush, stop => flush(stop.Deadline));
 
+    /// <inheritdoc cref="StopPlan.Clients"/>
+    public static TimeSpan ClientTimeOf(GossipNode node) => node.Lifecycle.Plan.Clients;
+
     /// <summary>Ends the host's handlers. Call it before a flush that delays a disposal.</summary>
     public static void AnnounceFlush(GossipNode node) => node.Lifecycle.EndIntake();
 }

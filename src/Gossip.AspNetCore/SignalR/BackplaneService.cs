@@ -17,6 +17,7 @@ internal sealed class BackplaneService : IHostedService, IHostedPart, IDisposabl
     private readonly Lazy<Task<Backplane>> _backplane;
     private readonly CancellationTokenSource _disposed = new();
     private readonly IHostApplicationLifetime? _host;
+    private bool _closesClients;
 
     public BackplaneService(IServiceProvider services, IOptions<GossipBackplaneOptions> options)
     {
@@ -39,6 +40,15 @@ internal sealed class BackplaneService : IHostedService, IHostedPart, IDisposabl
     public bool IsHostStopping => _host is { ApplicationStopping.IsCancellationRequested: true };
 
     public Task<Backplane> GetAsync(CancellationToken stop) => _backplane.Value.WaitAsync(stop);
+
+    /// <summary>Registers the callback for all hubs, at the first call.</summary>
+    public void CloseClientsAtStop()
+    {
+        if (!Interlocked.Exchange(ref _closesClients, true))
+        {
+            _host?.ApplicationStopping.Register(() => Current?.Departure.CloseClients());
+        }
+    }
 
     public Task OpenAsync(CancellationToken stop) => GetAsync(stop);
 

@@ -27,6 +27,23 @@ internal sealed class Departure(Backplane backplane, Roster roster)
     public void NoteMessage() => Volatile.Write(ref _needsFlush, true);
 
     /// <summary>
+    /// Lets this instance's clients receive their messages, and closes their connections. It blocks
+    /// because SignalR discards what they have not sent as soon as this returns.
+    /// </summary>
+    public void CloseClients()
+    {
+        var clients = backplane.Hubs.Clients.Where(client => client.CanCloseGracefully).ToList();
+        if (clients is [])
+        {
+            return;
+        }
+
+        var closed = Task.WhenAll(clients.Select(client => client.CloseGracefullyAsync()));
+        Clocks.WaitInShutdownAsync(closed, NodeShutdown.ClientTimeOf(Context.Node), Context.Time)
+            .GetAwaiter().GetResult();
+    }
+
+    /// <summary>
     /// Flushes the messages of a job before any hosted service stops. An actor system can stop
     /// before the backplane, and leaves it too little time to connect.
     /// </summary>

@@ -32,6 +32,7 @@ internal sealed class GossipHubLifetimeManager<THub>(
         var context = backplane.Context;
         var client = new LocalClient(
             connection, context.Now, options.Value.ClientBufferBytes, context.Logger);
+        connection.Features.Set(client);
         backplane.Hubs.Open(HubName).Add(client);
         if (service.IsHostStopping)
         {
@@ -189,6 +190,20 @@ internal sealed class GossipHubLifetimeManager<THub>(
         await client.SendDirectAsync(message).WaitAsync(stop).ConfigureAwait(false);
     }
 
+    /// <summary>
+    /// The sender may abort a recipient next, which discards what its connection has not taken. A
+    /// hub method usually aborts its own caller, so it also waits if that connection is full.
+    /// </summary>
+    private static Task DeliverAsync(Backplane backplane, Delivery delivery)
+    {
+        var (context, caller) = (backplane.Context, CallerFilter.Caller);
+        var countBefore = caller?.QueuedCount;
+        var passedOn = backplane.Dispatcher.Deliver(sender: null, delivery, context.Now);
+        return caller is null || caller.QueuedCount == countBefore
+            ? passedOn
+            : Task.WhenAll(passedOn, caller.CatchUpAsync(context.CallerTime, context.Time));
+    }
+
     private static async Task<CompletionMessage> InvokeLocalAsync(
         LocalClient client, InvocationMessage invocation, OpenInvocation open) =>
         await open.AskAsync(client, HubPayload.Serialize(invocation, [client.Protocol]))
@@ -231,10 +246,7 @@ internal sealed class GossipHubLifetimeManager<THub>(
         // The other instances go first, so that nobody gets a message that is too large for them.
         var delivery = new Delivery(HubName, audience, message);
         var queued = onlyRecipient is null ? backplane.QueueAsync(delivery) : Task.CompletedTask;
-
-        // The caller may close a recipient or stop the host next, which would discard a batch.
-        await backplane.Dispatcher.Deliver(sender: null, delivery, backplane.Context.Now)
-            .ConfigureAwait(false);
+        await DeliverAsync(backplane, delivery).ConfigureAwait(false);
         await queued.WaitAsync(stop).ConfigureAwait(false);
         if (backplane.Pauses.Find(HubName, audience) is { Ticks: > 0 } pause)
         {

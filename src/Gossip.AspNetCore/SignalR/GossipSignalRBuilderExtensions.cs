@@ -1,6 +1,7 @@
 using Gossip.Actors.Packages;
 using Gossip.AspNetCore;
 using Gossip.AspNetCore.SignalR;
+using Gossip.AspNetCore.SignalR.Clients;
 using Microsoft.AspNetCore.SignalR;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 
@@ -25,6 +26,17 @@ public static class GossipSignalRBuilderExtensions
         services.TryAddSingleton<BackplaneDisposal>();
         services.AddHostedService(provider => provider.GetRequiredService<BackplaneService>());
         services.AddSingleton(typeof(HubLifetimeManager<>), typeof(GossipHubLifetimeManager<>));
+        services.TryAddSingleton<CallerFilter>();
+        services.Configure<HubOptions>(hubs => hubs.AddFilter<CallerFilter>());
+
+        // An application that has replaced SignalR's handler keeps its own.
+        var handler = typeof(HubConnectionHandler<>);
+        if (services.LastOrDefault(each => each.ServiceType == handler && !each.IsKeyedService)
+            ?.ImplementationType == handler)
+        {
+            services.AddSingleton(handler, typeof(GossipHubConnectionHandler<>));
+        }
+
         return builder;
     }
 }

@@ -29,23 +29,27 @@ public sealed class BackplaneFlowTests
         Assert.Equal(700, await client.ExportAsync(700, 20_000, ending));
     }
 
-    /// <summary>The rows fit into a connection's own buffer, so no client can fall behind.
-    /// </summary>
+    /// <summary>Large rows overfill each connection, and only the caller reads at first.</summary>
     [Theory]
-    [InlineData(ExportEnding.Return)]
-    [InlineData(ExportEnding.Abort)]
-    public async Task Completed_broadcasts_arrive_before_a_result_or_an_abort(ExportEnding ending)
+    [InlineData(ExportEnding.Return, 1, 20)]
+    [InlineData(ExportEnding.Abort, 1, 20)]
+    [InlineData(ExportEnding.Return, 20_000, 20)]
+    [InlineData(ExportEnding.ReturnWithoutAwaiting, 20_000, 20)]
+    [InlineData(ExportEnding.Abort, 20_000, 20)]
+    [InlineData(ExportEnding.Abort, 20_000, 2)]
+    public async Task Broadcasts_arrive_before_a_result_or_an_abort(
+        ExportEnding ending, int size, int recipients)
     {
         await using var rig = new BackplaneRig();
         var a = await rig.StartAsync("a");
         var clients = await Task.WhenAll(
-            Enumerable.Range(0, 40).Select(_ => SocketClient.ConnectAsync($"{a.Address}/chat")));
+            Enumerable.Repeat($"{a.Address}/chat", recipients).Select(SocketClient.ConnectAsync));
         try
         {
-            Assert.Equal(100, await clients[0].BroadcastAsync(100, ending));
+            Assert.Equal(300, await clients[0].BroadcastAsync(300, size, ending));
 
-            var rows = await Task.WhenAll(clients[1..].Select(each => each.CountRowsAsync(100)));
-            Assert.All(rows, count => Assert.Equal(100, count));
+            var rows = await Task.WhenAll(clients[1..].Select(each => each.CountRowsAsync(300)));
+            Assert.All(rows, count => Assert.Equal(300, count));
         }
         finally
         {

@@ -11,6 +11,7 @@ using Microsoft.AspNetCore.Connections.Abstractions;
 using Microsoft.AspNetCore.SignalR;
 using Microsoft.AspNetCore.SignalR.Protocol;
 using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Gossip.AspNetCore.Tests.SignalR;
 
@@ -132,6 +133,23 @@ public sealed class LocalClientTests
         }));
 
         Assert.Equal(["0 0", "1 1"], connections.SelectMany(each => each.Texts));
+    }
+
+    [Fact]
+    public async Task A_caller_that_does_not_read_is_waited_for_only_once()
+    {
+        var (clock, limit) = (new FakeTimeProvider(), TimeSpan.FromSeconds(1));
+        var connection = new HangingConnection(new DefaultConnectionContext());
+        var client = new LocalClient(connection, default, 1 << 20, NullLogger.Instance);
+        client.Send(CreateMessage(1));
+
+        var first = client.CatchUpAsync(limit, clock);
+        Assert.False(first.IsCompleted);
+        clock.Advance(limit);
+        await first.WaitAsync(HubClient.Deadline);
+        client.Send(CreateMessage(2));
+
+        Assert.True(client.CatchUpAsync(limit, clock).IsCompleted);
     }
 
     [Fact]

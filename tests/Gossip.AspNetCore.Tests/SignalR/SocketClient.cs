@@ -52,9 +52,9 @@ internal sealed class SocketClient : IDisposable
     }
 
     /// <inheritdoc cref="ExportAsync"/>
-    public async Task<int> BroadcastAsync(int count, ExportEnding ending)
+    public async Task<int> BroadcastAsync(int count, int size, ExportEnding ending)
     {
-        await InvokeAsync("Broadcast", count, ending);
+        await InvokeAsync("Broadcast", count, size, ending);
         return await CountRowsAsync(int.MaxValue);
     }
 

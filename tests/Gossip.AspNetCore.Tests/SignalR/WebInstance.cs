@@ -51,6 +51,8 @@ internal sealed class WebInstance(Application app, GossipNode node) : IAsyncDisp
     public static void MapHubs(WebApplication web)
     {
         web.MapHub<NewsHub>("/news");
+        web.MapHub<ChatHub>("/chat-roomy", endpoint =>
+            endpoint.TransportMaxBufferSize = endpoint.ApplicationMaxBufferSize = 64 << 20);
         web.MapHub<ChatHub>("/chat", endpoint =>
         {
             endpoint.TransportSendTimeout = Never;
@@ -118,10 +120,11 @@ internal sealed class WebInstance(Application app, GossipNode node) : IAsyncDisp
             }
         }
 
-        public async Task Broadcast(int count, ExportEnding ending)
+        public async Task Broadcast(int count, int size, ExportEnding ending)
         {
-            await Task.WhenAll(
-                Enumerable.Range(0, count).Select(row => Clients.All.SendAsync("Row", row)));
+            var sending = Task.WhenAll(Enumerable.Repeat(new string('x', size), count)
+                .Select(row => Clients.All.SendAsync("Row", row)));
+            await (ending == ExportEnding.ReturnWithoutAwaiting ? Task.CompletedTask : sending);
             if (ending == ExportEnding.Abort)
             {
                 Context.Abort();

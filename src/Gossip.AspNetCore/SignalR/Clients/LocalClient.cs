@@ -50,12 +50,16 @@ internal sealed class LocalClient(
 
     private readonly Lock _gate = new();
     private readonly Queue<PendingWrite> _waiting = new();
+    private readonly Queue<(long Count, TaskCompletionSource Reached)> _watchers = new();
     private Task _lastDirectWrite = Task.CompletedTask;
+    private long _queuedCount;
+    private long _writtenCount;
     private long _waitingBytes;
     private int _nextPauseBytes;
     private long _unusedPauseBytes;
     private int _openWrites;
     private bool _isBatchScheduled;
+    private bool _isLate;
     private bool _isClosed;
 
     public string Id { get; } = connection.ConnectionId;
@@ -70,8 +74,18 @@ internal sealed class LocalClient(
 
     public CancellationToken Aborted => connection.ConnectionAborted;
 
+    /// <summary>The number of messages that it has been sent.</summary>
+    public long QueuedCount => Volatile.Read(ref _queuedCount);
+
+    public bool CanCloseGracefully =>
+        connection.Features.Get<IConnectionLifetimeNotificationFeature>() is not null
+        && Transport is not null;
+
     /// <summary>Its groups. The lock of its <see cref="LocalHub"/> guards them.</summary>
     public HashSet<string> Groups { get; } = [];
+
+    private IConnectionLifetimeFeature? Transport =>
+        connection.Features.Get<IConnectionLifetimeFeature>();
 
     /// <summary>Queues a message without waiting. A failure affects only this client.</summary>
     /// <param name="message">The message.</param>
@@ -88,6 +102,33 @@ internal sealed class LocalClient(
         var written = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var pace = Send(message, written, batches: null);
         return pace == ClientPace.Closed ? Task.CompletedTask : written.Task;
+    }
+
+    /// <summary>
+    /// Waits until the connection has the messages so far. A client that misses the limit is not
+    /// waited for again until it has no backlog.
+    /// </summary>
+    public async Task CatchUpAsync(TimeSpan limit, TimeProvider time)
+    {
+        var written = Volatile.Read(ref _isLate) ? Task.CompletedTask : WaitForWritesAsync();
+        await written.WaitAsync(limit, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!written.IsCompleted)
+        {
+            using var scope = _gate.EnterScope();
+            _isLate = _writtenCount < _queuedCount;
+        }
+    }
+
+    /// <summary>Closes after the messages so far, and waits until the transport has sent them.
+    /// </summary>
+    public async Task CloseGracefullyAsync()
+    {
+        var ended = Transport!.ConnectionClosed;
+        await WaitForWritesAsync().ConfigureAwait(false);
+        TryClose();
+        var end = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        using var onEnd = ended.Register(end.SetResult);
+        await end.Task.ConfigureAwait(false);
     }
 
     /// <summary>Writes the messages that were left to the <see cref="BatchWriter"/>.</summary>
@@ -133,6 +174,8 @@ internal sealed class LocalClient(
             {
                 dropped.Written?.SetResult();
             }
+
+            ReleaseWatchers();
         }
 
         // Abort would tell the client not to reconnect.
@@ -177,6 +220,27 @@ internal sealed class LocalClient(
         return ClientPace.Closed;
     }
 
+    private Task WaitForWritesAsync()
+    {
+        using var scope = _gate.EnterScope();
+        if (_isClosed || _writtenCount == _queuedCount)
+        {
+            return Task.CompletedTask;
+        }
+
+        var reached = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        _watchers.Enqueue((_queuedCount, reached));
+        return reached.Task;
+    }
+
+    private void ReleaseWatchers()
+    {
+        while (_watchers.TryPeek(out var next) && (_isClosed || next.Count <= _writtenCount))
+        {
+            _watchers.Dequeue().Reached.SetResult();
+        }
+    }
+
     private void CloseAfter(Exception failure)
     {
         if (TryClose())
@@ -203,6 +267,7 @@ internal sealed class LocalClient(
 
         _waitingBytes += write.Bytes;
         _waiting.Enqueue(write);
+        _queuedCount++;
         var isFull = _waitingBytes > BatchBytesMax || _waiting.Count >= BatchMessagesMax;
         if (batches is null || isFull || !IsKeepingUp)
         {
@@ -247,17 +312,19 @@ internal sealed class LocalClient(
     private void WriteJoined()
     {
         var buffer = ArrayPool<byte>.Shared.Rent(JoinedBytesMax);
-        var length = 0;
+        var (length, count) = (0, 0);
         while (IsNextJoinable(length))
         {
             var bytes = _waiting.Dequeue().Message.BytesFor(Protocol)!.Value.Span;
             bytes.CopyTo(buffer.AsSpan(length));
             length += bytes.Length;
+            count++;
         }
 
         // The connection takes them at once, even if it is full afterwards, so they are no backlog.
         _waitingBytes -= length;
-        Write(new(new([new(Protocol.Name, buffer.AsMemory(0, length))]), Bytes: 0, Written: null));
+        var joined = new HubPayload([new(Protocol.Name, buffer.AsMemory(0, length))]);
+        Write(new(joined, Bytes: 0, Written: null, count));
 
         // An open write may not have copied the buffer yet.
         if (_openWrites == 0)
@@ -298,11 +365,14 @@ internal sealed class LocalClient(
     {
         _waitingBytes -= write.Bytes;
         _unusedPauseBytes = 0;
+        _writtenCount += write.Count;
+        _isLate &= _writtenCount < _queuedCount;
         write.Written?.SetResult();
+        ReleaseWatchers();
     }
 
     private readonly record struct PendingWrite(
-        HubPayload Message, int Bytes, TaskCompletionSource? Written);
+        HubPayload Message, int Bytes, TaskCompletionSource? Written, int Count = 1);
 }
 
 internal enum ClientPace

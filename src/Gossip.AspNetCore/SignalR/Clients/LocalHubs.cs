@@ -9,6 +9,8 @@ internal sealed class LocalHubs
 
     public bool HaveHadClients => _hubs.Values.Any(hub => hub.HasHadClients);
 
+    public IEnumerable<LocalClient> Clients => _hubs.Values.SelectMany(hub => hub.Clients);
+
     public LocalHub Open(string name) => _hubs.GetOrAdd(name, _ => new());
 
     public LocalHub? Find(string name) => _hubs.GetValueOrDefault(name);
@@ -18,7 +20,7 @@ internal sealed class LocalHubs
     public int CloseConnectedBy(TimeSpan time)
     {
         var closed = 0;
-        foreach (var client in _hubs.Values.SelectMany(hub => hub.Clients))
+        foreach (var client in Clients)
         {
             if (client.ConnectedAt <= time && client.TryClose())
             {

@@ -41,6 +41,9 @@ internal sealed class InstanceContext(
     /// <summary>The longest time by which a slow instance delays a join of a group.</summary>
     public TimeSpan JoinTime => Clamp(timeout / 30, secondsMin: 1);
 
+    /// <summary>The longest time by which a slow client delays its own hub method.</summary>
+    public TimeSpan CallerTime => JoinTime;
+
     /// <summary>
     /// How long a stopping instance waits for the others. The default leaves half of the host's
     /// shutdown timeout to its other services.
