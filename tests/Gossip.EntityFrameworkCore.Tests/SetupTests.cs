@@ -71,7 +71,7 @@ public sealed class SetupTests
     }
 
     [Fact]
-    public async Task A_service_between_the_node_and_the_outbox_can_configure_the_context()
+    public async Task A_service_that_starts_after_the_node_can_configure_the_context()
     {
         await using var shop = await Shop.CreateAsync(null);
         var secrets = new SecretLoader(shop.Connection);

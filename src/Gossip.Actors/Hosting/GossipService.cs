@@ -68,7 +68,7 @@ internal sealed class GossipService : IHostedService, IHostedPart, IAsyncDisposa
         {
             using var aborting = cancellationToken.Register(_abort.Cancel);
             var starting = _node.Value;
-            StartPreparation.BeginAll(_builder.Services!, _services);
+            StartPreparations.BeginAll(_builder.Services!, _services);
             var node = await starting.ConfigureAwait(false);
             await _builder.AttachAsync(node, _services, cancellationToken).ConfigureAwait(false);
             _started.TrySetResult(node);

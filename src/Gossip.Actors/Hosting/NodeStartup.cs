@@ -21,7 +21,7 @@ internal static class NodeStartup
     /// </summary>
     public static void ConnectToHost(GossipNode node, IServiceProvider services, bool hasResponders)
     {
-        HostShutdownTimeout.AddTo(node, services);
+        HostSettings.AddShutdownTimeoutTo(node, services);
         SeatLossShutdown.AddTo(node, services);
         OutboxBacklogs.AddTo(node, services);
         if (hasResponders)

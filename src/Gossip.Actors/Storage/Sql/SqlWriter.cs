@@ -23,8 +23,8 @@ internal sealed class SqlWriter
     /// </summary>
     private const long GroupBytesMax = 8 * 1024 * 1024;
 
-    /// <summary>Wait before erased payloads that could not be removed are tried again.</summary>
-    private static readonly TimeSpan ReclaimInterval = TimeSpan.FromSeconds(1);
+    /// <summary>Wait before a failed merge, or removal of erased payloads, is tried again.</summary>
+    private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(1);
 
     /// <summary>A caller in a loop commits again within this time, and so is not held up.</summary>
     private static readonly TimeSpan PauseBeforeMerge = TimeSpan.FromMilliseconds(1);
@@ -284,9 +284,9 @@ internal sealed class SqlWriter
         }
         else if (!_jobs.Reader.TryPeek(out var job))
         {
-            return _fault is null && _tail?.NeedsEarlyMerge == true ? MergeAfterPause()
+            return _tail?.NeedsEarlyMerge == true ? MergeAfterPause()
                 : isReclaimed ? Timeout.InfiniteTimeSpan
-                : ReclaimInterval;
+                : RetryInterval;
         }
         else if (job.Commit is null)
         {
@@ -299,7 +299,7 @@ internal sealed class SqlWriter
         return TimeSpan.Zero;
     }
 
-    /// <summary>Merges the tail between two commits. A failure becomes the fault.</summary>
+    /// <summary>Merges the tail between two commits. After a failure, it tries again.</summary>
     private TimeSpan MergeAfterPause()
     {
         if (!_hasPaused)
@@ -308,8 +308,7 @@ internal sealed class SqlWriter
             return PauseBeforeMerge;
         }
 
-        Merge();
-        return TimeSpan.Zero;
+        return Merge() is null ? TimeSpan.Zero : RetryInterval;
     }
 
     private void Work(Job job)

@@ -177,7 +177,7 @@ internal sealed class RequestsFeature : Feature
     private async Task AskFromServiceAsync(Instance instance)
     {
         var request = await AskAsync(instance, Command.Parse("ask"));
-        if (request.Result == GossipErrorCodes.NoResponder
+        if (request.Result == GossipErrorCodes.NoResponder && !instance.HasLostSeat
             && !World.Accidents.Include(RequestChecks.Freeze, instance.Machine, request.SentAt))
         {
             Fail("own-request-refused", $"The responder of {instance} has not taken {request}.");

@@ -144,12 +144,12 @@ internal sealed class ServiceWatch(ServicesFeature feature, Instance instance)
     private async Task CheckReadinessAsync()
     {
         World.Ledger.Count(StartedAlone, feature.Billing.WasDisturbed(World.Now));
-        while (!(await instance.Node.CheckAsync(instance.Stopping)).IsEmpty)
+        while (await instance.Node.CheckAsync(instance.Stopping) is [var reason, ..])
         {
             if (World.Now - instance.StartedAt > DialTime && World.CatchUps.Applies
                 && !World.Accidents.Include(FaultKinds.Hindrance, since: instance.CreatedAt))
             {
-                feature.Fail("ready-too-late", $"{instance} is still not ready.");
+                feature.Fail("ready-too-late", $"{instance} is still not ready: {reason}");
             }
 
             await instance.DelayAsync(0.5.Seconds());
