@@ -515,8 +515,19 @@ internal sealed class TopicConditions(
 
         PublishStage();
         _log.ReportChanges(isJoined[true], around.HasMember);
-        observer.Probe(_unsettled.Values.Where(tracked => tracked.NeedsAnswers), around);
+        observer.Probe(ListQuestions(), around);
         _expectsAnswers = _unsettled.Values.Any(tracked => tracked.ExpectsAnswers);
+    }
+
+    /// <summary>
+    /// An answer replaces the previous one, and readiness needs those for all responders at once.
+    /// </summary>
+    private List<TrackedTopic> ListQuestions()
+    {
+        var open = _unsettled.Values.Where(tracked => tracked.NeedsAnswers).ToList();
+        return open.Count == 0 || HasReportedReady
+            ? open
+            : [.. open.Union(_tracked.Values.Where(tracked => tracked.Responder is not null))];
     }
 
     private async Task SaveMarksAsync()
