@@ -216,6 +216,7 @@ internal sealed class EntryIngest(
             own.Renounce(outbox);
         }
 
+        forks.CompareWithOwnBranch(entry.SignedHeader, outbox);
         own.Recover(entry);
         Hold(entry, outbox);
         return true;

@@ -23,7 +23,7 @@ internal sealed class SqlWriter
     /// </summary>
     private const long GroupBytesMax = 8 * 1024 * 1024;
 
-    /// <summary>Wait before a failed merge, or removal of erased payloads, is tried again.</summary>
+    /// <summary>The wait before a failed merge or removal of erased payloads is retried.</summary>
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(1);
 
     /// <summary>A caller in a loop commits again within this time, and so is not held up.</summary>
