@@ -1,7 +1,6 @@
 using Gossip.Actors.Packages;
 using Gossip.AspNetCore;
 using Gossip.AspNetCore.SignalR;
-using Gossip.AspNetCore.SignalR.Clients;
 using Microsoft.AspNetCore.SignalR;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 

@@ -1,7 +1,8 @@
 using System.Runtime.CompilerServices;
+using Gossip.AspNetCore.SignalR.Clients;
 using Microsoft.AspNetCore.SignalR;
 
-namespace Gossip.AspNetCore.SignalR.Clients;
+namespace Gossip.AspNetCore.SignalR;
 
 /// <summary>
 /// Keeps a hub method's result, or its abort of the connection, behind the messages for its caller.
