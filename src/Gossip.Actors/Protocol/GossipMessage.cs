@@ -142,6 +142,9 @@ public abstract record GossipMessage
         /// <summary>Whether the sender reads the messages of <see cref="LogGuard"/>.</summary>
         internal bool GuardsLogs { get; init; }
 
+        /// <summary>Whether the sender also reads <see cref="ForkEvidence"/>.</summary>
+        internal bool ReadsForkEvidence { get; init; }
+
         /// <summary>Whether the sender can replicate memory topics.</summary>
         internal bool HasMemoryTopics { get; init; }
 
@@ -355,6 +358,10 @@ public abstract record GossipMessage
 
     /// <summary>Entries of the receiver that a fork has withdrawn.</summary>
     internal sealed record ReturnedEntries(TopicId Topic, ImmutableArray<Entry> Entries)
+        : LogGuard(Topic);
+
+    /// <summary>Two headers of a log of the receiver; the lower slot has the later time.</summary>
+    internal sealed record ForkEvidence(TopicId Topic, SignedHeader Lower, SignedHeader Higher)
         : LogGuard(Topic);
 
     /// <summary>

@@ -122,6 +122,7 @@ public static class Routing
         Signal.LogsForgotten or Signal.AllAdvanced => To(new MachineId.VersionVectors()),
         Signal.PushDue(var topic) => To(new MachineId.Topic(topic)),
         Signal.ClaimDue(var topic) => To(new MachineId.Topic(topic)),
+        Signal.ForkSearchDue(var topic) => To(new MachineId.Topic(topic)),
         Signal.ReturnEntries(var topic, _) => To(new MachineId.Topic(topic)),
         Signal.RolledBack => ([], Everyone.Topics),
         Signal.PullDue(var topic) => To(new MachineId.Topic(topic)),

@@ -530,6 +530,9 @@ public abstract record Signal : Akka.Event.IDeadLetterSuppression
         /// </summary>
         internal ulong? GuardingInstance { get; init; }
 
+        /// <inheritdoc cref="GossipMessage.Hello.ReadsForkEvidence"/>
+        internal bool ReadsForkEvidence { get; init; }
+
         /// <summary>The peer's instance if it reads direct messages in this topic, or null.
         /// </summary>
         internal ulong? DirectInstance { get; init; }
@@ -567,6 +570,9 @@ public abstract record Signal : Akka.Event.IDeadLetterSuppression
 
     /// <summary>A publish may have waited long enough for a peer to confirm its log.</summary>
     internal sealed record ClaimDue(TopicId Topic) : Signal;
+
+    /// <summary>An author may have missed the evidence of a fork in its log.</summary>
+    internal sealed record ForkSearchDue(TopicId Topic) : Signal;
 
     /// <summary>To every topic: the store has lost commits, so positions must be skipped.</summary>
     internal sealed record RolledBack : Signal;
@@ -652,4 +658,11 @@ public abstract record LookupReason
 
     /// <summary>The policy has raised the log's end: the entries past it are needed.</summary>
     internal sealed record OfReopening : LookupReason;
+
+    /// <summary>A step of a search by <see cref="HiddenForks"/>.</summary>
+    /// <param name="Slots">The held slots that remain to be searched.</param>
+    /// <param name="Higher">A header above them; null while that header is being read.</param>
+    /// <param name="Lower">The lowest header so far that is dated after the higher one.</param>
+    internal sealed record OfHiddenFork(
+        SeqRange Slots, SignedHeader? Higher = null, SignedHeader? Lower = null) : LookupReason;
 }

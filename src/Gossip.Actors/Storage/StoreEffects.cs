@@ -31,11 +31,6 @@ internal static class StoreEffects
             case Effect.LookUpHeaders(var topic, var log, var slots, var reason):
                 return new Signal.HeadersLookedUp(
                     topic, log, await ReadAsync(topic, log, slots).ConfigureAwait(false), reason);
-            case Effect.LoadHeaders(var topic, var log, { Count: 1, First: var seq }):
-                return new Signal.HeadersLoaded(
-                    topic, log,
-                    await HeaderReader.ReadAsync(store, topic, new(log, seq), stop)
-                        .ConfigureAwait(false));
             case Effect.LoadHeaders(var topic, var log, var slots):
                 return new Signal.HeadersLoaded(
                     topic, log, await ReadAsync(topic, log, slots).ConfigureAwait(false));
@@ -86,7 +81,9 @@ internal static class StoreEffects
         }
 
         Task<ImmutableArray<SignedHeader>> ReadAsync(TopicId topic, LogId log, SeqRange slots) =>
-            store.ReadHeadersAsync(
-                topic, log, slots, (int)Math.Min(slots.Count, int.MaxValue), stop);
+            slots.Count == 1
+                ? HeaderReader.ReadAsync(store, topic, new(log, slots.First), stop)
+                : store.ReadHeadersAsync(
+                    topic, log, slots, (int)Math.Min(slots.Count, int.MaxValue), stop);
     }
 }

@@ -151,6 +151,7 @@ internal static class LinkMessageDecoder
             HasNoDisk = NumberIn(body, Proto.Hello.HasNoDiskFieldNumber) != 0,
             JoinsMemberTopics = NumberIn(body, Proto.Hello.JoinsMemberTopicsFieldNumber) != 0,
             ReadsDirectMessages = NumberIn(body, Proto.Hello.ReadsDirectMessagesFieldNumber) != 0,
+            ReadsForkEvidence = NumberIn(body, Proto.Hello.ReadsForkEvidenceFieldNumber) != 0,
             ReadsAnchoredCursors =
                 NumberIn(body, Proto.Hello.ReadsAnchoredCursorsFieldNumber) != 0,
             AsksForHeads = asksForHeads,

@@ -90,6 +90,7 @@ public static class MessageCodec
         GossipMessage.LogClaim => "LogClaim",
         GossipMessage.LogVerdict => "LogVerdict",
         GossipMessage.ReturnedEntries => "ReturnedEntries",
+        GossipMessage.ForkEvidence => "ForkEvidence",
         GossipMessage.DirectMessages => "DirectMessages",
         _ => throw new System.Diagnostics.UnreachableException(
             $"BUG! {message.GetType().Name} has no name on the wire."),

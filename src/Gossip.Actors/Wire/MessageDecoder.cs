@@ -64,7 +64,7 @@ internal sealed class MessageDecoder(
         {
             if (reader.Field is not ((>= (int)Field.Hello and <= (int)Field.AntiEntropy)
                 or (int)Field.ErasureRequest or (int)Field.ErasureResponse
-                or (>= (int)Field.GroupReport and <= (int)Field.DirectMessages)
+                or (>= (int)Field.GroupReport and <= (int)Field.ForkEvidence)
                 or (int)Field.PeersRequest or (int)Field.PeersResponse
                 or (>= (int)Field.Graft and <= (int)Field.PolicyOffer)))
             {
@@ -115,6 +115,7 @@ internal sealed class MessageDecoder(
             Field.LogClaim => RollbackFormat.DecodeClaim(Resolve(body), body),
             Field.LogVerdict => RollbackFormat.DecodeVerdict(Resolve(body), body),
             Field.ReturnedEntries => RollbackFormat.DecodeEntries(Resolve(body), body, _items),
+            Field.ForkEvidence => RollbackFormat.DecodeEvidence(Resolve(body), body),
             Field.DirectMessages => DirectMessagesFormat.Decode(Resolve(body), body),
             Field.EntryQuery => EntryTraceFormat.Query(Resolve(body), body),
             Field.EntryReport => EntryTraceFormat.Report(Resolve(body), body),

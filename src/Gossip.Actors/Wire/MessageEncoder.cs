@@ -142,6 +142,11 @@ internal static class MessageEncoder
             ReturnedEntries =
                 new() { Topic = Token(topic, names), Entries = { entries.Select(Of) } },
         },
+        GossipMessage.ForkEvidence(var topic, var lower, var higher) => new Proto.Frame
+        {
+            ForkEvidence =
+                new() { Topic = Token(topic, names), Lower = Of(lower), Higher = Of(higher) },
+        },
         GossipMessage.DirectMessages batch => new Proto.Frame
         {
             DirectMessages = DirectMessagesFormat.Encode(batch, Token(batch.Topic, names)),
@@ -193,6 +198,7 @@ internal static class MessageEncoder
         Name = ByteString.CopyFromUtf8(hello.Name ?? ""),
         RemovesPeers = hello.RemovesPeers,
         GuardsLogs = hello.GuardsLogs,
+        ReadsForkEvidence = hello.ReadsForkEvidence,
     };
 
     /// <summary>Cuts the reason to fit: a character takes three bytes at most.</summary>

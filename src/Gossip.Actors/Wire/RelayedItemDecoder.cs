@@ -47,7 +47,9 @@ internal sealed class RelayedItemDecoder
     {
         try
         {
-            proofs.Add(Proof(body));
+            var (first, second) = HeaderPair(
+                body, Proto.ForkProof.FirstFieldNumber, Proto.ForkProof.SecondFieldNumber);
+            proofs.Add(new(first, second));
         }
         catch (FormatException e)
         {
@@ -123,25 +125,21 @@ internal sealed class RelayedItemDecoder
         return new(SignedHeader(header, signature), payloads);
     }
 
-    private static ClosureProof Proof(ReadOnlyMemory<byte> body)
+    /// <summary>Reads the two headers by which a peer shows a fork.</summary>
+    /// <exception cref="FormatException">A header is missing or malformed.</exception>
+    public static (SignedHeader First, SignedHeader Second) HeaderPair(
+        ReadOnlyMemory<byte> body, int firstField, int secondField)
     {
         var (first, second) = (default(SignedHeader), default(SignedHeader));
         var reader = new ProtobufReader(body);
         while (reader.Next())
         {
-            switch (reader.Field)
-            {
-                case Proto.ForkProof.FirstFieldNumber:
-                    first = SignedHeader(reader.Bytes);
-                    break;
-                case Proto.ForkProof.SecondFieldNumber:
-                    second = SignedHeader(reader.Bytes);
-                    break;
-            }
+            first = reader.Field == firstField ? SignedHeader(reader.Bytes) : first;
+            second = reader.Field == secondField ? SignedHeader(reader.Bytes) : second;
         }
 
         return first is not null && second is not null
-            ? new(first, second)
+            ? (first, second)
             : throw new FormatException("A fork proof needs two headers.");
     }
 

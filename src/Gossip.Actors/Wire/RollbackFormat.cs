@@ -75,4 +75,13 @@ internal static class RollbackFormat
 
         return new(topic, entries.DrainToImmutable());
     }
+
+    /// <exception cref="FormatException">It is malformed.</exception>
+    public static GossipMessage.ForkEvidence DecodeEvidence(
+        TopicId topic, ReadOnlyMemory<byte> body)
+    {
+        var (lower, higher) = RelayedItemDecoder.HeaderPair(
+            body, Proto.ForkEvidence.LowerFieldNumber, Proto.ForkEvidence.HigherFieldNumber);
+        return new(topic, lower, higher);
+    }
 }

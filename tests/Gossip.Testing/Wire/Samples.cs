@@ -60,6 +60,7 @@ internal sealed class Samples(int seed)
         new GossipMessage.ReturnedEntries(Topic, [Entry(), Entry()]),
         new GossipMessage.DirectMessages(
             Topic, First: 7, PayloadCodec.Encode([new("hi"u8.ToArray(), [])]), Received: 5, true),
+        new GossipMessage.ForkEvidence(Topic, Entry().SignedHeader, Entry().SignedHeader),
     ];
 
     public Entry Entry() => Entry(_random.Next(1, 50), _random.Next(0, 200));

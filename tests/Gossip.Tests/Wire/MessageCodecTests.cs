@@ -179,6 +179,7 @@ public sealed class MessageCodecTests
             [
                 "PullResponse", "Heads", "PeersResponse", "EntryQuery", "EntryReport",
                 "PolicyOffer", "ErasureResponse", "LogClaim", "LogVerdict", "ReturnedEntries",
+                "ForkEvidence",
             ],
             classes[SendPriority.Relayed]);
         Assert.Equal(["DirectMessages"], classes[SendPriority.Direct]);

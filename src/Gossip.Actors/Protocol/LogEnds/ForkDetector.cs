@@ -8,9 +8,6 @@ namespace Gossip.Actors.Protocol;
 /// </summary>
 internal sealed class ForkDetector(TopicState topic, EntryValidator rules, LocalLogs own)
 {
-    /// <summary>Many headers can arrive before the first proof has closed the log.</summary>
-    private bool _isProvingOwnFork;
-
     /// <summary>
     /// Looks up a header that is a duplicate, contradicts what is held, or comes after the end. If
     /// it is of our own log and beyond what we hold, this store is old whatever the proof will be:
@@ -27,7 +24,6 @@ internal sealed class ForkDetector(TopicState topic, EntryValidator rules, Local
             own.Renounce(outbox);
         }
 
-        CompareWithOwnBranch(header, outbox);
         var end = topic.EndOf(log);
         if (seq > end)
         {
@@ -63,20 +59,6 @@ internal sealed class ForkDetector(TopicState topic, EntryValidator rules, Local
         }
 
         Look(log, new LookupReason.OfProof(proof.Detached()), outbox);
-        CompareWithOwnBranch(proof.First, outbox);
-        CompareWithOwnBranch(proof.Second, outbox);
-    }
-
-    /// <summary>
-    /// Closes this node's log where it continued it, if the header belongs to an earlier branch.
-    /// </summary>
-    public void CompareWithOwnBranch(SignedHeader header, Outbox outbox)
-    {
-        if (!_isProvingOwnFork && own.Content.IsForkedBy(header.Header) && rules.IsSigned(header))
-        {
-            _isProvingOwnFork = true;
-            Examine(own.Content.ProveFork(), outbox);
-        }
     }
 
     /// <summary>Judges a suspect by the stored headers: duplicate, fork, or neither.</summary>

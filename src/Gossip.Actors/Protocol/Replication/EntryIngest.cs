@@ -216,7 +216,6 @@ internal sealed class EntryIngest(
             own.Renounce(outbox);
         }
 
-        forks.CompareWithOwnBranch(entry.SignedHeader, outbox);
         own.Recover(entry);
         Hold(entry, outbox);
         return true;

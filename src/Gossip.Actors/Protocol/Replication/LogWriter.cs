@@ -18,11 +18,6 @@ internal sealed class LogWriter(TopicState topic, LocalAuthor author, bool isPol
     private readonly Queue<Signal.Publish> _waiting = [];
     private DependencyChooser? _dependencies;
 
-    /// <summary>The first header since the node started; it may continue an older log.</summary>
-    private SignedHeader? _first;
-
-    private long _earliestTime = long.MaxValue;
-
     /// <summary>The log that is written; null while the policy allows none.</summary>
     public LogId? Log { get; private set; }
 
@@ -125,30 +120,7 @@ internal sealed class LogWriter(TopicState topic, LocalAuthor author, bool isPol
             Erases = publishes[0].Erases,
             KeyMarks = PublishKeyMarks.Encode(publishes),
         };
-        var entry = Entry.Sign(header, list, author.Signer);
-        _first ??= entry.SignedHeader;
-        _earliestTime = Math.Min(_earliestTime, Time);
-        return (entry, publishes);
-    }
-
-    /// <summary>
-    /// Returns whether a header shows that the log was continued from an outdated store. A header
-    /// that is older than all that this node has written since its start cannot follow those.
-    /// </summary>
-    public bool IsForkedBy(Header other) =>
-        _first?.Header is { IsEnd: false } first
-        && other.Time < _earliestTime && other.Seq >= first.Seq && other.Log == first.Log
-        && first.Seq < topic.EndOf(first.Log);
-
-    /// <summary>
-    /// Proves that fork by signing a second header for its slot. Peers may have deleted the other
-    /// branch's header there, and would then take this node's new entries for deleted ones.
-    /// </summary>
-    public ClosureProof ProveFork()
-    {
-        var first = _first ?? throw new InvariantException($"nothing was written to {Log}");
-        var second = first.Header with { Time = first.Header.Time + 1 };
-        return new(first, Entry.Sign(second, Array.Empty<byte>(), author.Signer).SignedHeader);
+        return (Entry.Sign(header, list, author.Signer), publishes);
     }
 
     private ImmutableArray<CausalDependency> KeptBy(ImmutableArray<Signal.Publish> publishes) =>

@@ -75,7 +75,7 @@ public sealed class TopicReplica : IStateMachine
         {
             IsImmediate = CompanionTopics.SourceOfRequests(record.Name) is not null,
         };
-        _guard = new(_topic, self.Did, _own, _delivery, rules);
+        _guard = new(_topic, author, _own, _delivery, rules, _forks);
         _memory = record.Name.IsInMemory
             ? new(_topic, options, _delivery, _own, _lanes, _sync) { Stored = record.InMemory }
             : null;
@@ -291,6 +291,7 @@ public sealed class TopicReplica : IStateMachine
 
         _sync.Judge(stored.Advanced, now, outbox);
         _sync.Pulls.History.RaiseFloors(stored);
+        _guard.HiddenForks.SearchChangedLogs(stored, outbox);
         _memory?.Conclude(stored, now, outbox);
         _erasures.Resume(stored, now, outbox);
         CommitReport.RaiseEvents(stored, _topic.Name, outbox);
@@ -377,7 +378,7 @@ public sealed class TopicReplica : IStateMachine
                 outbox.Add(new Effect.Credit(link, bytes));
                 break;
             case Signal.Received { Message: GossipMessage.LogGuard } or Signal.ClaimDue
-                or Signal.ReturnEntries or Signal.RolledBack
+                or Signal.ReturnEntries or Signal.RolledBack or Signal.ForkSearchDue
                 or Signal.MemoryDue or Signal.MemoryReclaimed:
                 break;
             case Signal.ErasuresLookedUp found:
@@ -513,6 +514,9 @@ public sealed class TopicReplica : IStateMachine
                 break;
             case LookupReason.OfReopening:
                 _reopening.Take(found, outbox);
+                break;
+            case LookupReason.OfHiddenFork search:
+                _guard.HiddenForks.Continue(found, search, outbox);
                 break;
             case LookupReason.OfRevocation revocation:
                 _policy.Conclude(found, revocation);

@@ -23,8 +23,10 @@ namespace Gossip.Actors.Protocol;
 /// </para>
 /// </remarks>
 internal sealed class RollbackGuard(
-    TopicState topic, Did self, LocalLogs own, Delivery delivery, EntryValidator rules)
+    TopicState topic, LocalAuthor author, LocalLogs own, Delivery delivery, EntryValidator rules,
+    ForkDetector forks)
 {
+    private readonly Did _self = author.Did;
     private readonly GuardingPeers _peers = new(topic);
     private LogConfirmations? _confirmations;
     private LogContinuation? _continuation;
@@ -36,16 +38,20 @@ internal sealed class RollbackGuard(
     /// <inheritdoc cref="AgeAdoption.IsNew"/>
     public Func<bool> IsNew { get; set; } = () => false;
 
-    private LogConfirmations Confirmations => _confirmations ??= new(topic, self, _peers, IsNew);
+    public HiddenForks HiddenForks => field ??= new(topic, author, rules, forks, _peers);
+
+    private LogConfirmations Confirmations => _confirmations ??= new(topic, _self, _peers, IsNew);
 
     /// <summary>Call this method when the node has resumed the incarnation in its store.</summary>
     public void Start(Outbox outbox)
     {
         if (Risk is { IsJoined: false })
         {
-            _continuation = new(topic, self, own, _peers, Risk);
+            _continuation = new(topic, _self, own, _peers, Risk);
             _continuation.Begin(outbox);
         }
+
+        HiddenForks.SearchLogsOf(_self, outbox);
     }
 
     /// <summary>Handles the signals that concern it, and ignores the others.</summary>
@@ -57,6 +63,10 @@ internal sealed class RollbackGuard(
                 _peers.Add(peer);
                 _confirmations?.AnswerIfAsked(peer.Link, outbox);
                 _continuation?.Ask(peer, outbox);
+                HiddenForks.SearchLogsOf(peer.Did, outbox);
+                break;
+            case Signal.ForkSearchDue:
+                HiddenForks.RepeatSearches(outbox);
                 break;
             case Signal.Subscribed { IsSubscribed: false } peer:
                 Forget(peer.Link, hasStopped: false);
@@ -126,17 +136,22 @@ internal sealed class RollbackGuard(
 
                 break;
             case GossipMessage.ReturnedEntries(_, var entries):
-                if (_peers.Find(link) is { } peer && _peers.IsTrusted(peer)
+                if (IsTrusted(link)
                     && entries.Where(IsOwnForkedEntry).ToImmutableArray() is [_, ..] returned)
                 {
                     outbox.Add(new Effect.RepublishReturned(topic.Id, returned));
                 }
 
                 break;
+            case GossipMessage.ForkEvidence evidence when IsTrusted(link):
+                HiddenForks.Prove(evidence, outbox);
+                break;
         }
     }
 
-    private bool IsOwnForkedEntry(Entry entry) => entry.Header.Log.Author == self
+    private bool IsTrusted(Link link) => _peers.Find(link) is { } peer && _peers.IsTrusted(peer);
+
+    private bool IsOwnForkedEntry(Entry entry) => entry.Header.Log.Author == _self
         && topic.Logs.GetValueOrDefault(entry.Header.Log) is { } state
         && entry.Header.Seq >= state.Closure?.Slot
         && entry.Header.Seq < topic.Permissions.RulingOn(state.Log).End

@@ -32,6 +32,7 @@ internal static class Handshake
             Name = options.NodeName,
             RemovesPeers = true,
             GuardsLogs = true,
+            ReadsForkEvidence = true,
             HasMemoryTopics = true,
             ReadsAnchoredCursors = true,
             ReadsDirectMessages = true,

@@ -50,6 +50,8 @@ internal sealed class InboundRateLimit(Did peer, IPeerRateLimiter peerRateLimite
             case GossipMessage.ReturnedEntries said:
                 entries = Cut(said.Entries, [], now, outbox).Entries;
                 return entries.IsEmpty ? null : said with { Entries = entries };
+            case GossipMessage.ForkEvidence:
+                return Verify(2, now, outbox) == 2 ? message : null;
             case GossipMessage.Heads { AwaitsHeads: true, Rows.IsEmpty: true }:
                 return Take(LimitKind.PeerRows, 1, now, outbox) == 1 ? message : null;
             case GossipMessage.Heads said:

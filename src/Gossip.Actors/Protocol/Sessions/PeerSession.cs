@@ -364,6 +364,7 @@ public sealed class PeerSession(
         _topics.HasNoDisk = hello.HasNoDisk;
         _topics.JoinsMemberTopics = peer.JoinsMemberTopics;
         _topics.GuardingInstance = hello.GuardsLogs ? hello.Instance : null;
+        _topics.ReadsForkEvidence = hello.ReadsForkEvidence;
         _topics.DirectInstance = hello.ReadsDirectMessages ? hello.Instance : null;
         outbox.Tell(new Signal.PeerUp(link, peer));
         _topics.Open(peer.Did, established.Names, outbox);

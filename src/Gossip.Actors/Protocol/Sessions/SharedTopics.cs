@@ -68,6 +68,9 @@ internal sealed class SharedTopics(Link link, bool isOutbound, int topicsMax)
     /// <inheritdoc cref="Signal.Subscribed.GuardingInstance"/>
     public ulong? GuardingInstance { get; set; }
 
+    /// <inheritdoc cref="GossipMessage.Hello.ReadsForkEvidence"/>
+    public bool ReadsForkEvidence { get; set; }
+
     /// <summary>The peer's instance if it reads direct messages, or null.</summary>
     public ulong? DirectInstance { get; set; }
 
@@ -489,6 +492,7 @@ internal sealed class SharedTopics(Link link, bool isOutbound, int topicsMax)
             AsksForHeads = AsksForHeads,
             ReportsDelivery = ReportsDelivery,
             GuardingInstance = GuardingInstance,
+            ReadsForkEvidence = ReadsForkEvidence,
             DirectInstance = AllowsDirectMessages(topic) ? DirectInstance : null,
             TakesPartInGroups = TakesPartInGroups(topic, peer),
             ReadsPartialStatuses = ReadsPartialStatuses,
