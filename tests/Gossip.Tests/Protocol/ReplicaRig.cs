@@ -296,16 +296,13 @@ internal sealed class ReplicaRig
                 Commit(commit);
                 _signals.Enqueue(new Signal.Stored(commit.Topic, commit.Number));
                 break;
-            case Effect.LookUpHeaders(var topic, var log, var slots, var lookupReason):
-                _signals.Enqueue(
-                    new Signal.HeadersLookedUp(topic, log, Read(log, slots), lookupReason));
-                break;
             case Effect.LoadHeaders load:
                 Loads.Add(load);
                 (HoldsLoads ? _loads : _signals)
                     .Enqueue(Done(StoreEffects.PerformAsync(_store, effect, default))!);
                 break;
-            case Effect.LookUpErasures or Effect.LoadErasures or Effect.ReadErasurePage:
+            case Effect.LookUpHeaders or Effect.LookUpErasures or Effect.LoadErasures
+                or Effect.ReadErasurePage:
                 _signals.Enqueue(Done(StoreEffects.PerformAsync(_store, effect, default))!);
                 break;
             case Effect.Tell(Signal.Advanced(_, var digest)):
@@ -329,9 +326,6 @@ internal sealed class ReplicaRig
         PolicyEntries.AddRange(commit.Policies);
         Done(_store.CommitAsync(commit, _generation, default));
     }
-
-    private ImmutableArray<SignedHeader> Read(LogId log, SeqRange slots) =>
-        Done(_store.ReadHeadersAsync(_topic.Id, log, slots, 1000, default));
 
     private static T Done<T>(Task<T> task) => task.IsCompletedSuccessfully
         ? task.Result

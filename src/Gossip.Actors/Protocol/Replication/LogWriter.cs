@@ -21,6 +21,9 @@ internal sealed class LogWriter(TopicState topic, LocalAuthor author, bool isPol
     /// <summary>The log that is written; null while the policy allows none.</summary>
     public LogId? Log { get; private set; }
 
+    /// <summary>The first header since the node started; it may continue an older log.</summary>
+    public SignedHeader? First { get; private set; }
+
     /// <summary>False while the head of our own log has not been read back.</summary>
     public bool IsReady { get; private set; }
 
@@ -120,7 +123,9 @@ internal sealed class LogWriter(TopicState topic, LocalAuthor author, bool isPol
             Erases = publishes[0].Erases,
             KeyMarks = PublishKeyMarks.Encode(publishes),
         };
-        return (Entry.Sign(header, list, author.Signer), publishes);
+        var entry = Entry.Sign(header, list, author.Signer);
+        First ??= entry.SignedHeader;
+        return (entry, publishes);
     }
 
     private ImmutableArray<CausalDependency> KeptBy(ImmutableArray<Signal.Publish> publishes) =>

@@ -8,22 +8,22 @@ namespace Gossip.Actors.Protocol;
 /// The times in a log do not fall, so an entry that is dated after one in a higher slot belongs to
 /// another branch. A holder looks for the first such entry below each gap that it has given up, and
 /// below each closure. It shows both headers to the author, which signs a second header for the
-/// lower slot. That is an ordinary proof for every release. The search uses only what is stored, so
+/// lower slot. That is an ordinary proof for every release. The search reads stored headers, so
 /// either node may restart, and the author need not hold any part of the log.
 /// </remarks>
 internal sealed class HiddenForks(
-    TopicState topic, LocalAuthor author, EntryValidator rules, ForkDetector forks,
-    GuardingPeers peers)
+    TopicState topic, LocalAuthor author, LogWriter writer, EntryValidator rules,
+    ForkDetector forks, GuardingPeers peers)
 {
     /// <summary>Evidence gets no answer, and a busy or newly connected peer can drop it.</summary>
     private static readonly TimeSpan RepeatInterval = TimeSpan.FromSeconds(5);
 
     private readonly SortedSet<LogId> _toRepeat = [];
 
-    public void SearchLogsOf(Did writer, Outbox outbox)
+    public void SearchLogsOf(Did did, Outbox outbox)
     {
         var logs = topic.Logs.NotPacked.Select(state => state.Log);
-        Search(logs.Where(log => log.Author == writer), outbox);
+        Search(logs.Where(log => log.Author == did), outbox);
     }
 
     public void SearchChangedLogs(PendingCommit stored, Outbox outbox)
@@ -90,7 +90,7 @@ internal sealed class HiddenForks(
             return;
         }
 
-        // With the other branch's time in the proof, a node that holds more can continue the search.
+        // The other branch's time lets a node that holds more continue the search.
         var second = lower.Header with { Time = higher.Header.Time };
         var signed = Entry.Sign(second, Array.Empty<byte>(), author.Signer).SignedHeader;
         forks.Examine(new(lower, signed), outbox);
@@ -127,9 +127,21 @@ internal sealed class HiddenForks(
             topic.LookUp(state.Log, new(slot, slot), new LookupReason.OfHiddenFork(slots), outbox);
         }
 
-        if (state.Closure?.Proof is var (one, other) && !held.IsEmpty)
+        if (state.Closure?.Proof is not { IsEnd: false, First: var one, Second: var other })
         {
-            Begin(held[^1], one.Header.Time < other.Header.Time ? one : other, outbox);
+            return;
+        }
+
+        // The author still has its first header of this run if that entry is deleted everywhere.
+        var older = one.Header.Time < other.Header.Time ? one : other;
+        if (writer.First is { } first && IsValid(first, older))
+        {
+            Prove(new(topic.Id, first, older), outbox);
+        }
+
+        if (!held.IsEmpty)
+        {
+            Begin(held[^1], older, outbox);
         }
     }
 
@@ -147,7 +159,7 @@ internal sealed class HiddenForks(
         topic.LookUp(log, new(slot, slot), search, outbox);
     }
 
-    /// <summary>The last slot comes first, because it usually shows that there is no fork.</summary>
+    /// <summary>The last slot comes first, because it usually rules out a fork.</summary>
     private static long NextSlotOf(LookupReason.OfHiddenFork search) =>
         search.Lower is null ? search.Slots.Last : (search.Slots.First + search.Slots.Last) / 2;
 
@@ -171,6 +183,6 @@ internal sealed class HiddenForks(
         }
     }
 
-    private IEnumerable<Signal.Subscribed> FindSessionsOf(Did writer) =>
-        peers.All.Where(peer => peer.Did == writer && peer.ReadsForkEvidence);
+    private IEnumerable<Signal.Subscribed> FindSessionsOf(Did did) =>
+        peers.All.Where(peer => peer.Did == did && peer.ReadsForkEvidence);
 }

@@ -38,7 +38,8 @@ internal sealed class RollbackGuard(
     /// <inheritdoc cref="AgeAdoption.IsNew"/>
     public Func<bool> IsNew { get; set; } = () => false;
 
-    public HiddenForks HiddenForks => field ??= new(topic, author, rules, forks, _peers);
+    public HiddenForks HiddenForks =>
+        field ??= new(topic, author, own.Content, rules, forks, _peers);
 
     private LogConfirmations Confirmations => _confirmations ??= new(topic, _self, _peers, IsNew);
 
