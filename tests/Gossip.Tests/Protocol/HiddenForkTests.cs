@@ -121,19 +121,83 @@ public sealed class HiddenForkTests
     }
 
     [Fact]
-    public void An_author_that_holds_the_slots_between_the_headers_leaves_its_log_open()
+    public void An_author_searches_its_store_when_it_starts()
+    {
+        var newer = WriteBranch(fork: 3, last: 6, at: 3000).Written;
+        var node = HoldWithGap(newer, _older[11]);
+
+        node.RestartAs(new(0));
+
+        Assert.Equal(3, node.ClosedAt(Log));
+    }
+
+    [Fact]
+    public void An_author_whose_log_has_no_gap_leaves_it_open_although_its_times_fall()
     {
         // Releases 0.2.0 to 0.4.0 let the times in a log fall when the clock was set back.
-        var log = WriteBranch(fork: 1, last: 1, at: 900_000).Written;
-        var header = log[0].Header with { Seq = 2, Prev = log[0].Id, Time = 1000 };
-        log.Add(Entry.Sign(header, log[0].PayloadList, new SimulatedKeys(0)));
+        var first = WriteBranch(fork: 1, last: 1, at: 900_000).Written[0];
+        var header = first.Header with { Seq = 2, Prev = first.Id, Time = 1000 };
+        var second = Entry.Sign(header, first.PayloadList, new SimulatedKeys(0));
         var author = new ReplicaRig();
-        author.Announce([.. log]);
+        author.Announce(first, second);
+        author.Tell(new Signal.Purge(Topic, new(99), [second.Dot]));
 
-        Show(EvidenceOf(log[0], log[1]), author);
+        Show(EvidenceOf(first, second), author);
 
         Assert.Null(author.ClosedAt(Log));
         Assert.Empty(author.Refused);
+    }
+
+    [Fact]
+    public void The_end_of_a_log_is_no_evidence_after_the_clock_was_set_back()
+    {
+        var author = WriteBranch(fork: 1, last: 6, at: 900_000);
+        author.UnixMilliseconds = 1000;
+        author.Tell(new Signal.Publish(Topic, new(99), []));
+        var end = author.Written[^1];
+        var holder = HoldWithGap(author.Written[..3], end);
+
+        Connect(holder, Author);
+
+        Assert.Equal((true, 1000, Log), (end.Header.IsEnd, end.Header.Time, end.Dot.Log));
+        Assert.Empty(EvidenceFrom(holder));
+    }
+
+    [Fact]
+    public void A_header_from_a_clock_that_was_not_set_is_no_evidence()
+    {
+        var now = new DateTimeOffset(2027, 1, 1, 0, 0, 0, TimeSpan.Zero).ToUnixTimeMilliseconds();
+        var holder = HoldWithGap(WriteBranch(fork: 3, last: 6, at: now).Written, _older[11]);
+
+        Connect(holder, Author);
+
+        Assert.Empty(EvidenceFrom(holder));
+    }
+
+    [Fact]
+    public void A_message_behind_changes_of_the_policy_begins_a_new_log_if_the_time_goes_back()
+    {
+        var (owner, founding) = PolicyWriter.Found(new(1));
+        var incarnation = 7UL;
+        var node = new ReplicaRig(owner.Topic, new(1))
+        {
+            UnixMilliseconds = 900_000,
+            Draw = () => ++incarnation,
+        };
+        node.Options = node.Options with { Sizes = node.Options.Sizes with { CreditBytes = 1 } };
+        node.Restart();
+        node.Announce(founding);
+        node.IsDiskBusy = true;
+        node.Publish("before");
+        node.Govern(new PolicyCommand.Invite(Author, true, 0, ""));
+        node.Govern(new PolicyCommand.Invite(Holder, true, 0, ""));
+        node.UnixMilliseconds = 1000;
+        node.Publish("after");
+
+        node.IsDiskBusy = false;
+
+        Assert.Equal([900_000, 1000], node.Entries.Select(entry => entry.Header.Time));
+        Assert.NotEqual(node.Entries[0].Dot.Log, node.Entries[1].Dot.Log);
     }
 
     [Fact]

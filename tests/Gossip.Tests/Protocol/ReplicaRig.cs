@@ -22,7 +22,7 @@ internal sealed class ReplicaRig
     private readonly SortedDictionary<LogId, LogDigest> _rows = [];
     private readonly PriorityQueue<Signal, TimeSpan> _timers = new();
     private readonly TopicRef _topic;
-    private readonly SimulatedKeys _keys;
+    private SimulatedKeys _keys;
     private TopicReplica _machine = null!;
     private long _generation;
     private long _calls;
@@ -141,6 +141,13 @@ internal sealed class ReplicaRig
         };
         Tell(new Signal.Started());
         Tell(new Signal.Subscribed(Peer, _keys.Self, _topic.Id, true));
+    }
+
+    /// <summary>Starts another node's machine from this store.</summary>
+    public void RestartAs(SimulatedKeys keys)
+    {
+        _keys = keys;
+        Restart();
     }
 
     public void Announce(params Entry[] entries) => Tell(new Signal.Received(

@@ -105,15 +105,17 @@ internal sealed class LocalLogs(
     }
 
     /// <summary>
-    /// Keeps the times in a log from falling, which a cursor would take for another branch. The
-    /// entries of one change of policy must stay in one log.
+    /// Keeps the times in a log from falling, which would look like another branch. Returns false
+    /// while messages must wait, because the entries of one change of policy must stay in one log.
     /// </summary>
-    public void ChangeIncarnationIfTimeGoesBack(ClockReading now, Outbox outbox)
+    public bool TryKeepTimesRising(ClockReading now, Outbox outbox)
     {
         if (Content.WouldGoBackAt(now) && Policy.IsIdle)
         {
             ChangeIncarnation(outbox);
         }
+
+        return !Content.WouldGoBackAt(now);
     }
 
     /// <summary>

@@ -195,9 +195,9 @@ public sealed class TopicReplica : IStateMachine
             _own.Carry(erasure, CallId.None);
         }
 
-        if (_own.Content.HasWork && _guard.AllowsPublish(now, outbox))
+        if (_own.Content.HasWork && _guard.AllowsPublish(now, outbox)
+            && _own.TryKeepTimesRising(now, outbox))
         {
-            _own.ChangeIncarnationIfTimeGoesBack(now, outbox);
             Write(_own.Content, now, outbox);
         }
 

@@ -16,12 +16,19 @@ internal sealed class HiddenForks(
     ForkDetector forks, GuardingPeers peers)
 {
     /// <summary>Evidence gets no answer, and a busy or newly connected peer can drop it.</summary>
-    private static readonly TimeSpan RepeatInterval = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan FirstRepeatWait = TimeSpan.FromSeconds(5);
+
+    private static readonly TimeSpan RepeatWaitMax = TimeSpan.FromMinutes(10);
+
+    /// <summary>A longer step back comes from a clock that was not set, as after a boot.</summary>
+    private static readonly TimeSpan StepBackMax = TimeSpan.FromDays(365);
 
     private readonly SortedSet<LogId> _toRepeat = [];
+    private int _repeats;
 
     public void SearchLogsOf(Did did, Outbox outbox)
     {
+        _repeats = 0;
         var logs = topic.Logs.NotPacked.Select(state => state.Log);
         Search(logs.Where(log => log.Author == did), outbox);
     }
@@ -36,6 +43,7 @@ internal sealed class HiddenForks(
 
     public void RepeatSearches(Outbox outbox)
     {
+        _repeats++;
         Search(_toRepeat, outbox);
         _toRepeat.Clear();
     }
@@ -52,7 +60,7 @@ internal sealed class HiddenForks(
         }
 
         var (slots, slot) = (search.Slots, NextSlotOf(search));
-        var isDatedLater = header?.Header.Time > higher.Header.Time;
+        var isDatedLater = header is not null && IsReversed(header.Header, higher.Header);
         if ((isDatedLater ? header : search.Lower) is not { } lower)
         {
             return;
@@ -80,12 +88,11 @@ internal sealed class HiddenForks(
             return;
         }
 
-        // A node that holds all slots between them can serve those, which settles the question.
-        var (log, first) = lower.Header.Dot;
-        var between = IntervalSet.Of(new SeqRange(first, higher.Header.Seq));
-        var held = topic.Logs.GetValueOrDefault(log)?.Held ?? IntervalSet.Empty;
-        if (between.Except(held).IsEmpty
-            || topic.Permissions.RulingOn(log).PermissionState != PermissionState.Admitted)
+        // Times can fall in the logs of earlier releases, so a log that is whole here stays open.
+        var log = lower.Header.Log;
+        var isWhole = topic.Logs.GetValueOrDefault(log) is { Lost.IsEmpty: true } state
+            && state.Holdings.Head >= higher.Header.Seq;
+        if (isWhole || topic.Permissions.RulingOn(log).PermissionState != PermissionState.Admitted)
         {
             return;
         }
@@ -96,10 +103,14 @@ internal sealed class HiddenForks(
         forks.Examine(new(lower, signed), outbox);
     }
 
+    /// <summary>The end of a log can have any time, because it cannot move to a new log.</summary>
+    private static bool IsReversed(Header lower, Header higher) =>
+        lower.Log == higher.Log && lower.Seq < higher.Seq && !higher.IsEnd
+        && lower.Time > higher.Time && lower.Time - higher.Time <= StepBackMax.TotalMilliseconds;
+
     private bool IsValid(SignedHeader lower, SignedHeader higher) =>
-        lower.Header is { IsPolicy: false, IsEnd: false } low
-        && low.Log.Author == author.Did && low.Log == higher.Header.Log
-        && low.Seq < higher.Header.Seq && low.Time > higher.Header.Time
+        IsReversed(lower.Header, higher.Header)
+        && !lower.Header.IsPolicy && lower.Header.Log.Author == author.Did
         && rules.RefusalOf(lower) is null && rules.RefusalOf(higher) is null
         && rules.IsSigned(lower) && rules.IsSigned(higher);
 
@@ -179,7 +190,8 @@ internal sealed class HiddenForks(
 
         if (_toRepeat.Add(log) && _toRepeat.Count == 1)
         {
-            outbox.After(RepeatInterval, new Signal.ForkSearchDue(topic.Id));
+            var wait = Backoff.Delay(FirstRepeatWait, _repeats, RepeatWaitMax);
+            outbox.After(wait, new Signal.ForkSearchDue(topic.Id));
         }
     }
 
