@@ -56,6 +56,12 @@ internal sealed class ReplicaRig
     /// <summary>The members that the next machine remembers, and has not met yet.</summary>
     public AwaitedMembers? AwaitedMembers { get; set; }
 
+    /// <summary>Set it to make the next machine ask whether it may continue its logs.</summary>
+    public RollbackRisk? RollbackRisk { get; set; }
+
+    /// <summary>The last slot of any log that a consumer group has handled.</summary>
+    public long HandledUpTo { get; set; }
+
     public long UnixMilliseconds { get; set; } = 1;
 
     /// <summary>The pull requests that it has accepted.</summary>
@@ -138,6 +144,8 @@ internal sealed class ReplicaRig
         {
             Needed = Needed,
             AwaitedMembers = AwaitedMembers,
+            RollbackRisk = RollbackRisk,
+            IsHandledBeyond = head => HandledUpTo > head.Seq,
         };
         Tell(new Signal.Started());
         Tell(new Signal.Subscribed(Peer, _keys.Self, _topic.Id, true));

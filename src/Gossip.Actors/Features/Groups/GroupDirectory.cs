@@ -54,6 +54,12 @@ internal sealed class GroupDirectory(
         where !view.Stalls.IsEmpty
         select GroupProblemText.ProblemOf(view, topics.NameOf(view.Id.Topic));
 
+    /// <inheritdoc cref="RollbackGuard.IsHandledBeyond"/>
+    public bool IsHandledBeyond(TopicId topic, LastSlot head) => _groups
+        .Where(known => known.Key.Topic == topic)
+        .Select(known => known.Value.View.State.Progress.Find(LogKey.Of(head.Log)))
+        .Any(progress => progress?.LastSeq > head.Seq);
+
     public bool TryAdd(LocalWorker worker) => _workers.TryAdd(worker.Id, worker);
 
     public void Add(PatternWorker pattern) => ImmutableInterlocked.Update(

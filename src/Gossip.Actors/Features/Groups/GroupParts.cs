@@ -59,6 +59,7 @@ internal sealed class GroupParts
         };
         var (directory, lifecycle) = (groups.Directory, frame.Lifecycle);
         frame.Problems.AddSource(directory.FindProblems);
+        frame.Rollbacks.IsHandledBeyond = directory.IsHandledBeyond;
         lifecycle.OnStop(StopStage.Handlers, stop => directory.LeaveAllAsync(stop.Plan));
 
         // A member that has just connected gets the progress of the groups before the goodbye.

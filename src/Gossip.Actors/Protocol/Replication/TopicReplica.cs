@@ -126,6 +126,12 @@ public sealed class TopicReplica : IStateMachine
         init => _memory?.Absence.Awaited = value;
     }
 
+    /// <inheritdoc cref="RollbackGuard.IsHandledBeyond"/>
+    internal Func<LastSlot, bool> IsHandledBeyond
+    {
+        init => _guard.IsHandledBeyond = value;
+    }
+
     /// <summary>Null if the stored logs can be continued without asking a peer.</summary>
     internal RollbackRisk? RollbackRisk
     {

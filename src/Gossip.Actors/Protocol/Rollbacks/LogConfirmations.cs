@@ -5,7 +5,8 @@ namespace Gossip.Actors.Protocol;
 /// to one running instance only, because two copies of one disk would otherwise both continue it.
 /// </summary>
 internal sealed class LogConfirmations(
-    TopicState topic, Did self, GuardingPeers peers, Func<bool> isNew)
+    TopicState topic, Did self, GuardingPeers peers, Func<bool> isNew,
+    Func<LastSlot, bool> isHandledBeyond)
 {
     private readonly Dictionary<Did, Grant> _grants = [];
 
@@ -66,7 +67,7 @@ internal sealed class LogConfirmations(
         // A node that has not followed the logs cannot know whether they were once longer.
         var holdsAll = claim.Logs.All(
             head => topic.Logs.GetValueOrDefault(head.Log)?.Holdings.Last >= head.Seq);
-        if (held.Count == 0 || (isNew() && !holdsAll))
+        if (held.Count == 0 || (isNew() && !holdsAll) || claim.Logs.Any(isHandledBeyond))
         {
             return ClaimAnswer.Refused;
         }

@@ -8,7 +8,8 @@ namespace Gossip.Actors.Protocol;
 /// them, and otherwise begins new ones.
 /// </summary>
 internal sealed class LogContinuation(
-    TopicState topic, Did self, LocalLogs own, GuardingPeers peers, RollbackRisk risk)
+    TopicState topic, Did self, LocalLogs own, GuardingPeers peers, RollbackRisk risk,
+    Func<LastSlot, bool> isHandledBeyond)
 {
     /// <summary>With more invited keys than this, it is unlikely that all are connected.</summary>
     private const int OtherKeysMax = 8;
@@ -119,7 +120,7 @@ internal sealed class LogContinuation(
     public void Decide(Outbox outbox)
     {
         // If the peer was rolled back too, a cursor notices that by the times of the new entries.
-        if (IsOpen && (!_isConfirmed || risk.IsTimeUnknown()))
+        if (IsOpen && (!_isConfirmed || risk.IsTimeUnknown() || _heads.Any(isHandledBeyond)))
         {
             own.Renounce(outbox);
         }

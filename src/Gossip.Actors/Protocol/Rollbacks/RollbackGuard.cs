@@ -38,17 +38,24 @@ internal sealed class RollbackGuard(
     /// <inheritdoc cref="AgeAdoption.IsNew"/>
     public Func<bool> IsNew { get; set; } = () => false;
 
+    /// <summary>
+    /// Whether a consumer group has handled a slot above this head. Its progress can outlive all
+    /// copies of those entries, and it would then skip the next messages in their slots.
+    /// </summary>
+    public Func<LastSlot, bool> IsHandledBeyond { get; set; } = _ => false;
+
     public HiddenForks HiddenForks =>
         field ??= new(topic, author, own.Content, rules, forks, _peers);
 
-    private LogConfirmations Confirmations => _confirmations ??= new(topic, _self, _peers, IsNew);
+    private LogConfirmations Confirmations =>
+        _confirmations ??= new(topic, _self, _peers, IsNew, IsHandledBeyond);
 
     /// <summary>Call this method when the node has resumed the incarnation in its store.</summary>
     public void Start(Outbox outbox)
     {
         if (Risk is { IsJoined: false })
         {
-            _continuation = new(topic, _self, own, _peers, Risk);
+            _continuation = new(topic, _self, own, _peers, Risk, IsHandledBeyond);
             _continuation.Begin(outbox);
         }
 

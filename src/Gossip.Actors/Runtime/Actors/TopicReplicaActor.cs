@@ -80,6 +80,7 @@ internal sealed class TopicReplicaActor(
             AwaitedMembers = topic.Name.IsInMemory ? awaited : null,
             DeclaredLimits = facts.DeclaredLimits.GetValueOrDefault(topic.Name),
             RollbackRisk = rollbacks.RiskOf(record),
+            IsHandledBeyond = head => rollbacks.IsHandledBeyond(topic.Id, head),
         };
 
         TimeSpan? FindFirstContact(Did member) =>

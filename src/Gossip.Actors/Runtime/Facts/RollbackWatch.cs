@@ -27,6 +27,9 @@ internal sealed partial class RollbackWatch(NodeContext node, NodeFacts facts, I
     /// <summary>Whether an earlier run has found a loss, and not finished its recovery.</summary>
     public bool IsRecovering { get; set; }
 
+    /// <inheritdoc cref="RollbackGuard.IsHandledBeyond"/>
+    public Func<TopicId, LastSlot, bool> IsHandledBeyond { get; set; } = (_, _) => false;
+
     private SqlStore? Database => StoreFeatures.Of(store).Database;
 
     /// <summary>Names the topics that an earlier run has stored and that peers can hold.</summary>
