@@ -64,7 +64,7 @@ public abstract record Effect
     /// <summary>Closes a link after its queued control messages are sent.</summary>
     public sealed record Hangup(Link Link, string Reason) : Effect
     {
-        /// <summary>Whether the peer seems gone: then its connection is closed, too.</summary>
+        /// <summary>Whether one side heard nothing; the connections are then closed too.</summary>
         public bool IsSilent { get; init; }
     }
 

@@ -162,13 +162,18 @@ internal sealed class PeerLink(
     /// <summary>Called on the reader's thread if that frame was for another actor.</summary>
     public void OnForeignFrame() => _session.Tell(new Signal.ForeignFrame(id));
 
-    /// <summary>Whether the peer was silent for too long.</summary>
+    /// <summary>Whether one side has heard nothing from the other for too long.</summary>
     public bool IsSilent => _isSilent;
 
     /// <summary>Ends the session, after its pending messages have been sent.</summary>
     public void Hangup(string reason, bool isSilent = false)
     {
-        _isSilent = isSilent;
+        // The peer's end of the session, or the loss of a connection, can follow at once.
+        if (isSilent)
+        {
+            _isSilent = true;
+        }
+
         _session.Tell(new Signal.LinkClosed(id, reason));
     }
 

@@ -255,7 +255,10 @@ public sealed class PeerSession(
                 // us forget its address.
                 var believed = code == GoodbyeCode.Leaving ? code : GoodbyeCode.None;
                 End(DescribeGoodbye(code, reason), believed, outbox);
-                outbox.Add(new Effect.Hangup(link, reason));
+
+                // The peer has heard nothing, and may not know the connection that we write to.
+                var isUnheard = code == GoodbyeCode.TooSlow;
+                outbox.Add(new Effect.Hangup(link, reason) { IsSilent = isUnheard });
                 break;
             case (State.Established established, GossipMessage.Subscribe subscribe):
                 HearSubscribe(established, subscribe, now, outbox);
