@@ -129,7 +129,7 @@ groups:
 
   # A consumer is behind if more than 10,000 messages wait, if the oldest is more than 5 minutes
   # old, or if it has a lag that never falls. The function resets counts how often a value fell.
-  # Nodes of 0.2.0 report only the lag in entries.
+  # The lag in entries counts too, because a node omits the other figures if its store is slow.
   - name: gossip-consumers
     rules:
       - alert: GossipSubscriptionBehind

@@ -113,10 +113,7 @@ public sealed partial class SamplesTests
         Gossip.Samples.Samples.All.Keys.Order(StringComparer.Ordinal),
         Expected.Select(row => (string)row[0]));
 
-    /// <summary>
-    /// from-0.1.md is left out because it shows code for earlier releases. The program in
-    /// README.md is compiled and run by .ci/package.
-    /// </summary>
+    /// <summary>The program in README.md is compiled and run by .ci/package.</summary>
     [Fact]
     [Row("G17")]
     public void Every_code_block_of_the_manual_is_compiled_in_a_sample()
@@ -131,7 +128,6 @@ public sealed partial class SamplesTests
             from page in files
             where page.StartsWith("docs/", StringComparison.Ordinal)
                 && page.EndsWith(".md", StringComparison.Ordinal)
-                && page != "docs/reference/from-0.1.md"
             from block in CodeBlock().Matches(SourceTree.Read(page))
             select (Page: page, Code: SourceTree.Unindented(block.Groups[1].Value))).ToArray();
 

@@ -17,7 +17,7 @@ internal static class TopicActorClass
                 + "methods are no longer called. Rebuild it with this version: make OnEntryAsync "
                 + "protected, call State(save, restore) in the constructor, and call "
                 + "FormerState(Restore) to receive its old snapshot. "
-                + "See docs/reference/from-0.1.md."
+                + "See docs/reference/from-0.5.md."
             : null;
 
     private static bool IsFormerOverride(MethodInfo method) =>

@@ -177,7 +177,7 @@ internal sealed class ActorRecovery(
         {
             throw new PastLostException(
                 $"Its {refusal}. A replay cannot rebuild the state, because retention has removed "
-                + "entries. The snapshot is kept; see docs/reference/from-0.1.md.");
+                + "entries. The snapshot is kept; see docs/reference/from-0.5.md.");
         }
 
         return $"its {refusal}";
