@@ -1,7 +1,5 @@
-using System.ComponentModel;
 using System.Numerics;
 using System.Runtime.CompilerServices;
-using Gossip.Actors.Packages;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Runtime;
 
@@ -139,16 +137,6 @@ public sealed class ConsumerGroups
             .ConfigureAwait(false);
         return await start.GetCursorAsync(cancellationToken).ConfigureAwait(false);
     }
-
-    /// <summary>
-    /// Returns a token that changes when a group is reset or its dead letters are retried. Resets
-    /// on different nodes do not merge, so a token shows whether a reset is still in effect.
-    /// </summary>
-    /// <returns>A text without spaces that is equal on all nodes, or null without a group.
-    /// </returns>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public string? GetResetToken(string topic, string group) =>
-        GroupStates.GetResetToken(this, topic, group);
 
     /// <summary>
     /// Waits until a group has finished all messages that this node holds, on any of its workers.

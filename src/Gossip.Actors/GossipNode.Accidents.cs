@@ -1,5 +1,3 @@
-using System.ComponentModel;
-using Gossip.Actors.Packages;
 using Gossip.Actors.Runtime;
 using Gossip.Actors.Threading;
 
@@ -10,13 +8,6 @@ public sealed partial class GossipNode
 {
     /// <summary>Lists withdrawn messages, publishes them again, or discards them.</summary>
     public WithdrawnMessages Withdrawn => new(this, _node.Withdrawals);
-
-    /// <summary>
-    /// Whether this node knows that its store was restored from an older copy. Until it has met a
-    /// peer, its data can then be much older than after a restart.
-    /// </summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public bool IsRestored => NodeStore.IsRestored(this);
 
     /// <summary>Whether this node doubts its system clock, and how it corrects it.</summary>
     public ClockStatus Clock

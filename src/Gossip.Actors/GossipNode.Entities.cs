@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Gossip.Actors.Entities.Runtime;
 using Gossip.Actors.Protocol;
 
@@ -7,11 +6,6 @@ namespace Gossip.Actors;
 /// <summary>What replicated entities need of their node, beside its public operations.</summary>
 public sealed partial class GossipNode
 {
-    /// <summary>The last fault of an entity's class since the start; health is degraded then.
-    /// </summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public string? EntityFault => EntityFaults.Last;
-
     internal Runtime.EntityFaults EntityFaults => _services.EntityFaults;
 
     internal CheckpointKeeper Checkpoints => _services.Checkpoints;

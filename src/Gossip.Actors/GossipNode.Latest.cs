@@ -1,5 +1,4 @@
 using System.ComponentModel;
-using Gossip.Actors.Packages;
 using Gossip.Actors.Runtime;
 
 namespace Gossip.Actors;
@@ -10,24 +9,6 @@ public sealed partial class GossipNode
     /// <summary>The latest-value topics of this node, by name.</summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
     public IReadOnlyList<LatestStatus> LatestTopics => _node.Latest.Statuses;
-
-    /// <summary>
-    /// The bytes of memory that all latest values may take, as the setting
-    /// <see cref="GossipLimitOptions.LatestMemoryMax"/> or its default gives them.
-    /// </summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public long LatestMemoryLimit => NodeStore.LatestMemoryLimit(this);
-
-    /// <summary>The part of <see cref="LatestMemoryLimit"/> that is in use.</summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public long LatestMemoryUsed => NodeStore.LatestMemoryUsed(this);
-
-    /// <summary>
-    /// How long a deleted or expired key still takes up memory, as the setting
-    /// <see cref="GossipRetentionOptions.KeepDeletions"/> gives it.
-    /// </summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public TimeSpan LatestDeletionsKeptFor => NodeStore.LatestDeletionsKeptFor(this);
 
     internal LatestTopics Latest => _node.Latest;
 

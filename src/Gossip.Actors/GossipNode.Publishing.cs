@@ -1,7 +1,5 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 using System.Runtime.CompilerServices;
-using Gossip.Actors.Packages;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Runtime;
 
@@ -10,13 +8,6 @@ namespace Gossip.Actors;
 /// <summary>Operations that publish to a topic.</summary>
 public sealed partial class GossipNode : IGossipPublisher
 {
-    /// <summary>
-    /// The most bytes of a message that this node publishes, as the setting
-    /// <see cref="GossipLimitOptions.PayloadBytesMax"/> gives them.
-    /// </summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public int PayloadLimit => NodeStore.PayloadLimit(this);
-
     private BatchWriter Writer => _node.Messaging.Outgoing.Writer;
 
     /// <inheritdoc/>

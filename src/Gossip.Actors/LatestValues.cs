@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Numerics;
 using System.Runtime.CompilerServices;
+using Gossip.Actors.Packages;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Runtime;
 
@@ -8,7 +9,7 @@ namespace Gossip.Actors;
 
 /// <summary>A latest-value topic as one caller uses it, with values of one type.</summary>
 internal sealed class LatestValues<T>(GossipNode node, LatestTopic topic, bool waitsForCatchUp)
-    : ILatestValues<T>
+    : ILatestValues<T>, IWinningWrites
     where T : notnull
 {
     private volatile bool _mustWait = waitsForCatchUp;

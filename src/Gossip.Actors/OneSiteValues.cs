@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Gossip.Actors.Packages;
 using Gossip.Actors.Runtime;
 
 namespace Gossip.Actors;
@@ -9,7 +10,7 @@ namespace Gossip.Actors;
 /// </summary>
 internal sealed class OneSiteValues<T>(
     GossipNode node, string topic, LatestOptions options, LatestTopic? open = null)
-    : ILatestValues<T>
+    : ILatestValues<T>, IWinningWrites
     where T : notnull
 {
     private volatile Opened? _opened =
@@ -42,7 +43,8 @@ internal sealed class OneSiteValues<T>(
 
     public ValueTask<WinningWrite?> GetWinningWriteAsync(
         string key, CancellationToken cancellationToken = default) => new(CallAsync(
-        (values, stop) => values.GetWinningWriteAsync(key, stop).AsTask(), cancellationToken));
+        (values, stop) => values.Winners().GetWinningWriteAsync(key, stop).AsTask(),
+        cancellationToken));
 
     public Task<IReadOnlyList<LatestValue<T>>> ListAsync(
         string prefix = "", string? after = null, int limit = int.MaxValue,
@@ -75,7 +77,7 @@ internal sealed class OneSiteValues<T>(
     public ValueTask<WinningWrite?> GetSupersedingAsync<TBody>(
         Message<TBody> message, CancellationToken cancellationToken = default)
         where TBody : notnull => new(CallAsync(
-        (values, stop) => values.GetSupersedingAsync(message, stop).AsTask(),
+        (values, stop) => values.Winners().GetSupersedingAsync(message, stop).AsTask(),
         cancellationToken));
 
     public async Task<bool> WaitForCatchUpAsync(CancellationToken cancellationToken = default)

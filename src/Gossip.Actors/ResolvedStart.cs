@@ -1,5 +1,3 @@
-using System.ComponentModel;
-using Gossip.Actors.Packages;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Runtime;
 
@@ -33,15 +31,6 @@ public sealed class ResolvedStart
 
     internal MessageFrontier Missing => _frontiers.Missing;
 
-    /// <summary>
-    /// Returns whether this cursor is known to cover all that another one covers, including the
-    /// messages that this node has deleted or never had. It is false for starts that are not
-    /// cursors, except that every start includes the beginning.
-    /// </summary>
-    /// <param name="other">A start in the same topic.</param>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public bool Includes(ResolvedStart other) => SharedReading.Includes(this, other);
-
     /// <summary>Returns whether a reader with this start would leave a message out.</summary>
     /// <param name="message">
     /// A message that this node has read from the same topic. If the start is a cursor, it can also
@@ -57,36 +46,6 @@ public sealed class ResolvedStart
             || (Start.Cursor is { } cursor && message.Origin.Dot is { } dot
                 && Covers(cursor, message.Origin, dot, index));
     }
-
-    /// <summary>Returns a start that leaves out all messages that either start leaves out.
-    /// </summary>
-    /// <param name="other">A start in the same topic of the same node.</param>
-    /// <remarks>
-    /// Use it for two cursors of one consumer. If only one start comes from a cursor that is valid
-    /// on every node, the result can cover less, but it never covers more.
-    /// </remarks>
-    /// <exception cref="ArgumentException">The other start has another topic or node.</exception>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public ResolvedStart Union(ResolvedStart other) => SharedReading.Union(this, other);
-
-    /// <summary>Returns a start that leaves out only messages that both starts leave out.
-    /// </summary>
-    /// <param name="other">A start in the same topic of the same node.</param>
-    /// <exception cref="ArgumentException">The other start has another topic or node.</exception>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public ResolvedStart Intersect(ResolvedStart other) => SharedReading.Intersect(this, other);
-
-    /// <summary>
-    /// Returns whether a reader with this start would leave out every message that a reader with
-    /// another start would. Messages that this node knows as deleted or lost do not count.
-    /// </summary>
-    /// <param name="other">A start that this node has resolved in the same topic.</param>
-    /// <param name="cancellationToken">Cancels the call.</param>
-    /// <exception cref="GossipException">store-…, stopped.</exception>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public Task<bool> CoversAsync(
-        ResolvedStart other, CancellationToken cancellationToken = default) =>
-        SharedReading.CoversAsync(this, other, cancellationToken);
 
     /// <summary>Returns a cursor for this start, which is valid on every node.</summary>
     /// <exception cref="GossipException">topic-unknown, store-…, stopped.</exception>

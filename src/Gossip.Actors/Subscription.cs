@@ -9,7 +9,7 @@ namespace Gossip.Actors;
 /// Named consumer of a topic, whose position the node stores: acknowledged entries are not
 /// delivered again, also after a restart; all others are. One reader at a time.
 /// </summary>
-public sealed partial class Subscription : IDurableSubscription
+public sealed class Subscription : IDurableSubscription
 {
     /// <summary>Longest name, in characters; it is used in paths and tables.</summary>
     public const int NameLengthMax = 128;

@@ -178,7 +178,8 @@ internal sealed partial class ListenerParts : IConnectionFactory
             await node.OpenLatestAsync(options.ClientsTopic, expiry, stop).ConfigureAwait(false));
         var steps = new IrreversibleSteps(context, records.Topic);
         var peers = new PeerWatch(context, steps);
-        var entries = await node.CountAsync(new(records.Topic), 0, stop).ConfigureAwait(false);
+        var entries = await NodeStore.CountEntriesAsync(node, records.Topic, stop)
+            .ConfigureAwait(false);
         var hasCaughtUp =
             await peers.CatchUpAsync(isFirstStart: entries == 0, stop).ConfigureAwait(false);
         var topic = new ListenerTopic(context, messages, peers);

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Gossip.Actors.Packages;
 using Gossip.Samples.Caching;
 using Gossip.Tests;
 using Microsoft.Extensions.Caching.Distributed;
@@ -176,7 +177,7 @@ public sealed class BackplaneTests : IAsyncLifetime
     public async Task A_change_that_cannot_be_sent_or_read_makes_the_others_drop_their_entries()
     {
         var (a, b) = await _rig.StartPairAsync();
-        var tooLong = new string('k', a.Node.PayloadLimit);
+        var tooLong = new string('k', NodeStore.PayloadLimit(a.Node));
         b.Hold(tooLong);
 
         await a.Cache.RemoveAsync(tooLong);

@@ -48,14 +48,6 @@ public sealed class PackageTests
         Assert.Empty(FindUses(package, part, member =>
             member is MethodBase { IsAssembly: true } or FieldInfo { IsAssembly: true }));
 
-    [Theory]
-    [MemberData(nameof(Packages))]
-    public void A_package_uses_no_hidden_member_that_forwards_to_the_folder_for_packages(
-        string package, string? part) =>
-        Assert.Empty(FindUses(package, part, member =>
-            member is MethodInfo method && method.DeclaringType!.Namespace == "Gossip.Actors"
-            && References.UsedBy(method).LastOrDefault()?.DeclaringType?.Namespace == ForPackages));
-
     private static string[] FindUses(string package, string? part, Func<MemberInfo, bool> matches)
     {
         var uses =

@@ -30,7 +30,6 @@ public sealed partial class LayerTests
     private static readonly Dictionary<string, string> Folders = SourceTree.CSharp
         .Where(f => f.StartsWith(Library, StringComparison.Ordinal))
         .SelectMany(f => TypesIn(f).Select(type => (Type: type, Folder: FolderOfFile(f))))
-        .OrderBy(t => t.Folder == "Obsolete") // A partial class belongs to its other folder.
         .DistinctBy(t => t.Type)
         .ToDictionary(t => t.Type, t => t.Folder);
 

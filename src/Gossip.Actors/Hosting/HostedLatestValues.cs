@@ -1,10 +1,12 @@
 using System.Runtime.CompilerServices;
+using Gossip.Actors.Packages;
 
 namespace Gossip.Actors.Hosting;
 
 /// <summary>The latest values that services get. Calls wait until the node has started.</summary>
 internal sealed class HostedLatestValues<T>(
-    HostedMessaging messaging, string topic, LatestOptions? latestOptions) : ILatestValues<T>
+    HostedMessaging messaging, string topic, LatestOptions? latestOptions)
+    : ILatestValues<T>, IWinningWrites
     where T : notnull
 {
     private volatile ILatestValues<T>? _open;
@@ -38,7 +40,8 @@ internal sealed class HostedLatestValues<T>(
 
     public ValueTask<WinningWrite?> GetWinningWriteAsync(
         string key, CancellationToken cancellationToken = default) => new(ReadAsync(
-        (open, stop) => open.GetWinningWriteAsync(key, stop).AsTask(), cancellationToken));
+        (open, stop) => open.Winners().GetWinningWriteAsync(key, stop).AsTask(),
+        cancellationToken));
 
     public Task<IReadOnlyList<LatestValue<T>>> ListAsync(
         string prefix = "", string? after = null, int limit = int.MaxValue,
@@ -71,7 +74,7 @@ internal sealed class HostedLatestValues<T>(
     public ValueTask<WinningWrite?> GetSupersedingAsync<TBody>(
         Message<TBody> message, CancellationToken cancellationToken = default)
         where TBody : notnull => new(ReadAsync(
-        (open, stop) => open.GetSupersedingAsync(message, stop).AsTask(),
+        (open, stop) => open.Winners().GetSupersedingAsync(message, stop).AsTask(),
         cancellationToken));
 
     public Task<bool> WaitForCatchUpAsync(CancellationToken cancellationToken = default) =>

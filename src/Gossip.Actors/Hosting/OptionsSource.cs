@@ -1,5 +1,6 @@
 using Akka.Configuration;
 using Gossip.Actors.Configuration;
+using Gossip.Actors.Packages;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 

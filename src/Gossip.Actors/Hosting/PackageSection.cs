@@ -1,11 +1,11 @@
 using System.ComponentModel;
 using Gossip.Actors.Configuration;
 
-namespace Gossip.Actors.Hosting;
+namespace Gossip.Actors.Packages;
 
 /// <summary>
 /// Lets the package Gossip.Mqtt read its section of the node's configuration. The package registers
-/// it as a service, and the node fills it before it starts. Applications do not need this class.
+/// it as a service, and the node fills it before it starts.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public abstract class PackageSection

@@ -1,11 +1,11 @@
 using System.ComponentModel;
 using Gossip.Actors.Configuration;
 
-namespace Gossip.Actors.Hosting;
+namespace Gossip.Actors.Packages;
 
 /// <summary>
 /// A key of a <see cref="PackageSection{T}"/>, and its allowed values. The key
-/// <c>keep-bytes</c> sets the property <c>KeepBytes</c>. Applications do not need this class.
+/// <c>keep-bytes</c> sets the property <c>KeepBytes</c>.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class PackageSetting

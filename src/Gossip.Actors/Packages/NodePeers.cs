@@ -32,6 +32,19 @@ internal static class NodePeers
     /// <summary>Whether the node is meant to have peers that are not cluster members.</summary>
     public static bool CanBeGuests(GossipNode node) => node.Options.HasGuests;
 
+    /// <summary>Returns the DIDs of the connected peers that replicate a topic.</summary>
+    /// <exception cref="GossipException">topic-unknown.</exception>
+    public static IReadOnlyList<string> ConnectedPeersOf(this GossipNode node, string topic) =>
+        node.ListPeersWith(topic);
+
+    /// <summary>
+    /// Returns whether a node on another machine that is neither a member nor invited could
+    /// connect to this one and replicate a topic. The topic need not be joined.
+    /// </summary>
+    public static bool IsOpenToStrangers(this GossipNode node, string topic) =>
+        FleetTopics.LabelOf(topic) is null
+        && AccessSettings.IsOpen(node.Options, node.Resolve(topic).Name);
+
     public static bool IsConnected(PeerView peer) => peer.IsConnected;
 
     public static bool IsBootstrap(GossipNode node, PeerView peer) =>
@@ -70,7 +83,13 @@ internal static class NodePeers
         node.Contact.Among(member => $"{member}" == did) is { Links.IsEmpty: true } contact
         && contact.StoppedAt > contact.LostAt;
 
-    /// <inheritdoc cref="GossipNode.FindWiderAccess"/>
+    /// <summary>
+    /// Returns null if every node that can read or write a topic can do the same in another one,
+    /// and otherwise a sentence that says why this is not certain. It compares the scopes and the
+    /// policies that the node has now. A library can thus keep a second topic from weakening the
+    /// first.
+    /// </summary>
+    /// <exception cref="ArgumentException">A text is not a topic name.</exception>
     public static string? FindWiderAccess(GossipNode node, string topic, string other)
     {
         return ReachOf(node.Resolve(topic).Name).FindExcessOver(ReachOf(node.Resolve(other).Name));

@@ -9,24 +9,47 @@ internal static class NodeStore
     public static bool IsEphemeral(GossipNode node) =>
         node.StoreFeatures.IsInMemory || node.Options.EphemeralDisk;
 
-    /// <inheritdoc cref="GossipNode.IsRestored"/>
+    /// <summary>
+    /// Whether the node knows that its store was restored from an older copy. Until it has met a
+    /// peer, its data can then be much older than after a restart.
+    /// </summary>
     public static bool IsRestored(GossipNode node) =>
         node.Rollbacks.IsRestored || node.Rollbacks.IsRecovering;
 
-    /// <inheritdoc cref="GossipNode.PayloadLimit"/>
+    /// <summary>
+    /// The most bytes of a message that the node publishes, as the setting
+    /// <see cref="GossipLimitOptions.PayloadBytesMax"/> gives them.
+    /// </summary>
     public static int PayloadLimit(GossipNode node) => node.Options.Sizes.PayloadBytesMax;
+
+    /// <summary>Returns the id of a topic, or null if the node has not joined it.</summary>
+    public static TopicId? FindTopic(GossipNode node, string topic) => node.Find(new(topic))?.Id;
+
+    /// <inheritdoc cref="GossipNode.FindAsync"/>
+    public static Task<Entry?> FindEntryAsync(
+        GossipNode node, EntryId id, CancellationToken stop) => node.FindAsync(id, stop);
+
+    public static Task<long> CountEntriesAsync(
+        GossipNode node, string topic, CancellationToken stop) =>
+        node.CountAsync(new(topic), 0, stop);
 
     /// <summary>The bytes that this node keeps of a public memory topic.</summary>
     public static long QuotaOf(GossipNode node, string topic) =>
         MemoryLimits.Of(node.ChooseLimits(new(topic)), null, node.Options.Retention).BytesMax;
 
-    /// <inheritdoc cref="GossipNode.LatestMemoryLimit"/>
+    /// <summary>
+    /// The bytes of memory that all latest values may take, as the setting
+    /// <see cref="GossipLimitOptions.LatestMemoryMax"/> or its default gives them.
+    /// </summary>
     public static long LatestMemoryLimit(GossipNode node) => node.Latest.MemoryLimit;
 
-    /// <inheritdoc cref="GossipNode.LatestMemoryUsed"/>
+    /// <summary>The part of <see cref="LatestMemoryLimit"/> that is in use.</summary>
     public static long LatestMemoryUsed(GossipNode node) => node.Latest.MemoryUsed;
 
-    /// <inheritdoc cref="GossipNode.LatestDeletionsKeptFor"/>
+    /// <summary>
+    /// How long a deleted or expired key still takes up memory, as the setting
+    /// <see cref="GossipRetentionOptions.KeepDeletions"/> gives it.
+    /// </summary>
     public static TimeSpan LatestDeletionsKeptFor(GossipNode node) =>
         node.Options.Retention.KeepDeletions;
 }

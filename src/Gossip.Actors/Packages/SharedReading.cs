@@ -10,7 +10,11 @@ internal static class SharedReading
     public static SubscribeOptions RepeatCopies(SubscribeOptions options) =>
         options with { RepeatsWithdrawn = true };
 
-    /// <inheritdoc cref="ResolvedStart.Includes"/>
+    /// <summary>
+    /// Returns whether one cursor is known to cover all that another one covers, including the
+    /// messages that the node has deleted or never had. It is false for starts that are not
+    /// cursors, except that every start includes the beginning.
+    /// </summary>
     public static bool Includes(ResolvedStart one, ResolvedStart other)
     {
         ArgumentNullException.ThrowIfNull(other);
@@ -19,7 +23,13 @@ internal static class SharedReading
             : other.Start is { Cursor: null } && other.Start.Offset == default;
     }
 
-    /// <inheritdoc cref="ResolvedStart.Union"/>
+    /// <summary>Returns a start that leaves out all messages that either start leaves out.
+    /// </summary>
+    /// <remarks>
+    /// Use it for two cursors of one consumer. If only one start comes from a cursor that is valid
+    /// on every node, the result can cover less, but it never covers more.
+    /// </remarks>
+    /// <exception cref="ArgumentException">The other start has another topic or node.</exception>
     public static ResolvedStart Union(ResolvedStart one, ResolvedStart other)
     {
         one.ThrowIfForeign(other);
@@ -32,7 +42,9 @@ internal static class SharedReading
         return one.With(later);
     }
 
-    /// <inheritdoc cref="ResolvedStart.Intersect"/>
+    /// <summary>Returns a start that leaves out only messages that both starts leave out.
+    /// </summary>
+    /// <exception cref="ArgumentException">The other start has another topic or node.</exception>
     public static ResolvedStart Intersect(ResolvedStart one, ResolvedStart other)
     {
         one.ThrowIfForeign(other);
@@ -43,7 +55,11 @@ internal static class SharedReading
         return one.With(earlier with { Cursor = both });
     }
 
-    /// <inheritdoc cref="ResolvedStart.CoversAsync"/>
+    /// <summary>
+    /// Returns whether a reader with one start would leave out every message that a reader with
+    /// another start would. Messages that the node knows as deleted or lost do not count.
+    /// </summary>
+    /// <exception cref="GossipException">store-…, stopped.</exception>
     public static async Task<bool> CoversAsync(
         ResolvedStart one, ResolvedStart other, CancellationToken stop)
     {

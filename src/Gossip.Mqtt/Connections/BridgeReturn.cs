@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Gossip.Actors;
+using Gossip.Actors.Packages;
 using Gossip.Mqtt.Context;
 using Gossip.Mqtt.Delivery;
 using Gossip.Mqtt.Messages;
@@ -197,7 +198,7 @@ internal sealed class BridgeReturn(
     private async Task ProtectValueAsync(PendingWrite copy, CancellationToken stop)
     {
         var (values, name) = (topic.Values, copy.Message.Name);
-        var winner = await values.GetWinningWriteAsync(name, stop).ConfigureAwait(false);
+        var winner = await values.Winners().GetWinningWriteAsync(name, stop).ConfigureAwait(false);
         if (winner is null || IsOwn(winner.Headers))
         {
             return;
@@ -245,7 +246,8 @@ internal sealed class BridgeReturn(
     private async Task<Publication?> FindCorrectionAsync(
         string name, bool hasLost, CancellationToken stop)
     {
-        var winner = await topic.Values.GetWinningWriteAsync(name, stop).ConfigureAwait(false);
+        var winner = await topic.Values.Winners().GetWinningWriteAsync(name, stop)
+            .ConfigureAwait(false);
         var isOwn = winner is not null && IsOwn(winner.Headers);
         if (!isOwn && !hasLost)
         {

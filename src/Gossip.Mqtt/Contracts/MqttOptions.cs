@@ -184,7 +184,7 @@ public sealed record MqttOptions
     /// <summary>
     /// How long the start waits for a peer, which may have newer sessions. The default lets a node
     /// that has just started connect to its peers. A node that does not
-    /// <see cref="Actors.GossipNode.ExpectsPeers">expect peers</see> waits only at its first start.
+    /// expect peers waits only at its first start.
     /// </summary>
     public TimeSpan StartTimeout { get; init; } = TimeSpan.FromSeconds(5);
 

@@ -1,4 +1,5 @@
 using Gossip.Actors.Hosting;
+using Gossip.Actors.Packages;
 using Gossip.Mqtt.Requests;
 using Gossip.Mqtt.Topics;
 using Gossip.Mqtt.Transport;

@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Gossip.Actors;
 using Gossip.Actors.Hosting;
+using Gossip.Actors.Packages;
 using Gossip.Mqtt.Transport;
 
 namespace Gossip.Mqtt.Hosting;

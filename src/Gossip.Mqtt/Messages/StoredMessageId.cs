@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Globalization;
 using Gossip.Actors;
+using Gossip.Actors.Packages;
 using Gossip.Actors.Protocol;
 
 namespace Gossip.Mqtt.Messages;
@@ -22,8 +23,8 @@ internal readonly record struct StoredMessageId(EntryId Entry, int Index)
     public async Task<ImmutableArray<Payload>> ReadEntryAsync(
         GossipNode node, string topic, CancellationToken stop)
     {
-        var found = await node.FindAsync(Entry, stop).ConfigureAwait(false);
-        return found is not null && found.Header.Topic == node.Find(new(topic))?.Id
+        var found = await NodeStore.FindEntryAsync(node, Entry, stop).ConfigureAwait(false);
+        return found is not null && found.Header.Topic == NodeStore.FindTopic(node, topic)
             ? found.Payloads
             : [];
     }

@@ -21,7 +21,7 @@ internal sealed class SessionGate(ListenerContext context, PeerWatch peers, Irre
     public async Task CheckAsync(bool hasCaughtUp, string clientsTopic, CancellationToken stop)
     {
         var topics = await context.Node.TopicsAsync(stop).ConfigureAwait(false);
-        var id = context.Node.Find(new(clientsTopic))?.Id;
+        var id = NodeStore.FindTopic(context.Node, clientsTopic);
         var status = topics.FirstOrDefault(topic => topic.Id == id);
 
         // A node that expects no peer has waited for one at its start, and is an ordinary broker.

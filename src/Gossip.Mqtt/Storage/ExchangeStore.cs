@@ -220,7 +220,7 @@ internal sealed class ExchangeStore(
         var (node, options, time, _) = context;
         var start = time.GetTimestamp();
         while (topic.HasPeer && time.GetElapsedTime(start) < options.HandoverTimeout / 2
-            && await node.FindAsync(id, stop).ConfigureAwait(false) is null)
+            && await NodeStore.FindEntryAsync(node, id, stop).ConfigureAwait(false) is null)
         {
             await Task.Delay(PollInterval, time, stop).ConfigureAwait(false);
         }

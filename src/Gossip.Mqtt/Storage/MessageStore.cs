@@ -168,7 +168,8 @@ internal sealed class MessageStore(ListenerContext context, ListenerTopic topic)
             return placed;
         }
 
-        var winner = await topic.Values.GetSupersedingAsync(message, stop).ConfigureAwait(false);
+        var winner = await topic.Values.Winners().GetSupersedingAsync(message, stop)
+            .ConfigureAwait(false);
         if (winner is null)
         {
             // A subscription that began without the current value needs it, however late it is.
@@ -202,7 +203,8 @@ internal sealed class MessageStore(ListenerContext context, ListenerTopic topic)
     private async ValueTask<Message<byte[]>?> FindLaterWriteAsync(
         Message<byte[]> message, CancellationToken stop)
     {
-        var winner = await topic.Values.GetSupersedingAsync(message, stop).ConfigureAwait(false);
+        var winner = await topic.Values.Winners().GetSupersedingAsync(message, stop)
+            .ConfigureAwait(false);
         var isNewer = MqttHeaders.NumberIn(message.Headers, LatestHeaders.Version)
             > winner?.Version;
         return winner is null || isNewer ? null : new([]) { Slot = winner.Slot };

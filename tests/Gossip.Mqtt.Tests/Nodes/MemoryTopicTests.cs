@@ -1,4 +1,5 @@
 using Gossip.Actors;
+using Gossip.Actors.Packages;
 using Gossip.Actors.Protocol;
 using Gossip.Mqtt.Messages;
 using Gossip.Mqtt.Sessions;
@@ -351,8 +352,9 @@ public sealed class MemoryTopicTests
         await node.Policies.InviteAsync(memory, other.Did, new());
 
         await Brokers.UntilAsync(() =>
-            node.FindWiderAccess(memory.Value, durable.Value)?.Contains($"{other.Did}") == true
-            && node.FindWiderAccess(durable.Value, memory.Value) is null);
+            NodePeers.FindWiderAccess(node, memory.Value, durable.Value)
+                ?.Contains($"{other.Did}") == true
+            && NodePeers.FindWiderAccess(node, durable.Value, memory.Value) is null);
     }
 
     [Fact]

@@ -1,4 +1,5 @@
 using Gossip.Actors;
+using Gossip.Actors.Packages;
 using Gossip.Actors.Transport;
 using Gossip.Tests;
 using Gossip.Tests.Nodes;

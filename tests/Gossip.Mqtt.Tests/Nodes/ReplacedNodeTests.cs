@@ -1,4 +1,5 @@
 using Gossip.Actors;
+using Gossip.Actors.Packages;
 using Gossip.Tests;
 using Microsoft.Extensions.Logging.Abstractions;
 using MQTTnet.Packets;
@@ -32,7 +33,7 @@ public sealed class ReplacedNodeTests : IDisposable
 
         Copy("member", "restored");
         await using var restored = await StartAsync("restored");
-        Assert.True(restored.Node.IsRestored);
+        Assert.True(NodeStore.IsRestored(restored.Node));
         Assert.Contains("resumes no sessions", Assert.Single(restored.Listener.Status().Problems));
         using var clean = await ConnectAsync(restored, "other", isClean: true);
         Assert.Equal(MqttConnectReasonCode.Success, clean.ConnAck.ReasonCode);

@@ -1,3 +1,4 @@
+using Gossip.Actors.Packages;
 using Gossip.Tests;
 using MQTTnet.Packets;
 using MQTTnet.Protocol;
@@ -26,7 +27,7 @@ public sealed class RetainedQuotaTests
         await FillAsync(greedy);
 
         var node = brokers.Cluster[0].Node;
-        Assert.InRange(node.LatestMemoryUsed, Memory * 3 / 4, Memory * 19 / 20);
+        Assert.InRange(NodeStore.LatestMemoryUsed(node), Memory * 3 / 4, Memory * 19 / 20);
         Assert.Equal(0, await greedy.PublishAsync("plain", Large));
         Assert.Equal(0, await greedy.PublishAsync("status", "off", retain: true));
         Assert.Equal(0x97, await greedy.PublishAsync("status", Large, retain: true));
@@ -77,7 +78,7 @@ public sealed class RetainedQuotaTests
             }
         }
 
-        Assert.InRange(brokers.Cluster[0].Node.LatestMemoryUsed, 0, Memory * 99 / 100);
+        Assert.InRange(NodeStore.LatestMemoryUsed(brokers.Cluster[0].Node), 0, Memory * 99 / 100);
     }
 
     [Fact]
@@ -87,7 +88,7 @@ public sealed class RetainedQuotaTests
 
         await FillAsync(await brokers.ConnectAsync(0, "only"));
 
-        Assert.InRange(brokers.Cluster[0].Node.LatestMemoryUsed, Memory, long.MaxValue);
+        Assert.InRange(NodeStore.LatestMemoryUsed(brokers.Cluster[0].Node), Memory, long.MaxValue);
         await brokers.SubscriberAsync(0, "new", "a");
     }
 
@@ -213,7 +214,7 @@ public sealed class RetainedQuotaTests
             }
         }
 
-        Assert.InRange(brokers.Cluster[0].Node.LatestMemoryUsed, 0, Memory * 9 / 10);
+        Assert.InRange(NodeStore.LatestMemoryUsed(brokers.Cluster[0].Node), 0, Memory * 9 / 10);
         var other = await brokers.ConnectAsync(0, "other", AddWill);
         Assert.Equal(MqttConnectReasonCode.Success, other.ConnAck.ReasonCode);
 

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Gossip.Actors;
+using Gossip.Actors.Packages;
 using Gossip.TestKit;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;

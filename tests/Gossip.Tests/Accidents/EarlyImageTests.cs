@@ -1,4 +1,5 @@
 using Gossip.Actors;
+using Gossip.Actors.Packages;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Runtime;
 using Gossip.Actors.Storage;
@@ -29,7 +30,8 @@ public sealed class EarlyImageTests : IAsyncLifetime
         var node = await StartFromImageAsync(MarkAsCatchingUpAsync);
 
         Assert.InRange(await PositionOfLostAsync(node), Skipped, long.MaxValue);
-        await HubAndSites.UntilAsync(() => node.IsRestored, "the node reports the rollback");
+        await HubAndSites.UntilAsync(
+            () => NodeStore.IsRestored(node), "the node reports the rollback");
     }
 
     [Fact]
@@ -53,7 +55,8 @@ public sealed class EarlyImageTests : IAsyncLifetime
         await node.JoinAsync(Cluster.Topic);
 
         Assert.InRange(await PositionOfLostAsync(node), Skipped, long.MaxValue);
-        await HubAndSites.UntilAsync(() => node.IsRestored, "the node reports the rollback");
+        await HubAndSites.UntilAsync(
+            () => NodeStore.IsRestored(node), "the node reports the rollback");
 
         static GossipOptions WithOtherTopic(GossipOptions options) =>
             options with { Topics = [new TopicName("other")] };
@@ -82,7 +85,7 @@ public sealed class EarlyImageTests : IAsyncLifetime
         peer = await _cluster.StartAsync("peer", null, node);
 
         await Cluster.ConvergeAsync(1, node, peer);
-        Assert.False(node.IsRestored);
+        Assert.False(NodeStore.IsRestored(node));
         Assert.Equal(restarts, (await Cluster.StatusAsync(node)).Position > Skipped);
 
         GossipOptions Dialing(GossipOptions options) => options with

@@ -1,4 +1,5 @@
 using Gossip.Actors;
+using Gossip.Actors.Packages;
 using Gossip.TestKit;
 
 namespace Gossip.Tests.Cursors;
@@ -48,9 +49,11 @@ public sealed class ResolvedStartTests
         var second = await cluster[0].Node.ResolveStartAsync("t", StartAt.After(right.Cursor));
         var foreign = await cluster[1].Node.ResolveStartAsync("t", StartAt.Now);
 
-        Assert.Equal(["later"], await ReadAfterAsync(first.Union(second)));
-        Assert.Equal(["right", "left", "later"], await ReadAfterAsync(first.Intersect(second)));
-        Assert.Throws<ArgumentException>(() => first.Union(foreign));
+        Assert.Equal(["later"], await ReadAfterAsync(SharedReading.Union(first, second)));
+        Assert.Equal(
+            ["right", "left", "later"],
+            await ReadAfterAsync(SharedReading.Intersect(first, second)));
+        Assert.Throws<ArgumentException>(() => SharedReading.Union(first, foreign));
 
         async Task<List<string>> ReadAfterAsync(ResolvedStart start)
         {

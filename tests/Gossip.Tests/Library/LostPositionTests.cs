@@ -42,10 +42,6 @@ public sealed class LostPositionTests : SqliteTestBase
             await RefusedAsync(() => node.ReadAsync(later, lostInLater, 9, Go));
             await RefusedAsync(() => billing.AcknowledgeAsync(lost, Go));
             Assert.Equal(3, await billing.LagAsync(Go));
-#pragma warning disable CS0618 // Programs for earlier releases read it.
-            await Cluster.UntilAsync(
-                () => Task.FromResult(billing.Lag == 3), () => $"{billing.Lag}");
-#pragma warning restore CS0618
             Assert.Equal(4, (await Cluster.StatusAsync(node)).Delivered);
 
             // A stream that resumes inside an entry reads after the position before it.

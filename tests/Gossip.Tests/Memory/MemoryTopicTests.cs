@@ -1,4 +1,5 @@
 using Gossip.Actors;
+using Gossip.Actors.Packages;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Storage;
 using Gossip.Tests.Nodes;
@@ -71,7 +72,7 @@ public sealed class MemoryTopicTests : IAsyncLifetime
 
         Assert.Equal(["before", "meanwhile", "after"], await ReadAllAsync(a));
         Assert.Equal(["before", "meanwhile", "after"], await ReadAllAsync(b));
-        Assert.False(b.IsRestored);
+        Assert.False(NodeStore.IsRestored(b));
     }
 
     [Fact]

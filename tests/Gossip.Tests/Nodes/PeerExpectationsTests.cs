@@ -82,10 +82,6 @@ public sealed class PeerExpectationsTests : IDisposable
 
         Assert.Equal(expected, string.Concat(Questions.Select(q => q.Ask(peers) ? q.Letter : '-')));
         Assert.False(peers.ExpectsOwnEntries(isRestored: false, isInDoubt: false));
-        Assert.Equal(peers.ExpectsPeers, node.ExpectsPeers);
-        Assert.Equal(peers.CanHaveMembers, node.CanHaveMembers);
-        Assert.Equal(peers.LacksMemberSettings, node.LacksMemberSettings);
-        Assert.Equal(peers.CanSharePublicTopics, node.CanSharePublicTopics);
     }
 
     public void Dispose()

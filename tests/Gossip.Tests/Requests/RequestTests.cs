@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using Gossip.Actors;
 using Gossip.Actors.Hosting;
+using Gossip.Actors.Packages;
 using Gossip.Tests.Nodes;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -154,7 +155,7 @@ public sealed class RequestTests : IAsyncLifetime
         [
             node.RequestAsync<string, Uri>(Topic, "x"),
             node.RequestAsync<Uri, string>(Topic, new("urn:x")),
-            node.AskAsync(Topic, new string('x', node.PayloadLimit + 1)),
+            node.AskAsync(Topic, new string('x', NodeStore.PayloadLimit(node) + 1)),
             node.AskAsync(reserved, "x"),
             node.PublishAsync(reserved, "x"),
             node.StartResponderAsync<string, Uri>(Topic, (_, _) => throw new TimeoutException()),

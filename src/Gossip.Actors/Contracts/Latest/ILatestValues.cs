@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace Gossip.Actors;
 
 /// <summary>
@@ -53,15 +51,6 @@ public interface ILatestValues<T>
     /// expired value that is still remembered. It is null if there is none.
     /// </summary>
     ValueTask<long?> GetVersionAsync(string key, CancellationToken cancellationToken = default);
-
-    /// <summary>
-    /// Describes the write whose version <see cref="GetVersionAsync"/> returns, or returns null.
-    /// </summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    ValueTask<WinningWrite?> GetWinningWriteAsync(
-        string key, CancellationToken cancellationToken = default) =>
-        throw new NotSupportedException(
-            $"{GetType().Name} does not implement {nameof(GetWinningWriteAsync)}.");
 
     /// <summary>
     /// Returns values in the ordinal order of their keys. Those that cannot be decoded are left
@@ -126,17 +115,6 @@ public interface ILatestValues<T>
     ValueTask<bool> FollowsCurrentAsync<TMessage>(
         Message<TMessage> message, CancellationToken cancellationToken = default)
         where TMessage : notnull;
-
-    /// <summary>
-    /// Returns the write to which a reader's message loses, even if that write is a deletion or has
-    /// expired. It is null if the message is current or has no key.
-    /// </summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    ValueTask<WinningWrite?> GetSupersedingAsync<TBody>(
-        Message<TBody> message, CancellationToken cancellationToken = default)
-        where TBody : notnull =>
-        throw new NotSupportedException(
-            $"{GetType().Name} does not implement {nameof(GetSupersedingAsync)}.");
 
     /// <summary>Waits until this node has, for the first time, what its members have.</summary>
     /// <returns>False if no member sent the topic in time, or if entries are missing.</returns>

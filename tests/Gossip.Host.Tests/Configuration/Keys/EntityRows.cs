@@ -48,7 +48,7 @@ internal static class EntityRows
             await using var node = await StartAsync(s.Options);
             var marks = await node.AttachEntitiesAsync(Cluster.Topic, new Marks(step: 1), default);
             await marks.AskAsync<int>("a", new Mark(), default);
-            return node.EntityFault is null ? "not noticed" : "found";
+            return node.EntityFaults.Last is null ? "not noticed" : "found";
         }),
     ];
 

@@ -1,4 +1,5 @@
 using Gossip.Actors;
+using Gossip.Actors.Packages;
 
 namespace Gossip.NodeSimulation;
 

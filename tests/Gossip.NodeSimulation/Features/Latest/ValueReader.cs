@@ -1,4 +1,5 @@
 using Gossip.Actors;
+using Gossip.Actors.Packages;
 
 namespace Gossip.NodeSimulation;
 
@@ -61,10 +62,12 @@ internal sealed class ValueReader(LatestFeature latest)
         var values = LatestFeature.GetValues(instance);
         while (true)
         {
-            var before = Identify(await values.GetWinningWriteAsync(key, instance.Stopping));
+            var before = Identify(
+                await values.Winners().GetWinningWriteAsync(key, instance.Stopping));
             var clock = ClockBelief.Read(instance);
             var value = await values.GetAsync(key, instance.Stopping);
-            var after = Identify(await values.GetWinningWriteAsync(key, instance.Stopping));
+            var after = Identify(
+                await values.Winners().GetWinningWriteAsync(key, instance.Stopping));
             if (before == after && clock == ClockBelief.Read(instance))
             {
                 return new(after, value?.Value);

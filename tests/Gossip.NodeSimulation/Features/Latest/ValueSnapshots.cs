@@ -1,3 +1,5 @@
+using Gossip.Actors.Packages;
+
 namespace Gossip.NodeSimulation;
 
 /// <summary>Forces snapshots, and knows which writes the manual allows them to drop.</summary>

@@ -23,9 +23,6 @@ internal sealed class TopicReader(
     /// <summary>The last position that can be read.</summary>
     public long Newest => watermarks.Of(topic);
 
-    /// <inheritdoc cref="DeliveryWatermarks.CountBetween"/>
-    public long CountAfter(long position) => watermarks.CountBetween(topic, position, Newest);
-
     /// <inheritdoc cref="DeliveryWatermarks.WaitBeyondAsync"/>
     public Task WaitBeyondAsync(long position, CancellationToken stop) =>
         watermarks.WaitBeyondAsync(topic, position, stop);
