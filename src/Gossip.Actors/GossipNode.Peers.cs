@@ -24,7 +24,7 @@ public sealed partial class GossipNode
     /// <summary>All peers that this node knows, connected or not, with their reputation.</summary>
     public ImmutableArray<PeerView> Peers() => _node.Peers.Administration.Peers;
 
-    /// <inheritdoc cref="NodePeers.ListMet"/>
+    /// <inheritdoc cref="Packages.NodePeers.ListMet"/>
     internal IEnumerable<string> ListMetPeers() =>
         _node.Outputs.Status.Latest<StatusView.Peers>() is { } peers
             ? peers.Connected.Concat(peers.Absent).Select(peer => $"{peer.Did}")
