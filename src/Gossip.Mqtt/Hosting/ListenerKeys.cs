@@ -3,7 +3,7 @@ using Gossip.Actors.Packages;
 using Gossip.Mqtt.Requests;
 using Gossip.Mqtt.Topics;
 using Gossip.Mqtt.Transport;
-using static Gossip.Actors.Hosting.PackageSetting;
+using static Gossip.Actors.Packages.PackageSetting;
 
 namespace Gossip.Mqtt.Hosting;
 
