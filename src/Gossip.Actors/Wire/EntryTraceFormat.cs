@@ -11,6 +11,9 @@ internal static class EntryTraceFormat
     /// <summary>Length of the name of a refusal or an error.</summary>
     private const int CodeBytesMax = 64;
 
+    /// <summary>A report has 26 fields beside its row. The rest is for later versions.</summary>
+    private const int FieldsMax = 64;
+
     private static readonly SearchValues<byte> CodeBytes =
         SearchValues.Create("abcdefghijklmnopqrstuvwxyz-"u8);
 
@@ -51,109 +54,52 @@ internal static class EntryTraceFormat
         };
     }
 
+    /// <exception cref="FormatException">It is malformed.</exception>
     public static GossipMessage.EntryQuery Query(TopicId topic, ReadOnlyMemory<byte> body)
     {
-        var (request, seq) = (0L, 0L);
-        var (id, log, node) = (default(EntryId?), default(LogId), default(Did));
-        var reader = new ProtobufReader(body);
-        while (reader.Next())
-        {
-            switch (reader.Field)
-            {
-                case Proto.EntryQuery.RequestFieldNumber:
-                    request = Number(reader.Varint);
-                    break;
-                case Proto.EntryQuery.IdFieldNumber:
-                    id = new(Hash.Read(reader.Bytes.Span));
-                    break;
-                case Proto.EntryQuery.LogFieldNumber:
-                    log = RowDecoder.Log(reader.Bytes);
-                    break;
-                case Proto.EntryQuery.SeqFieldNumber:
-                    seq = EntryFormat.DecodeSeq(reader.Varint);
-                    break;
-                case Proto.EntryQuery.NodeFieldNumber:
-                    node = Did.FromKey(reader.Bytes.Span);
-                    break;
-            }
-        }
-
-        return new(topic, request, id, Dot(log, seq), node);
+        var query = ProtobufFieldBudget.Parse<Proto.EntryQuery>(body, FieldsMax);
+        return new(
+            topic, Number(query.Request), Id(query.Id), Dot(query.Log, query.Seq), Key(query.Node));
     }
 
+    /// <exception cref="FormatException">It is malformed.</exception>
     public static GossipMessage.EntryReport Report(TopicId topic, ReadOnlyMemory<byte> body)
     {
-        var (request, seq, waitsForSeq, refusedAt) = (0L, 0L, 0L, 0L);
-        var (log, waitsForLog) = (default(LogId), default(LogId));
-        var (refusal, refusedFrom) = ("", default(Did));
-        var trace = new EntryTrace(EntryState.Unknown);
-        var reader = new ProtobufReader(body);
-        while (reader.Next())
+        var (row, rest) = TakeRow(body);
+        var report = ProtobufFieldBudget.Parse<Proto.EntryReport>(rest, FieldsMax);
+        var (refusedFrom, refusedAt) = (Key(report.RefusedFrom), Number(report.RefusedMs));
+        return new(topic, Number(report.Request), new(Known((EntryState)report.State))
         {
-            switch (reader.Field)
-            {
-                case Proto.EntryReport.RequestFieldNumber:
-                    request = Number(reader.Varint);
-                    break;
-                case Proto.EntryReport.LogFieldNumber:
-                    log = RowDecoder.Log(reader.Bytes);
-                    break;
-                case Proto.EntryReport.SeqFieldNumber:
-                    seq = EntryFormat.DecodeSeq(reader.Varint);
-                    break;
-                case Proto.EntryReport.WaitsForLogFieldNumber:
-                    waitsForLog = RowDecoder.Log(reader.Bytes);
-                    break;
-                case Proto.EntryReport.WaitsForSeqFieldNumber:
-                    waitsForSeq = EntryFormat.DecodeSeq(reader.Varint);
-                    break;
-                case Proto.EntryReport.RefusalFieldNumber:
-                    refusal = Code(reader.Bytes);
-                    break;
-                case Proto.EntryReport.RefusedFromFieldNumber:
-                    refusedFrom = Did.FromKey(reader.Bytes.Span);
-                    break;
-                case Proto.EntryReport.RefusedMsFieldNumber:
-                    refusedAt = Number(reader.Varint);
-                    break;
-                default:
-                    trace = Take(trace, reader);
-                    break;
-            }
-        }
-
-        return new(topic, request, trace with
-        {
-            Dot = Dot(log, seq),
-            WaitsFor = Dot(waitsForLog, waitsForSeq),
-            Refusal = refusal.Length > 0 ? new(refusal, refusedFrom, refusedAt) : null,
+            Id = Id(report.Id),
+            Dot = Dot(report.Log, report.Seq),
+            Position = Number(report.Position),
+            ArrivedAt = Number(report.ArrivedMs),
+            Arrival = Known((EntryArrival)report.Arrival),
+            From = Key(report.From),
+            WaitsFor = Dot(report.WaitsForLog, report.WaitsForSeq),
+            Log = row,
+            Offered = Number(report.Offered),
+            RequestedFrom = Key(report.RequestedFrom),
+            Refusal = Code(report.Refusal) is { } code ? new(code, refusedFrom, refusedAt) : null,
+            Fault = Code(report.Fault),
         });
     }
 
-    /// <summary>Reads a field that is a property of the report by itself.</summary>
-    private static EntryTrace Take(EntryTrace trace, ProtobufReader field) => field.Field switch
+    /// <summary>A row can have thousands of ranges, and the parser would allocate each.</summary>
+    private static (LogDigest? Row, ReadOnlyMemory<byte> Others) TakeRow(ReadOnlyMemory<byte> body)
     {
-        Proto.EntryReport.StateFieldNumber => trace with
+        var reader = new ProtobufReader(body);
+        for (var start = 0; reader.Next(); start = reader.End)
         {
-            State = Known((EntryState)(int)Math.Min(field.Varint, int.MaxValue)),
-        },
-        Proto.EntryReport.IdFieldNumber => trace with { Id = new(Hash.Read(field.Bytes.Span)) },
-        Proto.EntryReport.PositionFieldNumber => trace with { Position = Number(field.Varint) },
-        Proto.EntryReport.ArrivedMsFieldNumber => trace with { ArrivedAt = Number(field.Varint) },
-        Proto.EntryReport.ArrivalFieldNumber => trace with
-        {
-            Arrival = Known((EntryArrival)(int)Math.Min(field.Varint, int.MaxValue)),
-        },
-        Proto.EntryReport.FromFieldNumber => trace with { From = Did.FromKey(field.Bytes.Span) },
-        Proto.EntryReport.RowFieldNumber => trace with { Log = RowDecoder.Row(field.Bytes) },
-        Proto.EntryReport.OfferedFieldNumber => trace with { Offered = Number(field.Varint) },
-        Proto.EntryReport.RequestedFromFieldNumber => trace with
-        {
-            RequestedFrom = Did.FromKey(field.Bytes.Span),
-        },
-        Proto.EntryReport.FaultFieldNumber => trace with { Fault = Code(field.Bytes) },
-        _ => trace,
-    };
+            if (reader.Field == Proto.EntryReport.RowFieldNumber)
+            {
+                byte[] rest = [.. body.Span[..start], .. body.Span[reader.End..]];
+                return (RowDecoder.Row(reader.Bytes), rest);
+            }
+        }
+
+        return (null, body);
+    }
 
     /// <summary>Takes what a later version says, and this one does not know, as unknown.</summary>
     private static T Known<T>(T value) where T : struct, Enum =>
@@ -164,14 +110,19 @@ internal static class EntryTraceFormat
         : throw new FormatException($"A number must be at most 2^53, not {value}.");
 
     /// <summary>Reads the name of a code; it is shown to people.</summary>
-    private static string Code(ReadOnlyMemory<byte> bytes) =>
-        bytes.Length <= CodeBytesMax
-        && !bytes.Span.ContainsAnyExcept(CodeBytes)
+    private static string? Code(ByteString bytes) => bytes.IsEmpty ? null
+        : bytes.Length <= CodeBytesMax && !bytes.Span.ContainsAnyExcept(CodeBytes)
             ? Encoding.ASCII.GetString(bytes.Span)
             : throw new FormatException("A code must consist of lower-case letters and hyphens.");
 
-    private static Dot? Dot(LogId? log, long seq) =>
-        log is not null && seq > 0 ? new(log, seq) : null;
+    private static Dot? Dot(Proto.Log? log, ulong seq) =>
+        (log is null ? null : RowDecoder.Log(log), Number(seq)) is ({ } id, > 0 and var slot)
+            ? new(id, slot)
+            : null;
+
+    private static EntryId? Id(ByteString id) => id.IsEmpty ? null : new(Hash.Read(id.Span));
+
+    private static Did? Key(ByteString key) => key.IsEmpty ? null : Did.FromKey(key.Span);
 
     private static Proto.Log? Log(Dot? dot) => dot is { } of ? EntryFormat.Encode(of.Log) : null;
 

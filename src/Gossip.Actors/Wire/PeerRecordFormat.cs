@@ -12,6 +12,8 @@ internal static class PeerRecordFormat
     /// </summary>
     private const int RecordBytesMax = 768;
 
+    private const int FieldsMax = 16;
+
     public static byte[] Encode(LocalNode self, long time) => new Proto.PeerRecord
     {
         Network = ByteString.CopyFromUtf8(self.Network),
@@ -33,67 +35,28 @@ internal static class PeerRecordFormat
     /// <exception cref="FormatException">It is malformed.</exception>
     public static PeerRecord Decode(ReadOnlyMemory<byte> body)
     {
-        ReadOnlyMemory<byte> record = default, signature = default;
-        var reader = new ProtobufReader(body);
-        while (reader.Next())
+        var signed = ProtobufFieldBudget.Parse<Proto.SignedPeerRecord>(body, FieldsMax);
+        var (bytes, signature) = (signed.Record.Memory, signed.Signature.Memory);
+        if (bytes.Length > RecordBytesMax || signature.Length != SignedHeader.SignatureBytes)
         {
-            switch (reader.Field)
-            {
-                case Proto.SignedPeerRecord.RecordFieldNumber:
-                    record = reader.Bytes;
-                    break;
-                case Proto.SignedPeerRecord.SignatureFieldNumber:
-                    signature = reader.Bytes;
-                    break;
-            }
-        }
-
-        return record.Length <= RecordBytesMax && signature.Length == SignedHeader.SignatureBytes
-            ? Decode(record.ToArray(), signature.ToArray())
-            : throw new FormatException(
-                $"A peer record ({record.Length} bytes) or its signature ({signature.Length} "
+            throw new FormatException(
+                $"A peer record ({bytes.Length} bytes) or its signature ({signature.Length} "
                 + "bytes) has an invalid length.");
-    }
-
-    private static PeerRecord Decode(byte[] record, byte[] signature)
-    {
-        var time = 0UL;
-        ReadOnlyMemory<byte> network = default, key = default, address = default, region = default;
-        var reader = new ProtobufReader(record);
-        while (reader.Next())
-        {
-            switch (reader.Field)
-            {
-                case Proto.PeerRecord.NetworkFieldNumber:
-                    network = reader.Bytes;
-                    break;
-                case Proto.PeerRecord.KeyFieldNumber:
-                    key = reader.Bytes;
-                    break;
-                case Proto.PeerRecord.AddressFieldNumber:
-                    address = reader.Bytes;
-                    break;
-                case Proto.PeerRecord.TimeMsFieldNumber:
-                    time = reader.Varint;
-                    break;
-                case Proto.PeerRecord.RegionFieldNumber:
-                    region = reader.Bytes;
-                    break;
-            }
         }
 
-        var place = LinkMessageDecoder.Text(address, ProtocolLimits.AddressBytesMax);
+        var record = ProtobufFieldBudget.Parse<Proto.PeerRecord>(bytes, FieldsMax);
+        var place = LinkMessageDecoder.Text(record.Address.Memory, ProtocolLimits.AddressBytesMax);
         return new(
-            Did.FromKey(key.Span),
-            LinkMessageDecoder.Text(network, ProtocolLimits.NetworkBytesMax),
+            Did.FromKey(record.Key.Span),
+            LinkMessageDecoder.Text(record.Network.Memory, ProtocolLimits.NetworkBytesMax),
             PeerRecord.IsAddress(place)
                 ? place
                 : throw new FormatException("A peer record names no address."),
-            checked((long)time),
-            record,
+            checked((long)record.TimeMs),
+            bytes,
             signature)
         {
-            Region = LinkMessageDecoder.Text(region, ProtocolLimits.RegionBytesMax),
+            Region = LinkMessageDecoder.Text(record.Region.Memory, ProtocolLimits.RegionBytesMax),
         };
     }
 }

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Google.Protobuf;
 using Gossip.Actors.Protocol;
 
@@ -7,6 +6,9 @@ namespace Gossip.Actors.Wire;
 /// <summary>Encodes and decodes the message that tells members of removed nodes.</summary>
 internal static class PeerRemovalFormat
 {
+    /// <summary>A removal has four fields. The rest is for those of later versions.</summary>
+    private const int FieldsMax = 6 * PeerRemoval.CountMax;
+
     public static Proto.PeerRemovals Encode(GossipMessage.PeerRemovals message) => new()
     {
         Removals =
@@ -23,49 +25,17 @@ internal static class PeerRemovalFormat
     /// <exception cref="FormatException">It is malformed, or exceeds a limit.</exception>
     public static GossipMessage.PeerRemovals Decode(ReadOnlyMemory<byte> body)
     {
-        const int Field = Proto.PeerRemovals.RemovalsFieldNumber;
-        var reader = new ProtobufReader(body);
-        var count = reader.Count(Field);
-        if (count > PeerRemoval.CountMax)
-        {
-            throw new FormatException(
-                $"A message removes {count} peers, but the limit is {PeerRemoval.CountMax}.");
-        }
-
-        var all = ImmutableArray.CreateBuilder<PeerRemoval>(count);
-        while (reader.Next())
-        {
-            if (reader.Field == Field)
-            {
-                all.Add(Removal(reader.Bytes));
-            }
-        }
-
-        return new(all.MoveToImmutable());
+        var all = ProtobufFieldBudget.Parse<Proto.PeerRemovals>(body, FieldsMax).Removals;
+        return all.Count <= PeerRemoval.CountMax
+            ? new([.. all.Select(Decode)])
+            : throw new FormatException(
+                $"A message removes {all.Count} peers, but the limit is {PeerRemoval.CountMax}.");
     }
 
-    private static PeerRemoval Removal(ReadOnlyMemory<byte> body)
-    {
-        var (id, age, peer) = (0UL, 0UL, "");
-        var reader = new ProtobufReader(body);
-        while (reader.Next())
-        {
-            switch (reader.Field)
-            {
-                case Proto.PeerRemoval.IdFieldNumber:
-                    id = reader.Fixed64;
-                    break;
-                case Proto.PeerRemoval.PeerFieldNumber:
-                    peer = LinkMessageDecoder.Text(reader.Bytes, ProtocolLimits.AddressBytesMax);
-                    break;
-                case Proto.PeerRemoval.AgeMsFieldNumber:
-                    age = Math.Min(reader.Varint, (ulong)PeerRemoval.Lifetime.TotalMilliseconds);
-                    break;
-            }
-        }
-
-        return peer.Length > 0
-            ? new(id, peer, TimeSpan.FromMilliseconds((long)age))
-            : throw new FormatException("A removal names no peer.");
-    }
+    private static PeerRemoval Decode(Proto.PeerRemoval removal) => new(
+        removal.Id,
+        removal.Peer.IsEmpty
+            ? throw new FormatException("A removal names no peer.")
+            : LinkMessageDecoder.Text(removal.Peer.Memory, ProtocolLimits.AddressBytesMax),
+        TimeSpan.FromMilliseconds(Math.Min(removal.AgeMs, PeerRemoval.Lifetime.TotalMilliseconds)));
 }

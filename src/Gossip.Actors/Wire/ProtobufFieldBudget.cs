@@ -10,12 +10,39 @@ namespace Gossip.Actors.Wire;
 internal static class ProtobufFieldBudget
 {
     /// <summary>
+    /// So few bytes cannot become much, whatever is nested in them. They are counted without
+    /// descriptors, whose first use would delay a start.
+    /// </summary>
+    private const int ShortBytesMax = 1536;
+
+    /// <summary>Parses a message that fits the budget, and skips its unknown fields.</summary>
+    /// <exception cref="FormatException">It is malformed, or has too many fields.</exception>
+    public static T Parse<T>(ReadOnlyMemory<byte> bytes, int fieldsMax)
+        where T : IMessage<T>, new()
+    {
+        if (!Fits(bytes.Span, bytes.Length > ShortBytesMax ? new T().Descriptor : null, fieldsMax))
+        {
+            throw new FormatException(
+                $"A {typeof(T).Name} is malformed, or has more than {fieldsMax} fields.");
+        }
+
+        try
+        {
+            return Lenient<T>.Parser.ParseFrom(bytes.Span);
+        }
+        catch (InvalidProtocolBufferException e)
+        {
+            throw new FormatException(e.Message, e);
+        }
+    }
+
+    /// <summary>
     /// False when the bytes are cut short, malformed, or hold more fields than this.
     /// </summary>
-    public static bool Fits(ReadOnlySpan<byte> bytes, MessageDescriptor type, int fieldsMax) =>
+    public static bool Fits(ReadOnlySpan<byte> bytes, MessageDescriptor? type, int fieldsMax) =>
         Count(bytes, type, ref fieldsMax);
 
-    private static bool Count(ReadOnlySpan<byte> bytes, MessageDescriptor type, ref int fieldsLeft)
+    private static bool Count(ReadOnlySpan<byte> bytes, MessageDescriptor? type, ref int fieldsLeft)
     {
         while (!bytes.IsEmpty)
         {
@@ -46,7 +73,7 @@ internal static class ProtobufFieldBudget
                 return false;
             }
 
-            var field = type.FindFieldByNumber(WireFormat.GetTagFieldNumber((uint)tag));
+            var field = type?.FindFieldByNumber(WireFormat.GetTagFieldNumber((uint)tag));
             if (!CountInside(bytes[..(int)length], field, ref fieldsLeft))
             {
                 return false;
@@ -87,5 +114,12 @@ internal static class ProtobufFieldBudget
         }
 
         return false;
+    }
+
+    private static class Lenient<T>
+        where T : IMessage<T>, new()
+    {
+        public static readonly MessageParser<T> Parser =
+            new MessageParser<T>(() => new()).WithDiscardUnknownFields(true);
     }
 }

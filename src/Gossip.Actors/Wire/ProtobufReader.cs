@@ -35,6 +35,9 @@ internal struct ProtobufReader(ReadOnlyMemory<byte> bytes)
     public readonly ReadOnlyMemory<byte> Bytes =>
         As(WireFormat.WireType.LengthDelimited) ? bytes[_start.._at] : default;
 
+    /// <summary>Where the current field ends.</summary>
+    public readonly int End => _at;
+
     public readonly bool IsAtEnd => _at == bytes.Length;
 
     /// <summary>Reads the next field; false at the end.</summary>

@@ -7,6 +7,9 @@ namespace Gossip.Actors.Wire;
 /// <summary>Encodes and decodes the messages by which peers guard a node's logs.</summary>
 internal static class RollbackFormat
 {
+    /// <summary>A head has seven fields. The rest is for those of later versions.</summary>
+    private const int FieldsMax = 16 * GossipMessage.LogClaim.LogsMax;
+
     public static Proto.LogClaim Encode(GossipMessage.LogClaim claim, ByteString topic) => new()
     {
         Topic = topic,
@@ -23,39 +26,23 @@ internal static class RollbackFormat
     /// <exception cref="FormatException">It is malformed, or exceeds a limit.</exception>
     public static GossipMessage.LogClaim DecodeClaim(TopicId topic, ReadOnlyMemory<byte> body)
     {
-        const int Field = Proto.LogClaim.HeadsFieldNumber;
-        var reader = new ProtobufReader(body);
-        var count = reader.Count(Field);
-        if (count is 0 or > GossipMessage.LogClaim.LogsMax)
-        {
-            throw new FormatException(
-                $"A claim names {count} logs, but must name 1 to "
+        var heads = ProtobufFieldBudget.Parse<Proto.LogClaim>(body, FieldsMax).Heads;
+        return heads.Count is > 0 and <= GossipMessage.LogClaim.LogsMax
+            ? new(topic, [.. heads.Select(Decode)])
+            : throw new FormatException(
+                $"A claim names {heads.Count} logs, but must name 1 to "
                 + $"{GossipMessage.LogClaim.LogsMax}.");
-        }
 
-        var heads = ImmutableArray.CreateBuilder<LastSlot>(count);
-        while (reader.Next())
-        {
-            if (reader.Field == Field)
-            {
-                heads.Add(RevocationDecoder.LastSlotIn(reader.Bytes));
-            }
-        }
-
-        return new(topic, heads.MoveToImmutable());
+        static LastSlot Decode(Proto.LastSlot head) => head is { Log: { } log, Seq: < Dot.SeqMax }
+            ? new(RowDecoder.Log(log), (long)head.Seq)
+            : throw new FormatException("A head must name a log, and a slot below 2^53.");
     }
 
     /// <exception cref="FormatException">It is malformed.</exception>
     public static GossipMessage.LogVerdict DecodeVerdict(TopicId topic, ReadOnlyMemory<byte> body)
     {
-        var answer = 0UL;
-        var reader = new ProtobufReader(body);
-        while (reader.Next())
-        {
-            answer = reader.Field == Proto.LogVerdict.AnswerFieldNumber ? reader.Varint : answer;
-        }
-
-        var isKnown = answer <= (ulong)ClaimAnswer.Outdated;
+        var answer = ProtobufFieldBudget.Parse<Proto.LogVerdict>(body, FieldsMax).Answer;
+        var isKnown = answer <= (uint)ClaimAnswer.Outdated;
         return new(topic, isKnown ? (ClaimAnswer)answer : ClaimAnswer.Refused);
     }
 

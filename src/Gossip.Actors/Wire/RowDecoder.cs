@@ -175,13 +175,11 @@ internal static class RowDecoder
             }
         }
 
-        return new(
-            Did.FromKey(author.Span),
-            incarnation,
-            admissionSeq == 0 && admissionId.IsEmpty
-                ? InvitationId.None
-                : new(EntryFormat.DecodeSeq(admissionSeq), new(Hash.Read(admissionId.Span))));
+        return LogOf(author.Span, incarnation, admissionSeq, admissionId.Span);
     }
+
+    public static LogId Log(Proto.Log log) =>
+        LogOf(log.Author.Span, log.Incarnation, log.AdmissionSeq, log.AdmissionId.Span);
 
     public static LogDigest Row(ReadOnlyMemory<byte> body)
     {
@@ -235,6 +233,15 @@ internal static class RowDecoder
                     $"A row has {undelivered} undelivered slots, but its head is {head}."),
         };
     }
+
+    private static LogId LogOf(
+        ReadOnlySpan<byte> author, ulong incarnation, ulong admissionSeq,
+        ReadOnlySpan<byte> admissionId) => new(
+        Did.FromKey(author),
+        incarnation,
+        admissionSeq == 0 && admissionId.IsEmpty
+            ? InvitationId.None
+            : new(EntryFormat.DecodeSeq(admissionSeq), new(Hash.Read(admissionId))));
 
     /// <summary>Reads a set of slots in its one encoding: sorted, disjoint, with gaps.</summary>
     private static IntervalSet Ranges(ReadOnlyMemory<byte> body, int field, long firstMin)

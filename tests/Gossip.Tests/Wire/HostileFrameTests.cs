@@ -75,6 +75,33 @@ public sealed class HostileFrameTests
             GC.GetAllocatedBytesForCurrentThread() - before, 0, 4L * frame.Length + 64 * 1024);
     }
 
+    [Theory]
+    [InlineData(Proto.Frame.PeerRemovalsFieldNumber, Proto.PeerRemovals.RemovalsFieldNumber)]
+    [InlineData(Proto.Frame.LogClaimFieldNumber, Proto.LogClaim.HeadsFieldNumber)]
+    [InlineData(Proto.Frame.EntryQueryFieldNumber, Proto.EntryQuery.LogFieldNumber)]
+    [InlineData(Proto.Frame.EntryReportFieldNumber, Proto.EntryReport.LogFieldNumber)]
+    public void Fields_that_are_nested_in_a_rare_message_are_refused_cheaply(int kind, int field)
+    {
+        // The field 2 of a removal, and the field 1 of the others, is allocated for each repeat.
+        var tag = (byte)(kind == Proto.Frame.PeerRemovalsFieldNumber ? 0x12 : 0x0a);
+        var item = kind == Proto.Frame.LogClaimFieldNumber
+            ? Framed(1, Repeat(tag))
+            : Repeat(tag);
+        byte[] topic = kind == Proto.Frame.PeerRemovalsFieldNumber ? [] : [0x0a, 32, .. Token];
+        var frame = Framed(kind, [.. topic, .. Framed(field, item)]);
+        Refusal(frame);
+
+        var before = GC.GetAllocatedBytesForCurrentThread();
+        var refusal = Refusal(frame);
+
+        Assert.Equal(RefusalCode.FrameMalformed, refusal.Code);
+        Assert.InRange(
+            GC.GetAllocatedBytesForCurrentThread() - before, 0, 4L * frame.Length + 64 * 1024);
+
+        static byte[] Repeat(byte tag) =>
+            [.. Enumerable.Repeat<byte[]>([tag, 1, 65], 100_000).SelectMany(bytes => bytes)];
+    }
+
     [Fact]
     public void A_bad_entry_is_dropped_and_the_rest_of_the_batch_survives()
     {
