@@ -29,7 +29,6 @@ internal static class AllTargets
         new MqttConnectionTarget(),
         new DidTarget(),
         new KeyTarget(),
-        new Base58Target(),
         new CertificateTarget(),
         new PemTarget(),
         new HoconTarget(),

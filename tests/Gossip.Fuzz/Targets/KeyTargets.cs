@@ -84,40 +84,6 @@ internal sealed class KeyTarget : Target
             : (string)result!;
 }
 
-/// <summary>Which bytes does this base58 spell? The first byte says how many.</summary>
-internal sealed class Base58Target : Target
-{
-    public override string Name => "base58";
-
-    public override int BytesMax => 4096;
-
-    public override IEnumerable<byte[]> Samples(Random random)
-    {
-        while (true)
-        {
-            var bytes = new byte[random.Next(1, 64)];
-            random.NextBytes(bytes);
-            bytes[0] |= 1;
-            yield return [(byte)bytes.Length, .. Encoding.ASCII.GetBytes(Base58.Encode(bytes))];
-        }
-    }
-
-    public override byte[] Mutate(byte[] input, byte[] other, Random random) =>
-        Havoc.Mutate(input, other, random);
-
-    public override Func<object?> Decoding(byte[] input)
-    {
-        var text = Encoding.UTF8.GetString(input.AsSpan(Math.Min(1, input.Length)));
-        return () => input.Length == 0 ? null : Base58.Decode(text, input[0]);
-    }
-
-    public override string Judge(byte[] input, object? result) => result is not byte[] bytes
-        ? "refused"
-        : bytes.Length == input[0] && Base58.Encode(bytes) == Encoding.UTF8.GetString(input[1..])
-            ? "bytes"
-            : throw new BrokenPromiseException("one value, two spellings");
-}
-
 /// <summary>Which private key is in this file?</summary>
 internal sealed class PemTarget : Target
 {

@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using Gossip.Actors.Cryptography;
 using Gossip.Actors.Protocol;
+using SimpleBase;
 
 namespace Gossip.Tests.Protocol;
 
@@ -22,7 +23,7 @@ public sealed class DidScaleTests
         ("another codec", (key, random) => Spell(
             [(byte)random.Next(0x81, 0x100), 0x24, .. key])),
         ("leading ones", (key, random) => Start + new string('1', random.Next(1, 9))
-            + Base58.Encode([.. Multicodec, .. key])),
+            + Base58.Bitcoin.Encode([.. Multicodec, .. key])),
         ("too short", (key, random) => Spell([.. Multicodec, .. key[..random.Next(1, 33)]])),
         ("trailing bytes", (key, random) => Spell(
             [.. Multicodec, .. key, .. new byte[random.Next(1, 40)]])),
@@ -60,8 +61,8 @@ public sealed class DidScaleTests
             random.NextBytes(key);
             key[0] = (byte)(2 + i % 2);
             var text = Did.FromKey(key).ToString();
-            var bytes = Base58.Decode(text.AsSpan(Start.Length), Multicodec.Length + key.Length);
-            Assert.True(bytes.AsSpan().SequenceEqual([.. Multicodec, .. key]), text);
+            Assert.True(
+                Did.TrySpell(text, out var read, out _) && read.Key.SequenceEqual(key), text);
             if (i % every == 0 && Did.TryParse(text, out var did, out _))
             {
                 points++;
@@ -112,5 +113,5 @@ public sealed class DidScaleTests
         return off;
     }
 
-    private static string Spell(ReadOnlySpan<byte> bytes) => Start + Base58.Encode(bytes);
+    private static string Spell(ReadOnlySpan<byte> bytes) => Start + Base58.Bitcoin.Encode(bytes);
 }

@@ -166,26 +166,21 @@ public sealed class DidTests
     [Fact]
     public void Base58_has_one_spelling()
     {
-        var random = new Random(5);
-        for (var i = 0; i < 1000; i++)
-        {
-            var bytes = new byte[random.Next(1, 40)];
-            random.NextBytes(bytes);
-            bytes[0] |= 1;
-            var text = Base58.Encode(bytes);
-            Assert.Equal(bytes, Base58.Decode(text, bytes.Length));
-            Assert.Null(Base58.Decode('1' + text, bytes.Length));
-            Assert.Null(Base58.Decode('1' + text, bytes.Length + 1));
-            Assert.Null(Base58.Decode(text, bytes.Length + 1));
-            Assert.Null(Base58.Decode(text, bytes.Length - 1));
-        }
+        var text = Spell([0x80, 0x24, 2, .. new byte[32]]);
+        string[] wrong =
+        [
+            text.Insert(9, "1"), text.Insert(9, "1")[..^1], text[..^1], text + "1",
+            text[..9] + new string('1', 48), text[..9] + new string('z', 48),
+            text[..9] + new string('1', 20) + new string('z', 28),
+            .. "0OIl+/ é\u007f\uffff".Select(c => text[..^1] + c),
+        ];
 
-        Assert.Equal("StV1DL6CwTryKyV", Base58.Encode("hello world"u8));
-        Assert.All("0OIl+/ é", c => Assert.Null(Base58.Decode($"StV1DL6CwTryKy{c}", 11)));
-        Assert.Null(Base58.Decode("", 0));
+        Assert.True(Did.TrySpell(text, out _, out _));
+        Assert.All(wrong, other => Assert.False(Did.TrySpell(other, out _, out _)));
     }
 
-    private static string Spell(ReadOnlySpan<byte> bytes) => "did:key:z" + Base58.Encode(bytes);
+    private static string Spell(ReadOnlySpan<byte> bytes) =>
+        "did:key:z" + SimpleBase.Base58.Bitcoin.Encode(bytes);
 
     private static string Mutate(string text, Random random)
     {

@@ -1,8 +1,10 @@
+using System.Buffers;
 using System.Buffers.Binary;
 using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
 using Gossip.Actors.Cryptography;
+using SimpleBase;
 
 namespace Gossip.Actors.Protocol;
 
@@ -15,7 +17,13 @@ public sealed class Did : IEquatable<Did>, IComparable<Did>
 {
     public const int KeyBytes = 33;
     private const string Prefix = "did:key:z";
+
+    /// <summary>The multicodec prefix and any key take exactly this many digits.</summary>
+    private const int DigitCount = 48;
+
     private static readonly byte[] Multicodec = [0x80, 0x24];
+    private static readonly SearchValues<char> Digits =
+        SearchValues.Create(Base58Alphabet.Bitcoin.Value);
 
     private readonly KeyBuffer _key;
     private string? _text;
@@ -81,8 +89,12 @@ public sealed class Did : IEquatable<Did>, IComparable<Did>
             return false;
         }
 
-        var bytes = Base58.Decode(text.AsSpan(Prefix.Length), Multicodec.Length + KeyBytes);
-        if (bytes is null || !bytes.AsSpan().StartsWith(Multicodec))
+        // The decoder throws for a character outside ASCII, and takes quadratic time.
+        var digits = text.AsSpan(Prefix.Length);
+        var bytes = digits.Length == DigitCount && !digits.ContainsAnyExcept(Digits)
+            ? Base58.Bitcoin.Decode(digits)
+            : [];
+        if (bytes.Length != Multicodec.Length + KeyBytes || !bytes.AsSpan().StartsWith(Multicodec))
         {
             reason =
                 "This is not a P-256 did:key. The 'z' must be followed by 35 bytes in base58btc "
@@ -113,7 +125,7 @@ public sealed class Did : IEquatable<Did>, IComparable<Did>
     public int CompareTo(Did? other) => other is null ? 1 : Key.SequenceCompareTo(other.Key);
 
     public override string ToString() =>
-        _text ??= Prefix + Base58.Encode([.. Multicodec, .. Key]);
+        _text ??= Prefix + Base58.Bitcoin.Encode([.. Multicodec, .. Key]);
 
     /// <summary>Keeps the key inside the object: one frame can name thousands of authors.</summary>
     [InlineArray(KeyBytes)]
