@@ -74,9 +74,6 @@ internal sealed partial class ListenerParts
         Every(
             GroupCleanupInterval, "unused-groups", "delete unused groups",
             stop => Shared.DeleteUnusedAsync(Directory.ListSharedFilters(), stop)),
-        Every(
-            LeftoverTopics.Interval, "unused-topics", "leave unused topics",
-            stop => LeftoverTopics.LeaveEmptyAsync(Context.Node, stop)),
     ];
 
     private PackageJob[] ListMemoryJobs() => _memory is null ? [] :

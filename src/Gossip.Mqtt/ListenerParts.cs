@@ -236,7 +236,7 @@ internal sealed partial class ListenerParts : IConnectionFactory
 
     public SubscriptionChanges CreateSubscriptionChanges(
         ActiveSession session, PacketSender sender) => new(
-        Context, Messages, Records, Live, Restarts, Shared, Roster, Quota, _sharedQuota, session,
+        Context, Messages, Records, Live, Restarts, Shared, Quota, _sharedQuota, session,
         sender);
 
     public EarlyMessages CreateEarlyMessages(

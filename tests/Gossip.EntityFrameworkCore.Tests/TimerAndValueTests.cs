@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Gossip.Actors;
 using Gossip.Tests;
 using Gossip.Tests.Storage;
@@ -107,20 +106,5 @@ public sealed class TimerAndValueTests(PostgresServer server) : DatabaseTests(se
         var values = await (await second.Node.OpenLatestAsync<string>("prices")).ListAsync();
         Assert.Equal([("apple", "1.30")], values.Select(value => (value.Key, value.Value)));
         Assert.Throws<GossipException>(() => one.PutLatest("prices", "", "no key"));
-    }
-
-    /// <summary>Release 0.3.0 reads the column in this way, and retries a row if that fails.
-    /// </summary>
-    [Fact]
-    public async Task An_older_relay_cannot_take_a_cancellation_for_a_message()
-    {
-        await using var shop = await CreateShopAsync(Provider.Sqlite);
-        await using var db = shop.Add().Open();
-
-        db.CancelDelayed("orders", "key");
-
-        var headers = db.Outbox.Local.Single().Headers;
-        Assert.Throws<JsonException>(
-            () => JsonSerializer.Deserialize<Dictionary<string, string>>(headers));
     }
 }

@@ -5,8 +5,8 @@ namespace Gossip.Actors;
 /// <param name="User">The authenticated name. It is empty for an anonymous client.</param>
 /// <param name="WasConnected">Whether the client had a connection, which is now closed.</param>
 /// <param name="ReachedAllNodes">
-/// False if a node with a listener is unreachable or runs release 0.3.0. The client can have a
-/// connection there that this node does not know of.
+/// False if a node with a listener is unreachable. The client can have a connection there that this
+/// node does not know of.
 /// </param>
 public sealed record MqttClientResult(
     string Id, string User, bool WasConnected, bool ReachedAllNodes);

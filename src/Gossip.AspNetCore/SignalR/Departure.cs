@@ -63,9 +63,6 @@ internal sealed class Departure(Backplane backplane, Roster roster)
         var isSettled = await FlushOrWarnAsync(isLastChance, stop).ConfigureAwait(false);
         if (isSettled && !backplane.Outbox.HasLeft)
         {
-            // Release 0.4.0 discards the later messages of an instance that leaves unconfirmed.
-            await backplane.Introduced.WaitAsync(stop)
-                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             await backplane.Outbox.SayGoodbyeAsync().WaitAsync(stop)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }

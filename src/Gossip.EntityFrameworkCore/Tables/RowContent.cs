@@ -24,8 +24,7 @@ internal sealed record RowInstructions
 
 /// <summary>
 /// The column <see cref="OutboxMessage.Headers"/>. Instructions share it with the headers, so that
-/// applications need no migration. A relay of release 0.3.0 cannot read that form, and leaves the
-/// row to a newer one instead of publishing it as an ordinary message.
+/// applications need no migration.
 /// </summary>
 internal sealed record RowContent(
     IReadOnlyDictionary<string, string> Headers, RowInstructions Instructions)

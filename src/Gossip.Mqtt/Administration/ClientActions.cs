@@ -141,14 +141,11 @@ internal sealed class ClientActions(
             return;
         }
 
-        var cause = record.IsOfOlderRelease || roster.RunsOlderRelease(node)
-            ? "runs release 0.3.0 and cannot be asked to close a connection. Upgrade that node."
-            : "is unreachable or has restarted. Try again when the node is back, or when the "
-                + "client counts as absent after mqtt.node-timeout.";
         throw new GossipException(
             GossipErrorCodes.MqttNodeUnreachable,
             $"Nothing was changed. The MQTT client '{record.Client.Id}' was last connected to "
-            + $"{node ?? "another node"}, which {cause}");
+            + $"{node ?? "another node"}, which is unreachable or has restarted. Try again when "
+            + "the node is back, or when the client counts as absent after mqtt.node-timeout.");
     }
 
     private SessionHandover.Ticket TakeClientId(SessionRecord record)

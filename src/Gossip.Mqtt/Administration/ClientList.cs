@@ -20,7 +20,7 @@ internal sealed class ClientList(
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(query.Limit, 1);
         var view = createView();
-        var start = PageCursor.TryParse(query.After ?? "") ?? StartList(query, view);
+        var start = FindStart(query, view);
         var rest = ListKeysFrom(start.Last ?? new("", ""))
             .Where(key => key != start.Last)
             .SelectMany(FindOne)
@@ -85,17 +85,13 @@ internal sealed class ClientList(
             text.Contains(query.Search ?? "", StringComparison.OrdinalIgnoreCase);
     }
 
-    /// <summary>The cursor of release 0.4.0 is only a key, so a list can start after one.</summary>
-    private PageCursor StartList(MqttClientQuery query, ClientView view)
-    {
-        var last = query.After is { Length: > 0 } text ? ClientKey.Parse(text) : null;
-        return last is null || FindOne(last).Any()
-            ? new(FindAll().Count(client => Matches(client, query, view)), last)
-            : throw new GossipException(
+    private PageCursor FindStart(MqttClientQuery query, ClientView view) =>
+        string.IsNullOrEmpty(query.After)
+            ? new(FindAll().Count(client => Matches(client, query, view)), Last: null)
+            : PageCursor.TryParse(query.After) ?? throw new GossipException(
                 GossipErrorCodes.CursorInvalid,
                 "The start of the page of MQTT clients is invalid. Pass the value of 'next' from "
                 + "the previous page, or nothing for the first page.");
-    }
 
     /// <summary>Merges the ordered keys of the connections and of the records.</summary>
     private IEnumerable<ClientKey> ListKeysFrom(ClientKey first)

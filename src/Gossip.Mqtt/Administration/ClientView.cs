@@ -104,10 +104,6 @@ internal sealed class ClientView(
     private bool IsSilent(long listener) =>
         silence.Of(listener) > MissedHeartbeatsMax * context.Options.HeartbeatInterval;
 
-    /// <summary>A listener of release 0.3.0 does not announce its run, so its node counts.
-    /// </summary>
     private bool IsLinked(SessionRecord record) =>
-        roster.FindConnected(record.Listener).Contains(record.Listener)
-        || (roster.RunsOlderRelease(record.Author) && context.Node
-            .ConnectedPeersOf(context.Options.ClientsTopic).Contains(record.Author));
+        roster.FindConnected(record.Listener).Contains(record.Listener);
 }

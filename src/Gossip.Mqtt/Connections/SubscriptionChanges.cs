@@ -2,7 +2,6 @@ using System.Text;
 using Gossip.Actors;
 using Gossip.Mqtt.Context;
 using Gossip.Mqtt.Delivery;
-using Gossip.Mqtt.Peers;
 using Gossip.Mqtt.Sessions;
 using Gossip.Mqtt.Storage;
 using Gossip.Mqtt.Topics;
@@ -16,7 +15,7 @@ namespace Gossip.Mqtt.Connections;
 /// <summary>Answers SUBSCRIBE and UNSUBSCRIBE after the change is in effect and stored.</summary>
 internal sealed class SubscriptionChanges(
     ListenerContext context, MessageStore messages, SessionStore records, LiveReader live,
-    SharedRestarts restarts, SharedSubscriptions shared, ListenerRoster roster, RecordQuota quota,
+    SharedRestarts restarts, SharedSubscriptions shared, RecordQuota quota,
     SharedQuota sharedQuota, ActiveSession session, PacketSender sender)
 {
     /// <summary>Whether a subscription differs from the record that the last answer waited for.
@@ -238,7 +237,7 @@ internal sealed class SubscriptionChanges(
         }
 
         _hasChanges = false;
-        var mayAmend = _changed.AreFewAmong(Subscriptions) && roster.AreAllPeersCurrent();
+        var mayAmend = _changed.AreFewAmong(Subscriptions);
         await (mayAmend ? AmendAsync() : SaveWholeAsync()).ConfigureAwait(false);
     }
 

@@ -20,8 +20,8 @@ internal readonly record struct SharedGroup(string Hash)
     public string Name => Prefix + Hash;
 
     /// <summary>
-    /// The group of release 0.3.0, whose workers divide the messages by partition key. In one group
-    /// with them, a worker that ignores the key would lose messages.
+    /// The group that release 0.3.0 has stored. Messages can still wait in it, so a new group takes
+    /// over its progress.
     /// </summary>
     public string KeyedName => KeyedPrefix + Hash;
 

@@ -7,10 +7,7 @@ using Gossip.Mqtt.Storage;
 
 namespace Gossip.Mqtt.Peers;
 
-/// <summary>
-/// Carries handover messages through the clients topic, in order. They have no key, so listeners of
-/// release 0.3.0 do not see them. Thread-safe.
-/// </summary>
+/// <summary>Carries handover messages through the clients topic, in order. Thread-safe.</summary>
 internal sealed class HandoverChannel(
     ListenerContext context, ListenerTopic messages, ListenerTopic records, StartAt start)
 {

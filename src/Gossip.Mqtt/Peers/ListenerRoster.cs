@@ -32,10 +32,6 @@ internal sealed class ListenerRoster(ListenerContext context, ListenerTopic topi
     private readonly Lock _gate = new();
     private readonly Dictionary<string, Entry> _nodes = [];
 
-    /// <summary>The recent peers of the topic. The node does not list each one that it has lost.
-    /// </summary>
-    private readonly Dictionary<string, long> _replicaSeenAt = [];
-
     private long? _announcedAt;
     private bool _isWithdrawn;
 
@@ -46,16 +42,12 @@ internal sealed class ListenerRoster(ListenerContext context, ListenerTopic topi
     /// </summary>
     public DateTimeOffset? AnnouncedBeforeStartAt { get; private set; }
 
-    /// <summary>Whether a node of release 0.3.0 serves clients, which announces nothing.</summary>
-    public bool HasOlderListener => Select(IsOlder) is [_, ..] older && older.IntersectBy(
-        context.Node.ConnectedPeersOf(topic.Values.Topic), entry => entry.Node).Any();
-
     /// <summary>
     /// Whether a node that cannot be asked may have served clients. One that has announced its end
     /// may have run again while this node was down.
     /// </summary>
-    public bool HasUnaskable => Select(entry => IsOlder(entry)
-        || entry is { Run: null, IsAnnounced: true, IsListed: true, HasMet: false }).Count > 0;
+    public bool HasUnaskable =>
+        Select(entry => entry is { Run: null, IsListed: true, HasMet: false }).Count > 0;
 
     public bool ReachesAll => !HasUnaskable && FindConnected().Count == Serving.Count;
 
@@ -83,47 +75,19 @@ internal sealed class ListenerRoster(ListenerContext context, ListenerTopic topi
     public long? FindRun(string node) =>
         Select(entry => entry.Node == node && entry.IsListed).FirstOrDefault()?.Run;
 
-    /// <summary>Whether a node runs a listener of release 0.3.0.</summary>
-    public bool RunsOlderRelease(string? node) =>
-        Select(entry => entry.Node == node && IsOlder(entry)).Count > 0;
-
-    /// <summary>
-    /// Whether every node to which a client could move has announced a run of this release. An idle
-    /// listener of release 0.3.0 writes nothing, so any other peer may be one.
-    /// </summary>
-    public bool AreAllPeersCurrent()
-    {
-        var connected = context.Node.ConnectedPeersOf(topic.Values.Topic);
-
-        // Only a connection tells that a peer does not replicate the topic.
-        var absent = context.Node.Peers().Where(peer => !NodePeers.IsConnected(peer));
-        using var scope = _gate.EnterScope();
-        NoteReplicas(connected);
-        return absent.Select(peer => peer.Did).Concat(_replicaSeenAt.Keys)
-            .All(did => did == _self || _nodes.GetValueOrDefault(did ?? "") is { IsCurrent: true });
-    }
-
     /// <summary>Reads the other listeners, and announces this one.</summary>
     public async Task OpenAsync(CancellationToken stop)
     {
-        var announcements = await ListAsync(Prefix).ConfigureAwait(false);
+        var announcements = await topic.Values.ListAsync(Prefix, cancellationToken: stop)
+            .ConfigureAwait(false);
         AnnouncedBeforeStartAt = announcements.Max(stored => stored.Expires - Lifetime);
         foreach (var announcement in announcements)
         {
             Apply(announcement.Key, announcement);
         }
 
-        var heartbeats = await ListAsync(SessionStore.ListenerPrefix).ConfigureAwait(false);
-        foreach (var heartbeat in heartbeats)
-        {
-            ApplyHeartbeat(heartbeat);
-        }
-
         // If the write fails, the next check repeats it.
         await CheckAsync(stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-
-        Task<IReadOnlyList<LatestValue<ReadOnlyMemory<byte>>>> ListAsync(string prefix) =>
-            topic.Values.ListAsync(prefix, cancellationToken: stop);
     }
 
     /// <summary>Applies a change of an announcement.</summary>
@@ -148,33 +112,6 @@ internal sealed class ListenerRoster(ListenerContext context, ListenerTopic topi
         else if (run != context.Id)
         {
             _announcedAt = null;
-        }
-    }
-
-    /// <summary>Only the heartbeats of release 0.3.0 are empty.</summary>
-    public void ApplyHeartbeat(LatestValue<ReadOnlyMemory<byte>>? heartbeat)
-    {
-        if (heartbeat is { Value.IsEmpty: true })
-        {
-            AddOlder(heartbeat.Author);
-        }
-    }
-
-    /// <summary>Notes a node that has written as only release 0.3.0 does.</summary>
-    public void AddOlder(string node)
-    {
-        using var scope = _gate.EnterScope();
-        if (node != _self && EntryOf(node) is var entry)
-        {
-            if (!entry.IsAnnounced)
-            {
-                CompareMemoryTopics(entry, theirs: null);
-            }
-
-            // The next check finds out whether it is a peer. Until then, it is safer to assume so.
-            entry.IsListed |= entry is { OlderSeenAt: null, IsAnnounced: false };
-            entry.OlderSeenAt = context.Time.GetTimestamp();
-            entry.IsCurrent = false;
         }
     }
 
@@ -221,10 +158,6 @@ internal sealed class ListenerRoster(ListenerContext context, ListenerTopic topi
     private static List<long> RunsOf(List<Entry> entries) =>
         [.. entries.Select(entry => entry.Run).OfType<long>()];
 
-    private bool IsOlder(Entry entry) =>
-        entry is { IsAnnounced: false, IsListed: true, OlderSeenAt: { } at }
-        && context.Time.GetElapsedTime(at) < Lifetime;
-
     /// <summary>Warns once of each difference, and again if it returns.</summary>
     private void CompareMemoryTopics(Entry entry, string? theirs)
     {
@@ -236,22 +169,6 @@ internal sealed class ListenerRoster(ListenerContext context, ListenerTopic topi
         }
 
         entry.OtherMemoryTopic = difference;
-    }
-
-    private void NoteReplicas(IEnumerable<string> connected)
-    {
-        foreach (var node in connected)
-        {
-            _replicaSeenAt[node] = context.Time.GetTimestamp();
-        }
-
-        foreach (var (node, seenAt) in _replicaSeenAt)
-        {
-            if (context.Time.GetElapsedTime(seenAt) > Lifetime)
-            {
-                _replicaSeenAt.Remove(node);
-            }
-        }
     }
 
     private bool TryBeginAnnouncement()
@@ -268,13 +185,12 @@ internal sealed class ListenerRoster(ListenerContext context, ListenerTopic topi
     private List<string> FindForgotten()
     {
         var connected = context.Node.ConnectedPeersOf(topic.Values.Topic).ToHashSet();
-        var entries = Select(entry => entry is not { Run: null, IsAnnounced: true, HasMet: true });
+        var entries = Select(entry => entry is not { Run: null, HasMet: true });
         var listed = entries.TrueForAll(entry => connected.Contains(entry.Node))
             ? connected
             : [.. connected, .. ListKnownPeers()];
         List<string> forgotten = [];
         using var scope = _gate.EnterScope();
-        NoteReplicas(connected);
         foreach (var entry in entries)
         {
             if (entry is { IsListed: true, Run: not null } && !listed.Contains(entry.Node))
@@ -322,17 +238,8 @@ internal sealed class ListenerRoster(ListenerContext context, ListenerTopic topi
         /// <summary>Null if the node runs no listener that answers.</summary>
         public long? Run { get; private set; }
 
-        public bool IsAnnounced { get; private set; }
-
-        /// <summary>Whether it has announced a run, and not written as release 0.3.0 since.
-        /// </summary>
-        public bool IsCurrent { get; set; }
-
         /// <summary>The node's memory topic, if it was logged as different.</summary>
         public string? OtherMemoryTopic { get; set; }
-
-        /// <summary>When the node was last seen to run release 0.3.0.</summary>
-        public long? OlderSeenAt { get; set; }
 
         /// <summary>Whether the node is a direct peer, connected or not.</summary>
         public bool IsListed { get; set; }
@@ -348,7 +255,6 @@ internal sealed class ListenerRoster(ListenerContext context, ListenerTopic topi
         public bool HasMet { get; set; }
 
         public void Announce(long? run) =>
-            (Run, LastRun, IsAnnounced, IsCurrent, HasMet) =
-                (run, run ?? LastRun, true, run is not null, HasMet || Run is not null);
+            (Run, LastRun, HasMet) = (run, run ?? LastRun, HasMet || Run is not null);
     }
 }

@@ -69,9 +69,7 @@ internal sealed class SessionHandover(
             ticket.Attempt, timeout, () => roster.FindConnected(ticket.Holder), stop)
             .ConfigureAwait(false);
         await ticket.Claim.EarlierReleased.WaitAsync(stop).ConfigureAwait(false);
-        return roster.HasOlderListener ? Reach.OlderRelease
-            : isAnswered && ticket.AsksAll ? Reach.Complete
-            : Reach.Partial;
+        return isAnswered && ticket.AsksAll ? Reach.Complete : Reach.Partial;
     }
 
     /// <inheritdoc cref="HandoverMachine.Establish"/>

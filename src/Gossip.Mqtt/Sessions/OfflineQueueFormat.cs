@@ -5,7 +5,7 @@ namespace Gossip.Mqtt.Sessions;
 /// <summary>Converts offline queues to and from bytes, in the manner of session records.</summary>
 internal static class OfflineQueueFormat
 {
-    /// <summary>No session record begins with it, so release 0.3.0 ignores a queue.</summary>
+    /// <summary>No session record begins with it, so a queue is not read as a session.</summary>
     private const byte Version = 0x81;
 
     public static byte[] Encode(OfflineQueue queue)

@@ -17,8 +17,7 @@ internal static class PacketIds
     /// <summary>The lower half of the ids belongs to QoS 2, and the upper half to QoS 1.</summary>
     public const int Blocks = 1024;
 
-    /// <summary>Release 0.3.0 uses only this block, and releases it whenever a session resumes.
-    /// </summary>
+    /// <summary>Release 0.3.0 used only this block, so its stored records name none.</summary>
     private const int OlderReleaseBlock = 0;
 
     public static IEnumerable<ushort> In(int block) =>
@@ -52,17 +51,6 @@ internal static class PacketIds
 
         // The client may have released an id elsewhere, and used it for an equal message since.
         inherited = reach == Reach.Complete ? inherited : inherited with { Inbound = [] };
-        if (reach == Reach.OlderRelease)
-        {
-            var given = inherited.WithoutOutbound();
-            var shared = resumed?.HasUsedQos2 == true ? In(OlderReleaseBlock) : [];
-            return given with
-            {
-                Block = OlderReleaseBlock,
-                Doubted = [.. given.Doubted.Union(shared)],
-            };
-        }
-
         return ChooseBlock(own, inherited, others);
     }
 

@@ -4,7 +4,7 @@ namespace Gossip.Mqtt.Sessions;
 
 /// <summary>An optional part of a session record, stored as a tag, a length and bytes.</summary>
 /// <remarks>
-/// Readers skip unknown tags. A node of release 0.3.0 drops all sections when it writes a record,
+/// Readers skip unknown tags. The records that release 0.3.0 has stored have no sections,
 /// so the absence of a section may cause repeats, but must never lose a message.
 /// </remarks>
 /// <param name="Tag">Identifies the layout. A changed layout needs a new tag.</param>

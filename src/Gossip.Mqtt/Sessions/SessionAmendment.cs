@@ -13,7 +13,7 @@ namespace Gossip.Mqtt.Sessions;
 internal sealed record SessionAmendment(
     long Base, ImmutableArray<string> Removed, SessionRecord Record)
 {
-    /// <summary>No version of a record, so release 0.3.0 does not read this as a session.</summary>
+    /// <summary>No version of a record, so an amendment is not read as a session.</summary>
     private const byte Mark = 0;
 
     /// <summary>Returns null for malformed bytes.</summary>

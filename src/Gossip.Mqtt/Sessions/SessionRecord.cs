@@ -91,9 +91,6 @@ internal sealed record SessionRecord(ClientKey Client, long Listener, long Conne
 
     public bool IsPersistent => Expiry > TimeSpan.Zero;
 
-    /// <summary>Whether it is certain that a listener of release 0.3.0 wrote it.</summary>
-    public bool IsOfOlderRelease => IsPersistent && !IsSettled && Exchanges is null;
-
     /// <summary>Whether a node still has to end the connection or publish the will.</summary>
     public bool IsOpen => DisconnectedAt is null || Will is not null;
 

@@ -8,7 +8,7 @@ namespace Gossip.Mqtt.Sessions;
 /// <remarks>
 /// The first byte is the version, and the fields follow in the order of <see cref="Encode"/>.
 /// Numbers are LEB128, times are in units of 100 ns from 1970, and UTF-8 strings and lists follow
-/// their lengths. Any number of <see cref="RecordSection"/>s follow, which release 0.3.0 ignores.
+/// their lengths. Any number of <see cref="RecordSection"/>s follow. Release 0.3.0 stored none.
 /// Any other change needs a new version, which older nodes refuse.
 /// </remarks>
 internal static class SessionRecordFormat

@@ -29,10 +29,10 @@ internal sealed class SessionStore(ListenerContext context, ListenerTopic topic)
 
     private const string AmendmentPrefix = "amended/";
 
-    /// <summary>Keeps release 0.3.0 from reading a salvaged record as a session.</summary>
+    /// <summary>No version of a record, so a salvaged one is not read as a session.</summary>
     private const byte SalvageMark = 0;
 
-    /// <summary>It is not empty, which tells it from one of release 0.3.0.</summary>
+    /// <summary>Release 0.6.0 takes a listener with an empty heartbeat for an older one.</summary>
     private static readonly ReadOnlyMemory<byte> Heartbeat = "2"u8.ToArray();
 
     /// <summary>

@@ -75,7 +75,6 @@ internal sealed class SessionDirectory(
             _isLoaded |= !change.IsInitial;
             if (SessionStore.ListenerOf(key) is { } listener)
             {
-                roster.ApplyHeartbeat(value);
                 ApplyHeartbeat(listener, value);
             }
             else if (ListenerRoster.IsOwnKey(key))
@@ -98,10 +97,6 @@ internal sealed class SessionDirectory(
             {
                 quota.Update(key, record.Client.Name, value.Value.Length);
                 ApplyRecord(key, record with { Author = value.Author });
-                if (!change.IsInitial && record.IsOfOlderRelease)
-                {
-                    roster.AddOlder(value.Author);
-                }
             }
             else
             {

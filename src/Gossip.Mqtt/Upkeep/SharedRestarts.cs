@@ -172,9 +172,8 @@ internal sealed class SharedRestarts(
         ?? await Groups.GetCursorAsync(Topic, group.KeyedName, stop).ConfigureAwait(false);
 
     /// <summary>Only its node's worker shows a member that has no persistent session.</summary>
-    private bool HasWorkerElsewhere(SharedGroup group) => new[] { group.Name, group.KeyedName }
-        .SelectMany(name => Groups.Find(Topic, name)?.Workers ?? [])
-        .Any(worker => !GroupStates.IsLeaving(worker));
+    private bool HasWorkerElsewhere(SharedGroup group) =>
+        (Groups.Find(Topic, group.Name)?.Workers ?? []).Any(one => !GroupStates.IsLeaving(one));
 
     /// <summary>Reads the records again, because the directory follows them with a delay.</summary>
     private async Task<bool> HasStoredMemberAsync(

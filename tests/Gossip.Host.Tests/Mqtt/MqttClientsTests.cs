@@ -82,7 +82,7 @@ public sealed class MqttClientsTests : IDisposable
     }
 
     [Fact]
-    public async Task A_page_begins_only_after_another_page_or_a_known_client()
+    public async Task A_page_begins_only_after_another_page()
     {
         await using var rig = await MqttRig.StartAsync(new Settings(new(), ""));
         await ConnectAsync(rig, "a", "b");
@@ -90,8 +90,8 @@ public sealed class MqttClientsTests : IDisposable
 
         Assert.Matches(
             """^{"clients":\[{"id":"b".*"total":2""",
-            await http.GetStringAsync("/mqtt/clients?next=a"));
-        foreach (var next in new[] { "null", "x:a", "-1:a", "2:", "2:a:b" })
+            await http.GetStringAsync("/mqtt/clients?next=2:a"));
+        foreach (var next in new[] { "a", "null", "x:a", "-1:a", "2:", "2:a:b" })
         {
             using var response = await http.GetAsync($"/mqtt/clients?next={next}");
             Assert.Equal((400, "cursor-invalid"), await ApiAnswer.ReadAsync(response));

@@ -177,7 +177,7 @@ public sealed class AdministrationTests
     }
 
     [Fact]
-    public async Task A_node_that_does_not_answer_or_runs_the_old_release_causes_an_error()
+    public async Task A_node_that_does_not_answer_or_has_restarted_causes_an_error()
     {
         await using var brokers = await Brokers.StartAsync(
             2, Brokers.Defaults with { HandoverTimeout = TimeSpan.FromMilliseconds(200) });
@@ -202,7 +202,7 @@ public sealed class AdministrationTests
             await ExpectAsync("mqtt-node-unreachable", () => brokers[0].DeleteSessionAsync("old"));
 
         Assert.Matches("has not confirmed.* clocks", mute);
-        Assert.Contains("release 0.3.0", old, StringComparison.Ordinal);
+        Assert.Contains("is unreachable or has restarted", old, StringComparison.Ordinal);
         Assert.True(brokers[0].GetClient("mute") is
         {
             Address: null, SubscriptionCount: null, Waiting: null, ProtocolVersion: null,

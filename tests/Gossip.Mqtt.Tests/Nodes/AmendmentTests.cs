@@ -86,37 +86,21 @@ public sealed class AmendmentTests
     }
 
     [Fact]
-    public async Task Whole_records_are_written_while_a_peer_announces_no_listener()
+    public async Task Amendments_are_also_written_beside_a_peer_without_a_listener()
     {
         await using var brokers = await Brokers.StartAsync(2);
         var roster = brokers[0].Parts.Roster;
-        await Brokers.UntilAsync(roster.AreAllPeersCurrent);
         await brokers[1].DisposeAsync();
         await Brokers.UntilAsync(() => roster.Serving is []);
 
         await ConnectLargeAsync(brokers, 0);
 
-        Assert.DoesNotContain(
+        Assert.Contains(
             await brokers.Cluster[0].Node
                 .SubscribeAsync<byte[]>(
                     "mqtt.clients", new() { Start = StartAt.Beginning, StopAtEnd = true })
                 .ToListAsync(),
             write => write.Headers.GetValueOrDefault(LatestHeaders.Key) == AmendmentKey);
-        await brokers.PartitionAsync();
-        Assert.False(roster.AreAllPeersCurrent());
-    }
-
-    [Fact]
-    public async Task A_peer_that_writes_as_the_older_release_is_no_longer_current()
-    {
-        await using var brokers = await Brokers.StartAsync(2);
-        var roster = brokers[0].Parts.Roster;
-        await Brokers.UntilAsync(roster.AreAllPeersCurrent);
-        var records = await brokers.Cluster[1].Node.OpenLatestAsync("mqtt.clients");
-
-        await records.PutAsync("listener/2a", ReadOnlyMemory<byte>.Empty);
-
-        await Brokers.UntilAsync(() => !roster.AreAllPeersCurrent());
     }
 
     [Fact]

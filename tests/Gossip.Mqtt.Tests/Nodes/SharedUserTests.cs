@@ -291,7 +291,7 @@ public sealed class SharedUserTests : IAsyncLifetime
         await _brokers[0].DisposeAsync();
         Assert.False(await OfferAsync(workers[0], "3", default));
 
-        // A worker of release 0.4.0 has its node's name, and is not asked.
+        // A worker that accepts no offers has its node's name, and is not asked.
         Assert.Null(await OfferAsync(workers[0] with { Name = workers[0].Node }, "3", default));
 
         async Task<bool> OfferUntilHandledAsync(string id, CancellationToken stop = default) =>

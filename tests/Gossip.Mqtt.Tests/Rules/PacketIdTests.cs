@@ -75,15 +75,4 @@ public sealed class PacketIdTests
         Assert.Equal(PacketIds.In(0), continued.Doubted);
         Assert.NotEqual(0, continued.Block);
     }
-
-    [Fact]
-    public void Beside_the_older_release_only_the_ids_that_it_releases_are_used()
-    {
-        var continued = PacketIds.Continue(Own, Ended, Reach.OlderRelease, []);
-
-        Assert.Equal(0, continued.Block);
-        Assert.Equal([97, .. PacketIds.In(0)], continued.Doubted.ToList());
-        Assert.Equal((0, 0, ""),
-            (continued.Inbound.Length, continued.Outbound.Length, continued.SentCursor));
-    }
 }

@@ -9,7 +9,7 @@ internal static class Capacity
 {
     private const string Header = "capacity";
 
-    /// <summary>Null for the offer of a release that does not send it.</summary>
+    /// <summary>Null if the header is missing or malformed.</summary>
     public static int? Of(Payload offer) =>
         int.TryParse(offer.HeaderOf(Header), CultureInfo.InvariantCulture, out var capacity)
             ? capacity

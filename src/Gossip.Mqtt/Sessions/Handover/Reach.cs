@@ -8,7 +8,4 @@ internal enum Reach
 
     /// <summary>A listener has not answered, so the client may have been there.</summary>
     Partial,
-
-    /// <summary>A listener of release 0.3.0 is running, which never answers.</summary>
-    OlderRelease,
 }
