@@ -36,12 +36,11 @@ internal sealed class SeatHandshake(
 
     /// <summary>
     /// Whether the peer is an instance of this very database. A copy lists the same keys, but
-    /// nobody renews them there with the original's addresses. Release 0.5.0 does not say why it
-    /// refuses, and may only have lost its connection to the database.
+    /// nobody renews them there with the original's addresses.
     /// </summary>
     private bool IsOwnInstance => ListedSeat is { } seat && seat.Claim != members.Seats!.Claim
         && (!seat.Listens || seat.Address == greeting.ListenAddress.ToStringUtf8())
-        && (!HasDatabaseId || members.Seats.List.StateOf(seat) == SeatState.Held);
+        && members.Seats.List.StateOf(seat) == SeatState.Held;
 
     /// <summary>Returns the peer's seat in this node's database, or null if it needs none.
     /// </summary>
@@ -98,7 +97,7 @@ internal sealed class SeatHandshake(
     /// </summary>
     private TransportException Refuse(string reason)
     {
-        if (isAccepted || members.Seats is null || IsOwnInstance)
+        if (isAccepted || members.Seats is null || IsOwnInstance || !HasDatabaseId)
         {
             return new(
                 $"{connection.RemoteAddress} {reason} One of the two has lost its seat, or uses "
@@ -108,10 +107,8 @@ internal sealed class SeatHandshake(
             };
         }
 
-        var kind = HasDatabaseId || ListedSeat is not null
-            ? PeerProblemKind.DatabaseCopy
-            : PeerProblemKind.EarlierSeat;
-        var problem = new PeerProblem(connection.Peer, connection.RemoteAddress, kind)
+        var problem = new PeerProblem(
+            connection.Peer, connection.RemoteAddress, PeerProblemKind.DatabaseCopy)
         {
             IsOtherDatabase = true,
         };

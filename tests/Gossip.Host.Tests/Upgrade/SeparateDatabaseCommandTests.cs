@@ -43,25 +43,6 @@ public sealed class SeparateDatabaseCommandTests(PostgresServer server)
         Assert.DoesNotContain("hidden", unread, StringComparison.Ordinal);
     }
 
-    [PostgresTheory]
-    [WithRelease(Builds.FirstWithSeats)]
-    public async Task A_service_that_runs_the_release_is_reported_until_its_upgrade(string release)
-    {
-        var (shop, billing) = (await SettingsAsync("shop"), await SettingsAsync("billing"));
-        using var old = await StartAsync(release, shop);
-        await old.PublishAsync(RunningBuild.PublicTopic, "order");
-        var dials = $"bootstrap = [\"{old.Listen}\"]";
-        using var biller = await StartAsync(Builds.Current, $"{billing}, {dials}, {Secret}");
-        await biller.UntilAsync("the refusal", async () =>
-            $"{(await biller.GetAsync("/status"))["problems"]}"
-                .Contains("Upgrade that service", StringComparison.Ordinal));
-
-        dials = $"bootstrap = [\"{biller.Listen}\"]";
-        using var upgraded = await StartAsync(Builds.Current, $"{shop}, {dials}, {Secret}");
-
-        await biller.ExpectAsync(RunningBuild.PublicTopic, ["order"]);
-    }
-
     private async Task<string> SettingsAsync(string name) =>
         $"shared-database = \"{await server.CreateDatabaseAsync()}\", application-name = {name}";
 

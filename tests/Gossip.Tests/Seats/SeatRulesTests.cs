@@ -54,6 +54,27 @@ public sealed class SeatRulesTests
     }
 
     [Theory]
+    [InlineData(1, 2, "Refuse")]
+    [InlineData(1, 0, "Wait")]
+    [InlineData(29, 28, "Wait")]
+    [InlineData(30, 29, "Create")]
+    public void An_outdated_instance_prevents_a_start_only_if_it_renews_its_seat(
+        int secondsSinceRenewal, int waited, string expected)
+    {
+        var seat = Held(2) with
+        {
+            HasOutdatedHolder = true,
+            SinceRenewal = TimeSpan.FromSeconds(secondsSinceRenewal),
+        };
+
+        Assert.Equal(expected, ChooseBeside(seat));
+        Assert.Equal("Create", ChooseBeside(seat with { IsReleased = true }));
+
+        string ChooseBeside(Seat other) =>
+            ListOf(other).Choose("another", TimeSpan.FromSeconds(waited)).GetType().Name;
+    }
+
+    [Theory]
     [InlineData(4, true)]
     [InlineData(5, false)]
     public void An_instance_whose_seat_is_taken_gets_time_to_end_its_handlers(

@@ -197,6 +197,66 @@ public sealed class SeatSchemaTests(PostgresServer server) : IClassFixture<Postg
             options with { ApplicationName = "a\0b\uffff" };
     }
 
+    [StoreFact]
+    public async Task A_start_is_refused_until_an_instance_of_0_5_0_has_ended()
+    {
+        await using var shop = await CreateAsync(server);
+        var first = await shop.StartAsync();
+        await first.PublishAsync(Topic, new Order(1));
+        await first.DisposeAsync();
+        await UntilDisconnectedAsync(shop);
+        await using var outdated = await OccupyAsOutdatedAsync(shop, SeatOf(first));
+
+        var starting = shop.StartAsync(options => options with { ApplicationName = "billing" });
+        await Cluster.UntilAsync(
+            async () =>
+            {
+                await shop.QueryAsync("UPDATE gossip_seats.seats SET renewed_at = now()");
+                return starting.IsCompleted;
+            },
+            () => "The start has not ended.");
+
+        var refusal = await Assert.ThrowsAsync<GossipException>(() => starting);
+        Assert.Equal(GossipErrorCodes.StoreLocked, refusal.Code);
+        Assert.Matches(
+            @"'shop' in seat 1 \(127.0.0.1:1\) runs Gossip 0.5.0.*Stop", refusal.Message);
+        Assert.Equal(1, await shop.CountSeatsAsync());
+        await outdated.CloseAsync();
+        await shop.QueryAsync("UPDATE gossip_seats.seats SET is_released = true");
+        Assert.Equal([1], await ReadAsync(await shop.StartAsync(), 1));
+    }
+
+    [StoreFact]
+    public async Task An_instance_of_0_5_0_that_starts_later_loses_its_seat()
+    {
+        await using var shop = await CreateAsync(server);
+        var (running, other) = (await shop.StartAsync(), await shop.StartAsync());
+        await other.DisposeAsync();
+        await shop.AgeAsync(SeatOf(other), "1 minute");
+        Assert.Empty(shop.Warnings.With("runs Gossip 0.5.0"));
+
+        await using var outdated = await OccupyAsOutdatedAsync(shop, SeatOf(other));
+
+        await UntilAsync(() => shop.Warnings.With("runs Gossip 0.5.0").Length > 0, "no warning");
+        Assert.Equal(0L, await shop.QueryAsync(
+            "SELECT count(*) FROM gossip_seats.seats WHERE holder = 5 AND NOT is_released"));
+        await running.PublishAsync(Topic, new Order(1));
+    }
+
+    /// <summary>Takes a seat as release 0.5.0 does, with a session that holds one lock.</summary>
+    private static async Task<NpgsqlConnection> OccupyAsOutdatedAsync(Instances shop, long seat)
+    {
+        var connection = new NpgsqlConnection($"{shop.Database};Pooling=false");
+        await connection.OpenAsync();
+        await using var taking = new NpgsqlCommand(
+            "SELECT pg_advisory_lock_shared(5); UPDATE gossip_seats.seats SET holder = 5, "
+            + "occupant = 5, number = number + 1, is_released = false, renewed_at = now(), "
+            + $"address = '127.0.0.1:1' WHERE id = {seat}",
+            connection);
+        await taking.ExecuteNonQueryAsync();
+        return connection;
+    }
+
     private static string? NameOf(Instances shop) =>
         new NpgsqlConnectionStringBuilder(shop.Database).Database;
 

@@ -180,6 +180,12 @@ internal sealed class SeatLease : ISeatAdmission, IAsyncDisposable
                 var created = await registry
                     .CreateAsync(signer.Self, signer.ToPem(passphrase), stop).ConfigureAwait(false);
                 return (created, signer);
+            case SeatChoice.Refuse(var seat):
+                throw new StoreException(
+                    StoreFault.Locked,
+                    $"{seat.DescribeOccupant()} runs Gossip 0.5.0, which cannot work together with "
+                    + "this release. Stop all instances of 0.5.0 that use this database, or "
+                    + "upgrade them to 0.6.0 first.");
             default:
                 return null;
         }

@@ -24,6 +24,11 @@ internal static partial class SeatLog
         + "seconds, until that instance returns or its seat becomes vacant.")]
     public static partial void WaitingForSeat(this ILogger logger, long seat, double seconds);
 
+    [LoggerMessage(1604, LogLevel.Warning,
+        "{instance} runs Gossip 0.5.0, which cannot work together with this release, so its seat "
+        + "was taken from it. Stop that instance, or upgrade it.")]
+    public static partial void OutdatedInstanceDismissed(this ILogger logger, string instance);
+
     [LoggerMessage(1610, LogLevel.Information,
         "This instance is connected to seat {seat} through the database, because neither can dial "
         + "the other. Everything works that way, and a direct connection would be faster.")]

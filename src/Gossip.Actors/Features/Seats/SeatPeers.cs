@@ -45,8 +45,8 @@ internal sealed class SeatPeers(
             + $"database, but has no connection with this one ({OwnAddress}), "
             + "so each gets the other's messages only when it catches up.",
             "Allow connections between these addresses, or set listen and advertise to addresses "
-            + "that the instances can reach. Or let both run 0.6.0 or later with database-link on, "
-            + "so that they connect through the database.")
+            + "that the instances can reach. Or turn database-link on in both, so that they "
+            + "connect through the database.")
         {
             Subject = $"seat {seat.Id}",
         };

@@ -42,17 +42,15 @@ internal sealed class SeatQuestions
 
         var region = await Reader.ReadAsync(seat, SeatQueries.ReadRegion, _node.Stopping)
             .ConfigureAwait(false);
-        return region is null ? SharesAlready(seat, topic.Id) : _node.Self.IsInRegion(region);
+        return region is null ? IsVacant(seat) : _node.Self.IsInRegion(region);
     }
 
     /// <summary>
-    /// Release 0.5.0 records no region. Its seat counts if its instance replicates the topic with
-    /// this one, or if it is vacant, because it is then read with the reader's region.
+    /// A seat that release 0.5.0 has left has no stored region. It counts while it is vacant,
+    /// because it is then read with the reader's region.
     /// </summary>
-    private bool SharesAlready(long id, TopicId topic) =>
-        _facts.Seats?.List.Find(id) is { } seat
-        && (_facts.IsVacant(seat.Did)
-            || _facts.HoldingsOf(topic)?.Copies.Any(copy => copy.Did == seat.Did) == true);
+    private bool IsVacant(long id) =>
+        _facts.Seats?.List.Find(id) is { } seat && _facts.IsVacant(seat.Did);
 
     private async Task<SeatAnswer> AskAsync(IReadOnlyCollection<TopicId> topics)
     {

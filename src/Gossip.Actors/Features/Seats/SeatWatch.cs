@@ -143,6 +143,7 @@ internal sealed class SeatWatch(
         }
 
         var clockLead = node.Now.UnixMilliseconds - list.ServerTime;
+        await DismissOutdatedAsync(list, stop).ConfigureAwait(false);
         RememberMembers(list);
         _readings ??= await lease.Registry.ReadReadingsAsync(lease.Own, stop).ConfigureAwait(false);
         await ReadTopicsAsync(list, stop).ConfigureAwait(false);
@@ -156,6 +157,19 @@ internal sealed class SeatWatch(
         };
         facts.Seats = view.After(facts.Seats);
         _changes.Beat();
+    }
+
+    /// <summary>
+    /// Nothing keeps release 0.5.0 from starting later. It stops when it has lost its seat, so the
+    /// running instances need not.
+    /// </summary>
+    private async Task DismissOutdatedAsync(SeatList list, CancellationToken stop)
+    {
+        foreach (var seat in list.FindOutdated())
+        {
+            await lease.Registry.ReleaseAsync(seat, stop).ConfigureAwait(false);
+            node.Logger.OutdatedInstanceDismissed(seat.DescribeOccupant());
+        }
     }
 
     /// <summary>

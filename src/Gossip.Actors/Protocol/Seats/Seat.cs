@@ -7,10 +7,7 @@ namespace Gossip.Actors.Protocol;
 /// <param name="Application">The only application whose instances may run as this node.</param>
 internal sealed record Seat(long Id, Did Did, string Application)
 {
-    /// <summary>
-    /// The address of an occupant that accepts only links through the database. Release 0.5.0 does
-    /// not dial it, because it has no port.
-    /// </summary>
+    /// <summary>The address of an occupant that accepts only links through the database.</summary>
     public const string LinkOnly = "none";
 
     /// <summary>Who has taken the seat last, to run in it or to read it.</summary>
@@ -31,6 +28,9 @@ internal sealed record Seat(long Id, Did Did, string Application)
     /// <summary>Whether the holder is connected to the database.</summary>
     public bool IsLocked { get; init; }
 
+    /// <summary>Whether the holder is connected, and runs release 0.5.0.</summary>
+    public bool HasOutdatedHolder { get; init; }
+
     /// <summary>The time since the holder's last renewal, by the database's clock.</summary>
     public TimeSpan SinceRenewal { get; init; }
 
@@ -50,6 +50,9 @@ internal sealed record Seat(long Id, Did Did, string Application)
 
     /// <summary>Changes when the occupant joins or leaves a topic.</summary>
     public long TopicsVersion { get; init; }
+
+    public string DescribeOccupant() =>
+        $"The instance of '{Application}' in seat {Id}{(Listens ? $" ({Address})" : "")}";
 }
 
 /// <summary>Identifies one taking of a seat.</summary>

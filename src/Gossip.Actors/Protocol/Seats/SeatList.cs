@@ -80,6 +80,13 @@ internal sealed record SeatList(ImmutableArray<Seat> Seats, TimeSpan ServerUptim
             ? null
             : [.. Seats.Where(seat => seat.Id != own.Id && MayRun(seat)).Select(seat => seat.Did)];
 
+    /// <summary>
+    /// Lists the seats in which release 0.5.0 runs. It cannot connect to this release, so both
+    /// would run every consumer group.
+    /// </summary>
+    public IEnumerable<Seat> FindOutdated() =>
+        Seats.Where(seat => seat.HasOutdatedHolder && !IsUnoccupied(seat));
+
     public bool IsTooNew(Seat seat) => seat.Format > Format;
 
     /// <summary>Lists the other seats whose tables exist, and have a known format.</summary>
@@ -104,6 +111,14 @@ internal sealed record SeatList(ImmutableArray<Seat> Seats, TimeSpan ServerUptim
     /// <param name="waited">For how long the instance has been asking.</param>
     public SeatChoice Choose(string application, TimeSpan waited)
     {
+        // Only a renewal shows that an instance is alive. Without one, its seat becomes vacant.
+        if (FindOutdated().MinBy(seat => seat.SinceRenewal) is { } outdated)
+        {
+            return outdated.SinceRenewal < waited
+                ? new SeatChoice.Refuse(outdated)
+                : new SeatChoice.Wait();
+        }
+
         var own = Seats.Where(seat => seat.Application == application && !IsTooNew(seat)).ToList();
         if (own.Where(IsUnoccupied).MinBy(seat => (seat.SinceUse, seat.Id)) is { } lastUsed)
         {
@@ -131,4 +146,6 @@ internal abstract record SeatChoice
     public sealed record Create : SeatChoice;
 
     public sealed record Wait : SeatChoice;
+
+    public sealed record Refuse(Seat Outdated) : SeatChoice;
 }

@@ -93,7 +93,7 @@ internal enum CatchUpMark
     /// <summary>No member answered, and the node went on without one.</summary>
     TimedOut,
 
-    /// <summary>Only release 0.5.0 writes it; see <see cref="TrackedTopic.RepeatsCatchUp"/>.
+    /// <summary>Release 0.5.0 has stored it; see <see cref="TrackedTopic.RepeatsCatchUp"/>.
     /// </summary>
     Repeated,
 }

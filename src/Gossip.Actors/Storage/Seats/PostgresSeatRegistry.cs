@@ -24,12 +24,22 @@ internal sealed class PostgresSeatRegistry(
     private const string Readings = $"{SeatSchema.Name}.readings";
     private const string LeftTopics = $"{SeatSchema.Name}.left_topics";
 
+    /// <summary>
+    /// Release 0.5.0 stores nothing that tells it from 0.6.0. But its sessions hold only the lock
+    /// of the instance, and later ones also that of <see cref="PostgresConnection.Token"/>.
+    /// </summary>
+    private const string OutdatedInstances = $"""
+        SELECT key FROM (SELECT key, count(*) OVER (PARTITION BY pid) AS held
+            FROM ({PostgresSessions.Locks}) AS locks) AS sessions
+        GROUP BY key HAVING max(held) = 1
+        """;
+
     private const string Columns = $"""
         id, did, application, number, holder, occupant, runs, is_released,
         holder IN (SELECT key FROM ({PostgresSessions.Locks}) AS locks),
         extract(epoch FROM clock_timestamp() - renewed_at)::float8,
         extract(epoch FROM clock_timestamp() - used_at)::float8,
-        address, format, topics_version
+        address, format, topics_version, holder IN ({OutdatedInstances})
         """;
 
     private readonly SharedSession<SeatListSession> _turns = new(database, new(database));
@@ -253,6 +263,7 @@ internal sealed class PostgresSeatRegistry(
             Address = row.GetText(11),
             Format = row.GetInt32(12),
             TopicsVersion = row.GetInt64(13),
+            HasOutdatedHolder = row.GetBoolean(14),
         };
 
     private static SeatReading ReadingOf(DbDataReader row) => new(

@@ -137,7 +137,7 @@ internal sealed class LinkTransport(
 
         var failure = link.Answered.IsCompleted
             ? link.Failure
-            : "it does not answer. It may run release 0.5.0, or have database-link turned off";
+            : "it does not answer. It may have database-link turned off";
         if (failure is not null)
         {
             throw new TransportException(
