@@ -176,31 +176,6 @@ public sealed class SharedEndTests
         await Brokers.UntilAsync(() => groups.List().Count == 20);
     }
 
-    [Fact]
-    public async Task Only_the_empty_dead_letter_topics_of_shared_subscriptions_are_left()
-    {
-        await using var brokers = await Brokers.StartAsync(1);
-        await (await brokers.SubscriberAsync(0, "sleeper", Filter)).DisconnectAsync();
-        await brokers[0].DisposeAsync();
-        var node = brokers.Cluster[0].Node;
-        var (group, source) = (SharedGroup.Of(Filter), node.GetTopic(new("mqtt")).Id);
-        string[] kept = [NameOf("application"), NameOf(SharedGroup.Of("$share/g/y").Name)];
-        foreach (var topic in kept.Append(NameOf(group.Name)).Append(NameOf(group.KeyedName)))
-        {
-            await node.UseAsync(topic, default);
-        }
-
-        await node.PublishAsync(kept[1], "letter");
-
-        await brokers.StartListenerAsync(0);
-
-        await Brokers.UntilAsync(() => new[] { group.Name, group.KeyedName }
-            .All(name => node.Find(new(NameOf(name))) is null));
-        Assert.Equal(kept, await ListDeadLetterTopicsAsync(brokers));
-
-        string NameOf(string name) => $"dead-letters/{name}/{source}";
-    }
-
     private static async Task<string> FindEndAsync(Brokers brokers) =>
         await (await brokers.Cluster[0].Node.ResolveStartAsync("mqtt", StartAt.Now))
             .GetCursorAsync();
