@@ -217,9 +217,8 @@ public sealed class HostileSiteTests : IAsyncLifetime
         await peer.SayAsync(peer.Hello() with
         {
             HasGroups = true,
-            TracesEntries = true,
+            Level = ProtocolLimits.Level,
             ExchangesPeers = true,
-            ComparesErasures = true,
         });
         await peer.HearAsync<GossipMessage.Subscribe>();
         return peer;

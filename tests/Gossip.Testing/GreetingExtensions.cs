@@ -7,11 +7,10 @@ internal static class GreetingExtensions
 {
     extension(Greeting)
     {
-        /// <summary>Exchanges greetings as the side that has dialled, and greets first.</summary>
+        /// <summary>Exchanges greetings as the side that has dialled.</summary>
         public static Task<Greeting> ExchangeAsync(
             IConnection connection, LocalGreeting self, Membership members,
             CancellationToken stop) =>
-            Greeting.ExchangeAsync(
-                connection, self, members, readsFirst: false, isAccepted: false, stop);
+            Greeting.ExchangeAsync(connection, self, members, isAccepted: false, stop);
     }
 }

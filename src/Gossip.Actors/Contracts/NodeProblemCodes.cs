@@ -133,6 +133,9 @@ public static class NodeProblemCodes
     /// </summary>
     public const string PeerRefused = "peer-refused";
 
+    /// <summary>A peer is refused, because it runs release 0.5.0 or earlier.</summary>
+    public const string PeerOutdated = "peer-outdated";
+
     /// <summary>An application with a shared database has never reached a bootstrap address.
     /// </summary>
     public const string BootstrapUnanswered = "bootstrap-unanswered";

@@ -213,9 +213,6 @@ public abstract record Effect
     /// <summary>Publishes the messages of own entries again, which a fork has withdrawn.</summary>
     internal sealed record RepublishReturned(TopicId Topic, ImmutableArray<Entry> Entries) : Effect;
 
-    /// <summary>Warns of a revocation that keeps more logs than earlier releases read.</summary>
-    internal sealed record ReportLongRevocation(TopicName Topic, Did Author, int Logs) : Effect;
-
     /// <summary>Joins the schedules that a cluster member has for a carried topic.</summary>
     internal sealed record JoinSchedules(TopicId Topic) : Effect;
 

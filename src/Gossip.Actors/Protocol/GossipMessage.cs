@@ -70,23 +70,20 @@ public abstract record GossipMessage
         string ListenAddress,
         int FrameBytesMax) : GossipMessage
     {
-        /// <summary>Whether the sender reads compressed frames; false if unset.</summary>
-        public bool TakesCompressed { get; init; }
-
-        /// <summary>Whether it also reads those whose derivable hashes are masked.</summary>
-        public bool TakesMaskedHashes { get; init; }
-
-        /// <summary>Whether the sender reads rounds with a key; false if unset.</summary>
-        public bool TakesKeyedRounds { get; init; }
+        /// <inheritdoc cref="ProtocolLimits.Level"/>
+        internal uint Level { get; init; }
 
         /// <summary>
-        /// Whether the sender's rounds compare erasures, and it answers an
-        /// <see cref="ErasureRequest"/>.
+        /// Whether the peer implements only the core of the protocol, as samples/peer.py does.
+        /// docs/internals/protocol.md lists what such a peer is spared.
         /// </summary>
-        public bool ComparesErasures { get; init; }
+        internal bool IsBasic => Level == 0;
 
-        /// <summary>Whether the sender keeps to <see cref="PullRequest.BytesMax"/>.</summary>
-        internal bool LimitsPages { get; init; }
+        /// <summary>Whether the sender runs release 0.5.0 or earlier, and is refused.</summary>
+        internal bool IsOutdated { get; init; }
+
+        /// <summary>Whether the sender reads compressed frames; false if unset.</summary>
+        public bool TakesCompressed { get; init; }
 
         /// <summary>Whether the sender answers a <see cref="PeersRequest"/>.</summary>
         public bool ExchangesPeers { get; init; }
@@ -94,71 +91,17 @@ public abstract record GossipMessage
         /// <summary>Name of the sender's region; empty for none.</summary>
         public string Region { get; init; } = "";
 
-        /// <summary>Whether the sender answers an <see cref="EntryQuery"/>.</summary>
-        public bool TracesEntries { get; init; }
-
-        /// <summary>Whether the sender applies <see cref="CountedRevocations"/>.</summary>
-        internal bool HasFinalRevocations { get; init; }
-
         /// <summary>Whether the sender reads a <see cref="GroupReport"/>.</summary>
         internal bool HasGroups { get; init; }
 
-        /// <summary>Whether it reads partial statuses, and requests for complete ones.</summary>
-        internal bool ReadsPartialStatuses { get; init; }
-
         /// <summary>The sender's <see cref="NodeName"/>; null for none.</summary>
         internal string? Name { get; init; }
-
-        /// <summary>Whether the sender reads <see cref="PeerRemovals"/>.</summary>
-        internal bool RemovesPeers { get; init; }
-
-        /// <inheritdoc cref="Effect.Transmit.HasShortEnvelope"/>
-        internal bool TakesShortEnvelopes { get; init; }
-
-        /// <summary>Whether the sender reads a <see cref="Wire.ShortEntry"/>.</summary>
-        internal bool TakesShortEntries { get; init; }
-
-        /// <summary>Whether the sender reads and sends <see cref="Heads.AwaitsHeads"/>.</summary>
-        internal bool AsksForHeads { get; init; }
-
-        /// <summary>
-        /// Whether the sender's heads have <see cref="LogDigest.Undelivered"/>, and it answers
-        /// <see cref="Heads.IsQuery"/>.
-        /// </summary>
-        internal bool ReportsDelivery { get; init; }
-
-        /// <summary>Whether it reads <see cref="PullRequest.WantsAges"/>.</summary>
-        internal bool TellsAges { get; init; }
-
-        /// <summary>
-        /// Whether it reads <see cref="Subscribe.Limits"/> and
-        /// <see cref="PullRequest.WantsStartsWithin"/>.
-        /// </summary>
-        internal bool ReadsLimits { get; init; }
-
-        /// <summary>Whether it reads <see cref="Ping.KeyUse"/>.</summary>
-        internal bool ReadsKeyUse { get; init; }
-
-        /// <summary>Whether the sender reads the messages of <see cref="LogGuard"/>.</summary>
-        internal bool GuardsLogs { get; init; }
-
-        /// <summary>Whether the sender also reads <see cref="ForkEvidence"/>.</summary>
-        internal bool ReadsForkEvidence { get; init; }
-
-        /// <summary>Whether the sender can replicate memory topics.</summary>
-        internal bool HasMemoryTopics { get; init; }
-
-        /// <summary>Whether its readers accept cursors with a <see cref="LogAnchor"/>.</summary>
-        internal bool ReadsAnchoredCursors { get; init; }
 
         /// <inheritdoc cref="LocalNode.HasNoDisk"/>
         internal bool HasNoDisk { get; init; }
 
         /// <summary>Whether it wants <see cref="Subscribe.Offer"/> from cluster members.</summary>
         internal bool JoinsMemberTopics { get; init; }
-
-        /// <summary>Whether the sender reads <see cref="DirectMessages"/>.</summary>
-        internal bool ReadsDirectMessages { get; init; }
 
         /// <summary>The sender's wall clock in Unix milliseconds; 0 if not given.</summary>
         internal long Time { get; init; }

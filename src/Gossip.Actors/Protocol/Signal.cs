@@ -493,20 +493,8 @@ public abstract record Signal : Akka.Event.IDeadLetterSuppression
     /// <summary>Whether the peer at a link carries a topic that this node carries too.</summary>
     public sealed record Subscribed(Link Link, Did Did, TopicId Topic, bool IsSubscribed) : Signal
     {
-        /// <summary>Whether the peer reads rounds with a key.</summary>
-        public bool TakesKeyedRounds { get; init; }
-
-        /// <summary>Whether the peer compares erasures in rounds.</summary>
-        public bool ComparesErasures { get; init; }
-
-        /// <summary>Whether the peer ignores the limit in bytes of a pull request.</summary>
-        internal bool IgnoresPageLimit { get; init; }
-
-        /// <inheritdoc cref="GossipMessage.Hello.TellsAges"/>
-        internal bool TellsAges { get; init; }
-
-        /// <inheritdoc cref="GossipMessage.Hello.ReadsLimits"/>
-        internal bool ReadsLimits { get; init; }
+        /// <inheritdoc cref="GossipMessage.Hello.IsBasic"/>
+        internal bool IsBasic { get; init; }
 
         /// <summary>
         /// Whether the limits that the peer has for this single topic are shorter than this node's.
@@ -519,19 +507,10 @@ public abstract record Signal : Akka.Event.IDeadLetterSuppression
         /// <summary>Whether the peer is a cluster member.</summary>
         internal bool IsMember { get; init; }
 
-        /// <inheritdoc cref="GossipMessage.Hello.AsksForHeads"/>
-        internal bool AsksForHeads { get; init; }
-
-        /// <inheritdoc cref="GossipMessage.Hello.ReportsDelivery"/>
-        internal bool ReportsDelivery { get; init; }
-
         /// <summary>
         /// The peer's process, if it reads <see cref="GossipMessage.LogGuard"/>; otherwise null.
         /// </summary>
         internal ulong? GuardingInstance { get; init; }
-
-        /// <inheritdoc cref="GossipMessage.Hello.ReadsForkEvidence"/>
-        internal bool ReadsForkEvidence { get; init; }
 
         /// <summary>The peer's instance if it reads direct messages in this topic, or null.
         /// </summary>
@@ -539,9 +518,6 @@ public abstract record Signal : Akka.Event.IDeadLetterSuppression
 
         /// <inheritdoc cref="SharedTopics.TakesPartInGroups"/>
         internal bool TakesPartInGroups { get; init; }
-
-        /// <inheritdoc cref="GossipMessage.Hello.ReadsPartialStatuses"/>
-        internal bool ReadsPartialStatuses { get; init; }
 
         /// <summary>Whether this node dialled the peer.</summary>
         public bool IsOutbound { get; init; }

@@ -196,9 +196,6 @@ public sealed record PolicyView(
     /// <inheritdoc cref="TopicState.IsOverQuota"/>
     internal bool IsOverQuota { get; init; }
 
-    /// <inheritdoc cref="CountedRevocations.IsAnyVoid"/>
-    internal bool IsAnyRevocationVoid { get; init; }
-
     /// <summary>Those that are in force.</summary>
     internal ImmutableArray<InvitationId> Invitations { get; init; } = [];
 
@@ -213,7 +210,6 @@ public sealed record PolicyView(
             RotatedWriters = [.. permissions.RotatedWriters],
             FormerWriters = [.. permissions.FormerWriters],
             RotatedInvitations = [.. permissions.RotatedInvitations],
-            IsAnyRevocationVoid = permissions.IsAnyRevocationVoid,
             CheckpointGrants = [.. permissions.CheckpointGrants],
             MayCheckpoint = permissions.WritesUnder(self) is { } under
                 && permissions.CheckpointGrants.Contains(under),
@@ -342,7 +338,7 @@ public sealed record PeerView(
 
     /// <summary>
     /// Milliseconds by which the peer's clock is ahead of this node's; negative if it is behind.
-    /// Null while the peer is not connected, and for a release that does not send its time.
+    /// Null while the peer is not connected, and for a peer that does not send its time.
     /// </summary>
     public long? ClockOffset { get; init; }
 
@@ -358,9 +354,6 @@ public sealed record PeerView(
 
     /// <summary>Whether this node dials the address; otherwise the peer only claims it.</summary>
     internal bool IsDialed { get; init; }
-
-    /// <inheritdoc cref="GossipMessage.Hello.HasFinalRevocations"/>
-    internal bool HasFinalRevocations { get; init; }
 
     /// <summary>This node's trust in the peer, and the reason.</summary>
     public PeerReputation Reputation { get; init; } = PeerReputation.Unknown;

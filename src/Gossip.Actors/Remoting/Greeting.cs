@@ -39,45 +39,21 @@ internal sealed record Greeting(AkkaAddress Address, bool IsMember)
     /// <summary>Null unless the peer is a member with a seat in another database.</summary>
     public ServiceSeat? ServiceSeat { get; init; }
 
-    /// <summary>
-    /// Exchanges greetings. With <paramref name="readsFirst"/>, this side greets only after the
-    /// peer has, because the <see cref="FirstRelease"/> bans a node that keeps greeting it.
-    /// </summary>
+    /// <summary>Exchanges greetings.</summary>
     /// <exception cref="TransportException">The peer disconnected, or does not greet.</exception>
     public static async Task<Greeting> ExchangeAsync(
-        IConnection connection, LocalGreeting self, Membership members, bool readsFirst,
-        bool isAccepted, CancellationToken stop)
+        IConnection connection, LocalGreeting self, Membership members, bool isAccepted,
+        CancellationToken stop)
     {
         var own = new Membership.Party(self.Did, RandomSource.NextBytes(NonceBytes));
-        var ownGreeting = self.Encode(own.Nonce, members.DatabaseId);
-        if (!readsFirst)
-        {
-            await connection.SendAsync([ownGreeting], stop).ConfigureAwait(false);
-        }
-
+        await connection.SendAsync([self.Encode(own.Nonce, members.DatabaseId)], stop)
+            .ConfigureAwait(false);
         var greeting = await ReceiveAsync(connection, Wire.Proto.Greeting.Parser, stop)
             .ConfigureAwait(false);
-
-        // A hello or a goodbye also parses as a greeting, but as one without a process.
-        if (greeting.Process == 0 && FirstRelease.BeginsWith(greeting.ToByteArray()))
-        {
-            if (readsFirst && !self.IsProbe)
-            {
-                await FirstRelease.SayGoodbyeAsync(connection, stop).ConfigureAwait(false);
-            }
-
-            throw FirstRelease.Refusal(connection);
-        }
-
         if (!greeting.Refusal.IsEmpty)
         {
             throw new TransportException(
                 $"{connection.RemoteAddress} refused the connection: {Show(greeting.Refusal)}");
-        }
-
-        if (readsFirst)
-        {
-            await connection.SendAsync([ownGreeting], stop).ConfigureAwait(false);
         }
 
         var address = AddressIn(greeting, connection);
@@ -301,9 +277,6 @@ internal sealed record LocalGreeting(Did Did, string ListenAddress, int Process)
 
     /// <summary>Its clock; null if it sends no time.</summary>
     public TimeProvider? Time { get; init; }
-
-    /// <summary>Whether it only checks the peer, and so sends nothing to a first release.</summary>
-    public bool IsProbe { get; init; }
 
     /// <summary>See <see cref="KnownMemberList"/>; null if it exchanges no such list.</summary>
     public KeyValuePair<Did, long>[]? KnownMembers { get; init; }

@@ -28,7 +28,6 @@ internal sealed class PeerConnections(
     private readonly TaskCompletionSource _accepting =
         new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    private readonly FirstReleasePeers _firstRelease = new(clock);
     private readonly Lock _gate = new();
     private long _last;
     private long _dropped;
@@ -58,12 +57,6 @@ internal sealed class PeerConnections(
 
     /// <summary>Called when a connection has reached a limit, with a description.</summary>
     public Action<LimitKind, string> Exceeded { get; set; } = (_, _) => { };
-
-    /// <summary>
-    /// Called when a peer of the <see cref="FirstRelease"/> was refused, with its key, its address,
-    /// and whether to warn the operator.
-    /// </summary>
-    public Action<Did, string, bool> RefusedFirstRelease { get; set; } = (_, _, _) => { };
 
     /// <summary>Called with the key and address of a peer that members-only excludes.</summary>
     public Action<Did, string, PeerProblem?> RefusedStranger { get; set; } = (_, _, _) => { };
@@ -274,22 +267,13 @@ internal sealed class PeerConnections(
         using var late = new CancellationTokenSource(options.Times.HandshakeTimeout, clock.Time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(late.Token, stop);
         var allowance = Counts.Enter(connection.Peer, isAccepted, out var full);
-
-        // Two nodes never wait for each other: the one that was upgraded has started a new process,
-        // which has not seen the other run the first release.
-        var readsFirst = _firstRelease.Contains(connection.Peer);
         try
         {
             if (allowance is null)
             {
                 var refusal = $"{full.Reason} is reached";
                 Exceeded(full.Limit, $"{connection.RemoteAddress}: {refusal}");
-                if (!readsFirst)
-                {
-                    await Greeting.RefuseAsync(connection, refusal, either.Token)
-                        .ConfigureAwait(false);
-                }
-
+                await Greeting.RefuseAsync(connection, refusal, either.Token).ConfigureAwait(false);
                 throw new TransportException(refusal);
             }
 
@@ -301,10 +285,9 @@ internal sealed class PeerConnections(
 
             var own = self with { KnownMembers = KnownMembers?.Invoke(), Evidence = Evidence };
             var greeting = await Greeting
-                .ExchangeAsync(connection, own, members, readsFirst, isAccepted, either.Token)
+                .ExchangeAsync(connection, own, members, isAccepted, either.Token)
                 .ConfigureAwait(false);
             KeepLatestHolder(connection, greeting.ServiceSeat);
-            _firstRelease.Remove(connection.Peer);
             Greeted(connection.Peer, greeting.Problem);
             var (address, isMember) = greeting;
             return new(this, Interlocked.Increment(ref _last), connection, address, isMember)
@@ -318,12 +301,7 @@ internal sealed class PeerConnections(
         }
         catch (Exception e)
         {
-            if (e is TransportException { IsFirstRelease: true })
-            {
-                var warns = _firstRelease.Add(connection.Peer);
-                RefusedFirstRelease(connection.Peer, connection.RemoteAddress, warns);
-            }
-            else if (e is TransportException { IsStranger: true } stranger)
+            if (e is TransportException { IsStranger: true } stranger)
             {
                 RefusedStranger(connection.Peer, connection.RemoteAddress, stranger.Problem);
             }

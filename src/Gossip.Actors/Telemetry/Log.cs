@@ -175,17 +175,6 @@ internal static partial class Log
         "A change to the list of bans was not saved and may be lost at the next start: {reason}")]
     public static partial void ExclusionNotKept(this ILogger logger, string reason);
 
-    [LoggerMessage(124, LogLevel.Warning,
-        "Peer {peer} at {address} is refused because it {advice}")]
-    public static partial void FirstReleaseRefused(
-        this ILogger logger, Did peer, string address, string advice);
-
-    [LoggerMessage(
-        125, LogLevel.Information,
-        "The ban of {peer} was lifted. The first release of Gossip (commit 228347b) imposed such "
-        + "bans when it mistook the greeting of a later release for abuse.")]
-    public static partial void FirstReleaseBanDropped(this ILogger logger, Did peer);
-
     [LoggerMessage(
         126, LogLevel.Information, "Cannot connect to {address} and will keep trying: {reason}")]
     private static partial void DialFailed(this ILogger logger, string address, string reason);
@@ -230,13 +219,6 @@ internal static partial class Log
     [LoggerMessage(135, LogLevel.Information,
         "Log {log} was ended by its author before slot {slot}.")]
     private static partial void LogEnded(this ILogger logger, string log, long slot);
-
-    [LoggerMessage(1111, LogLevel.Warning,
-        "The revocation of {author} keeps {logs} logs of topic '{topic}'. Nodes of version 0.3.0 "
-        + "and earlier keep only the longest {limit}, and withdraw the others. Upgrade all nodes "
-        + "of the topic before they receive this revocation.")]
-    public static partial void RevocationIsLong(
-        this ILogger logger, Did author, int logs, TopicName topic, int limit);
 
     [LoggerMessage(1112, LogLevel.Warning,
         "The system clock is behind the times in this node's store ({offset}). Either it is wrong "

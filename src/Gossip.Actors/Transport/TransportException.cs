@@ -13,9 +13,6 @@ public sealed class TransportException(string message, Exception? inner = null)
     /// <summary>Whether the address leads back to the node that dialled it.</summary>
     internal bool IsSelf { get; init; }
 
-    /// <summary>Whether the peer runs the first release, which this one cannot talk to.</summary>
-    internal bool IsFirstRelease { get; init; }
-
     /// <summary>Whether this node refused the peer because it is not a cluster member.</summary>
     internal bool IsStranger { get; init; }
 

@@ -79,6 +79,8 @@ internal static class DiagnosisRules
         Obstacle("P14", "The other node has banned or blocked this node.",
             problem => problem.Kind == PeerProblemKind.BarredByPeer,
             "the operator of the other node"),
+        Obstacle("P15", "The other node runs a release that is too old.",
+            problem => problem.Kind == PeerProblemKind.Outdated, "the operator of the other node"),
         new("P1", Stage.Connection, "The node is unreachable at its address.", ThatNode,
             f => !f.IsThere(EntryState.NotConnected) || IsExplained(f) || !HasAddress(f) ? null
                 : $"{f.Peer!.Address}: {f.Peer.LastError ?? "not connected"}"),
@@ -186,7 +188,7 @@ internal static class DiagnosisRules
             IsLast = true,
         },
         new("K5", Stage.Connection,
-            "The node runs an earlier version that does not support this query.",
+            "The node is a basic peer, which does not support this query.",
             ThatNode, f => f.IsThere(EntryState.NotSupported)
                 ? "it did not announce support when it connected" : null)
         {

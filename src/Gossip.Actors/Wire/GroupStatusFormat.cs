@@ -81,7 +81,7 @@ internal static class GroupStatusFormat
                     age = reader.Varint;
                     break;
                 case Proto.GroupReport.RequestFieldNumber:
-                    request = (StatusRequest)Math.Min(reader.Varint, (ulong)StatusRequest.Lasting);
+                    request = (StatusRequest)Math.Min(reader.Varint, (ulong)StatusRequest.Relayed);
                     break;
             }
         }
@@ -96,7 +96,7 @@ internal static class GroupStatusFormat
 
     /// <summary>
     /// Leaving out progress is safe: it can only repeat messages. What a start skips has a field,
-    /// because nodes of release 0.2.0 could not take it back if the start loses.
+    /// so that it can be taken back if the start loses.
     /// </summary>
     public static (byte[] Bytes, bool IsTruncated) Encode(GroupStatus status)
     {
@@ -294,7 +294,7 @@ internal static class GroupStatusFormat
                 : null,
         };
 
-        // A node of release 0.2.0 passes a deletion on as a reset of a group that exists.
+        // A store of release 0.2.0 can hold a deletion as a reset of a group that exists.
         var isDeleted = epoch.Id == GroupEpoch.DeletedId;
         return new()
         {

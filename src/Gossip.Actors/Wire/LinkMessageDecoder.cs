@@ -12,20 +12,8 @@ internal static class LinkMessageDecoder
     public static GossipMessage.Hello Hello(ReadOnlyMemory<byte> body)
     {
         var (version, frameBytesMax, instance) = (0UL, 0UL, 0UL);
-        var (takesCompressed, takesKeyedRounds, exchangesPeers) = (false, false, false);
-        var (tracesEntries, takesMaskedHashes) = (false, false);
         ReadOnlyMemory<byte> network = default, key = default, nonce = default, address = default;
-        ReadOnlyMemory<byte> region = default;
-        var comparesErasures = false;
-        var (limitsPages, hasGroups) = (false, false);
-        var readsPartialStatuses = false;
-        var hasFinalRevocations = false;
-        var reportsDelivery = false;
-        var hasMemoryTopics = false;
-        var tellsAges = false;
-        var (takesShortEnvelopes, takesShortEntries, asksForHeads) = (false, false, false);
-        var (removesPeers, guardsLogs) = (false, false);
-        ReadOnlyMemory<byte> name = default;
+        ReadOnlyMemory<byte> region = default, name = default;
         var reader = new ProtobufReader(body);
         while (reader.Next())
         {
@@ -52,69 +40,20 @@ internal static class LinkMessageDecoder
                 case Proto.Hello.FrameBytesMaxFieldNumber:
                     frameBytesMax = reader.Varint;
                     break;
-                case Proto.Hello.TakesCompressedFieldNumber:
-                    takesCompressed = reader.Varint != 0;
-                    break;
-                case Proto.Hello.TakesKeyedRoundsFieldNumber:
-                    takesKeyedRounds = reader.Varint != 0;
-                    break;
-                case Proto.Hello.ComparesErasuresFieldNumber:
-                    comparesErasures = reader.Varint != 0;
-                    break;
-                case Proto.Hello.FinalRevocationsFieldNumber:
-                    hasFinalRevocations = reader.Varint != 0;
-                    break;
-                case Proto.Hello.ExchangesPeersFieldNumber:
-                    exchangesPeers = reader.Varint != 0;
-                    break;
                 case Proto.Hello.RegionFieldNumber:
                     region = reader.Bytes;
-                    break;
-                case Proto.Hello.LimitsPagesFieldNumber:
-                    limitsPages = reader.Varint != 0;
-                    break;
-                case Proto.Hello.HasMemoryTopicsFieldNumber:
-                    hasMemoryTopics = reader.Varint != 0;
-                    break;
-                case Proto.Hello.HasGroupsFieldNumber:
-                    hasGroups = reader.Varint != 0;
-                    break;
-                case Proto.Hello.ReadsPartialStatusesFieldNumber:
-                    readsPartialStatuses = reader.Varint != 0;
                     break;
                 case Proto.Hello.NameFieldNumber:
                     name = reader.Bytes;
                     break;
-                case Proto.Hello.RemovesPeersFieldNumber:
-                    removesPeers = reader.Varint != 0;
-                    break;
-                case Proto.Hello.GuardsLogsFieldNumber:
-                    guardsLogs = reader.Varint != 0;
-                    break;
-                case Proto.Hello.TakesShortEnvelopesFieldNumber:
-                    takesShortEnvelopes = reader.Varint != 0;
-                    break;
-                case Proto.Hello.TakesShortEntriesFieldNumber:
-                    takesShortEntries = reader.Varint != 0;
-                    break;
-                case Proto.Hello.TellsAgesFieldNumber:
-                    tellsAges = reader.Varint != 0;
-                    break;
-                case Proto.Hello.AsksForHeadsFieldNumber:
-                    asksForHeads = reader.Varint != 0;
-                    break;
-                case Proto.Hello.ReportsDeliveryFieldNumber:
-                    reportsDelivery = reader.Varint != 0;
-                    break;
-                case Proto.Hello.TracesEntriesFieldNumber:
-                    tracesEntries = reader.Varint != 0;
-                    break;
-                case Proto.Hello.TakesMaskedHashesFieldNumber:
-                    takesMaskedHashes = reader.Varint != 0;
-                    break;
             }
         }
 
+        // Every release sets the first flag. Release 0.6.0 adds the second, and sends no level.
+        var isRelease = IsSet(Proto.Hello.TracesEntriesFieldNumber);
+        var level = Math.Max(
+            (uint)Math.Min(NumberIn(body, Proto.Hello.LevelFieldNumber), uint.MaxValue),
+            isRelease && IsSet(Proto.Hello.ReadsForkEvidenceFieldNumber) ? 1u : 0u);
         return new(
             checked((int)version),
             Text(network, ProtocolLimits.NetworkBytesMax),
@@ -131,35 +70,18 @@ internal static class LinkMessageDecoder
                     + $"{frameBytesMax}."))
         {
             Time = TimeIn(body, Proto.Hello.TimeMsFieldNumber),
-            TakesCompressed = takesCompressed,
-            LimitsPages = limitsPages,
-            TakesMaskedHashes = takesMaskedHashes,
-            TakesKeyedRounds = takesKeyedRounds,
-            ComparesErasures = comparesErasures,
-            HasFinalRevocations = hasFinalRevocations,
-            ExchangesPeers = exchangesPeers,
+            Level = level,
+            IsOutdated = isRelease && level == 0,
+            TakesCompressed = IsSet(Proto.Hello.TakesCompressedFieldNumber),
+            ExchangesPeers = IsSet(Proto.Hello.ExchangesPeersFieldNumber),
+            HasGroups = IsSet(Proto.Hello.HasGroupsFieldNumber),
+            HasNoDisk = IsSet(Proto.Hello.HasNoDiskFieldNumber),
+            JoinsMemberTopics = IsSet(Proto.Hello.JoinsMemberTopicsFieldNumber),
             Region = Text(region, ProtocolLimits.RegionBytesMax),
-            TracesEntries = tracesEntries,
-            HasMemoryTopics = hasMemoryTopics,
-            HasGroups = hasGroups,
-            ReadsPartialStatuses = readsPartialStatuses,
-            TakesShortEnvelopes = takesShortEnvelopes,
-            TakesShortEntries = takesShortEntries,
-            TellsAges = tellsAges,
-            ReadsLimits = NumberIn(body, Proto.Hello.ReadsLimitsFieldNumber) != 0,
-            ReadsKeyUse = NumberIn(body, Proto.Hello.ReadsKeyUseFieldNumber) != 0,
-            HasNoDisk = NumberIn(body, Proto.Hello.HasNoDiskFieldNumber) != 0,
-            JoinsMemberTopics = NumberIn(body, Proto.Hello.JoinsMemberTopicsFieldNumber) != 0,
-            ReadsDirectMessages = NumberIn(body, Proto.Hello.ReadsDirectMessagesFieldNumber) != 0,
-            ReadsForkEvidence = NumberIn(body, Proto.Hello.ReadsForkEvidenceFieldNumber) != 0,
-            ReadsAnchoredCursors =
-                NumberIn(body, Proto.Hello.ReadsAnchoredCursorsFieldNumber) != 0,
-            AsksForHeads = asksForHeads,
-            ReportsDelivery = reportsDelivery,
             Name = NodeName.Read(name.Span),
-            RemovesPeers = removesPeers,
-            GuardsLogs = guardsLogs,
         };
+
+        bool IsSet(int field) => NumberIn(body, field) != 0;
     }
 
     /// <summary>Empty if it is none: people read it in their terminals.</summary>

@@ -77,24 +77,7 @@ public sealed class BootstrapCheckTests
         Assert.Equal(FindingLevel.Ok, finding.Level);
     }
 
-    [Fact]
-    public async Task A_node_of_the_first_release_causes_a_warning()
-    {
-        using var peer = new RecordedPeer();
-        await using var listener = await peer.Transport.ListenAsync("127.0.0.1:0", default);
-
-        var check = CheckAsync(listener.Address);
-        var sent = await RecordedPeer.ReplayAsync(
-            await listener.AcceptAsync(default).WaitAsync(GossipProcess.Deadline),
-            RecordedPeer.Hello);
-        var finding = await check;
-
-        Assert.Null(sent);
-        Assert.Equal(FindingLevel.Warning, finding.Level);
-        Assert.Equal($"{listener.Address} {Actors.Remoting.FirstRelease.Advice}", finding.Text);
-    }
-
-    internal static async Task<Finding> CheckAsync(
+    private static async Task<Finding> CheckAsync(
         string address, TransportKind transport = TransportKind.Tcp)
     {
         var options = new GossipOptions

@@ -1,46 +1,51 @@
+using Google.Protobuf;
 using Gossip.Actors.Keys;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Transport;
+using Gossip.Actors.Wire;
 using Gossip.Tests;
+using Gossip.Tests.Hostile;
 using Gossip.Tests.Nodes;
+using Proto = Gossip.Actors.Wire.Proto;
 
 namespace Gossip.Host.Tests.Upgrade;
 
-/// <summary>Stands in for a node of release 228347b by replaying its first frame.</summary>
+/// <summary>Stands in for a node of release 0.5.0 by replaying its hello.</summary>
 internal sealed class RecordedPeer : IDisposable
 {
-    /// <summary>The hello with which that release begins a connection.</summary>
-    public const string Hello = "228347b-hello.hex";
+    public RecordedPeer() => Transport = RawSession.CreateTransport(Keys);
 
-    /// <summary>The goodbye that it sends instead to a peer that it has banned.</summary>
-    public const string Banned = "228347b-banned.hex";
+    public P256Signer Keys { get; } = P256Signer.Generate();
 
-    private readonly P256Signer _keys = P256Signer.Generate();
-
-    public RecordedPeer() => Transport = new(_keys, RigDefaults.Times, new(), TimeProvider.System);
-
-    public Did Did => _keys.Self;
+    public Did Did => Keys.Self;
 
     public TcpTransport Transport { get; }
 
     public static string PathOf(string recording) =>
         Path.Combine(SourceTree.Root, "tests/Gossip.Host.Tests/Upgrade/Recorded", recording);
 
-    /// <summary>
-    /// Sends a recorded frame and closes the connection after the answer, as that release does.
-    /// </summary>
-    /// <returns>The other side's first frame, or null if it sent none.</returns>
-    public static async Task<ReadOnlyMemory<byte>?> ReplayAsync(
-        IConnection connection, string recording)
+    public static byte[] Read(string recording) =>
+        Convert.FromHexString(File.ReadAllText(PathOf(recording)).Trim());
+
+    /// <summary>Sends the hello, and returns what the node says up to its verdict.</summary>
+    public async Task<List<GossipMessage>> ReplayAsync(RawSession session)
     {
-        await using (connection)
+        // The key must be that of the connection, and each test class has its own network.
+        var frame = Proto.Frame.Parser.ParseFrom(Read("cf43580c-hello.hex"));
+        frame.Hello.Key = ByteString.CopyFrom(Did.Key);
+        frame.Hello.Network = ByteString.CopyFromUtf8(RigDefaults.Network);
+        await session.SendAsync([frame.ToByteArray()], default);
+
+        var heard = new List<GossipMessage>();
+        while (heard is not [.., GossipMessage.Goodbye or GossipMessage.Hello]
+            && await session.ReceiveAsync(default) is { } answer)
         {
-            var frame = Convert.FromHexString(
-                (await File.ReadAllTextAsync(PathOf(recording))).Trim());
-            await connection.SendAsync([frame], default);
-            return await connection.ReceiveAsync(default);
+            var read = MessageCodec.Decode(answer, null, new Actors.GossipLimitOptions());
+            heard.Add(Assert.IsType<DecodeResult.Read>(read).Message);
         }
+
+        return heard;
     }
 
-    public void Dispose() => _keys.Dispose();
+    public void Dispose() => Keys.Dispose();
 }

@@ -1,129 +1,126 @@
 using Gossip.Actors;
-using Gossip.Actors.Keys;
 using Gossip.Actors.Protocol;
-using Gossip.Actors.Remoting;
-using Gossip.Actors.Transport;
-using Gossip.Actors.Wire;
 using Gossip.Tests;
+using Gossip.Tests.Hostile;
 using Gossip.Tests.Nodes;
+using Gossip.Tests.Protocol;
 
 namespace Gossip.Host.Tests.Upgrade;
 
-/// <summary>Checks how a node treats the frames that were recorded from release 228347b.</summary>
+/// <summary>Checks how a node treats the hellos that were recorded from old releases.</summary>
 [Slow]
-public sealed class VersionRefusalTests
+public sealed class VersionRefusalTests : IAsyncLifetime, IDisposable
 {
-    [Theory]
-    [InlineData(RecordedPeer.Hello, true)]
-    [InlineData(RecordedPeer.Hello, false)]
-    [InlineData(RecordedPeer.Banned, true)]
-    [InlineData(RecordedPeer.Banned, false)]
-    public async Task The_first_release_is_greeted_once_and_causes_one_warning(
-        string recording, bool nodeDials)
+    private const string Advice =
+        "Stop all nodes and upgrade them together, or first upgrade them to 0.6.0 one at a time.";
+
+    private readonly CapturedLog _log = new();
+    private readonly RecordedPeer _peer = new();
+    private readonly Cluster _cluster;
+
+    public VersionRefusalTests() => _cluster = new(onDisk: false) { Logs = _log };
+
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    public async Task DisposeAsync() => await _cluster.DisposeAsync();
+
+    public void Dispose()
     {
-        using var log = new CapturedLog();
-        using var peer = new RecordedPeer();
-        await using var listener = await peer.Transport.ListenAsync("127.0.0.1:0", default);
-        await using var cluster = new Cluster(onDisk: true) { Logs = log };
-        var node = await StartAsync(cluster);
-        if (nodeDials)
+        _peer.Dispose();
+        _log.Dispose();
+    }
+
+    [Fact]
+    public async Task A_member_of_0_5_0_is_refused_and_is_a_problem_until_it_is_upgraded()
+    {
+        var node = await StartAsync(options => options with { Members = [_peer.Did] });
+        for (var attempt = 0; attempt < 5; attempt++)
         {
-            node.Discover(listener.Address);
+            await DialAndExpectRefusalAsync(node);
         }
 
-        var answers = new List<GoodbyeCode?>();
-        for (var count = 1; count <= 3; count++)
-        {
-            var connection = nodeDials
-                ? await listener.AcceptAsync(default).WaitAsync(GossipProcess.Deadline)
-                : await peer.Transport.DialAsync(node.Address!, default);
-            answers.Add(GoodbyeIn(await RecordedPeer.ReplayAsync(connection, recording)));
-            await UntilRefusedAsync(node, count);
-        }
+        await ExpectProblemAsync(node);
+        Assert.Equal(5, node.Status().Counters["refused.version-wrong"]);
 
-        Assert.Equal([null, GoodbyeCode.WrongVersion, GoodbyeCode.WrongVersion], answers);
-        Assert.Matches(
-            $@"^Warning: Peer {peer.Did} at 127\.0\.0\.1:\d+ .*228347b.* Upgrade that node\.$",
-            Assert.Single(log.LinesWith("Warning: ")));
-        Assert.Equal(nodeDials ? 1 : 0, log.LinesWith("Cannot connect").Length);
+        await using var upgraded = await HostilePeer.MeetAsync(
+            node.Address!, _peer.Keys, hello => hello with { Level = ProtocolLimits.Level });
+        await UntilAsync(() => FindProblem(node) is null, "the problem has not ended");
+        Assert.Empty(node.Status().PeerWarnings);
+    }
+
+    [Fact]
+    public async Task A_node_of_0_5_0_at_a_bootstrap_address_is_refused_and_is_a_problem()
+    {
+        await using var listener = await _peer.Transport.ListenAsync("127.0.0.1:0", default);
+        var node = await StartAsync(options => options with { Bootstrap = [listener.Address] });
+
+        await using var session = await RawSession.AcceptAsync(listener, _peer.Keys, default);
+        Assert.NotNull(await session.ReceiveAsync(default));
+        ExpectRefusal(await _peer.ReplayAsync(session));
+
+        await ExpectProblemAsync(node);
+    }
+
+    [Fact]
+    public async Task A_stranger_of_0_5_0_is_refused_and_listed_but_is_no_problem()
+    {
+        var node = await StartAsync(options => options);
+
+        await DialAndExpectRefusalAsync(node);
+
+        await UntilAsync(() => !node.Status().PeerWarnings.IsEmpty, "no peer is listed");
+        Assert.Contains(Advice, node.Status().PeerWarnings[0], StringComparison.Ordinal);
+        Assert.Null(FindProblem(node));
+    }
+
+    [Fact]
+    public async Task A_node_of_228347b_is_disconnected_after_the_greeting_without_a_penalty()
+    {
+        var node = await StartAsync(options => options);
+        await using var connection = await _peer.Transport.DialAsync(node.Address!, default);
+
+        await connection.SendAsync([RecordedPeer.Read("228347b-hello.hex")], default);
+
+        Assert.NotNull(await connection.ReceiveAsync(default));
+        Assert.Null(await connection.ReceiveAsync(default));
+        Assert.Empty(node.Peers());
+    }
+
+    private static NodeProblem? FindProblem(GossipNode node) =>
+        node.Status().Problems.SingleOrDefault(problem => problem.Code == "peer-outdated");
+
+    private static Task UntilAsync(Func<bool> condition, string failure) =>
+        Cluster.UntilAsync(() => Task.FromResult(condition()), () => failure);
+
+    /// <summary>A hello before the goodbye would make the old node dial again at once.</summary>
+    private static void ExpectRefusal(List<GossipMessage> heard)
+    {
+        var goodbye = Assert.IsType<GossipMessage.Goodbye>(Assert.Single(heard));
+        Assert.Equal(GoodbyeCode.WrongVersion, goodbye.Code);
+        Assert.EndsWith(Advice, goodbye.Reason, StringComparison.Ordinal);
+    }
+
+    /// <summary>A node that lists members does not take every peer on this machine for one.
+    /// </summary>
+    private Task<GossipNode> StartAsync(Func<GossipOptions, GossipOptions> change) =>
+        _cluster.StartAsync("node", options =>
+            change(options with { Times = RigDefaults.Times, Members = [Some.Author(1)] }));
+
+    private async Task DialAndExpectRefusalAsync(GossipNode node)
+    {
+        await using var session =
+            await RawSession.OpenAsync(_peer.Transport, _peer.Keys, node.Address!, default);
+        ExpectRefusal(await _peer.ReplayAsync(session));
+    }
+
+    private async Task ExpectProblemAsync(GossipNode node)
+    {
+        await UntilAsync(
+            () => FindProblem(node) is not null && _log.LinesWith("Warning: The node ").Length > 0,
+            "no problem is reported and logged");
+        var problem = FindProblem(node)!;
+        Assert.Equal(($"{_peer.Did}", Advice), (problem.Subject, problem.Remedy));
+        Assert.Single(_log.LinesWith("runs Gossip 0.5.0 or earlier"));
         Assert.All(node.Peers(), listed => Assert.Equal(PeerReputation.Unknown, listed.Reputation));
-        Assert.Equal(0, node.Status().Counters["peers-quarantined"]);
-    }
-
-    [Fact]
-    public async Task A_refused_peer_is_greeted_again_after_its_upgrade()
-    {
-        using var keys = P256Signer.Generate();
-        var transport = new TcpTransport(keys, RigDefaults.Times, new(), TimeProvider.System);
-        await using var cluster = new Cluster(onDisk: false);
-        var node = await StartAsync(cluster);
-        await RecordedPeer.ReplayAsync(
-            await transport.DialAsync(node.Address!, default), RecordedPeer.Hello);
-        await UntilRefusedAsync(node, 1);
-
-        await using (var upgraded = await transport.DialAsync(node.Address!, default))
-        {
-            var greeting = await Greeting.ExchangeAsync(
-                upgraded, new(keys.Self, "", 1), new([], null, false), default);
-            Assert.Equal(node.Address, RemoteAddress.ListenAddressOf(greeting.Address));
-
-            // The node reads this frame, and disconnects, only after it has finished greeting.
-            await upgraded.SendAsync([new byte[] { 0xff }], default);
-            Assert.Null(await upgraded.ReceiveAsync(default));
-        }
-
-        // From now on the node greets without waiting for the peer.
-        await using var next = await transport.DialAsync(node.Address!, default);
-        Assert.NotNull(await next.ReceiveAsync(default));
-    }
-
-    [Fact]
-    public void Warnings_beyond_the_rate_limit_are_postponed()
-    {
-        var time = new ManualTime();
-        var peers = new FirstReleasePeers(new(time));
-        var keys = NewKeys(FirstReleasePeers.WarningsPerMinuteMax + 1);
-
-        Assert.Equal(keys[..^1], keys.Where(peers.Add).ToArray());
-        time.Seconds += 60;
-        Assert.Equal(keys[^1..], keys.Where(peers.Add).ToArray());
-    }
-
-    [Fact]
-    public void The_oldest_peer_is_forgotten_when_the_list_is_full()
-    {
-        var peers = new FirstReleasePeers(new(new ManualTime()));
-        var keys = NewKeys(FirstReleasePeers.PeersMax + 1);
-
-        Array.ForEach(keys, key => peers.Add(key));
-
-        Assert.Equal(keys[1..], keys.Where(peers.Contains));
-    }
-
-    private static Task<GossipNode> StartAsync(Cluster cluster) =>
-        cluster.StartAsync("node", options => options with { Times = RigDefaults.Times });
-
-    private static Task UntilRefusedAsync(GossipNode node, int count) => Cluster.UntilAsync(
-        () => Task.FromResult(node.Status().Counters["refused.version-wrong"] >= count),
-        () => $"fewer than {count} refusals of the version");
-
-    /// <summary>Returns the code of a goodbye, or null for any other frame.</summary>
-    private static GoodbyeCode? GoodbyeIn(ReadOnlyMemory<byte>? frame) =>
-        MessageCodec.Decode(frame!.Value, null, new GossipLimitOptions())
-            is DecodeResult.Read { Message: GossipMessage.Goodbye goodbye }
-            ? goodbye.Code
-            : null;
-
-    private static Did[] NewKeys(int count) => [.. Enumerable.Range(0, count).Select(_ =>
-    {
-        using var keys = P256Signer.Generate();
-        return keys.Self;
-    })];
-
-    private sealed class ManualTime : TimeProvider
-    {
-        public long Seconds { get; set; }
-
-        public override long GetTimestamp() => Seconds * TimestampFrequency;
     }
 }

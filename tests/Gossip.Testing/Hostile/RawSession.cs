@@ -80,6 +80,18 @@ internal sealed class RawSession : IConnection
         }
     }
 
+    /// <summary>As a peer that a node has dialed. Receive before you send.</summary>
+    public static async Task<RawSession> AcceptAsync(
+        IListener listener, P256Signer keys, CancellationToken stop)
+    {
+        var self = new LocalGreeting(keys.Self, listener.Address, 1);
+        var connection = await listener.AcceptAsync(stop);
+        var greeting = await Greeting.ExchangeAsync(
+            connection, self, new([], null, isOpen: false), isAccepted: true, stop);
+        await connection.SendAsync([RemotePduWriter.Associate(self.Address, self.Process)], stop);
+        return new(connection, self.Address, greeting.Address);
+    }
+
     /// <summary>Of an actor below the sessions of a node.</summary>
     public static string PathAt(AkkaAddress node, string name) =>
         $"{node.WithProtocol("akka." + node.Protocol)}/user/gossip/sessions/{name}";

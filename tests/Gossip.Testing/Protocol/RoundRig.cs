@@ -64,8 +64,7 @@ internal sealed class RoundRig
             Tell(side, new Signal.TopicCarried(id, topic));
             Tell(side, new Signal.Subscribed(side.Link, _sides[^side.Number].Did, id, true)
             {
-                TakesKeyedRounds = _isKeyed,
-                ComparesErasures = _isKeyed,
+                IsBasic = !_isKeyed,
             });
             digests.ToList().ForEach(digest => Tell(side, new Signal.Advanced(id, digest)));
         }

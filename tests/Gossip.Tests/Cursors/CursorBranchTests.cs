@@ -184,10 +184,9 @@ public sealed class CursorBranchTests
     public async Task A_released_cursor_still_covers_its_slots()
     {
         var earlier = await OpenAsync(Lost);
-        earlier.AreAnchorsUnderstood = false;
         var kept = Write("kept", 10, 50, 60, 70, 80);
 
-        var read = await ResumeAsync(await OpenAsync(kept), await EndOfAsync(earlier));
+        var read = await ResumeAsync(await OpenAsync(kept), await ReleasedEndOfAsync(earlier));
 
         Assert.Equal([kept[4]], read);
     }
@@ -196,10 +195,9 @@ public sealed class CursorBranchTests
     public async Task A_cursor_that_continues_a_released_one_does_not_vouch_for_its_earlier_slots()
     {
         var earlier = await OpenAsync(Lost);
-        earlier.AreAnchorsUnderstood = false;
         var kept = Write("kept", 10, 50, 60, 70, 80);
         var restored = await OpenAsync(kept);
-        var first = await restored.ReadAsync(StartAt.After(await EndOfAsync(earlier)));
+        var first = await restored.ReadAsync(StartAt.After(await ReleasedEndOfAsync(earlier)));
         await ReadAsync(first);
 
         var second = await restored.ReadAsync(StartAt.After(first.Cursor));
@@ -227,6 +225,14 @@ public sealed class CursorBranchTests
 
     private static async Task<string> EndOfAsync(Replica replica) =>
         (await replica.ReadAsync(StartAt.Now)).Cursor;
+
+    /// <summary>Returns the cursor as releases up to 0.4.0 wrote it, without anchors.</summary>
+    private static async Task<string> ReleasedEndOfAsync(Replica replica)
+    {
+        var id = TopicId.OfPublic(Topic);
+        var cursor = (CursorContent.Portable)CursorFormat.Decode(id, await EndOfAsync(replica));
+        return CursorFormat.TryEncode(id, cursor with { Anchors = [] })!;
+    }
 
     private static async Task<List<Entry>> ResumeAsync(Replica replica, string cursor) =>
         await ReadAsync(await replica.ReadAsync(StartAt.After(cursor)));

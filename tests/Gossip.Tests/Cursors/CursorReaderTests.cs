@@ -1,4 +1,3 @@
-using System.Buffers.Text;
 using System.Collections.Immutable;
 using System.Reflection;
 using Gossip.Actors;
@@ -56,16 +55,14 @@ public sealed class CursorReaderTests
     }
 
     [Theory]
-    [InlineData(170, 1)]
-    [InlineData(180, 3)]
-    [InlineData(255, 3)]
-    public async Task A_cursor_for_earlier_members_has_the_kind_of_0_2_0_while_it_can_name_its_logs(
-        int logs, int kind)
+    [InlineData(170)]
+    [InlineData(180)]
+    [InlineData(255)]
+    public async Task A_cursor_of_many_logs_is_short_and_valid_on_other_nodes(int logs)
     {
         var entries = Enumerable.Range(0, logs).Select(i => new TestLog(Topic, (byte)i)[1]);
         var own = await Replica.OpenAsync(new MemoryStore(), Topic);
         var other = await Replica.OpenAsync(new MemoryStore(), Topic);
-        own.AreAnchorsUnderstood = false;
         await own.DeliverAsync(entries);
         var (_, cursor) = await ReadAllAsync(await own.ReadAsync(StartAt.Beginning));
         var next = new TestLog(Topic, 0, incarnation: 2)[1];
@@ -73,7 +70,6 @@ public sealed class CursorReaderTests
 
         Assert.Matches("^[A-Za-z][A-Za-z0-9_-]{1,4095}$", cursor);
         Assert.Equal([next], (await ReadAllAsync(await own.ReadAsync(StartAt.After(cursor)))).Read);
-        Assert.Equal(kind, Base64Url.DecodeFromChars(cursor)[0]);
         Assert.Null(await RefusalAsync(other, cursor));
     }
 
@@ -114,16 +110,19 @@ public sealed class CursorReaderTests
     }
 
     /// <summary>Applications store cursors, so later versions must read this text.</summary>
-    [Theory]
-    [InlineData(false, "AV3i11nCZX90ABFR6aBzstSR0uyYa2ECAQECABRxM44")]
-    [InlineData(true, "BV3i11nCZX90AQAIAP0HArSahxoAEVHpoHOy1JHS7JhrYQIBAQIAVJWOxg")]
-    public async Task The_text_of_a_cursor_is_stable(bool hasAnchors, string text)
+    [Fact]
+    public async Task The_text_of_a_cursor_is_stable()
     {
+        const string WithoutAnchors = "AV3i11nCZX90ABFR6aBzstSR0uyYa2ECAQECABRxM44";
+        var log = new TestLog(Topic, 1);
         var replica = await Replica.OpenAsync(new MemoryStore(), Topic);
-        await replica.DeliverAsync(new TestLog(Topic, 1).Range(1, 3));
-        replica.AreAnchorsUnderstood = hasAnchors;
+        await replica.DeliverAsync(log.Range(1, 3));
 
-        Assert.Equal(text, (await replica.ReadAsync(StartAt.Last(1))).Cursor);
+        Assert.Equal(
+            "BV3i11nCZX90AQAIAP0HArSahxoAEVHpoHOy1JHS7JhrYQIBAQIAVJWOxg",
+            (await replica.ReadAsync(StartAt.Last(1))).Cursor);
+        var (read, _) = await ReadAllAsync(await replica.ReadAsync(StartAt.After(WithoutAnchors)));
+        Assert.Equal([log[3]], read);
     }
 
     private static async Task<string?> RefusalAsync(Replica replica, string cursor) =>

@@ -25,8 +25,6 @@ internal sealed class Replica(IEntryStore store, TopicName topic) : ICursorCatch
 
     public int OtherBranches { get; private set; }
 
-    public bool AreAnchorsUnderstood { get; set; } = true;
-
     public Did Self { get; set; } = Some.Author(99);
 
     public NodeClock Clock { get; set; } = new(TimeProvider.System);
@@ -103,10 +101,7 @@ internal sealed class Replica(IEntryStore store, TopicName topic) : ICursorCatch
     {
         TopicRef named = topic;
         var reader = new TopicReader(new(store), _watermarks, named.Id);
-        var frontiers = new TopicFrontiers(new(store), _watermarks, _facts, named.Id, Clock, Self)
-        {
-            AreAnchorsUnderstood = () => AreAnchorsUnderstood,
-        };
+        var frontiers = new TopicFrontiers(new(store), _watermarks, _facts, named.Id, Clock, Self);
         var found = await new StartFinder(named, reader, frontiers, this).FindAsync(start, default);
         return await CursorReader.OpenAsync(
             named, reader, frontiers, found, TimeProvider.System, default);

@@ -85,10 +85,11 @@ public sealed class BrokenNetwork : IAsyncLifetime
 
     /// <summary>A peer of the author that does what a test says, until all such peers leave.
     /// </summary>
-    internal async Task<HostilePeer> MeetAsync(bool tracesEntries = false)
+    internal async Task<HostilePeer> MeetAsync(bool isBasic = true)
     {
         var peer = await HostilePeer.MeetAsync(
-            Author.Address!, null, hello => hello with { TracesEntries = tracesEntries });
+            Author.Address!, null,
+            hello => isBasic ? hello : hello with { Level = ProtocolLimits.Level });
         _peers.Add(peer);
         return peer;
     }

@@ -40,6 +40,7 @@ public sealed class DiagnosisRulesTests
         ["P6"] = Unconnected(PeerProblemKind.DifferentSecret),
         ["P11"] = Unconnected(PeerProblemKind.Stalled),
         ["P14"] = Unconnected(PeerProblemKind.BarredByPeer),
+        ["P15"] = Unconnected(PeerProblemKind.Outdated),
         ["P13"] = Facts(Held, new(EntryState.OutOfScope)),
         ["S1"] = Facts(Held, new(EntryState.NotShared)),
         ["S5"] = Facts(Held, new(EntryState.NotShared)) with

@@ -43,6 +43,7 @@ internal sealed class InjectedCauses(BrokenNetwork network)
             "P6", (o, secret) => o with { MemberSecretFile = secret, MembersOnly = true })),
         ("P11", StallAsync),
         ("P14", BlockThereAsync),
+        ("P15", OutdatedAsync),
         ("P13", async () => (await PublishAsync($"{BrokenNetwork.Regional}"))
             with { To = network.Outsider.Did }),
         ("S1", async () => (await PublishAsync("local")) with { To = network.Outsider.Did }),
@@ -64,8 +65,8 @@ internal sealed class InjectedCauses(BrokenNetwork network)
         ("W5", () => ReportAsync(EntryState.Lost)),
         ("N1", ParkAsync),
         ("N2", WaitAsync),
-        ("K5", () => MeetAsync(tracesEntries: false, _ => null)),
-        ("K7", () => MeetAsync(tracesEntries: true, _ => null)),
+        ("K5", () => MeetAsync(isBasic: true, _ => null)),
+        ("K7", () => MeetAsync(isBasic: false, _ => null)),
     ];
 
     private Task<Question> Ask(string entry, Did to) =>
@@ -92,6 +93,15 @@ internal sealed class InjectedCauses(BrokenNetwork network)
         await node.BlockAsync(Author.Did, "by mistake", Go);
         Author.Discover(node.Address!);
         return new(Author, First, node.Did);
+    }
+
+    private async Task<Question> OutdatedAsync()
+    {
+        await using var peer = await HostilePeer.ConnectAsync(Author);
+        peer.Listen();
+        await peer.SayAsync(peer.Hello() with { IsOutdated = true });
+        await peer.EndAsync();
+        return new(Author, First, peer.Keys.Self);
     }
 
     /// <summary>A peer whose connections work for the hellos, and then transfer nothing.</summary>
@@ -269,16 +279,16 @@ internal sealed class InjectedCauses(BrokenNetwork network)
 
     /// <summary>A node that answers as one does with which this has happened.</summary>
     private Task<Question> ReportAsync(EntryState state) => MeetAsync(
-        tracesEntries: true,
+        isBasic: false,
         message => message is GossipMessage.EntryQuery query
             ? new GossipMessage.EntryReport(
                 query.Topic, query.Request, new(state) { Id = query.Id, Dot = query.Dot })
             : null);
 
     private async Task<Question> MeetAsync(
-        bool tracesEntries, Func<GossipMessage, GossipMessage?> answer)
+        bool isBasic, Func<GossipMessage, GossipMessage?> answer)
     {
-        var peer = await network.MeetAsync(tracesEntries);
+        var peer = await network.MeetAsync(isBasic);
         peer.Answer = answer;
         return new(Author, First, peer.Keys.Self);
     }

@@ -368,22 +368,17 @@ public sealed partial class GroupCoordinatorTests
         Assert.True(deleted.Reset(0, Logs(0, 1)).Epoch.Replaces(newer.Epoch));
     }
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void A_node_of_the_last_release_relays_a_deletion_and_only_its_worker_undoes_it(
-        bool hasWorker)
+    [Fact]
+    public void A_deletion_that_release_0_2_0_has_stored_as_a_reset_is_still_a_deletion()
     {
-        var relayed = StatusOfPeer(1) with
+        var stored = StatusOfPeer(1) with
         {
-            Role = hasWorker ? WorkerRole.Working : WorkerRole.None,
             State = StateUpTo(5).Delete(WallClock) with { Exists = true },
         };
 
-        var state = StateOf(Tell(Heard(AsOfLastRelease(relayed))));
+        var state = StateOf(Tell(new GroupSignal.Restored(Group, AsOfOldStore(stored).State)));
 
-        Assert.Equal((hasWorker, !hasWorker), (state.Exists, state.IsDeleted));
-        Assert.Equal(StateUpTo(5).Progress, state.Progress);
+        Assert.Equal((false, true), (state.Exists, state.IsDeleted));
     }
 
     [Fact]
@@ -409,7 +404,7 @@ public sealed partial class GroupCoordinatorTests
             IsConfirmed = true,
         });
         var earlier = GroupState.None.Create(new(10, 2, StateUpTo(4).Progress));
-        var echo = AsOfLastRelease(StatusOfPeer(1) with { State = started }).State;
+        var echo = AsOfOldStore(StatusOfPeer(1) with { State = started }).State;
         var reset = GroupState.None.Reset(1, StateUpTo(2).Progress);
 
         Assert.True(echo.Progress.IsEmpty);
@@ -501,17 +496,6 @@ public sealed partial class GroupCoordinatorTests
     }
 
     [Fact]
-    public void A_worker_of_the_last_release_is_reported_and_makes_no_bucket_wait()
-    {
-        var old = StatusOfPeer(0) with { Role = WorkerRole.Joining, Claims = 0, Granted = 0 };
-        Tell(Join(TypeSelection.Of([("placed", null)])), Heard(old));
-
-        var problems = Wait(1).OfType<GroupEffect.Changed>().Last().View.Problems;
-
-        Assert.Equal(GroupProblems.OldWorker, problems & ~GroupProblems.RulesDiffer);
-    }
-
-    [Fact]
     public void The_types_of_a_worker_that_has_gone_are_kept_while_it_may_be_restarting()
     {
         var settings = Join(TypeSelection.Of([("placed", null)])).Settings;
@@ -599,8 +583,8 @@ public sealed partial class GroupCoordinatorTests
         return new(Group, default, settings with { Types = types ?? TypeSelection.All });
     }
 
-    /// <summary>Leaves out the fields that release 0.2.0 does not know.</summary>
-    private static GroupStatus AsOfLastRelease(GroupStatus status)
+    /// <summary>Leaves out the fields that release 0.2.0 did not store.</summary>
+    private static GroupStatus AsOfOldStore(GroupStatus status)
     {
         var message = Proto.GroupStatus.Parser.ParseFrom(GroupStatusFormat.Encode(status).Bytes);
         (message.Selection, message.State.Start) = (null, null);

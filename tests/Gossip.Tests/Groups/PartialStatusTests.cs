@@ -87,32 +87,13 @@ public sealed class PartialStatusTests(ITestOutputHelper output)
     {
         var line = new Line(3000);
         line.Loses = sent => sent.Status.Node == Keys[0].Self && !sent.Status.IsPartial;
-        line.Replace(3, readsPartial: true);
+        line.Replace(3);
         line.Run(8);
         Assert.Equal(0UL, Assert.Single(line.Views[3].Workers).Claims);
 
         line.Loses = _ => false;
         line.Run(5);
         line.AssertAgreement();
-    }
-
-    [Fact]
-    public void A_worker_behind_relays_that_reads_no_partial_status_keeps_hearing_the_other()
-    {
-        var line = new Line(100);
-        line.Replace(3, readsPartial: false);
-        line.Loses = sent =>
-        {
-            Assert.False(sent.To == 3 && sent.Status.IsPartial);
-            return false;
-        };
-        line.Run(5);
-        for (var second = 0; second < 150; second++)
-        {
-            line.Handle(0, log: 0, last: 20 + second);
-            line.Run(1);
-            line.AssertAgreement();
-        }
     }
 
     [Fact]
@@ -154,7 +135,7 @@ public sealed class PartialStatusTests(ITestOutputHelper output)
             Tell(0, new GroupSignal.Restored(Group, state.Create(new(1, 1, InAll(new(6, 7))))));
             for (var node = 1; node < Keys.Length; node++)
             {
-                Replace(node, readsPartial: true);
+                Replace(node);
             }
 
             Run(30);
@@ -170,7 +151,7 @@ public sealed class PartialStatusTests(ITestOutputHelper output)
         public int CompleteStatuses { get; private set; }
 
         /// <summary>Starts the last node with an empty disk.</summary>
-        public void Replace(int node, bool readsPartial)
+        public void Replace(int node)
         {
             foreach (var (old, _) in _lowerEnds.Where(link => link.Value == node - 1))
             {
@@ -185,7 +166,6 @@ public sealed class PartialStatusTests(ITestOutputHelper output)
                 Tell(one, new Signal.Subscribed(link, Keys[other].Self, Group.Topic, true)
                 {
                     TakesPartInGroups = true,
-                    ReadsPartialStatuses = readsPartial,
                 });
             }
         }

@@ -169,7 +169,6 @@ public sealed class MemoryGroupStateTests
         new Signal.Subscribed(new(1), Keys[1 - node].Self, Group.Topic, true)
         {
             TakesPartInGroups = true,
-            ReadsPartialStatuses = true,
         });
 
     private void Join(int node)

@@ -220,7 +220,6 @@ public sealed class NeededPeriodTests
         new(Between, new SimulatedKeys(key).Self, Topic.Id, true)
         {
             IsMember = true,
-            ReadsLimits = true,
         };
 
     private void Publish(int entries)

@@ -56,7 +56,7 @@ public sealed class DeliverableAcksTests
         var stored = new LogDigest(
             entry.Header.Log, new(1, 1, IntervalSet.Empty), entry.Id.Hash.Prefix, null, 0);
         await using var peer = await HostilePeer.MeetAsync(
-            node.Address!, with: hello => hello with { ReportsDelivery = true });
+            node.Address!, with: hello => hello with { Level = ProtocolLimits.Level });
         await peer.SayAsync(HeadsOf(stored with { Undelivered = 1 }) with { IsQuery = true });
         await peer.HearAsync<GossipMessage.Heads>();
 

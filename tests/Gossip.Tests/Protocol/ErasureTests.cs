@@ -50,28 +50,6 @@ public sealed class ErasureTests
         SameInEveryOrder(all, rig, 200);
     }
 
-    [Theory]
-    [InlineData(2, false, 1)]
-    [InlineData(2, true, 1)]
-    [InlineData(3, false, 0)]
-    public void An_erasure_is_carried_again_when_a_revocation_cuts_off_its_entry(
-        long lastKept, bool isRestarted, int written)
-    {
-        var bob = new ReplicaRig(_owner.Topic, Bob);
-        bob.Announce([.. All, Carrier(Ann, Target)]);
-        if (isRestarted)
-        {
-            bob.Restart();
-        }
-
-        LastSlot last = new(Target.Header.Log, lastKept);
-        var revocation = _owner.Say(
-            new PolicyChange.Revocation(Ann.Self, [At(_inviteAnn)], [last]), _inviteBob);
-        bob.Announce(revocation);
-        Assert.Equal(written, bob.Written.Count);
-        Assert.Equal(written > 0, Erased(Rig([.. All, revocation, .. bob.Written]), Target));
-    }
-
     [Fact]
     [Slow]
     public void The_owner_erases_what_another_wrote_and_of_two_the_lower_stands()

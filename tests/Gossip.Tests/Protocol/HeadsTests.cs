@@ -81,7 +81,7 @@ public sealed class HeadsTests
     [Fact]
     public void An_author_that_does_not_say_when_it_waits_is_never_limited()
     {
-        MeetAuthor(asksForHeads: false);
+        MeetAuthor(isBasic: true);
 
         Assert.Equal(40, Enumerable.Range(0, 40).Sum(_ => GrowAndCountHeads()));
     }
@@ -117,8 +117,9 @@ public sealed class HeadsTests
     public void Only_peers_in_the_mesh_that_understand_it_are_told_that_a_publish_waits()
     {
         MeetAuthor();
-        Tell(new Signal.Subscribed(new(6), Some.Author(6), Topic, true) { AsksForHeads = true });
-        Tell(new Signal.MeshChanged(Topic, [new(6)]));
+        Tell(new Signal.Subscribed(new(6), Some.Author(6), Topic, true));
+        Tell(new Signal.Subscribed(new(7), Some.Author(7), Topic, true) { IsBasic = true });
+        Tell(new Signal.MeshChanged(Topic, [new(1), new(2), new(3), new(4), new(6)]));
 
         Assert.Equal([5], Sent(new Signal.AcksAwaited(Topic)));
     }
@@ -127,13 +128,10 @@ public sealed class HeadsTests
         new(5), Some.Author(5), new GossipMessage.Heads(Topic, []) { AwaitsHeads = true }, 1);
 
     /// <summary>Makes author 5 the only peer in the mesh.</summary>
-    private void MeetAuthor(bool asksForHeads = true)
+    private void MeetAuthor(bool isBasic = false)
     {
         Tell(new Signal.MeshChanged(Topic, [new(1), new(2), new(3), new(4)]));
-        Tell(new Signal.Subscribed(new(5), Some.Author(5), Topic, true)
-        {
-            AsksForHeads = asksForHeads,
-        });
+        Tell(new Signal.Subscribed(new(5), Some.Author(5), Topic, true) { IsBasic = isBasic });
     }
 
     private int GrowAndCountHeads()

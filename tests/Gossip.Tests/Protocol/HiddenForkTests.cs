@@ -89,11 +89,11 @@ public sealed class HiddenForkTests
     }
 
     [Fact]
-    public void An_author_of_an_earlier_release_gets_no_evidence()
+    public void A_basic_author_gets_no_evidence()
     {
         var holder = HoldWithGap(WriteBranch(fork: 3, last: 6, at: 3000).Written, _older[11]);
 
-        holder.Tell(SubscriptionOf(Author) with { ReadsForkEvidence = false });
+        holder.Tell(SubscriptionOf(Author) with { IsBasic = true, GuardingInstance = null });
 
         Assert.Empty(EvidenceFrom(holder));
     }
@@ -282,7 +282,6 @@ public sealed class HiddenForkTests
     private static Signal.Subscribed SubscriptionOf(Did peer) => new(Session, peer, Topic, true)
     {
         GuardingInstance = 1,
-        ReadsForkEvidence = true,
         IsMember = true,
     };
 

@@ -85,19 +85,19 @@ public sealed class KeyFloodTests
     }
 
     [Fact]
-    public void A_peer_of_release_50a6274_is_not_shown_deleted_logs()
+    public void A_basic_peer_is_not_shown_deleted_logs()
     {
         var versions = new TopicVersions(Id, new(Topic), Some.Author(1));
-        var (old, current) = (new Link(1), new Link(2));
+        var (basic, current) = (new Link(1), new Link(2));
         var kept = new LogDigest(Some.Log(2), new(1, 3, IntervalSet.Empty), 1, null, 1);
-        versions.Note(old, Some.Author(2));
-        versions.Note(current, Some.Author(3), comparesErasures: true);
+        versions.Note(basic, Some.Author(2), isBasic: true);
+        versions.Note(current, Some.Author(3));
         versions.Advance(kept);
-        var before = versions.SnapshotFor(old, isKeyed: true);
+        var before = versions.SnapshotFor(basic, isKeyed: true);
 
         versions.Advance(new(Some.Log(3), new(4, 3, IntervalSet.Empty), 2, null, 2));
 
-        var after = versions.SnapshotFor(old, isKeyed: true);
+        var after = versions.SnapshotFor(basic, isKeyed: true);
         Assert.Equal((before.Root, before.ElementSum), (after.Root, after.ElementSum));
         Assert.Equal([kept], after.Digests.Values);
         Assert.Equal(2, versions.SnapshotFor(current, isKeyed: true).Digests.Count);

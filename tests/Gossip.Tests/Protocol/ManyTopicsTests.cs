@@ -80,7 +80,7 @@ public sealed class ManyTopicsTests
         {
             Ask(
                 _versions, new Signal.TopicCarried(Topic(i), new($"topic-{i}")),
-                new Signal.Subscribed(Link, Their, Topic(i), true) { ComparesErasures = true });
+                new Signal.Subscribed(Link, Their, Topic(i), true));
         }
     }
 

@@ -102,19 +102,14 @@ public sealed class PeerBookTests
     public void A_peer_that_restarted_and_dialled_in_is_shown_as_it_is_now()
     {
         var old = new Peer(Some.Author(2), 7, "seed:1", "seed:1") { Region = "east" };
-        var upgraded = new Peer(old.Did, 8, "seed:1", null)
-        {
-            Region = "west",
-            HasFinalRevocations = true,
-        };
+        var upgraded = new Peer(old.Did, 8, "seed:1", null) { Region = "west" };
         Ask(new Signal.Started(), new Signal.PeerUp(new(1), old));
 
         var effects = Ask(new Signal.PeerDown(new(1), "gone"), new Signal.PeerUp(new(2), upgraded));
 
         var shown = effects.OfType<Effect.Show>().Select(show => show.View)
             .OfType<StatusView.Peers>().Last().All.Single();
-        Assert.Equal(
-            ("connected", "west", true), (shown.State, shown.Region, shown.HasFinalRevocations));
+        Assert.Equal(("connected", "west"), (shown.State, shown.Region));
     }
 
     [Fact]

@@ -19,7 +19,7 @@ public sealed class PeerDeliveryTests
     [Theory]
     [InlineData(true, 0)]
     [InlineData(false, 5)]
-    public void The_digests_of_a_round_count_only_for_an_earlier_release(bool reports, long head)
+    public void The_digests_of_a_round_count_only_for_a_basic_peer(bool reports, long head)
     {
         var peer = Connect(reports);
         _topic.Advance(Row(Self, 5));
@@ -105,7 +105,7 @@ public sealed class PeerDeliveryTests
 
     private PeerVersions Connect(bool reports = true)
     {
-        _topic.Note(Link, Some.Author(Peer), reportsDelivery: reports);
+        _topic.Note(Link, Some.Author(Peer), isBasic: !reports);
         return _topic.Peers[Link];
     }
 }

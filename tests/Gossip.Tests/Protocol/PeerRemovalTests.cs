@@ -21,7 +21,7 @@ public sealed class PeerRemovalTests
     [InlineData(false)]
     public void A_removal_forgets_the_peer_and_is_told_to_members_only(bool byDid)
     {
-        var outsider = Member(4, "d:1") with { IsMember = false, RemovesPeers = false };
+        var outsider = Member(4, "d:1") with { IsMember = false };
         Ask(new Signal.Discovered("c:1"));
         Ask(Up(2, B), Up(3, C with { DialedAddress = "c:1" }), Up(4, outsider), Down(3));
 
@@ -188,7 +188,7 @@ public sealed class PeerRemovalTests
     }
 
     private static Peer Member(int number, string address) =>
-        new(Some.Author(number), 1, address, null) { IsMember = true, RemovesPeers = true };
+        new(Some.Author(number), 1, address, null) { IsMember = true };
 
     private static Signal.PeerUp Up(int link, Peer peer) => new(new(link), peer);
 

@@ -21,7 +21,7 @@ public sealed class PeerVersionsTests
     {
         var shown = Digest(new(1, 5, IntervalSet.Empty), null);
         _topic.Advance(shown);
-        _topic.Note(Peer, Some.Author(2));
+        _topic.Note(Peer, Some.Author(2), isBasic: true);
         if (closedAt is { } slot)
         {
             _topic.Advance(Digest(new(1, slot - 1, IntervalSet.Empty), slot));

@@ -14,7 +14,7 @@ public sealed class ProvenSlotsTests
 
     public ProvenSlotsTests()
     {
-        _topic.Note(Link, Some.Author(1), reportsDelivery: true);
+        _topic.Note(Link, Some.Author(1));
         _topic.Advance(Row(1, 5));
         _topic.Advance(Row(1, 20));
     }

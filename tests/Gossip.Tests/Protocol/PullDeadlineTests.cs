@@ -58,7 +58,7 @@ public sealed class PullDeadlineTests
     {
         _rig.Tell(new Signal.Subscribed(Other, Some.Author(2), Topic, true)
         {
-            IgnoresPageLimit = true,
+            IsBasic = true,
         });
 
         Offer(Other, 10_000);

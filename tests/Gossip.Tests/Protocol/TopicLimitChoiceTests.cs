@@ -75,17 +75,6 @@ public sealed class TopicLimitChoiceTests
         Assert.Equal(TimeSpan.FromMilliseconds(kept), MemoryLimits.Of(chosen, null, new()).Keep);
     }
 
-    [Fact]
-    public void A_peer_of_an_earlier_release_is_told_no_limits()
-    {
-        var topic = new TopicName("telemetry/1");
-        var limits =
-            AppliedLimits.Of(new(), topic, ChosenLimits.Of(topic, [Telemetry], null, _ => false));
-
-        Assert.Equal(default, new LimitExchange().Subscribe(default, limits).Limits);
-        Assert.False(new LimitExchange().AreUntold(default, limits));
-    }
-
     [Theory]
     [InlineData("{ topic = \"telemetry/*\", keep = 1 minute, bytes-max = 16 MiB }")]
     [InlineData("\"telemetry/*; keep = 1m; bytes-max = 16MiB\"")]

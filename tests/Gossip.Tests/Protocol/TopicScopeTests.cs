@@ -30,7 +30,7 @@ public sealed class TopicScopeTests
         new GossipMessage.Unsubscribe(Names.TokenOf(Topic)),
     ];
 
-    /// <summary>A peer of an earlier version names no region.</summary>
+    /// <summary>A basic peer names no region.</summary>
     [Theory]
     [InlineData(TopicScope.Global, "eu", "us", false, true)]
     [InlineData(TopicScope.Global, "eu", "", false, true)]

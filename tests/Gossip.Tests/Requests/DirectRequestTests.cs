@@ -203,7 +203,7 @@ public sealed class DirectRequestTests : IAsyncLifetime
 
     private static Task<HostilePeer> MeetAsync(GossipNode node) => HostilePeer.MeetAsync(
         node.Address!,
-        with: hello => hello with { ReadsDirectMessages = true, HasMemoryTopics = true });
+        with: hello => hello with { Level = ProtocolLimits.Level });
 
     private static GossipMessage.DirectMessages ProbeIn(TopicId topic)
     {

@@ -86,6 +86,42 @@ public sealed class PeerProblemsTests
         Assert.Equal((256, dialled), (current.Length, current[0]));
     }
 
+    [Fact]
+    public void An_outdated_peer_is_a_problem_of_the_node_until_it_is_upgraded_or_stays_away()
+    {
+        PeerProblem seen = new(Peer, "b:1", PeerProblemKind.Outdated, "hall") { IsExpected = true };
+        _problems.Note(seen);
+        _problems.Note(seen with { IsExpected = false, IsIncoming = true });
+
+        var problem = Assert.Single(_problems.FindOutdated());
+        Assert.Equal(("peer-outdated", $"{Peer}"), (problem.Code, problem.Subject));
+        Assert.Matches("hall.* at b:1 runs Gossip 0.5.0 or earlier", problem.Message);
+
+        _problems.ClearRefusals(Peer);
+        Assert.Empty(_problems.FindOutdated());
+
+        _problems.Note(seen);
+        _clock.Elapsed += TimeSpan.FromSeconds(90);
+        Assert.Empty(_problems.FindOutdated());
+    }
+
+    [Fact]
+    public void Outdated_strangers_take_bounded_memory_and_neither_cause_nor_hide_a_problem()
+    {
+        PeerProblem seen = new(Peer, "", PeerProblemKind.Outdated) { IsIncoming = true };
+        _problems.Note(seen with { IsExpected = true });
+
+        for (var i = 0; i < 300; i++)
+        {
+            _clock.Elapsed += TimeSpan.FromMilliseconds(1);
+            using var keys = P256Signer.Generate();
+            _problems.Note(seen with { Peer = keys.Self, IsIncoming = i % 2 == 0 });
+        }
+
+        Assert.Equal(256, _problems.Current([]).Length);
+        Assert.Equal($"{Peer}", Assert.Single(_problems.FindOutdated()).Subject);
+    }
+
     /// <summary>Runs a session that the peer closes after some time.</summary>
     private void Close(int seconds, ulong process)
     {

@@ -62,7 +62,7 @@ public sealed class HashMaskTests
         var (encoder, outbox) = (new OutboundEncoder(new(1), new()), new Outbox());
         var hello = Handshake.Own(new(key.Self, 1, "test", ""), default, new()) with
         {
-            TakesMaskedHashes = takesMask,
+            Level = takesMask ? ProtocolLimits.Level : 0,
         };
         var said = MessageCodec.Encode(hello, null);
         var heard = MessageCodec.Decode(said, null, new GossipOptions());

@@ -60,9 +60,7 @@ public sealed class ShortEntryTests
         bool takesThem, int payloadBytes, bool isShort)
     {
         var own = Handshake.Own(new(_samples.Log().Author, 1, "test", ""), default, new());
-        var hello = takesThem
-            ? own
-            : own with { TakesShortEntries = false, TakesShortEnvelopes = false };
+        var hello = takesThem ? own : own with { Level = 0 };
         var (encoder, outbox) = (new OutboundEncoder(new(1), new()), new Outbox());
         encoder.Heed((GossipMessage.Hello)Read(MessageCodec.Encode(hello, null)).Message);
 

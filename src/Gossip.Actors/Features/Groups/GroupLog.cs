@@ -139,10 +139,6 @@ internal static partial class GroupLog
                 + "another worker handles, until six times WorkerTimeout after that worker has "
                 + "gone; then the message is skipped. Give all workers of a group the same types, "
                 + "and each service its own group.",
-            GroupProblems.OldWorker =>
-                "Another worker runs release 0.2.0. If it handles other message types, the workers "
-                + "skip each other's messages, and it does not pass on the count of attempts. "
-                + "Upgrade it before you change the types.",
             GroupProblems.SuspectsRunAlone =>
                 "Workers ended twice without finishing their messages. The messages that were "
                 + "running now run one at a time, and one that keeps ending its process becomes "

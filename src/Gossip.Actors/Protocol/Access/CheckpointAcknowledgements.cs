@@ -10,7 +10,7 @@ namespace Gossip.Actors.Protocol;
 /// <remarks>
 /// An acknowledgement is an entry of the signer's policy log, because a successor may have no other
 /// log, and because policy is never trimmed or delivered to readers. It is encoded as a revocation
-/// that names slots but no invitation, which release 50a6274 can read and which changes no right.
+/// that names slots but no invitation, which changes no right. Stored entries have this form.
 /// </remarks>
 /// <param name="Required">The acting owner and each successor.</param>
 /// <param name="Given">The highest slot that each key has acknowledged in each log.</param>

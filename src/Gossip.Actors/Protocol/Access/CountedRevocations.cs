@@ -49,8 +49,8 @@ internal sealed class CountedRevocations
     }
 
     /// <summary>
-    /// Whether release 50a6274 computes other rights, because it counts a revocation or a fork that
-    /// is void.
+    /// Whether a revocation or a fork is void, although it may have counted when entries were
+    /// stored.
     /// </summary>
     public bool IsAnyVoid { get; private set; }
 

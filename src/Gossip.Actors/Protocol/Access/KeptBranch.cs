@@ -9,8 +9,8 @@ namespace Gossip.Actors.Protocol;
 /// what it had granted. The revocation therefore also names the last entry that it keeps.
 /// </summary>
 /// <remarks>
-/// The name is in the header's clock, which has no other meaning in a policy entry. Release 50a6274
-/// ignores it there, but cannot read a revocation that has a new field.
+/// The name is in the header's clock, which has no other meaning in a policy entry. Stored entries
+/// have this form.
 /// </remarks>
 internal static class KeptBranch
 {

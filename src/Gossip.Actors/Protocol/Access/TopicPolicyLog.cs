@@ -140,8 +140,8 @@ internal sealed class TopicPolicyLog
     /// <summary>
     /// Whether a policy entry is replicated although it lies past the end of its log. A revocation
     /// may count there. Other entries tell every node which invitations are void, so that none
-    /// waits for the logs under them. Release 50a6274 expects only revocations in a digest, so
-    /// that is all as long as no marked entry is involved.
+    /// waits for the logs under them. Among the unmarked entries that release 0.1.0 has stored,
+    /// only revocations outlive the end.
     /// </summary>
     public bool OutlivesEnd(PolicyEntry entry) => entry.Change is PolicyChange.Revocation
         || entry.IsMarked || Permissions.IsEndedByMarked(entry.Log);

@@ -131,7 +131,7 @@ public sealed class AntiEntropy(GossipOptions options, Random random) : IStateMa
             // Answers to a round from before a restart must not end one of now.
             _peers.Add(link, peer = new(link, did, random.Next())
             {
-                TakesKeyedRounds = subscribed.TakesKeyedRounds,
+                IsBasic = subscribed.IsBasic,
                 IsGuest = options.HasGuests && !subscribed.IsMember,
             });
             _partitions.Return(did, outbox);
@@ -216,9 +216,9 @@ public sealed class AntiEntropy(GossipOptions options, Random random) : IStateMa
         peer.Compared = now.Elapsed;
         peer.HasNewTopics = false;
         var id = new RoundId(peer.LastRound, IsOurs: true);
-        var key = peer.TakesKeyedRounds
-            ? new UInt128((ulong)random.NextInt64(), (ulong)random.NextInt64())
-            : default(UInt128?);
+        var key = peer.IsBasic
+            ? default(UInt128?)
+            : new UInt128((ulong)random.NextInt64(), (ulong)random.NextInt64());
         Open(link, id, default, key, now.Elapsed, outbox);
         outbox.After(options.Times.RoundTimeout, new Signal.RoundExpired(link, id));
     }

@@ -32,8 +32,8 @@ internal sealed class ComparedPeer(Link link, Did did, long firstRound)
 
     public Did Did => did;
 
-    /// <summary>Whether it reads rounds with a key.</summary>
-    public bool TakesKeyedRounds { get; init; }
+    /// <summary>Whether it is a basic peer, whose rounds have no key.</summary>
+    public bool IsBasic { get; init; }
 
     /// <summary>Whether it is connected only because of <c>admit-invited</c>.</summary>
     public bool IsGuest { get; init; }

@@ -54,7 +54,7 @@ internal sealed class DeliveryQueries(TopicVersions topic)
 
         foreach (var (link, peer) in topic.Peers)
         {
-            if (peer.ReportsDelivery && !peer.CanDeliver(dot))
+            if (!peer.IsBasic && !peer.CanDeliver(dot))
             {
                 Send(link, [dot.Log], isQuery: true, outbox);
             }

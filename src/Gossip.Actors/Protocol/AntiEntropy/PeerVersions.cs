@@ -44,20 +44,14 @@ internal sealed class PeerVersions(Did did, TopicVersions topic, OwnHeadHistory 
     /// <summary>Whether this node dialled the peer.</summary>
     public required bool IsDialled { get; init; }
 
-    /// <summary>Whether rounds with the peer compare erasures.</summary>
-    public bool ComparesErasures { get; init; }
+    /// <inheritdoc cref="GossipMessage.Hello.IsBasic"/>
+    public bool IsBasic { get; init; }
 
     /// <summary>Whether the link is outside the topic's mesh.</summary>
     public bool IsOutside { get; set; }
 
     /// <summary>Limits the heads that the peer is told; null until there are any.</summary>
     public HeadsThrottle? Throttle { get; set; }
-
-    /// <inheritdoc cref="GossipMessage.Hello.AsksForHeads"/>
-    public bool AsksForHeads { get; init; }
-
-    /// <inheritdoc cref="GossipMessage.Hello.ReportsDelivery"/>
-    public bool ReportsDelivery { get; init; }
 
     /// <inheritdoc cref="Signal.Subscribed.KeepsLess"/>
     public bool KeepsLess { get; set; }
@@ -258,7 +252,7 @@ internal sealed class PeerVersions(Did did, TopicVersions topic, OwnHeadHistory 
     public bool CanDeliver(Dot dot) =>
         (dot.Seq <= _delivery.UpTo(dot.Log, ClaimOf(dot.Log).Head)
             && dot.Seq >= FirstCountedOf(dot.Log) && !MayHaveSkipped(dot))
-        || (dot.Log.Author.Equals(did) && !(ReportsDelivery && HasRoomFor(dot.Log)));
+        || (dot.Log.Author.Equals(did) && (IsBasic || !HasRoomFor(dot.Log)));
 
     public Holdings ClaimOf(LogId log) => _claims.GetValueOrDefault(log).Held ?? Holdings.None;
 
@@ -331,9 +325,9 @@ internal sealed class PeerVersions(Did did, TopicVersions topic, OwnHeadHistory 
         {
             isNews |= Math.Max(floor, topic.FloorOf(log)) < FirstCountedOf(log);
         }
-        else if (showsFloor || !ReportsDelivery)
+        else if (showsFloor || IsBasic)
         {
-            // An equal round shows no floors, and a peer of an early release cannot be asked.
+            // An equal round shows no floors, and a basic peer cannot be asked.
             isNews |= _proven.Record(log, showsFloor ? floor : _proven.FloorOf(log), head);
         }
 
@@ -355,15 +349,15 @@ internal sealed class PeerVersions(Did did, TopicVersions topic, OwnHeadHistory 
     private Holdings ShownOf(LogId log) => _claims.GetValueOrDefault(log).Shown ?? Holdings.None;
 
     /// <summary>
-    /// Applies the rule of <see cref="ProvenSlots"/> to the durable log of another author. A peer
-    /// of an earlier release cannot be asked for its floor, so the last one that it showed counts.
+    /// Applies the rule of <see cref="ProvenSlots"/> to the durable log of another author. A basic
+    /// peer cannot be asked for its floor, so the last one that it showed counts.
     /// </summary>
     private bool MayHaveSkipped(Dot dot)
     {
         var shown = ShownOf(dot.Log);
         return !topic.Name.IsInMemory && !own.IsOwn(dot.Log.Author)
             && dot.Seq >= topic.FloorOf(dot.Log)
-            && (dot.Seq < shown.Floor || (ReportsDelivery && dot.Seq > shown.Head));
+            && (dot.Seq < shown.Floor || (!IsBasic && dot.Seq > shown.Head));
     }
 
     private long LastCountedOf(LogId log) => _delivery.UpTo(
@@ -371,10 +365,10 @@ internal sealed class PeerVersions(Did did, TopicVersions topic, OwnHeadHistory 
 
     private bool HasRoomFor(LogId log) => _claims.Count < ClaimsMax || _claims.ContainsKey(log);
 
-    /// <summary>A peer of an earlier release counts for all that it has stored.</summary>
+    /// <summary>A basic peer counts for all that it has stored.</summary>
     private void RecordDelivery(LogDigest claim, bool showsDelivery)
     {
-        if (!ReportsDelivery || !(HasRoomFor(claim.Log) || own.Confirms(claim)))
+        if (IsBasic || !(HasRoomFor(claim.Log) || own.Confirms(claim)))
         {
             return;
         }

@@ -60,7 +60,7 @@ internal sealed class PullScheduler(TopicState topic, GossipOptions options, Lan
     {
         Ages.Add(peer);
         History.Add(peer);
-        var (link, pipeline) = (peer.Link, new PullPipeline(options, peer.IgnoresPageLimit));
+        var (link, pipeline) = (peer.Link, new PullPipeline(options, peer.IsBasic));
         if (_sources.TryAdd(link, new() { Pipeline = pipeline, RoundTrip = peer.RoundTrip }))
         {
             _offers = [.. _sources.Values];

@@ -434,8 +434,8 @@ internal sealed class TopicSync(
     }
 
     /// <summary>
-    /// The slot of a header to send for a log without a proof. Release 50a6274 asks for one in
-    /// every round in which rights differ, and counts an empty answer as a broken promise.
+    /// The slot of a header to send for a log without a proof. A peer may ask for one while
+    /// rights differ, and counts an empty answer as a broken promise.
     /// </summary>
     private long[] InPlaceOfProof(WantedEntries want, LogState state) =>
         want.WantsProof && !topic.Name.IsPublic && state is { Closure: null, Held.IsEmpty: false }

@@ -90,7 +90,7 @@ internal sealed class TopicVersions(TopicId id, TopicName name, Did self)
     /// </summary>
     public Hash Root => _root ??= ComputeRoot();
 
-    /// <summary>For peers that do not read rounds with a key: takes the time of a scan.</summary>
+    /// <summary>For basic peers, whose rounds have no key: takes the time of a scan.</summary>
     private Hash ListRoot => _listRoot ??= LogDigest.Root(Rows.Values);
 
     /// <summary>Returns the floor of a log on this node; 0 if it has no digest.</summary>
@@ -170,22 +170,18 @@ internal sealed class TopicVersions(TopicId id, TopicName name, Did self)
         Peers.GetValueOrDefault(link) switch
         {
             null => Snapshot(isKeyed, isShared: false),
-            { ComparesErasures: true } when isKeyed && SummarizeActive(now) is { } active =>
+            { IsBasic: true } => WithoutDeletedLogs().Snapshot(isKeyed, isShared: true),
+            _ when isKeyed && SummarizeActive(now) is { } active =>
                 Snapshot(isKeyed, isShared: true).WithErasures(Erasures) with { Active = active },
-            { ComparesErasures: true } => Snapshot(isKeyed, isShared: true).WithErasures(Erasures),
-            _ => WithoutDeletedLogs().Snapshot(isKeyed, isShared: true),
+            _ => Snapshot(isKeyed, isShared: true).WithErasures(Erasures),
         };
 
-    public void Note(
-        Link link, Did did, bool isDialled = true, bool comparesErasures = false,
-        bool asksForHeads = false, bool reportsDelivery = false)
+    public void Note(Link link, Did did, bool isDialled = true, bool isBasic = false)
     {
         var peer = new PeerVersions(did, this, _own)
         {
             IsDialled = isDialled,
-            ComparesErasures = comparesErasures,
-            AsksForHeads = asksForHeads,
-            ReportsDelivery = reportsDelivery,
+            IsBasic = isBasic,
             IsOutside = Outside.Contains(link),
         };
         if (Peers.TryAdd(link, peer))
@@ -289,14 +285,14 @@ internal sealed class TopicVersions(TopicId id, TopicName name, Did self)
     }
 
     /// <summary>
-    /// Returns those of the peer's own logs that it is told now. A peer that does not say when it
-    /// waits may always be waiting.
+    /// Returns those of the peer's own logs that it is told now. A basic peer does not say when it
+    /// waits, so it may always be waiting.
     /// </summary>
     private LogDigest[] OwnNewsFor(
         PeerVersions peer, LogDigest[] grown, GossipMeshOptions mesh, TimeSpan now)
     {
         var written = grown is [] ? [] : Array.FindAll(grown, peer.Wrote);
-        if (!peer.AsksForHeads)
+        if (peer.IsBasic)
         {
             return written;
         }
@@ -331,8 +327,7 @@ internal sealed class TopicVersions(TopicId id, TopicName name, Did self)
     }
 
     /// <summary>
-    /// The rows for a peer of release 50a6274, which would wait in every round for the entries of a
-    /// deleted log. It is the one release that does not compare erasures.
+    /// The rows for a basic peer, which would wait in every round for the entries of a deleted log.
     /// </summary>
     private TopicVersions WithoutDeletedLogs()
     {

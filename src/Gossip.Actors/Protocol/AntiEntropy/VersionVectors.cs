@@ -75,9 +75,7 @@ public sealed class VersionVectors(LocalNode self, GossipOptions options) : ISta
             case Signal.Subscribed(var link, var did, var topic, true) subscribed:
                 _shared.TryAdd(link, []);
                 _shared[link].Add(topic);
-                Change(topic)?.Note(
-                    link, did, subscribed.IsOutbound, subscribed.ComparesErasures,
-                    subscribed.AsksForHeads, subscribed.ReportsDelivery);
+                Change(topic)?.Note(link, did, subscribed.IsOutbound, subscribed.IsBasic);
                 if (_topics.TryGetValue(topic, out var shared))
                 {
                     var peer = shared.Peers[link];
@@ -188,7 +186,7 @@ public sealed class VersionVectors(LocalNode self, GossipOptions options) : ISta
     {
         foreach (var (link, peer) in _topics.GetValueOrDefault(id)?.Peers ?? [])
         {
-            if (peer is { AsksForHeads: true, IsOutside: false })
+            if (peer is { IsBasic: false, IsOutside: false })
             {
                 outbox.Send(link, new GossipMessage.Heads(id, []) { AwaitsHeads = true });
             }

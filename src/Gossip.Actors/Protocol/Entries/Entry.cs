@@ -72,7 +72,7 @@ public sealed record Header
 
     /// <summary>
     /// Whether this policy entry was signed under the rules of <see cref="CountedRevocations"/>.
-    /// Release 50a6274 neither writes nor reads the mark.
+    /// Entries that release 0.1.0 wrote lack the mark.
     /// </summary>
     internal bool HasFinalRevocations { get; init; }
 

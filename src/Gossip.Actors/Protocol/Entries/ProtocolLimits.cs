@@ -9,11 +9,14 @@ namespace Gossip.Actors.Protocol;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class ProtocolLimits
 {
-    /// <summary>
-    /// Nodes of different versions refuse each other. Raised with every field that an older node
-    /// must not ignore.
-    /// </summary>
+    /// <summary>Nodes of different versions refuse each other.</summary>
     public const int ProtocolVersion = 1;
+
+    /// <summary>
+    /// How much of the protocol a node implements. A change that peers must know of raises it, and
+    /// is used only with peers that have the new level. Release 0.6.0 has level 1.
+    /// </summary>
+    internal const uint Level = 1;
 
     /// <summary>No option lets a node take larger frames.</summary>
     public const int FrameBytesMost = 16 * 1024 * 1024;

@@ -37,18 +37,19 @@ internal sealed class ErasureIndex
     {
         foreach (var erasure in Erasure.In(carrier))
         {
-            if (_recent.At(erasure.Dot).FirstOrDefault(s => s.Erasure == erasure) is { } known)
+            if (_recent.At(erasure.Dot).Any(known => known.Erasure == erasure))
             {
-                known.Carrier = carrier.Dot;
+                continue;
             }
-            else if (!rules.IsSigned(erasure))
+
+            if (!rules.IsSigned(erasure))
             {
                 outbox.Refuse(RefusalCode.SignatureWrong,
                     $"{erasure.Dot}: the erasure has no valid signature");
             }
             else
             {
-                _recent.Add(erasure).Carrier = carrier.Dot;
+                _recent.Add(erasure);
                 _topic.Next.Erasures.Add(erasure);
                 _topic.Next.ErasureSlots.Add(erasure.Dot);
             }
@@ -77,32 +78,6 @@ internal sealed class ErasureIndex
         .Where(statement => !statement.IsApplied)
         .Select(statement => statement.Erasure)
         .FirstOrDefault(erasure => erasure.Entry == header.Id && Counts(erasure));
-
-    /// <summary>
-    /// Recent erasures whose carrier the next commit may cut off, by a fork or a revocation. This
-    /// node carries them again, for peers of release 50a6274, which do not compare erasures. It
-    /// does not in a public topic, where any stranger could make all nodes write.
-    /// </summary>
-    public Erasure[] FindOrphans()
-    {
-        var next = _topic.Next;
-        if (_topic.Name.IsPublic || next.Revoked.Count + next.Closed.Count == 0)
-        {
-            return [];
-        }
-
-        var cut = next.Closed.Where(c => !c.Closure.Proof.IsEnd).Select(c => c.Closure.Log.Author)
-            .Concat(next.Revoked.Select(revoked => revoked.Log.Author)).ToHashSet();
-        return
-        [
-            .. _recent.All
-                .Where(statement => statement.Carrier is { } carrier
-                    ? carrier.Seq >= _topic.EndOf(carrier.Log)
-                    : cut.Contains(statement.Erasure.By))
-                .Select(statement => statement.Erasure)
-                .Where(_topic.Policy.Allows),
-        ];
-    }
 
     /// <summary>Examines waiting statements that the policy or a key rotation now permits.
     /// </summary>

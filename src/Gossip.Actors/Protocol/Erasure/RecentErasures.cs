@@ -13,7 +13,7 @@ internal sealed class RecentErasures
     /// </summary>
     public const int Max = 1024;
 
-    /// <summary>The most erasures that a topic could have in release 50a6274.</summary>
+    /// <summary>The most erasures that a topic can have in a store of release 0.1.0.</summary>
     private const int InheritedMax = 65_536;
 
     private readonly Dictionary<Dot, List<Statement>> _slots = [];
@@ -80,9 +80,6 @@ internal sealed class RecentErasures
         public Erasure Erasure => erasure;
 
         public long Number => number;
-
-        /// <summary>The last entry that carried it since this node started.</summary>
-        public Dot? Carrier { get; set; }
 
         /// <summary>Whether the store has a tombstone for its entry.</summary>
         public bool IsApplied { get; set; }

@@ -6,7 +6,7 @@ namespace Gossip.Actors.Protocol;
 /// </summary>
 internal enum CatchUpStage
 {
-    /// <summary>It is not waiting for anything. Older releases always report this.</summary>
+    /// <summary>It is not waiting for anything. A basic peer always reports this.</summary>
     Established = 0,
 
     /// <summary>It is new, and waits only for the other new members.</summary>

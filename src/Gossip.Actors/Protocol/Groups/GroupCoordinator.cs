@@ -32,7 +32,6 @@ internal sealed class GroupCoordinator(LocalNode self, ISigner signer, Func<ulon
     private readonly Dictionary<TopicId, ImmutableDictionary<LogId, IntervalSet>> _missing = [];
     private readonly Dictionary<TopicId, SlotFrontier<IntervalSet>> _unreadable = [];
     private readonly Dictionary<TopicId, RememberedLogs.Sets> _remembered = [];
-    private readonly HashSet<Link> _readPartial = [];
     private readonly HashSet<Link> _members = [];
     private readonly Dictionary<TopicId, TopicCondition> _conditions = [];
 
@@ -74,7 +73,6 @@ internal sealed class GroupCoordinator(LocalNode self, ISigner signer, Func<ulon
                 Note(subscribed, now, outbox);
                 break;
             case Signal.PeerDown(var link, _) when _links.Remove(link, out var gone):
-                _readPartial.Remove(link);
                 _members.Remove(link);
                 gone.Topics.Keys.Order().ToList().ForEach(topic => Reconnect(topic, now, outbox));
                 break;
@@ -153,11 +151,6 @@ internal sealed class GroupCoordinator(LocalNode self, ISigner signer, Func<ulon
             _left.Remove(topic);
             _links.TryAdd(link, (did, []));
             _links[link].Topics[topic] = subscribed.TakesPartInGroups;
-            if (subscribed is { ReadsPartialStatuses: true, TakesPartInGroups: true })
-            {
-                _readPartial.Add(link);
-            }
-
             if (subscribed.IsMember)
             {
                 _members.Add(link);
@@ -320,7 +313,6 @@ internal sealed class GroupCoordinator(LocalNode self, ISigner signer, Func<ulon
         ],
         _links.Values.Any(link => !link.Topics.GetValueOrDefault(topic, true)))
     {
-        ReadPartial = [.. _readPartial],
         ExcludesOthers = IsMembersOnly,
     };
 }

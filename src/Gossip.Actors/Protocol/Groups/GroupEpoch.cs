@@ -6,9 +6,7 @@ namespace Gossip.Actors.Protocol;
 /// </summary>
 internal sealed record GroupEpoch(long Number, ulong Id)
 {
-    /// <summary>
-    /// Marks the epoch of a deleted group. Nodes of release 0.2.0 pass an id on, but no new field.
-    /// </summary>
+    /// <summary>Marks the epoch of a deleted group, also in stored progress.</summary>
     public const ulong DeletedId = ulong.MaxValue;
 
     public static readonly GroupEpoch First = new(0, 0);
@@ -22,7 +20,7 @@ internal sealed record GroupEpoch(long Number, ulong Id)
     /// <summary>The messages of the dead-letter topic that were sent back or discarded.</summary>
     public MessageFrontier SentBack { get; init; } = MessageFrontier.Empty;
 
-    /// <summary>Null after a reset, and if a worker of release 0.2.0 created the group.</summary>
+    /// <summary>Null after a reset, and in progress that release 0.2.0 has stored.</summary>
     public GroupStart? Start { get; init; }
 
     /// <summary>Whether progress means the same in both epochs.</summary>

@@ -71,7 +71,7 @@ internal sealed class GroupReplica(
     public void Restore(GroupState stored, ClockReading clock, Outbox outbox)
     {
         var before = _state;
-        Adopt(_state.Merge(stored), workingIn: null, clock, outbox);
+        Adopt(_state.Merge(stored), clock, outbox);
         _isUrgent |= !ReferenceEquals(_state, before);
     }
 
@@ -127,7 +127,7 @@ internal sealed class GroupReplica(
         }
 
         var (merged, isComplete) = _state.MergeWithinLimits(status.State);
-        Adopt(merged, status.Role == WorkerRole.Working ? status.State.Epoch : null, clock, outbox);
+        Adopt(merged, clock, outbox);
         if (!isComplete)
         {
             outbox.Refuse(RefusalCode.LimitReached, $"group '{id.Name}' has too many logs");
@@ -315,38 +315,33 @@ internal sealed class GroupReplica(
     }
 
     /// <param name="merged">This node's state, merged with that of another one.</param>
-    /// <param name="workingIn">The epoch in which the other node's worker is running.</param>
     /// <param name="clock">The time.</param>
     /// <param name="outbox">Gets the warnings.</param>
-    private void Adopt(GroupState merged, GroupEpoch? workingIn, ClockReading clock, Outbox outbox)
+    private void Adopt(GroupState merged, ClockReading clock, Outbox outbox)
     {
         if (merged.Epoch.TakesBackStartOf(_state.Epoch))
         {
             outbox.Add(new GroupEffect.Warn(id, GroupWarning.StartTakenBack));
         }
 
-        _state = merged.IsDeleted ? ReviveIfInUse(merged, workingIn, clock, outbox) : merged;
+        _state = merged.IsDeleted ? ReviveIfInUse(merged, clock, outbox) : merged;
         _isChanged = true;
     }
 
     /// <summary>
     /// The node that deleted the group may not have heard of a running worker, which must neither
-    /// stop nor start over. A worker of release 0.2.0 just continues in the deleted epoch.
+    /// stop nor start over.
     /// </summary>
-    private GroupState ReviveIfInUse(
-        GroupState deleted, GroupEpoch? workingIn, ClockReading clock, Outbox outbox)
+    private GroupState ReviveIfInUse(GroupState deleted, ClockReading clock, Outbox outbox)
     {
-        var inUse = _worker is { Role: WorkerRole.Working } ? _worker.Queue.MoveInto(_state, clock)
-            : workingIn?.Is(deleted.Epoch) == true ? deleted
-            : null;
-        if (inUse is null)
+        if (_worker is not { Role: WorkerRole.Working })
         {
             return deleted;
         }
 
         _isUrgent = true;
         outbox.Add(new GroupEffect.Warn(id, GroupWarning.Revived));
-        return inUse.Revive(deleted.Epoch);
+        return _worker.Queue.MoveInto(_state, clock).Revive(deleted.Epoch);
     }
 
     /// <summary>What was deleted before a group started is not a loss of that group.</summary>

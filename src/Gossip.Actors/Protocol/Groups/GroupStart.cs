@@ -25,7 +25,7 @@ internal sealed record GroupStart(long Time, ulong Id, MessageFrontier Skipped)
 
     /// <summary>
     /// Whether this start loses against a state that has none. That state may also be this very
-    /// group as a node of release 0.2.0 repeats it, so a confirmed start loses only if the other
+    /// group as release 0.2.0 has stored it, so a confirmed start loses only if the other
     /// has worked on messages that it skips.
     /// </summary>
     public bool LosesAgainst(GroupState other) =>

@@ -147,8 +147,7 @@ internal sealed record GroupState
 
     /// <summary>
     /// Starts the epoch of a deleted group. Its number is at least the time in seconds, so that it
-    /// also replaces resets that this node has not heard of. The progress is kept for nodes of
-    /// release 0.2.0, which take the epoch for a reset and would otherwise start over.
+    /// also replaces resets that this node has not heard of.
     /// </summary>
     public GroupState Delete(long unixMilliseconds)
     {
@@ -157,7 +156,6 @@ internal sealed record GroupState
         {
             DeletedIn = number,
             Epoch = new(number, GroupEpoch.DeletedId) { SentBack = Epoch.SentBack },
-            Progress = Progress,
         };
     }
 
@@ -174,7 +172,7 @@ internal sealed record GroupState
         {
             Number = deletion.Number + 1,
             Id = Epoch.Id >> 1,
-            Parent = IsDeleted ? Epoch.Id : null,
+            Parent = null,
         },
     };
 

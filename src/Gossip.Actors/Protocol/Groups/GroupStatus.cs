@@ -34,10 +34,10 @@ internal sealed record GroupStatus(string Group, Did Node, long Version, GroupSt
     /// <inheritdoc cref="WorkerSettings.Rules"/>
     public ulong Rules { get; init; }
 
-    /// <summary>Null without a worker, and for a worker of release 0.2.0.</summary>
+    /// <summary>Null without a worker.</summary>
     public TypeSelection? Types { get; init; }
 
-    /// <summary>The condition of the topic on the node. Release 0.2.0 counts as current.</summary>
+    /// <summary>The condition of the topic on the node.</summary>
     public TopicCondition Condition { get; init; }
 
     /// <summary>The buckets that the worker has, or waits for.</summary>

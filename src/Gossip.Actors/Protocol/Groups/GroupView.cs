@@ -34,9 +34,6 @@ internal enum GroupProblems
     /// <summary>Another worker handles other types of messages, or did so until lately.</summary>
     TypesDiffer = 16,
 
-    /// <summary>Another worker runs release 0.2.0, which reports no types or attempts.</summary>
-    OldWorker = 32,
-
     /// <summary>Messages that may have ended a process run one at a time.</summary>
-    SuspectsRunAlone = 64,
+    SuspectsRunAlone = 32,
 }

@@ -10,22 +10,19 @@ internal sealed class OtherWorkersTypes(WorkerSettings settings)
     private TimeSpan _forgetAt = TimeSpan.MaxValue;
     private TypeSelection? _taken;
     private bool _doLiveWorkersDiffer;
-    private bool _isAnyUnknown;
 
     /// <summary>Also has the types of a worker that may only be restarting.</summary>
     public TypeSelection Wanted { get; private set; } = TypeSelection.None;
 
     public GroupProblems Problems =>
-        (_doLiveWorkersDiffer || Wanted != TypeSelection.None ? GroupProblems.TypesDiffer : 0)
-        | (_isAnyUnknown ? GroupProblems.OldWorker : 0);
+        _doLiveWorkersDiffer || Wanted != TypeSelection.None ? GroupProblems.TypesDiffer : 0;
 
     public void Follow(IEnumerable<GroupStatus> workers, TimeSpan now)
     {
         var live = TypeSelection.None;
-        (_doLiveWorkersDiffer, _isAnyUnknown) = (false, false);
+        _doLiveWorkersDiffer = false;
         foreach (var types in workers.Select(worker => worker.Types))
         {
-            _isAnyUnknown |= types is null;
             if (types is not null && types != settings.Types)
             {
                 _doLiveWorkersDiffer = true;

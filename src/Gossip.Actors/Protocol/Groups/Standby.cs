@@ -5,8 +5,8 @@ namespace Gossip.Actors.Protocol;
 /// condition. The workers in the best condition never stand by, so the work always continues.
 /// </summary>
 /// <remarks>
-/// A worker that stands by reports the role <see cref="WorkerRole.Joining"/>, for which every
-/// release assigns no buckets. <see cref="GroupStatus.Declined"/> would not be enough: a fit worker
+/// A worker that stands by reports the role <see cref="WorkerRole.Joining"/>, for which the
+/// others assign no buckets. <see cref="GroupStatus.Declined"/> would not be enough: a fit worker
 /// that has deleted messages would decline their buckets too, and the two would rank the same.
 /// </remarks>
 internal static class Standby

@@ -8,9 +8,6 @@ namespace Gossip.Actors.Protocol;
 /// <param name="HasOthers">Whether there are any that do not.</param>
 internal sealed record GroupPeers(ImmutableArray<(Link Link, Did Did)> Members, bool HasOthers)
 {
-    /// <summary>The links of the members that read partial statuses.</summary>
-    public ImmutableHashSet<Link> ReadPartial { get; init; } = [];
-
     /// <summary>Whether the settings keep the others out of groups on purpose.</summary>
     public bool ExcludesOthers { get; init; }
 
@@ -126,8 +123,7 @@ internal sealed class StatusExchange(
         }
         else if (_heard.TryGetValue(author, out var heard))
         {
-            var forwarded = kind == StatusRequest.Direct ? StatusRequest.Relayed : kind;
-            Request(heard.Status, forwarded, heard.From, now, outbox);
+            Request(heard.Status, StatusRequest.Relayed, heard.From, now, outbox);
         }
 
         return author == self.Did;
@@ -165,7 +161,7 @@ internal sealed class StatusExchange(
         foreach (var peer in Peers.Members.Where(peer => peer.Did != sender.Did
             && peer.Did != status.Node && !status.Recipients.Contains(GroupStatus.TagOf(peer.Did))))
         {
-            Relay(heard, peer, now, outbox);
+            outbox.Send(peer.Link, heard.Relayed(now));
         }
 
         Index();
@@ -232,19 +228,7 @@ internal sealed class StatusExchange(
     {
         foreach (var heard in _heard.Values)
         {
-            Relay(heard, peer, now, outbox);
-        }
-    }
-
-    private void Relay(Heard heard, (Link Link, Did Did) peer, TimeSpan now, Outbox outbox)
-    {
-        if (!heard.Status.IsPartial || Peers.ReadPartial.Contains(peer.Link))
-        {
             outbox.Send(peer.Link, heard.Relayed(now));
-        }
-        else if (!heard.Status.Recipients.Contains(GroupStatus.TagOf(peer.Did)))
-        {
-            Request(heard.Status, StatusRequest.Lasting, heard.From, now, outbox);
         }
     }
 
@@ -254,7 +238,7 @@ internal sealed class StatusExchange(
     {
         var link = Peers.Members.Where(peer => peer.Did == status.Node).Select(peer => peer.Link)
             .FirstOrDefault(relay);
-        if (Peers.ReadPartial.Contains(link))
+        if (Peers.Members.Any(peer => peer.Link == link))
         {
             _requests.Send(status, kind, link, now, outbox);
         }

@@ -13,9 +13,6 @@ internal enum StatusRequest
     /// <summary>A node behind the sender needs one, which must take every path to reach it.
     /// </summary>
     Relayed = 2,
-
-    /// <summary>A node behind the sender runs release 0.2.0, and reads no partial status.</summary>
-    Lasting = 3,
 }
 
 /// <summary>

@@ -5,16 +5,9 @@ namespace Gossip.Actors.Protocol;
 /// <summary>Signs this node's statuses, and sends each member the form that it needs.</summary>
 internal sealed class StatusSender(TopicId topic, LocalNode self, ISigner signer, Func<ulong> draw)
 {
-    /// <summary>
-    /// A request for <see cref="StatusRequest.Lasting"/> holds for so many lifetimes of a status.
-    /// Its renewal delays one status by a round trip.
-    /// </summary>
-    private const int LastingLifetimes = 6;
-
     private readonly RecentChanges _changes = new(draw);
     private readonly HashSet<Link> _needComplete = [];
     private StatusRequest _request;
-    private TimeSpan _completeUntil = TimeSpan.MinValue;
 
     /// <summary>Whether the last status that was encoded had room for all sets.</summary>
     private bool _didAllFit = true;
@@ -34,21 +27,15 @@ internal sealed class StatusSender(TopicId topic, LocalNode self, ISigner signer
     public void Send(
         GroupStatus status, GroupPeers peers, long confirmed, TimeSpan now, Outbox outbox)
     {
-        if (_request == StatusRequest.Lasting)
-        {
-            _completeUntil = now + (LastingLifetimes * status.Lifetime);
-        }
-
         var shortened = _changes.Shorten(status, confirmed, now);
-        var mayShorten = _didAllFit && _request < StatusRequest.Relayed && now >= _completeUntil;
+        var mayShorten = _didAllFit && _request < StatusRequest.Relayed;
         GossipMessage.GroupReport? partial = null, complete = null;
         BytesSent = 0;
         IsProgressTruncated = false;
         _didAllFit = true;
         foreach (var (link, _) in peers.Members)
         {
-            var report = shortened is not null && mayShorten
-                && peers.ReadPartial.Contains(link) && !_needComplete.Contains(link)
+            var report = shortened is not null && mayShorten && !_needComplete.Contains(link)
                 ? partial ??= Sign(shortened)
                 : complete ??= Sign(status with { Series = _changes.Series });
             outbox.Send(link, report);

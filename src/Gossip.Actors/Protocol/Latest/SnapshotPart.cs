@@ -14,7 +14,7 @@ internal readonly record struct SnapshotPart(ulong Id, int Index, int Count)
     /// <summary>Small enough that other messages do not wait long behind a part.</summary>
     public const int BytesMax = 256 * 1024;
 
-    /// <summary>Limits a snapshot to 1 GiB, which is the most that release 0.3.0 reads.</summary>
+    /// <summary>Limits a snapshot to 1 GiB.</summary>
     public const int CountMax = 4096;
 
     public static bool IsPart(Payload payload) => payload.HeaderOf(Header) is not null;

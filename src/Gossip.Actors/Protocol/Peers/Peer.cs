@@ -9,9 +9,6 @@ public sealed record Peer(Did Did, ulong Instance, string ListenAddress, string?
     /// <summary>Whether it tells whom it knows.</summary>
     public bool ExchangesPeers { get; init; }
 
-    /// <inheritdoc cref="GossipMessage.Hello.HasFinalRevocations"/>
-    internal bool HasFinalRevocations { get; init; }
-
     /// <summary>Name of its region, as it says; empty for none.</summary>
     public string Region { get; init; } = "";
 
@@ -33,12 +30,6 @@ public sealed record Peer(Did Did, ulong Instance, string ListenAddress, string?
 
     /// <summary>Whether it says that another process is connected with this node's key.</summary>
     internal bool SeesTwin { get; init; }
-
-    /// <summary>Whether it is a cluster member that reads removals of peers.</summary>
-    internal bool RemovesPeers { get; init; }
-
-    /// <inheritdoc cref="GossipMessage.Hello.ReadsAnchoredCursors"/>
-    internal bool ReadsAnchoredCursors { get; init; }
 
     /// <inheritdoc cref="GossipMessage.Hello.HasNoDisk"/>
     internal bool HasNoDisk { get; init; }

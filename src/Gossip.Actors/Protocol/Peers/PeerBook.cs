@@ -143,7 +143,7 @@ public sealed class PeerBook(
 
         foreach (var (link, (peer, _)) in _links)
         {
-            if (news.Count > 0 && peer.RemovesPeers && link != source)
+            if (news.Count > 0 && peer.IsMember && link != source)
             {
                 outbox.Send(link, new GossipMessage.PeerRemovals([.. news]));
             }
@@ -354,7 +354,7 @@ public sealed class PeerBook(
         var others = _links.Where(l => DuplicateLinks.IsSamePlace(l.Value.Peer, peer)).ToArray();
         _links.Add(link, (peer, now.UnixMilliseconds));
         Array.ForEach(_departures.Meet(peer, now), replaced => Forget(replaced, outbox));
-        if (peer.RemovesPeers && _departures.Recent(now) is { IsEmpty: false } removals)
+        if (peer.IsMember && _departures.Recent(now) is { IsEmpty: false } removals)
         {
             outbox.Send(link, new GossipMessage.PeerRemovals(removals));
         }
@@ -504,7 +504,9 @@ public sealed class PeerBook(
             }
 
             target.Peer = failed.Answered is { } did ? new(did, 0, address, address) : target.Peer;
-            Wait(target, reason, outbox);
+
+            // Only an upgrade helps, and an outdated peer logs each attempt.
+            Wait(target, reason, outbox, isFutile: code == GoodbyeCode.WrongVersion);
         }
     }
 
@@ -523,12 +525,12 @@ public sealed class PeerBook(
         && (_restrictions.Barred.ContainsKey(did)
             || _restrictions.PassesOver(did, _links.Values.Select(l => l.Peer.Did)));
 
-    private void Wait(DialTarget target, string reason, Outbox outbox)
+    private void Wait(DialTarget target, string reason, Outbox outbox, bool isFutile = false)
     {
         (target.State, target.LastError) = (TargetState.Waiting, reason);
         target.Attempts++;
         var times = options.Times;
-        var delayMax = target.IsSelf ? times.RedialMax * SharedWaitMax : times.RedialMax;
+        var delayMax = times.RedialMax * (target.IsSelf || isFutile ? SharedWaitMax : 1);
         var delay = _candidates.AreSpare(Connected)
             ? options.Discovery.Interval
             : Backoff.Delay(times.RedialMin, target.Attempts - 1, delayMax);
@@ -591,7 +593,6 @@ public sealed class PeerBook(
             {
                 Name = peer?.Name,
                 Region = peer?.Region ?? "",
-                HasFinalRevocations = peer?.HasFinalRevocations == true,
                 ClockOffset = linked?.Clock?.Offset,
                 IsDialed = true,
             };
@@ -603,7 +604,6 @@ public sealed class PeerBook(
             {
                 Name = l.Peer.Name,
                 Region = l.Peer.Region,
-                HasFinalRevocations = l.Peer.HasFinalRevocations,
                 ClockOffset = l.Peer.Clock?.Offset,
             });
         return [.. dialled, .. accepted];

@@ -5,6 +5,9 @@ internal enum PeerProblemKind
 {
     WrongNetwork,
 
+    /// <inheritdoc cref="GossipMessage.Hello.IsOutdated"/>
+    Outdated,
+
     /// <summary>The peer has blocked or banned this node.</summary>
     BarredByPeer,
 
@@ -41,7 +44,8 @@ internal enum PeerProblemKind
 /// <param name="Address">Where the peer is; empty if that is unknown.</param>
 /// <param name="Kind">What is wrong.</param>
 /// <param name="Detail">
-/// Text that the peer may have chosen. For a stall, it identifies the peer's process.
+/// Text that the peer may have chosen. For a stall, it identifies the peer's process. For an
+/// outdated peer, it is the peer's name.
 /// </param>
 internal sealed record PeerProblem(
     Did Peer, string Address, PeerProblemKind Kind, string Detail = "")
@@ -53,6 +57,12 @@ internal sealed record PeerProblem(
     /// Whether the peer connected to this node. Anyone can do that, and claim any address.
     /// </summary>
     public bool IsIncoming { get; init; }
+
+    /// <summary>
+    /// Whether the peer is a cluster member, is invited, or has answered at a bootstrap address. A
+    /// stranger cannot claim that. It is known only for the problems of a session.
+    /// </summary>
+    public bool IsExpected { get; init; }
 
     /// <summary>Whether the peer is an instance of a service with another database.</summary>
     public bool IsOtherDatabase { get; init; }
@@ -84,6 +94,7 @@ internal sealed record PeerProblem(
         PeerProblemKind.EarlierSeat =>
             "uses another database with Gossip 0.5.0, which accepts only the instances of its own. "
             + $"Upgrade that service. {GiveBoth}",
+        PeerProblemKind.Outdated => $"{OutdatedCause} {Handshake.UpgradeAdvice}",
         PeerProblemKind.WrongNetwork =>
             $"uses another network name ({Shown}). Set the same gossip.network on both nodes.",
         PeerProblemKind.BarredByPeer =>
@@ -110,6 +121,9 @@ internal sealed record PeerProblem(
             + $"fleet add there with this node's DID. {ShareIt}",
         _ => $"accepts only cluster members, and refused this node's member secret. {CopyIt}",
     };
+
+    public static string OutdatedCause =>
+        "runs Gossip 0.5.0 or earlier, which cannot replicate with this version.";
 
     private static string GiveBoth =>
         "If the two services should exchange messages, give both the same member-secret "

@@ -216,7 +216,7 @@ internal sealed class LocalLogs(
 
         foreach (var change in changes is [PolicyChange.NewTerms terms] ? Repeat(terms) : changes)
         {
-            Policy.Enqueue(PublishOf(change, asked.Call, outbox));
+            Policy.Enqueue(PublishOf(change, asked.Call));
         }
     }
 
@@ -256,7 +256,7 @@ internal sealed class LocalLogs(
         Renounce(outbox);
         var writer = new LogWriter(topic, author, isPolicy: true);
         writer.Open(new(author.Did, _incarnation, seat.Invitation), outbox);
-        writer.Enqueue(PublishOf(revocation, asked.Call, outbox));
+        writer.Enqueue(PublishOf(revocation, asked.Call));
         return writer.Write(past: null, now, outbox);
     }
 
@@ -278,7 +278,7 @@ internal sealed class LocalLogs(
         var erasure = Erasure.Sign(dot, entry, author);
         if (topic.Policy.Allows(erasure))
         {
-            Carry(erasure, call);
+            Content.Enqueue(new(topic.Id, call, [new Payload(erasure.Encode())]) { Erases = true });
             return;
         }
 
@@ -287,10 +287,6 @@ internal sealed class LocalLogs(
             $"{dot} was written by {dot.Log.Author}. Only the author of an entry or the topic's "
             + "owner can erase it."));
     }
-
-    /// <summary>Writes an erasure, whoever signed it, in an entry of this node.</summary>
-    public void Carry(Erasure erasure, CallId call) =>
-        Content.Enqueue(new(topic.Id, call, [new Payload(erasure.Encode())]) { Erases = true });
 
     /// <summary>
     /// Answers publishes that need no entry: the policy does not allow them, or they end a log that
@@ -342,17 +338,13 @@ internal sealed class LocalLogs(
         return [.. Enumerable.Repeat(terms, (int)Math.Max(0, missing) + 1)];
     }
 
-    private Signal.Publish PublishOf(PolicyChange change, CallId call, Outbox outbox)
+    private Signal.Publish PublishOf(PolicyChange change, CallId call)
     {
         var publish = new Signal.Publish(topic.Id, call, [new(PolicyFormat.Encode(change))]);
-        if (change is not PolicyChange.Revocation(var revoked, _, var logs)
-            || logs.Length <= PolicyChange.Revocation.LogsMax)
-        {
-            return publish;
-        }
-
-        outbox.Add(new Effect.ReportLongRevocation(topic.Name, revoked, logs.Length));
-        return publish with { ListSuffix = FurtherSlotsFormat.Encode(logs) };
+        return change is PolicyChange.Revocation(_, _, var logs)
+            && logs.Length > PolicyChange.Revocation.LogsMax
+            ? publish with { ListSuffix = FurtherSlotsFormat.Encode(logs) }
+            : publish;
     }
 
     private bool Decline(LogWriter writer, string code, string reason, Outbox outbox)

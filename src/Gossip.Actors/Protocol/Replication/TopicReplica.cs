@@ -196,11 +196,6 @@ public sealed class TopicReplica : IStateMachine
         Write(_own.Policy, now, outbox);
         FollowPolicy(outbox); // It decides on the entries below, and under which log they go.
         _delivery.Advance(_topic.Next.Touched); // Our entries come after all that is delivered.
-        foreach (var erasure in _topic.Erasures.FindOrphans())
-        {
-            _own.Carry(erasure, CallId.None);
-        }
-
         if (_own.Content.HasWork && _guard.AllowsPublish(now, outbox)
             && _own.TryKeepTimesRising(now, outbox))
         {

@@ -21,14 +21,14 @@ internal sealed class AgeAdoption(bool hasMembers)
     public IReadOnlyCollection<Link> Sources => IsNew() ? _sources : Array.Empty<Link>();
 
     public bool WantsAgesFrom(Link link) =>
-        _peers.GetValueOrDefault(link) is { TellsAges: true } && IsNew();
+        _peers.GetValueOrDefault(link) is { IsBasic: false } && IsNew();
 
     public void Add(Signal.Subscribed peer)
     {
         if (peer.IsMember || (peer.IsOutbound && !hasMembers))
         {
             _peers[peer.Link] = peer;
-            _sources.UnionWith(peer.IsMember && peer.TellsAges ? [peer.Link] : []);
+            _sources.UnionWith(peer is { IsMember: true, IsBasic: false } ? [peer.Link] : []);
         }
     }
 

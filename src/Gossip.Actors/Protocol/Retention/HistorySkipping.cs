@@ -66,7 +66,7 @@ internal sealed class HistorySkipping(TopicState topic, GossipOptions options, A
 
     public void Add(Signal.Subscribed peer)
     {
-        if (peer is { IsMember: true, ReadsLimits: true } && !_answers.ContainsKey(peer.Link)
+        if (peer is { IsMember: true, IsBasic: false } && !_answers.ContainsKey(peer.Link)
             && (Needed is not null || ages.IsNew()))
         {
             _unasked[peer.Link] = peer.RoundTrip;

@@ -196,5 +196,5 @@ internal sealed class HiddenForks(
     }
 
     private IEnumerable<Signal.Subscribed> FindSessionsOf(Did did) =>
-        peers.All.Where(peer => peer.Did == did && peer.ReadsForkEvidence);
+        peers.All.Where(peer => peer.Did == did);
 }

@@ -6,36 +6,20 @@ namespace Gossip.Actors.Protocol;
 /// </summary>
 internal static class Handshake
 {
+    public const string UpgradeAdvice =
+        "Stop all nodes and upgrade them together, or first upgrade them to 0.6.0 one at a time.";
+
     public static GossipMessage.Hello Own(
         LocalNode self, Nonce nonce, GossipOptions options) => new(
         ProtocolLimits.ProtocolVersion, self.Network, self.Did, self.Instance, nonce,
         self.ListenAddress, options.Sizes.FrameBytesMax)
         {
+            Level = ProtocolLimits.Level,
             TakesCompressed = options.Compression != Compression.Off,
-            LimitsPages = true,
-            HasFinalRevocations = true,
-            TakesMaskedHashes = true,
-            TakesKeyedRounds = true,
-            ComparesErasures = true,
             ExchangesPeers = options.Discovery.Exchange,
             Region = self.Region,
-            TracesEntries = true,
             HasGroups = true,
-            ReadsPartialStatuses = true,
-            TakesShortEnvelopes = true,
-            TakesShortEntries = true,
-            TellsAges = true,
-            ReadsLimits = true,
-            ReadsKeyUse = true,
-            AsksForHeads = true,
-            ReportsDelivery = true,
             Name = options.NodeName,
-            RemovesPeers = true,
-            GuardsLogs = true,
-            ReadsForkEvidence = true,
-            HasMemoryTopics = true,
-            ReadsAnchoredCursors = true,
-            ReadsDirectMessages = true,
             HasNoDisk = self.HasNoDisk,
             JoinsMemberTopics = options.JoinsMemberTopics,
         };
@@ -56,6 +40,9 @@ internal static class Handshake
             { Network: var network } when network != self.Network => (
                 RefusalCode.NetworkWrong, GoodbyeCode.WrongNetwork,
                 NetworkMismatch(network, self.Network)),
+            { IsOutdated: true } => (
+                RefusalCode.VersionWrong, GoodbyeCode.WrongVersion,
+                $"Gossip 0.5.0 and earlier cannot replicate with 0.7.0 and later. {UpgradeAdvice}"),
             { From: var from, Instance: var instance }
                 when from.Equals(self.Did) && instance == self.Instance => (
                 RefusalCode.SelfDialed, GoodbyeCode.SelfDial, "this node connected to itself"),

@@ -9,9 +9,6 @@ internal sealed class LimitExchange
     private readonly Dictionary<Hash, KeepBounds> _told = [];
     private readonly Dictionary<Hash, KeepBounds> _heard = [];
 
-    /// <inheritdoc cref="GossipMessage.Hello.ReadsLimits"/>
-    public bool IsRead { get; set; }
-
     /// <summary>Returns the message that names a topic, and records its limits as told.</summary>
     public GossipMessage.Subscribe Subscribe(TopicToken token, AppliedLimits? limits)
     {
@@ -40,6 +37,5 @@ internal sealed class LimitExchange
         return before != limits;
     }
 
-    private KeepBounds BoundsOf(AppliedLimits? limits) =>
-        IsRead && limits is not null ? limits.Sparing : default;
+    private static KeepBounds BoundsOf(AppliedLimits? limits) => limits?.Sparing ?? default;
 }

@@ -12,18 +12,14 @@ internal sealed class OutboundEncoder(Link link, GossipOptions options)
     private const int EnvelopeBytes = 16 * 1024;
 
     private bool _compresses;
-    private bool _masksHashes;
-    private bool _shortensEntries;
-    private bool _shortensEnvelopes;
+    private bool _usesShortForms;
     private int _frameBytesMax = options.Sizes.FrameBytesMax;
 
     /// <summary>Applies the frame size and the encodings of the peer's hello.</summary>
     public void Heed(GossipMessage.Hello hello)
     {
         _compresses = hello.TakesCompressed && options.Compression != Compression.Off;
-        _masksHashes = hello.TakesMaskedHashes;
-        (_shortensEntries, _shortensEnvelopes) =
-            (hello.TakesShortEntries, hello.TakesShortEnvelopes);
+        _usesShortForms = !hello.IsBasic;
         _frameBytesMax = Math.Min(hello.FrameBytesMax, options.Sizes.FrameBytesMax);
     }
 
@@ -32,13 +28,13 @@ internal sealed class OutboundEncoder(Link link, GossipOptions options)
         var isWorthIt = _compresses
             && (options.Compression == Compression.All || message is GossipMessage.PullResponse);
         var frame = isWorthIt
-            ? CompressedFrame.Of(MessageCodec.Encode(Fitting(message), names), _masksHashes)
-            : _shortensEntries && message is GossipMessage.Announcement pushed
+            ? CompressedFrame.Of(MessageCodec.Encode(Fitting(message), names), _usesShortForms)
+            : _usesShortForms && message is GossipMessage.Announcement pushed
                 && pushed.Entries.All(ShortEntry.IsSmall)
             ? MessageEncoder.EncodeShort(pushed, names)
             : MessageEncoder.EncodeSharing(Fitting(message), names);
         var transmit = Effect.Transmit.Of(link, message, frame);
-        outbox.Add(transmit with { HasShortEnvelope = _shortensEnvelopes });
+        outbox.Add(transmit with { HasShortEnvelope = _usesShortForms });
         MessageCounters.CountSent(message, frame.Length, outbox);
     }
 

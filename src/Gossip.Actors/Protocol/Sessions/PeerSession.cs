@@ -38,13 +38,21 @@ public sealed class PeerSession(
 
     private State _state = new State.Greeting();
     private ulong _pings;
+    private bool _isHelloDue;
 
     /// <summary>The ping after whose answer policies are offered.</summary>
     private ulong? _offerPing;
 
-    /// <summary>What the peer knows about its key; not given if it cannot be told.</summary>
-    private KeyUse _toldKeyUse;
+    /// <summary>What the peer knows about its key.</summary>
+    private KeyUse _toldKeyUse = KeyUse.Exclusive;
     private KeyUse _heardKeyUse;
+
+    /// <summary>
+    /// Whether the hello waits for the peer's first message, which has started this session. An
+    /// outdated peer then gets only the refusal. After a hello it would log a connection and its
+    /// end, and dial again at once.
+    /// </summary>
+    internal bool AnswersHello { get; init; }
 
     /// <inheritdoc cref="Peer.HasSeatHere"/>
     internal bool HasSeatHere { get; init; }
@@ -139,6 +147,18 @@ public sealed class PeerSession(
     private void Greet(ClockReading now, Outbox outbox)
     {
         _liveness.Open(now.Elapsed);
+        _isHelloDue = AnswersHello;
+        if (!AnswersHello)
+        {
+            SayHello(now, outbox);
+        }
+
+        CheckLater(now, outbox);
+    }
+
+    private void SayHello(ClockReading now, Outbox outbox)
+    {
+        _isHelloDue = false;
         var hello = Handshake.Own(self, nonce, options) with
         {
             Time = _clock.Send(now),
@@ -146,7 +166,6 @@ public sealed class PeerSession(
             ExchangesPeers = options.Discovery.Exchange && _guest is null,
         };
         _encoder.Say(hello, null, outbox);
-        CheckLater(now, outbox);
     }
 
     private void Read(Signal.Frame frame, ClockReading now, Outbox outbox)
@@ -160,6 +179,12 @@ public sealed class PeerSession(
 
         var names = (_state as State.Established)?.Names;
         var decoded = MessageCodec.Decode(frame.Bytes, names, options);
+        if (_isHelloDue
+            && decoded is not DecodeResult.Read(GossipMessage.Hello { IsOutdated: true }, _))
+        {
+            SayHello(now, outbox);
+        }
+
         if (_state is State.Established)
         {
             Monitor.TakeFrame(
@@ -322,6 +347,10 @@ public sealed class PeerSession(
             {
                 Show(PeerProblemKind.WrongNetwork, hello.ListenAddress, reason, outbox);
             }
+            else if (code == GoodbyeCode.WrongVersion && hello.IsOutdated)
+            {
+                Show(PeerProblemKind.Outdated, hello.ListenAddress, hello.Name ?? "", outbox);
+            }
 
             Expel(code, reason, outbox);
             return;
@@ -336,39 +365,24 @@ public sealed class PeerSession(
         var peer = new Peer(hello.From, hello.Instance, hello.ListenAddress, dialedAddress)
         {
             ExchangesPeers = hello.ExchangesPeers && _guest is null,
-            HasFinalRevocations = hello.HasFinalRevocations,
             Region = hello.Region,
             Clock = _clock.Sample,
             Name = hello.Name,
             IsMember = isMember,
             HasSeatHere = HasSeatHere,
             Service = Service,
-            RemovesPeers = isMember && hello.RemovesPeers,
-            ReadsAnchoredCursors = hello.ReadsAnchoredCursors,
             HasNoDisk = hello.HasNoDisk,
             JoinsMemberTopics = isMember && hello.JoinsMemberTopics,
         };
         var established = new State.Established(peer, new(nonce, hello.Nonce));
         _state = established;
-        _toldKeyUse = hello.ReadsKeyUse ? KeyUse.Exclusive : KeyUse.NotGiven;
         _encoder.Heed(hello);
-        _topics.TakesKeyedRounds = hello.TakesKeyedRounds;
-        _topics.ComparesErasures = hello.ComparesErasures;
-        _topics.IgnoresPageLimit = !hello.LimitsPages;
+        _topics.IsBasic = hello.IsBasic;
+        _topics.Instance = hello.Instance;
         _topics.Locality = new(self.IsInRegion(hello.Region), isMember);
-        _topics.TellsAges = hello.TellsAges;
-        _topics.Limits.IsRead = hello.ReadsLimits;
-        _topics.TracesEntries = hello.TracesEntries;
         _topics.HasGroups = hello.HasGroups && SharesGroups;
-        _topics.ReadsPartialStatuses = hello.ReadsPartialStatuses;
-        _topics.AsksForHeads = hello.AsksForHeads;
-        _topics.ReportsDelivery = hello.ReportsDelivery;
-        _topics.HasMemoryTopics = hello.HasMemoryTopics;
         _topics.HasNoDisk = hello.HasNoDisk;
         _topics.JoinsMemberTopics = peer.JoinsMemberTopics;
-        _topics.GuardingInstance = hello.GuardsLogs ? hello.Instance : null;
-        _topics.ReadsForkEvidence = hello.ReadsForkEvidence;
-        _topics.DirectInstance = hello.ReadsDirectMessages ? hello.Instance : null;
         outbox.Tell(new Signal.PeerUp(link, peer));
         _topics.Open(peer.Did, established.Names, outbox);
         PingBeforeOffers(established.Names, outbox);
@@ -435,6 +449,8 @@ public sealed class PeerSession(
             new(proven, dialedAddress ?? address, kind, detail)
             {
                 IsIncoming = dialedAddress is null,
+                IsExpected = isMember || _guest is { IsAdmitted: true }
+                    || (dialedAddress is not null && options.Bootstrap.Contains(dialedAddress)),
             })));
 
     private void Carry(Signal.TopicCarried carried, Outbox outbox)
@@ -534,7 +550,7 @@ public sealed class PeerSession(
         var obstacle = _state is not State.Established ? EntryState.NotConnected
             : _topics.IsOutOfScope(query.Topic, proven) ? EntryState.OutOfScope
             : !_topics.AreShared(query.Topic) ? EntryState.NotShared
-            : !_topics.TracesEntries ? EntryState.NotSupported
+            : _topics.IsBasic ? EntryState.NotSupported
             : (EntryState?)null;
         if (obstacle is { } state)
         {
@@ -592,7 +608,7 @@ public sealed class PeerSession(
     private void FollowKeyUse(Outbox outbox)
     {
         var use = IsPeerKeyShared() ? KeyUse.Shared : KeyUse.Exclusive;
-        if (_toldKeyUse != KeyUse.NotGiven && _toldKeyUse != use)
+        if (_toldKeyUse != use)
         {
             _toldKeyUse = use;
             Say(new GossipMessage.Ping(++_pings) { KeyUse = use }, outbox);

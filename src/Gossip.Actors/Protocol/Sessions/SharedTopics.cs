@@ -41,11 +41,14 @@ internal sealed class SharedTopics(Link link, bool isOutbound, int topicsMax)
 
     public LimitExchange Limits { get; } = new();
 
+    /// <inheritdoc cref="GossipMessage.Hello.IsBasic"/>
+    public bool IsBasic { get; set; }
+
+    /// <summary>The number of the peer's process.</summary>
+    public ulong Instance { get; set; }
+
     /// <inheritdoc cref="GossipMessage.Hello.HasGroups"/>
     public bool HasGroups { get; set; }
-
-    /// <inheritdoc cref="GossipMessage.Hello.HasMemoryTopics"/>
-    public bool HasMemoryTopics { get; set; }
 
     /// <inheritdoc cref="GossipMessage.Hello.HasNoDisk"/>
     public bool HasNoDisk { get; set; }
@@ -53,45 +56,12 @@ internal sealed class SharedTopics(Link link, bool isOutbound, int topicsMax)
     /// <inheritdoc cref="Peer.JoinsMemberTopics"/>
     public bool JoinsMemberTopics { get; set; }
 
-    /// <inheritdoc cref="GossipMessage.Hello.ReadsPartialStatuses"/>
-    public bool ReadsPartialStatuses { get; set; }
-
-    /// <inheritdoc cref="GossipMessage.Hello.TellsAges"/>
-    public bool TellsAges { get; set; }
-
-    /// <inheritdoc cref="GossipMessage.Hello.AsksForHeads"/>
-    public bool AsksForHeads { get; set; }
-
-    /// <inheritdoc cref="GossipMessage.Hello.ReportsDelivery"/>
-    public bool ReportsDelivery { get; set; }
-
-    /// <inheritdoc cref="Signal.Subscribed.GuardingInstance"/>
-    public ulong? GuardingInstance { get; set; }
-
-    /// <inheritdoc cref="GossipMessage.Hello.ReadsForkEvidence"/>
-    public bool ReadsForkEvidence { get; set; }
-
-    /// <summary>The peer's instance if it reads direct messages, or null.</summary>
-    public ulong? DirectInstance { get; set; }
-
-    /// <summary>Whether the peer reads rounds with a key.</summary>
-    public bool TakesKeyedRounds { get; set; }
-
-    /// <summary>Whether the peer compares erasures in rounds.</summary>
-    public bool ComparesErasures { get; set; }
-
-    /// <inheritdoc cref="Signal.Subscribed.IgnoresPageLimit"/>
-    public bool IgnoresPageLimit { get; set; }
-
     /// <summary>The scopes of public topics whose requests are shared even if they are not carried.
     /// </summary>
     public IReadOnlyDictionary<TopicId, TopicScope>? RequestScopes { get; set; }
 
     /// <summary>Where the peer is.</summary>
     public PeerLocality Locality { get; set; }
-
-    /// <summary>Whether the peer answers questions about entries.</summary>
-    public bool TracesEntries { get; set; }
 
     /// <summary>Time from our hello until the peer named its first topic: for that it needs our
     /// nonce, so nobody can seem to be nearer than it is.</summary>
@@ -197,7 +167,7 @@ internal sealed class SharedTopics(Link link, bool isOutbound, int topicsMax)
 
     /// <summary>A topic has a name on this link only while the peer has access to it.</summary>
     public bool AllowsDirectMessages(TopicId topic) =>
-        DirectInstance is not null && _requestTopics.Contains(topic) && _names!.Knows(topic);
+        !IsBasic && _requestTopics.Contains(topic) && _names!.Knows(topic);
 
     public bool IsWriter(TopicId topic, Did key) => _carried[topic].Writers.Allow(key);
 
@@ -384,10 +354,7 @@ internal sealed class SharedTopics(Link link, bool isOutbound, int topicsMax)
     }
 
     private bool MayRead(Signal.TopicCarried carried, Did peer) =>
-        carried.Readers.Allow(peer) && SuitsLink(carried);
-
-    private bool SuitsLink(Signal.TopicCarried carried) =>
-        Locality.IsWithin(carried.Scope) && (HasMemoryTopics || !carried.Name.IsInMemory);
+        carried.Readers.Allow(peer) && Locality.IsWithin(carried.Scope);
 
     private bool IsAllowedBySource(TopicName topic, Did peer) =>
         GroupId.SourceOf(topic) is { } source ? MayReadDeadLetters(source, peer)
@@ -449,7 +416,7 @@ internal sealed class SharedTopics(Link link, bool isOutbound, int topicsMax)
 
     private ImmutableArray<Entry>? NoticeOf(TopicId topic, Did peer) =>
         _carried[topic] is { Notices: { } notices } carried
-        && SuitsLink(carried) && notices.TryGetValue(peer, out var notice)
+        && Locality.IsWithin(carried.Scope) && notices.TryGetValue(peer, out var notice)
             ? notice
             : null;
 
@@ -486,21 +453,13 @@ internal sealed class SharedTopics(Link link, bool isOutbound, int topicsMax)
     private void Tell(TopicId topic, Did peer, bool isSubscribed, Outbox outbox) =>
         outbox.Tell(new Signal.Subscribed(link, peer, topic, isSubscribed)
         {
-            TakesKeyedRounds = TakesKeyedRounds,
-            ComparesErasures = ComparesErasures,
-            IgnoresPageLimit = IgnoresPageLimit,
-            AsksForHeads = AsksForHeads,
-            ReportsDelivery = ReportsDelivery,
-            GuardingInstance = GuardingInstance,
-            ReadsForkEvidence = ReadsForkEvidence,
-            DirectInstance = AllowsDirectMessages(topic) ? DirectInstance : null,
+            IsBasic = IsBasic,
+            GuardingInstance = IsBasic ? null : Instance,
+            DirectInstance = AllowsDirectMessages(topic) ? Instance : null,
             TakesPartInGroups = TakesPartInGroups(topic, peer),
-            ReadsPartialStatuses = ReadsPartialStatuses,
             IsOutbound = isOutbound,
             IsMember = Locality.IsMember,
             HasNoDisk = HasNoDisk,
-            TellsAges = TellsAges,
-            ReadsLimits = Limits.IsRead,
             KeepsLess = isSubscribed && _names is not null
                 && Limits.PeerKeepsLess(_names.TokenOf(topic), _carried[topic].Limits),
             RoundTrip = RoundTrip ?? TimeSpan.MaxValue,

@@ -39,8 +39,7 @@ public enum EntryState
     /// <summary>No report: the two nodes do not share the topic.</summary>
     NotShared,
 
-    /// <summary>No report: the node runs an earlier version, which answers no such question.
-    /// </summary>
+    /// <summary>No report: the node is a basic peer, which answers no such question.</summary>
     NotSupported,
 
     /// <summary>No report: the node did not answer in time.</summary>

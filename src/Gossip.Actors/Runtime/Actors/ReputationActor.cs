@@ -13,7 +13,7 @@ internal sealed class ReputationActor(
     : RestartingActor(machine, node, effects)
 {
     protected override async Task<IStateMachine> CreateAsync() => new Reputation(
-        await FirstReleaseBans.DropAsync(store, Node.Logger, default).ConfigureAwait(false),
+        await store.ExclusionsAsync(default).ConfigureAwait(false),
         Node.Options.Reputation,
         Node.Now);
 

@@ -139,9 +139,6 @@ internal sealed class TopicReplicaActor(
                 // Their holder sends them again if there is no room.
                 facts.ReturnedEntries.Writer.TryWrite(returned);
                 break;
-            case Effect.ReportLongRevocation(var name, var author, var logs):
-                Node.Logger.RevocationIsLong(author, logs, name, PolicyChange.Revocation.LogsMax);
-                break;
             case Effect.ReportRestored(_, var name, var entries):
                 foreach (var entry in entries)
                 {

@@ -123,6 +123,7 @@ internal sealed class ConnectionTable(NodeContext node, NodeFacts facts)
             id, peer, dialedAddress, nonce, node.Self, node.Options, connection.Allowance,
             connection.IsMember)
         {
+            AnswersHello = dialedAddress is null,
             HasSeatHere = connection.Seat is not null,
             Service = connection.ServiceSeat?.Service,
             OwnStage = () => facts.Stage,

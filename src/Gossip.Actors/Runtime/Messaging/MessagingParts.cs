@@ -32,8 +32,6 @@ internal sealed class MessagingParts
             node, storage, topics, frame.Watermarks, facts, Ids, outputs.ReaderWatch,
             topic => new CursorCatchUp(node, conditions, topic))
         {
-            AreAnchorsUnderstood = () => !outputs.PeerHistory.HasEarlierMember(
-                node.Now.UnixMilliseconds),
             OnResumed = new UnheldEntries(node, frame.Jobs, facts, conditions, frame.Calls).Check,
         };
 

@@ -5,8 +5,8 @@ namespace Gossip.Actors.Runtime;
 
 /// <summary>
 /// The stored form of a <see cref="PeerHistory"/>: a line with the version, and one for each peer.
-/// Peers choose their names and addresses, so these are escaped. Release 0.4.0 reads the state
-/// "anchors" as "known", and so forgets what a peer can read, which is safe.
+/// Peers choose their names and addresses, so these are escaped. After a rollback, release 0.6.0
+/// issues cursors with anchors only if all members have the state "anchors".
 /// </summary>
 internal static class PeerHistoryFormat
 {
@@ -31,7 +31,7 @@ internal static class PeerHistoryFormat
     {
         { IsRemoved: true } => "removed",
         { IsReplaced: true } => "replaced",
-        { ReadsAnchoredCursors: true } => "anchors",
+        { IsMember: true } => "anchors",
         _ => "known",
     };
 
@@ -50,7 +50,6 @@ internal static class PeerHistoryFormat
                 IsMember = role == "member",
                 IsReplaced = state == "replaced",
                 IsRemoved = state == "removed",
-                ReadsAnchoredCursors = state == "anchors",
             }
             : null;
 }

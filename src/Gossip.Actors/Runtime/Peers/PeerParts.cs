@@ -31,6 +31,7 @@ internal sealed class PeerParts
         ConnectDialer(frame);
 
         frame.Problems.AddSource(() => ClockProblems.Of(node.Clock.Judge()));
+        frame.Problems.AddSource(outputs.PeerProblems.FindOutdated);
         lifecycle.OnStart(StartStage.State, stop => clock.BeginAsync(frame.Jobs, stop));
         lifecycle.OnStart(StartStage.Actors, AwaitClockWitness);
         lifecycle.OnStart(StartStage.Actors, _ => frame.Connections.Ages.StartAsync());
@@ -74,7 +75,6 @@ internal sealed class PeerParts
     {
         var (dialer, reports, options) = (frame.Dialer, frame.Effects.Reports, frame.Node.Options);
         dialer.Exceeded = (limit, detail) => reports.Exceed(limit, 1, detail);
-        dialer.RefusedFirstRelease = reports.RefuseFirstRelease;
         dialer.RefusedStranger = reports.RefuseStranger;
         dialer.Greeted = reports.Greeted;
         dialer.KnownMembers = () => frame.Facts.Members.All;

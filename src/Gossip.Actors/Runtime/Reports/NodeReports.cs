@@ -101,21 +101,10 @@ internal sealed class NodeReports(NodeContext node, NodeOutputs outputs, Carried
     }
 
     /// <summary>Counts, keeps and logs a refusal.</summary>
-    public void Refuse(RefusalCode code, string detail, Did? unadmitted = null)
+    public void Refuse(RefusalCode code, string detail)
     {
-        outputs.Status.Refuse(code, detail, unadmitted);
+        outputs.Status.Refuse(code, detail);
         node.Logger.Refused(NodeReadModel.Kebab(code), detail);
-    }
-
-    /// <summary>Counts the refusal of a peer of the first release, and warns if asked to.</summary>
-    public void RefuseFirstRelease(Did peer, string address, bool warns)
-    {
-        if (warns)
-        {
-            node.Logger.FirstReleaseRefused(peer, address, FirstRelease.Advice);
-        }
-
-        Refuse(RefusalCode.VersionWrong, $"{peer.Tail} at {address} {FirstRelease.Advice}", peer);
     }
 
     /// <summary>Counts a connection that was closed because of <c>members-only</c>.</summary>

@@ -9,18 +9,10 @@ namespace Gossip.Actors.Runtime;
 /// </summary>
 internal sealed class PeerHistory
 {
-    /// <summary>A member that has been away for longer is not expected to serve readers again.
-    /// </summary>
-    private static readonly TimeSpan MemberLifetime = TimeSpan.FromDays(7);
-
     private readonly Lock _gate = new();
     private readonly Dictionary<Did, RememberedPeer> _peers = [];
     private HashSet<Did> _connected = [];
     private long _changes;
-
-    /// <summary>When a member of an earlier release was last seen; null if peers have changed.
-    /// </summary>
-    private long? _earlierMemberSeen;
 
     /// <summary>Grows whenever a peer connects, disconnects or is removed.</summary>
     public long Changes => Interlocked.Read(ref _changes);
@@ -49,18 +41,6 @@ internal sealed class PeerHistory
         }
     }
 
-    /// <summary>Whether a member that is connected or away cannot read anchored cursors.</summary>
-    public bool HasEarlierMember(long now)
-    {
-        lock (_gate)
-        {
-            _earlierMemberSeen ??= _peers.Values.Where(peer => peer.IsEarlierMember)
-                .Select(peer => _connected.Contains(peer.Did) ? long.MaxValue : peer.LastSeen)
-                .DefaultIfEmpty(long.MinValue).Max();
-            return _earlierMemberSeen > now - (long)MemberLifetime.TotalMilliseconds;
-        }
-    }
-
     public string? NameOf(Did peer)
     {
         lock (_gate)
@@ -74,7 +54,6 @@ internal sealed class PeerHistory
         lock (_gate)
         {
             _peers.TryAdd(peer.Did, peer);
-            _earlierMemberSeen = null;
         }
     }
 
@@ -92,9 +71,8 @@ internal sealed class PeerHistory
 
             foreach (var peer in connected.Reverse().DistinctBy(peer => peer.Did))
             {
-                // A peer can return with a new name or release before its old link has ended.
-                if (!before.Contains(peer.Did) || _peers[peer.Did].Name != peer.Name
-                    || _peers[peer.Did].ReadsAnchoredCursors != peer.ReadsAnchoredCursors)
+                // A peer can return with a new name before its old link has ended.
+                if (!before.Contains(peer.Did) || _peers[peer.Did].Name != peer.Name)
                 {
                     Add(peer, now);
                 }
@@ -145,14 +123,12 @@ internal sealed class PeerHistory
                 peer.DialedAddress ?? _peers.GetValueOrDefault(peer.Did)?.DialedAddress ?? "",
             LastSeen = now,
             IsMember = peer.IsMember,
-            ReadsAnchoredCursors = peer.ReadsAnchoredCursors,
         });
     }
 
     private void Set(RememberedPeer peer)
     {
         _peers[peer.Did] = peer;
-        _earlierMemberSeen = null;
         Interlocked.Increment(ref _changes);
     }
 }

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Gossip.Actors.Protocol;
+using Microsoft.Extensions.Logging;
 
 namespace Gossip.Actors.Runtime;
 
@@ -46,6 +47,7 @@ internal sealed class PeerProblems(GossipTimeoutOptions times, TimeProvider time
                 problem = problem.IsIncoming && !last.Problem.IsIncoming
                     ? problem with { Address = last.Problem.Address, IsIncoming = false }
                     : problem;
+                problem = last.Problem.IsExpected ? problem with { IsExpected = true } : problem;
             }
 
             Clear(problem.Peer, other => problem.IsAboutSecret && other.IsAboutSecret);
@@ -53,8 +55,7 @@ internal sealed class PeerProblems(GossipTimeoutOptions times, TimeProvider time
             if (_seen.Count > CountMax)
             {
                 _seen.Remove(_seen.MinBy(
-                    seen => (!seen.Value.Problem.IsIncoming && Age(seen.Value) < Lifetime,
-                        seen.Value.At)).Key);
+                    seen => (RankOf(seen.Value), seen.Value.At)).Key);
             }
 
             return last.IsCertain && !isLogged;
@@ -80,7 +81,7 @@ internal sealed class PeerProblems(GossipTimeoutOptions times, TimeProvider time
     /// <summary>Records that a session with the peer has begun.</summary>
     public void ClearRefusals(Did peer) => Clear(
         peer, problem => problem.Kind is PeerProblemKind.WrongNetwork
-            or PeerProblemKind.BarredByPeer);
+            or PeerProblemKind.BarredByPeer or PeerProblemKind.Outdated);
 
     /// <summary>Records that the peer was removed or replaced.</summary>
     public void ClearAll(Did peer) => Clear(peer, _ => true);
@@ -105,6 +106,26 @@ internal sealed class PeerProblems(GossipTimeoutOptions times, TimeProvider time
             ];
         }
     }
+
+    /// <summary>Leaves out strangers, because anyone could otherwise degrade the node.</summary>
+    public IEnumerable<NodeProblem> FindOutdated() =>
+        from seen in Current([])
+        where seen is { Kind: PeerProblemKind.Outdated, IsExpected: true }
+        let name = NodeName.Describe(seen.Detail is "" ? null : seen.Detail, $"{seen.Peer}")
+        let place = seen.Address is "" ? "" : $" at {seen.Address}"
+        select new NodeProblem(
+            NodeProblemCodes.PeerOutdated, $"The node {name}{place} {PeerProblem.OutdatedCause}",
+            Handshake.UpgradeAdvice)
+        {
+            Subject = $"{seen.Peer}",
+            StartLevel = LogLevel.None,
+        };
+
+    /// <summary>The sightings with the lowest rank are the first to give way.</summary>
+    private int RankOf(Sighting seen) => Age(seen) >= Lifetime ? 0
+        : seen.Problem.IsExpected ? 2
+        : seen.Problem.IsIncoming ? 0
+        : 1;
 
     private void Clear(Did peer, Func<PeerProblem, bool> isSolved)
     {

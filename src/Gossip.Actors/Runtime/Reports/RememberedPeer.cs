@@ -24,13 +24,6 @@ internal sealed record RememberedPeer(Did Did)
 
     public bool IsMember { get; init; }
 
-    /// <inheritdoc cref="GossipMessage.Hello.ReadsAnchoredCursors"/>
-    public bool ReadsAnchoredCursors { get; init; }
-
-    /// <summary>Whether it is a member that may come back, and cannot read anchored cursors.
-    /// </summary>
-    public bool IsEarlierMember => IsMember && !ReadsAnchoredCursors && !IsReplaced && !IsRemoved;
-
     /// <summary>Whether another node has come with its name or address while it was away.</summary>
     public bool IsReplaced { get; init; }
 

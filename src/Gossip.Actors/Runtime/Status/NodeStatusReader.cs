@@ -42,7 +42,11 @@ internal sealed class NodeStatusReader(
             Name = node.Options.NodeName,
             Region = node.Options.Region,
             AccessWarnings =
-                [.. AccessWarnings.Of(topics, shown).Distinct().Order(StringComparer.Ordinal)],
+            [
+                .. UnconfirmedPeers.Find(topics, shown).Distinct()
+                    .Select(found => $"{UnconfirmedPeers.Describe(found)}")
+                    .Order(StringComparer.Ordinal),
+            ],
             PeerWarnings =
             [
                 .. peerProblems.Current(shown.Peers).Where(problem => problem.IsFault)

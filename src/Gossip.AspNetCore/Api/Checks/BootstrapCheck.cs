@@ -65,7 +65,6 @@ internal sealed class BootstrapCheck(
         {
             Network = options.Network,
             Time = time,
-            IsProbe = true,
             Seat = Seats?.Claim,
         };
         var members = new Membership(
@@ -77,7 +76,7 @@ internal sealed class BootstrapCheck(
         using var late = new CancellationTokenSource(options.Times.HandshakeTimeout, time);
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(stop, late.Token);
         return await Greeting.ExchangeAsync(
-            connection, own, members, readsFirst: true, isAccepted: false, deadline.Token);
+            connection, own, members, isAccepted: false, deadline.Token);
     }
 
     /// <summary>The usual advice is to copy the peer's secret, which a site must never do.

@@ -32,7 +32,7 @@ public sealed class ReleasedNodeStateFormatTests()
         var history = PeerHistoryFormat.Write(
         [
             peer,
-            peer with { IsMember = true, ReadsAnchoredCursors = true },
+            peer with { IsMember = true },
             peer with { IsRemoved = true },
             peer with { IsReplaced = true },
         ]);

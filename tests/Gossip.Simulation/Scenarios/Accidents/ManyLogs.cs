@@ -35,9 +35,6 @@ public sealed class ManyLogs : Scenario
 
         cluster.Heal();
         Await(() => CountLogs(owner) == Logs);
-        var warnings = 0;
-        cluster.Watch.Happened +=
-            (_, effect) => warnings += effect is Effect.ReportLongRevocation ? 1 : 0;
 
         owner.Govern(topic, new PolicyCommand.Revoke(writer.Did));
         Await(() => !writer.Record.Policies[topic.Id].MayWrite);
@@ -47,7 +44,6 @@ public sealed class ManyLogs : Scenario
 
         Await(() => CountLogs(late) == Logs);
         Broken.Unless(CountLogs(owner) == Logs, "the owner has withdrawn logs");
-        Broken.Unless(warnings == 1, "the owner has not warned about earlier releases");
 
         int CountLogs(SimulatedNode node) => node.Delivered(topic)
             .Select(entry => entry.Header.Log).Distinct().Count(log => log.Author == writer.Did);

@@ -16,9 +16,6 @@ internal sealed class GroupWorld
     private readonly Dictionary<(int From, int To), Wire> _wires = [];
     private readonly Shape _shape;
 
-    /// <summary>The node that reads no partial statuses, as release 0.2.0; -1 for none.</summary>
-    private readonly int _oldRelease;
-
     private int[] _sides;
     private long _links;
 
@@ -33,7 +30,6 @@ internal sealed class GroupWorld
         DoTypesDiffer = hasFaults && !hasDefaultTimes && seed % 5 < 2;
         IsAged = hasFaults && !hasDefaultTimes && seed % 2 == 0;
         History = new(logs: IsAged ? 40 : 0);
-        _oldRelease = IsAged && seed % 8 == 0 ? nodes - 1 : -1;
         Ledger = new(this);
         Nodes = [.. Enumerable.Range(0, nodes).Select(number => new GroupNode(this, number))];
         Time.In(TimeSpan.Zero, Replicate);
@@ -202,7 +198,6 @@ internal sealed class GroupWorld
                 node.Tell(new Signal.Subscribed(link, peer.Did, Group.Topic, true)
                 {
                     TakesPartInGroups = true,
-                    ReadsPartialStatuses = one.Number != _oldRelease && other.Number != _oldRelease,
                 });
             }
         }

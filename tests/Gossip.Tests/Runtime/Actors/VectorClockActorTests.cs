@@ -62,7 +62,7 @@ public sealed class VectorClockActorTests : ActorTestKit
         var session = ProbeAs(new MachineId.Session(SomeLink));
         await JoinAsync();
         await StartAsync(Id);
-        Router.Tell(new Signal.Subscribed(SomeLink, Peer, News.Id, true) { AsksForHeads = true });
+        Router.Tell(new Signal.Subscribed(SomeLink, Peer, News.Id, true));
 
         _ = Outputs.ReplicationAcks.WaitAsync(
             News.Id, new(OwnLog.Log, 3), peers: 1, Patience, default);

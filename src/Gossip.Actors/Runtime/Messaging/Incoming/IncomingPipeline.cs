@@ -15,9 +15,6 @@ internal sealed class IncomingPipeline(
 {
     public ExpiryCheck Expiry { get; } = new(node.Clock, storage);
 
-    /// <inheritdoc cref="TopicFrontiers.AreAnchorsUnderstood"/>
-    public Func<bool> AreAnchorsUnderstood { get; init; } = () => true;
-
     /// <summary>Gets what a cursor covers when a reader of a durable topic resumes.</summary>
     public Action<TopicRef, MessageFrontier>? OnResumed { get; init; }
 
@@ -35,7 +32,6 @@ internal sealed class IncomingPipeline(
         new(storage, watermarks, facts, topic, node.Clock, node.Self.Did)
         {
             Node = GroupStatus.TagOf(node.Self.Did),
-            AreAnchorsUnderstood = AreAnchorsUnderstood,
         };
 
     public MessageSelection SelectionOf(

@@ -39,11 +39,10 @@ internal sealed class CursorWriter(
     public string Write(CursorContent.Portable passed, MessageOffset? offset, PlaceAnchor? last)
     {
         // A memory topic begins new logs at each start, so its logs have no branches.
-        var isAnchored = !IsInMemory && frontiers.AreAnchorsUnderstood();
-        var anchors = isAnchored ? passed.Anchors : [];
+        var anchors = IsInMemory ? [] : passed.Anchors;
         var place = new CursorContent.Local(offset is null ? "" : store, offset ?? default)
         {
-            Anchor = isAnchored ? last : null,
+            Anchor = IsInMemory ? null : last,
         };
         if (TryWriteWithout(_gone) is { } cursor)
         {

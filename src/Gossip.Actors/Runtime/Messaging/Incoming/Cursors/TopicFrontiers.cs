@@ -21,10 +21,6 @@ internal sealed class TopicFrontiers(
 
     public LogBranches Branches { get; } = new(storage, watermarks, facts, topic, time, self);
 
-    /// <summary>Tells whether all members that this node knows can read cursors with anchors.
-    /// </summary>
-    public Func<bool> AreAnchorsUnderstood { get; init; } = () => true;
-
     /// <summary>Every slot that this node has delivered or passed over.</summary>
     public MessageFrontier Delivered => FrontierOf(ClockOf(Delivery));
 
