@@ -61,6 +61,27 @@ public sealed class PeerBookTests
                 .Select(effect => ((NodeEvent.DialFailed)effect.Event).Reason));
     }
 
+    /// <summary>The longest wait is five seconds, of which the jitter takes up to half.</summary>
+    [Theory]
+    [InlineData(false, 2.5, 5)]
+    [InlineData(true, 15, 30)]
+    public void An_outdated_peer_is_dialled_less_often(bool isOutdated, double least, double most)
+    {
+        var code = isOutdated ? GoodbyeCode.WrongVersion : GoodbyeCode.None;
+        Ask(new Signal.Started());
+
+        var effects = Ask(
+        [
+            .. Enumerable.Range(1, 10).SelectMany(attempt => new Signal[]
+            {
+                new Signal.DialFailed("seed:1", code, "refused"),
+                new Signal.RedialDue("seed:1", attempt),
+            }),
+        ]);
+
+        Assert.InRange(effects.OfType<Effect.After>().Last().Delay.TotalSeconds, least, most);
+    }
+
     /// <summary>Anybody can claim an address: only the link of its holder counts.</summary>
     [Theory]
     [InlineData(2, false)]
