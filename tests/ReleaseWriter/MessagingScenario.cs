@@ -3,8 +3,7 @@ using Gossip.Actors;
 
 namespace Gossip.Tests.Releases;
 
-/// <summary>Writes what releases keep since 0.2.0: groups, message ids, cursors and an outbox.
-/// </summary>
+/// <summary>Writes groups, message ids, cursors and an outbox.</summary>
 internal static class MessagingScenario
 {
     private const string Events = "events";

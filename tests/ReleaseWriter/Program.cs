@@ -4,8 +4,8 @@ using Gossip.Tests.Releases;
 // Usage: (write | report | die)[-hub] DIRECTORY [CONNECTION-STRING]
 //        (write | report)-recurring DIRECTORY
 //        (die | write | report)-cursors DIRECTORY
-//        (die | report)-shared CONNECTION-STRING
-#if SEATS
+//        (die | report)-(shared | services) CONNECTION-STRING
+//        report-services-mqtt CONNECTION-STRING
 var work = args[0] switch
 {
     "write-recurring" => RecurringScenario.WriteAsync(args[1]),
@@ -15,6 +15,9 @@ var work = args[0] switch
     "report-cursors" => PrintAsync(ReleaseCursors.ContinueAsync(args[1])),
     "die-shared" => SeatsScenario.WriteAndDieAsync(args[1]),
     "report-shared" => PrintAsync(ReleaseSeats.ContinueAsync(args[1])),
+    "die-services" => new ServicesScenario(args[1]).WriteAndDieAsync(),
+    "report-services" => PrintAsync(ReleaseServiceSeats.ContinueAsync(args[1])),
+    "report-services-mqtt" => PrintAsync(ReleaseMqtt.ContinueServicesAsync(args[1])),
     _ => null,
 };
 if (work is not null)
@@ -25,9 +28,7 @@ if (work is not null)
 
 static async Task PrintAsync(Task<List<string>> report) =>
     (await report).ForEach(Console.WriteLine);
-#endif
 
-#if HUB
 if (args[0] is "write-hub" or "die-hub" or "report-hub")
 {
     var hub = new ReleaseHub(args[1], args.ElementAtOrDefault(2));
@@ -36,24 +37,19 @@ if (args[0] is "write-hub" or "die-hub" or "report-hub")
         : HubScenario.WriteAsync(hub, dies: args[0] == "die-hub"));
     return;
 }
-#endif
 
 var options = ReleaseNode.Options(args[1], args.ElementAtOrDefault(2));
 if (args[0] == "write")
 {
     await Scenario.WriteAsync(options);
-#if MESSAGING
     await MessagingScenario.WriteAsync(options);
-#endif
     return;
 }
 
-#if MESSAGING
 if (args[0] == "die")
 {
     await MessagingScenario.PublishAndDieAsync(options);
 }
-#endif
 
 await using var release = await ReleaseNode.StartAsync(options, new ReleaseClock());
 
@@ -66,12 +62,8 @@ await Scenario.UntilAsync(
     () => release.Node.Actors().All(actor =>
         actor is { State: TopicActorState.Running, Lag: 0 } or { State: TopicActorState.Parked }));
 lines.AddRange(ReleaseReport.OfActors(release));
-#if !RELEASE_228347b
 lines.AddRange(await ReleaseReport.OfEntitiesAsync(release));
-#endif
-#if MESSAGING
 lines.AddRange(ReleaseOrders.DescribeGroups(release.Node));
 lines.AddRange(await ReleaseOrders.ContinueAsync(release.Node));
 lines.Add(await ReleaseOutbox.ContinueAsync(release.Node, args[1]));
-#endif
 lines.ForEach(Console.WriteLine);

@@ -1,11 +1,9 @@
 using System.Text;
+using Akka.Actor;
 using Gossip.Actors;
+using Gossip.Actors.Entities;
 using Gossip.Actors.Protocol;
 using static Gossip.Tests.Releases.ReleaseNode;
-#if !RELEASE_228347b
-using Akka.Actor;
-using Gossip.Actors.Entities;
-#endif
 
 namespace Gossip.Tests.Releases;
 
@@ -30,21 +28,18 @@ internal static class Scenario
             await WriteNewsAsync(release);
             await WritePlansAsync(release.Node);
             await RunActorsAsync(release);
-#if HUB
-            // Since 0.3.0, a quota also deletes from small topics.
+
+            // A quota also deletes from small topics.
             var others = (await release.Node.TopicsAsync(default)).Where(t => t.Name != Numbers);
             trimming = trimming with
             {
                 Protected = [.. others.Select(topic => new TopicRef(topic.Id, topic.Name))],
             };
-#endif
         }
 
         await TrimNumbersAsync(options with { Retention = trimming });
 
-#if !RELEASE_228347b
         await WriteLedgerAsync(options, eager with { EntitySettle = Tick });
-#endif
 
         // These entries come after the actors' snapshots.
         await using var last = await StartAsync(options);
@@ -157,11 +152,9 @@ internal static class Scenario
         await UntilAsync("the actors have caught up", () => HaveCaughtUp(node));
         await (await node.SubscribeAsync(Numbers, "counter", default))
             .AcknowledgeAsync(Floor + 1, default);
-#if !RELEASE_228347b
         node.System.ActorSelection("/user/gossip/topics/news/picky").Tell(new Bonus(7));
         await UntilAsync(
             "the event is stored", () => release.StateOf("picky")!.Contains("Bonus = 7"));
-#endif
     }
 
     /// <summary>Afterward, only its snapshot has the state of the actor "sum".</summary>
@@ -173,7 +166,6 @@ internal static class Scenario
         await UntilAsync("the actors have caught up", () => HaveCaughtUp(release.Node));
     }
 
-#if !RELEASE_228347b
     /// <summary>Entities whose first events survive only in a checkpoint.</summary>
     private static async Task WriteLedgerAsync(GossipOptions options, GossipRetentionOptions eager)
     {
@@ -205,7 +197,6 @@ internal static class Scenario
         await (await later.Node.AttachEntitiesAsync(ledger, new KeyCounter(), default))
             .AskAsync<object>("visits", 10_000L, default);
     }
-#endif
 
     private static bool HaveCaughtUp(GossipNode node) =>
         node.Actors().All(actor => actor is { State: TopicActorState.Running, Lag: 0 });

@@ -8,7 +8,7 @@ namespace Gossip.Tests.Releases;
 
 /// <summary>
 /// Reconnects the MQTT clients of a hub fixture, and describes what they receive. The release
-/// writer compiles this file against 0.3.0 and later releases.
+/// writer compiles this file too.
 /// </summary>
 internal static class ReleaseMqtt
 {
@@ -43,6 +43,21 @@ internal static class ReleaseMqtt
             .. await ReadRetainedAsync(address),
             .. await ResumeAsync(address, "watcher", count: 2),
             .. await ResumeAsync(address, "worker", count: 1),
+        ];
+    }
+
+    /// <summary>Resumes the sessions of a vacant and of a held seat on one instance.</summary>
+    public static async Task<List<string>> ContinueServicesAsync(string database)
+    {
+        var services = await ReleaseServices.OpenAsync(database);
+        await using var node = await services.StartAsync(ReleaseServices.Shop);
+        await using var listener = await StartAsync(node, services.Clock);
+        var address = listener.Addresses[0];
+        return
+        [
+            .. await ResumeAsync(address, "of-vacant-seat", count: 2),
+            .. await ResumeAsync(address, "of-held-seat", count: 2),
+            .. await ReadRetainedAsync(address),
         ];
     }
 

@@ -12,6 +12,7 @@ public sealed class ReleaseMqttPostgresTests(PostgresServer server) : IClassFixt
     [InlineData("e742d7bf/hub-postgres")]
     [InlineData("56e5b473/hub-postgres")]
     [InlineData("cf43580c/hub-postgres")]
+    [InlineData("7d59997a/hub-postgres")]
     public async Task Clients_get_their_sessions_retained_messages_and_wills(string archive)
     {
         using var fixture = await HubFixture.LoadAsync(archive, server);
@@ -19,5 +20,18 @@ public sealed class ReleaseMqttPostgresTests(PostgresServer server) : IClassFixt
         var lines = await ReleaseMqtt.ContinueAsync(fixture.Hub);
 
         Assert.Equal(fixture.ReportOf(ReleaseMqtt.Feature), lines);
+    }
+
+    [PostgresTheory]
+    [InlineData("7d59997a/services")]
+    public async Task Clients_get_their_sessions_from_vacant_and_held_seats(string name)
+    {
+        using var archive = new ReleaseArchive(name);
+        var database = await server.CreateDatabaseAsync();
+        await PostgresDump.LoadAsync(database, archive.FileOf("dump.sql"));
+
+        var lines = await ReleaseMqtt.ContinueServicesAsync(database);
+
+        Assert.Equal(ReleaseArchive.ReportOf($"{name}-mqtt"), lines);
     }
 }

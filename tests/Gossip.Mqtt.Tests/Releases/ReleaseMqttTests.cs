@@ -14,6 +14,8 @@ public sealed class ReleaseMqttTests
     [InlineData("56e5b473/hub-killed")]
     [InlineData("cf43580c/hub-sqlite")]
     [InlineData("cf43580c/hub-killed")]
+    [InlineData("7d59997a/hub-sqlite")]
+    [InlineData("7d59997a/hub-killed")]
     public async Task Clients_get_their_sessions_retained_messages_and_wills(string archive)
     {
         using var fixture = new HubFixture(archive);

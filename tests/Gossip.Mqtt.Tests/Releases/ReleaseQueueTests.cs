@@ -16,6 +16,7 @@ public sealed class ReleaseQueueTests
     [Theory]
     [InlineData("56e5b473/hub-sqlite")]
     [InlineData("cf43580c/hub-sqlite")]
+    [InlineData("7d59997a/hub-sqlite")]
     public async Task A_queue_fits_its_session_and_the_message_in_the_topic(string archive)
     {
         using var fixture = new HubFixture(archive);

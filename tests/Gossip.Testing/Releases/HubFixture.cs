@@ -10,7 +10,8 @@ internal sealed class HubFixture(string name) : IDisposable
     private string? _database;
 
     /// <summary>The commits of the releases that have written a hub.</summary>
-    public static IReadOnlyList<string> Releases { get; } = ["e742d7bf", "56e5b473", "cf43580c"];
+    public static IReadOnlyList<string> Releases { get; } =
+        ["e742d7bf", "56e5b473", "cf43580c", "7d59997a"];
 
     public ReleaseHub Hub => field ??= new(_archive.Folder, _database);
 

@@ -6,7 +6,7 @@ namespace Gossip.Tests.Releases;
 
 /// <summary>
 /// Starts the hub and the site of the fixtures whose names begin with "hub-". The release writer
-/// compiles this file against 0.3.0 and later releases.
+/// compiles this file too.
 /// </summary>
 /// <param name="folder">The folder that contains the data directories.</param>
 /// <param name="database">The hub's PostgreSQL database, or null for SQLite.</param>

@@ -14,6 +14,9 @@ internal sealed class ReleaseLists(string folder)
     /// <summary>The first release with seats, recurring messages and direct requests.</summary>
     public const string FirstWithSeats = "cf43580c";
 
+    /// <summary>Version 0.6.0.</summary>
+    public const string LastRelease = "7d59997a";
+
     /// <summary>It has no GOSSIP_ prefix, because commands refuse unknown ones.</summary>
     public const string RecordVariable = "RECORD_RELEASE";
 

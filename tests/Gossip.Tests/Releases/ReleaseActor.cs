@@ -8,7 +8,7 @@ namespace Gossip.Tests.Releases;
 
 /// <summary>
 /// The topic actor of the release fixtures. It counts payloads and fails on the text "poison". The
-/// release writer compiles this file against each release.
+/// release writer compiles this file too.
 /// </summary>
 internal sealed class ReleaseActor : TopicActor
 {
@@ -28,38 +28,20 @@ internal sealed class ReleaseActor : TopicActor
     public ReleaseActor(bool keepsState, bool echoes, Action<string> show)
     {
         (_echoes, _show) = (echoes, show);
-#if RELEASE_228347b
-        _keepsState = keepsState;
-#else
         Messages.Add<Bonus>("bonus");
         ReceiveAsync<Bonus>(PersistAsync);
         if (keepsState)
         {
             State(() => _tally, Set);
-#if !RELEASE_50a6274
             FormerState(bytes => Set(JsonSerializer.Deserialize<Tally>(bytes.Span)!));
-#endif
         }
-#endif
     }
 
-#if RELEASE_228347b
-    private readonly bool _keepsState;
-
-    public override ReadOnlyMemory<byte>? Snapshot() =>
-        _keepsState ? JsonSerializer.SerializeToUtf8Bytes(_tally) : [];
-
-    public override void Restore(ReadOnlyMemory<byte> snapshot) =>
-        Set(JsonSerializer.Deserialize<Tally>(snapshot.Span)!);
-
-    public override Task OnEntryAsync(DeliveredEntry entry, CancellationToken stop) => Count(entry);
-#else
     protected override void OnEvent(object persisted) =>
         Set(_tally with { Bonus = _tally.Bonus + ((Bonus)persisted).Points });
 
     protected override Task OnEntryAsync(DeliveredEntry entry, CancellationToken stop) =>
         Count(entry);
-#endif
 
     private Task Count(DeliveredEntry entry)
     {

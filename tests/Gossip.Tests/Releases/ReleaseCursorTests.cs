@@ -6,6 +6,7 @@ public sealed class ReleaseCursorTests
 {
     [Theory]
     [InlineData("cf43580c/cursors")]
+    [InlineData("7d59997a/cursors")]
     public async Task Only_the_cursor_of_a_lost_branch_repeats_its_log(string name)
     {
         using var archive = new ReleaseArchive(name);

@@ -8,7 +8,7 @@ namespace Gossip.Tests.Releases;
 
 /// <summary>
 /// The node of the release fixtures, with its topics and actors. The release writer compiles this
-/// file against each release.
+/// file too.
 /// </summary>
 internal sealed class ReleaseNode(GossipNode node) : IAsyncDisposable
 {
@@ -33,10 +33,8 @@ internal sealed class ReleaseNode(GossipNode node) : IAsyncDisposable
         Network = "fixture",
         DataDirectory = directory,
         Listen = null,
-#if !RELEASE_228347b
         Cluster = false,
         Database = database,
-#endif
     };
 
     public static async Task<ReleaseNode> StartAsync(GossipOptions options, TimeProvider time) =>

@@ -28,6 +28,10 @@ public sealed class ReleasePostgresTests(PostgresServer server) : IClassFixture<
         CompareAsync("cf43580c/postgres");
 
     [StoreFact]
+    public Task The_database_of_7d59997a_has_everything_that_it_read_back() =>
+        CompareAsync("7d59997a/postgres");
+
+    [StoreFact]
     public async Task A_migration_is_logged_once()
     {
         using var fixture = new ReleaseFixture("b8309c05/postgres");
@@ -44,6 +48,7 @@ public sealed class ReleasePostgresTests(PostgresServer server) : IClassFixture<
     [InlineData("e742d7bf/postgres")]
     [InlineData("56e5b473/postgres")]
     [InlineData("cf43580c/postgres")]
+    [InlineData("7d59997a/postgres")]
     public async Task A_migrated_database_has_the_schema_of_a_new_one(string name)
     {
         using var migrated = new ReleaseFixture(name);

@@ -6,6 +6,7 @@ public sealed class ReleaseRecurringTests
 {
     [Theory]
     [InlineData("cf43580c/recurring")]
+    [InlineData("7d59997a/recurring")]
     public async Task Each_missed_occurrence_is_published_once(string name)
     {
         using var archive = new ReleaseArchive(name);

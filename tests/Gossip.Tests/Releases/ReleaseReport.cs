@@ -1,11 +1,9 @@
 using System.Security.Cryptography;
 using System.Text;
 using Gossip.Actors;
+using Gossip.Actors.Entities;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Storage;
-#if !RELEASE_228347b
-using Gossip.Actors.Entities;
-#endif
 
 namespace Gossip.Tests.Releases;
 
@@ -53,7 +51,6 @@ internal static class ReleaseReport
             + $"skipped=[{string.Join(',', actor.Skipped)}] {release.StateOf(actor.Name)}"),
     ];
 
-#if !RELEASE_228347b
     /// <summary>Attaches the entities of the topic "ledger", and describes them.</summary>
     public static async Task<List<string>> OfEntitiesAsync(ReleaseNode release)
     {
@@ -76,7 +73,6 @@ internal static class ReleaseReport
                 + $"state={entity.StateDigest} failure={entity.Failure}"),
         ];
     }
-#endif
 
     public static async Task<List<DeliveredEntry>> EntriesAsync(GossipNode node, TopicName topic)
     {

@@ -11,16 +11,12 @@ public sealed class ReleaseSharedDatabaseTests(PostgresServer server)
 {
     [PostgresTheory]
     [InlineData("cf43580c/shared")]
+    [InlineData("7d59997a/shared")]
     public async Task Held_and_vacant_seats_continue_as_they_did_in_the_release(string name)
     {
         var database = await LoadAsync(name);
         Assert.Equal(
-            "1 shop released, 2 shop released, 3 billing held",
-            await PostgresServer.QueryAsync(database, """
-                SELECT string_agg(concat_ws(' ', id, application,
-                    CASE WHEN is_released THEN 'released' ELSE 'held' END), ', ' ORDER BY id)
-                FROM gossip_seats.seats
-                """));
+            "1 shop released, 2 shop released, 3 billing held", await DescribeSeatsAsync(database));
         Assert.Equal(true, await PostgresServer.QueryAsync(database, """
             SELECT (SELECT count(*) FROM gossip_seats.seat2_entries)
                 > (SELECT count(*) FROM gossip_seats.seat1_entries)
@@ -31,9 +27,24 @@ public sealed class ReleaseSharedDatabaseTests(PostgresServer server)
         Assert.Equal(ReleaseArchive.ReportOf(name), lines);
     }
 
+    [PostgresTheory]
+    [InlineData("7d59997a/services")]
+    public async Task Two_applications_keep_their_messages_consumers_actors_and_timers(string name)
+    {
+        var database = await LoadAsync(name);
+        Assert.Equal(
+            "1 shop released, 2 shop held, 3 billing released, 4 billing held",
+            await DescribeSeatsAsync(database));
+
+        var lines = await ReleaseServiceSeats.ContinueAsync(database);
+
+        Assert.Equal(ReleaseArchive.ReportOf(name), lines);
+    }
+
     /// <summary>This fails if someone changes the tables without a migration.</summary>
     [PostgresTheory]
     [InlineData("cf43580c/shared")]
+    [InlineData("7d59997a/shared")]
     public async Task The_list_and_a_taken_seat_have_the_schema_of_a_new_database(string name)
     {
         var (migrated, created) = (await LoadAsync(name), await server.CreateDatabaseAsync());
@@ -41,6 +52,13 @@ public sealed class ReleaseSharedDatabaseTests(PostgresServer server)
 
         Assert.Equal(await ReadSchemaAsync(created), await ReadSchemaAsync(migrated));
     }
+
+    private static Task<object?> DescribeSeatsAsync(string database) =>
+        PostgresServer.QueryAsync(database, """
+            SELECT string_agg(concat_ws(' ', id, application,
+                CASE WHEN is_released THEN 'released' ELSE 'held' END), ', ' ORDER BY id)
+            FROM gossip_seats.seats
+            """);
 
     private static async Task<string[]> ReadSchemaAsync(string database)
     {

@@ -16,6 +16,7 @@ public sealed class ReleaseStoreTests
     [InlineData("e742d7bf/sqlite")]
     [InlineData("56e5b473/sqlite")]
     [InlineData("cf43580c/sqlite")]
+    [InlineData("7d59997a/sqlite")]
     public async Task A_store_has_everything_that_its_release_read_back(string name)
     {
         using var fixture = new ReleaseFixture(name);
@@ -29,6 +30,7 @@ public sealed class ReleaseStoreTests
     [InlineData("e742d7bf/sqlite")]
     [InlineData("56e5b473/sqlite")]
     [InlineData("cf43580c/sqlite")]
+    [InlineData("7d59997a/sqlite")]
     public async Task A_backup_has_everything_that_its_release_read_back(string name)
     {
         using var fixture = new ReleaseFixture(name);
@@ -55,6 +57,7 @@ public sealed class ReleaseStoreTests
     [InlineData("e742d7bf/killed")]
     [InlineData("56e5b473/killed")]
     [InlineData("cf43580c/killed")]
+    [InlineData("7d59997a/killed")]
     public async Task The_store_of_a_killed_node_has_its_last_commits_and_their_ids(string name)
     {
         using (var untouched = new ReleaseFixture(name))
@@ -81,6 +84,7 @@ public sealed class ReleaseStoreTests
     [InlineData("e742d7bf/sqlite")]
     [InlineData("56e5b473/sqlite")]
     [InlineData("cf43580c/sqlite")]
+    [InlineData("7d59997a/sqlite")]
     public async Task A_migrated_store_has_the_schema_of_a_new_one(string name)
     {
         using var migrated = new ReleaseFixture(name);

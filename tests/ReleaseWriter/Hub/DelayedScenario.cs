@@ -34,12 +34,9 @@ internal static class DelayedScenario
             ],
             new() { Delay = TimeSpan.FromHours(2) });
         await node.PublishAsync(Topic, Last, After(hours: 5, Last));
-#if DELAY_KEYS
         await WriteKeysAsync(node);
-#endif
     }
 
-#if DELAY_KEYS
     private static async Task WriteKeysAsync(GossipNode node)
     {
         await PublishAsync("key/replaced", "replaced-by-key");
@@ -54,7 +51,6 @@ internal static class DelayedScenario
         Task PublishAsync(string key, string id) =>
             node.PublishAsync(Topic, id, After(hours: 4, id) with { DelayKey = key });
     }
-#endif
 
     private static PublishOptions After(int hours, string id) =>
         new() { Delay = TimeSpan.FromHours(hours), MessageId = id };

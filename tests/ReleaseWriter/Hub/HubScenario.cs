@@ -3,8 +3,7 @@ using Gossip.Actors;
 
 namespace Gossip.Tests.Releases;
 
-/// <summary>Writes a hub and a site with the data that 0.3.0 introduced, and reads it back.
-/// </summary>
+/// <summary>Writes a hub and a site, and reads their data back.</summary>
 internal static class HubScenario
 {
     /// <summary>

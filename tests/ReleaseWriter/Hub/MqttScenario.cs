@@ -23,9 +23,7 @@ internal sealed class MqttScenario(GossipNode node, MqttListener listener) : IDi
     public async Task WriteAsync()
     {
         var publisher = await ConnectAsync("publisher");
-#if OFFLINE_QUEUES
         await WriteOfflineQueueAsync(publisher);
-#endif
         await WriteRetainedAsync(publisher);
         await WriteSharedSubscriptionAsync(publisher);
         await WriteWillsAsync();
@@ -45,7 +43,6 @@ internal sealed class MqttScenario(GossipNode node, MqttListener listener) : IDi
         .WithUserProperty("to", "Ada"u8.ToArray().AsMemory())
         .WithMessageExpiryInterval(SecondsPerDay);
 
-#if OFFLINE_QUEUES
     /// <summary>The listener stores the queue when it stops.</summary>
     private async Task WriteOfflineQueueAsync(ReleaseMqttClient publisher)
     {
@@ -57,7 +54,6 @@ internal sealed class MqttScenario(GossipNode node, MqttListener listener) : IDi
         // The listener fills queues in the background. ReleaseQueueTests fails if it has not.
         await Task.Delay(TimeSpan.FromSeconds(5), TimeProvider.System);
     }
-#endif
 
     private async Task WriteRetainedAsync(ReleaseMqttClient publisher)
     {

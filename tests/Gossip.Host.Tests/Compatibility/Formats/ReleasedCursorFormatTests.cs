@@ -6,8 +6,7 @@ using Gossip.Tests.Releases;
 namespace Gossip.Host.Tests.Compatibility.Formats;
 
 /// <summary>Pins every kind of cursor, with and without the anchors of its branches.</summary>
-public sealed class ReleasedCursorFormatTests()
-    : ReleasedFormat("cursors", ReleaseLists.FirstWithSeats)
+public sealed class ReleasedCursorFormatTests() : ReleasedFormat("cursors")
 {
     private const long Time = 2_208_988_800_000;
 

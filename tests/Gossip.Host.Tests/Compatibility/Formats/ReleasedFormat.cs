@@ -6,8 +6,7 @@ namespace Gossip.Tests.Releases;
 /// compile this file too.
 /// </summary>
 /// <param name="format">Names the recorded lists, which begin with "format-".</param>
-/// <param name="since">The first release that has recorded this format.</param>
-public abstract class ReleasedFormat(string format, string since = ReleaseLists.FirstWithFormats)
+public abstract class ReleasedFormat(string format)
 {
     private string Kind => $"format-{format}";
 
@@ -16,7 +15,8 @@ public abstract class ReleasedFormat(string format, string since = ReleaseLists.
     {
         var samples = await WriteSamplesAsync();
 
-        ReleasedItems.AssertNoneIsMissing(Kind, samples.Select(sample => sample.ToLine()), since);
+        ReleasedItems.AssertNoneIsMissing(
+            Kind, samples.Select(sample => sample.ToLine()), ReleaseLists.LastRelease);
     }
 
     /// <summary>

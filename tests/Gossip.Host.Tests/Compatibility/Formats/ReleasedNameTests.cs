@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Reflection;
 using System.Text;
 using System.Text.RegularExpressions;
@@ -8,6 +9,7 @@ using Gossip.Actors.Protocol;
 using Gossip.Actors.Requests;
 using Gossip.Actors.Runtime;
 using Gossip.Actors.Storage;
+using Gossip.Actors.Transport;
 using Gossip.Mqtt.Administration;
 using Gossip.Mqtt.Delivery;
 using Gossip.Mqtt.Upkeep;
@@ -38,7 +40,7 @@ public sealed partial class ReleasedNameTests
             let count = each.IsRepeated ? "repeated" : "single"
             select $"{each.FullName} = {each.FieldNumber}, {count} {each.FieldType}";
 
-        ReleasedItems.AssertNoneIsMissing("protobuf", fields, ReleaseLists.FirstWithFormats);
+        ReleasedItems.AssertNoneIsMissing("protobuf", fields, ReleaseLists.LastRelease);
     }
 
     [Fact]
@@ -53,7 +55,7 @@ public sealed partial class ReleasedNameTests
             where name is not null && StoredName().IsMatch(name)
             select name.Replace("\t", @"\t", StringComparison.Ordinal);
 
-        ReleasedItems.AssertNoneIsMissing("stored-names", names, ReleaseLists.FirstWithFormats);
+        ReleasedItems.AssertNoneIsMissing("stored-names", names, ReleaseLists.LastRelease);
     }
 
     [Fact]
@@ -77,7 +79,7 @@ public sealed partial class ReleasedNameTests
             .. copy.Headers.Select(header => $"withdrawn copy: {header.Key} = {header.Value}"),
         ];
 
-        ReleasedItems.AssertNoneIsMissing("recovery", records, ReleaseLists.FirstWithFormats);
+        ReleasedItems.AssertNoneIsMissing("recovery", records, ReleaseLists.LastRelease);
     }
 
     /// <summary>Instances of several releases must agree on these while they run together.
@@ -94,18 +96,34 @@ public sealed partial class ReleasedNameTests
             $"error of a lost seat: {SeatSchema.SeatLost}",
             $"error of a changed session: {SeatSchema.SessionChanged}",
             $"connection of an instance: {SharedDatabase.SessionNameOf(-2)}",
+            $"channel of a link: {PostgresPacketChannel.NameOf(-2, [1, 2, 3])}",
+            $"address of a link: {LinkAddress.Of(-2)}",
+            $"escaped text: {Uri.EscapeDataString(PostgresText.Escape("a\0b\uffffc"))}",
+            .. ListNotes().Select(note => $"note of an application: {note}"),
             $"occurrence: id {occurrence.MessageId}, partition key {occurrence.PartitionKey}",
             $"page of MQTT clients: {new PageCursor(300, new("plant/1", "meter/2"))}",
             .. ListConstants(typeof(RequestChannel), "InstanceHeader"),
             .. ListConstants(typeof(EntityPayload), "KeyedById"),
             .. ListConstants(typeof(SeatStore), "MarkKey"),
+            .. ListConstants(typeof(OutsideContacts), "Disk", "Service"),
             .. ListConstants(typeof(StoredClockDoubt), "FileName"),
             .. ListConstants(
                 typeof(SharedRelay), "WorkerSuffix", "Handled", "Returned", "Unreadable",
                 "Unreachable"),
         ];
 
-        ReleasedItems.AssertNoneIsMissing("shared-names", names, ReleaseLists.FirstWithSeats);
+        ReleasedItems.AssertNoneIsMissing("shared-names", names, ReleaseLists.LastRelease);
+    }
+
+    private static ImmutableArray<string> ListNotes()
+    {
+        HashSet<string> seen =
+        [
+            OutsideContacts.Watch,
+            OutsideContacts.NameAnswer("192.0.2.1:7700", peer: null),
+            OutsideContacts.NameTopic(CreateTopic("first").Id),
+        ];
+        return new OutsideContacts([], new()).Plan(seen, today: 25_567).Added;
     }
 
     /// <summary>Lists only the values, so that a constant can be renamed.</summary>

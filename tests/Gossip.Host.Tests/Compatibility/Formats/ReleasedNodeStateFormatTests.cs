@@ -5,8 +5,7 @@ using Gossip.Tests.Releases;
 namespace Gossip.Host.Tests.Compatibility.Formats;
 
 /// <summary>Pins what a node keeps about its peers and its clock for its next run.</summary>
-public sealed class ReleasedNodeStateFormatTests()
-    : ReleasedFormat("node-state", ReleaseLists.FirstWithSeats)
+public sealed class ReleasedNodeStateFormatTests() : ReleasedFormat("node-state")
 {
     private const string Doubt = "clock doubt";
     private const long Time = 2_208_988_800_000;

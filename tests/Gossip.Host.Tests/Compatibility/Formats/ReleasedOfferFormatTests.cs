@@ -8,8 +8,7 @@ namespace Gossip.Host.Tests.Compatibility.Formats;
 
 /// <summary>Pins the header with which an MQTT listener offers a shared message to another.
 /// </summary>
-public sealed class ReleasedOfferFormatTests()
-    : ReleasedFormat("mqtt-offers", ReleaseLists.FirstWithSeats)
+public sealed class ReleasedOfferFormatTests() : ReleasedFormat("mqtt-offers")
 {
     private static readonly Type Offer =
         typeof(SharedRelay).GetNestedType("Offer", BindingFlags.NonPublic)!;

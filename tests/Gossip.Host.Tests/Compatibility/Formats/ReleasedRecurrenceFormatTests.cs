@@ -11,8 +11,7 @@ namespace Gossip.Host.Tests.Compatibility.Formats;
 /// the concurrent writes of two releases.
 /// </summary>
 [Slow]
-public sealed class ReleasedRecurrenceFormatTests()
-    : ReleasedFormat("recurring", ReleaseLists.FirstWithSeats)
+public sealed class ReleasedRecurrenceFormatTests() : ReleasedFormat("recurring")
 {
     private const long Time = 1_767_225_600_000;
 

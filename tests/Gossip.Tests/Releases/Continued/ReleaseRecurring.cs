@@ -4,7 +4,7 @@ namespace Gossip.Tests.Releases;
 
 /// <summary>
 /// Continues the recurring messages of a node that was down for three days. The release writer
-/// compiles this folder against 0.5.0 and later releases, so existing lines must keep their form.
+/// compiles this folder too. Existing lines must keep their form, as the reports have them.
 /// </summary>
 internal static class ReleaseRecurring
 {

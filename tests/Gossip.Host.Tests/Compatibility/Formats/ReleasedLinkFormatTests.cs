@@ -1,0 +1,27 @@
+using Gossip.Actors.Transport;
+using Gossip.Tests.Releases;
+
+namespace Gossip.Host.Tests.Compatibility.Formats;
+
+/// <summary>Pins the packets of a link through the database.</summary>
+public sealed class ReleasedLinkFormatTests() : ReleasedFormat("links")
+{
+    private protected override Task<RecordedMessage[]> WriteSamplesAsync() =>
+        Task.FromResult<RecordedMessage[]>(
+        [
+            .. from kind in Enum.GetValues<LinkPacketKind>()
+               let packet = new LinkPacket(kind, Sender: -2, Link: 300)
+               {
+                   Number = 17,
+                   Consumed = 70_000,
+                   Data = kind == LinkPacketKind.Data ? "apple"u8.ToArray() : [],
+               }
+               select RecordedMessage.Of(packet.Encode()) with { Name = $"{kind}" },
+        ]);
+
+    private protected override Task<RecordedMessage> ReadAndRewriteAsync(RecordedMessage recorded)
+    {
+        var packet = Assert.NotNull(LinkPacket.Decode(recorded.GetData()));
+        return Task.FromResult(RecordedMessage.Of(packet.Encode()));
+    }
+}
