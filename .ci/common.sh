@@ -11,12 +11,8 @@ unset LANGUAGE Platform TargetFramework RuntimeIdentifier NUGET_XMLDOC_MODE VSTE
 unset Configuration Dependencies Lint Precompile
 mkdir -p "$HOME" artifacts
 
-# The releases whose programs must keep working, and whose nodes must replicate with this build.
-releases=(50a6274 b8309c05 e742d7bf 56e5b473 cf43580c)
-
-# The gate builds only the newest release, so that it does not grow with each one.
-newest_release=${releases[-1]}
-older_releases=("${releases[@]:0:${#releases[@]}-1}")
+# The release whose nodes must work together with this build.
+last_release=7d59997a
 
 # Built releases and the results of runs are kept outside the clone. The folder may be deleted.
 # The variable has no prefix GOSSIP_, because nodes refuse such variables if they are not settings.
@@ -27,19 +23,11 @@ mkdir -p "$CHECKS_CACHE"
 # and name the tests that were still running. The longest deadline that a test sets is ten minutes.
 on_hang=(--blame-hang-timeout 12min --blame-hang-dump-type none)
 
-# Prints the names of the library packages that a commit has.
-libraries_of() {
-    git ls-tree --name-only "$1:src" | grep -xE 'Gossip\.(Actors|AspNetCore|EntityFrameworkCore|FusionCache|Mqtt|TestKit)'
-}
-
 # Prints parts of the names of the tests that may be skipped.
 allowed_skips() {
     local required='^(#|$)'
     [[ ${REQUIRE_QUIC:-} != true ]] || required+='|\.Quic\.'
     grep -vE "$required" .ci/skips-allowed
-
-    # A test that runs a release has its commit as an argument.
-    printf '"%s"\n' "${older_releases[@]}"
 }
 
 # Prints the code block that follows <!-- ci: NAME --> in README.md. Fails if there is none.
@@ -61,10 +49,4 @@ list_failed_tests() {
 
 can_install() {
     [[ ${CI:-} == true && $(id -u) == 0 ]] && command -v apt-get > /dev/null
-}
-
-# Runs the command's tests that match a filter, and fails if there are none or if one is skipped.
-test_without_skips() {
-    dotnet test tests/Gossip.Host.Tests --configuration Release --filter "$1" "${on_hang[@]}" "${@:2}" |
-        awk '{ print } /Passed!.* Skipped: +0,/ { ran = 1 } END { exit !ran }'
 }

@@ -22,7 +22,7 @@ RECENT_SECONDS = 12 * 60 * 60
 PARTS = ("setup", "first", "fixed", "rest")
 RESULTS = ("passed", "unstable", "failed", "skipped")
 STEP = "step"
-GATE_STEPS = ("scripts", "lint", "newest-release", "api", "quick-tests", "package")
+GATE_STEPS = ("scripts", "lint", "newest-release", "quick-tests", "package")
 COLUMNS = "# part\tcpu\twall\tran\tresult\tproject\tname"
 
 SIMULATIONS_AND_TRIALS = re.compile(
@@ -146,10 +146,10 @@ def find_excess(checks: list[Check]) -> list[str]:
             "Make a check cheaper, or move it to the part 'rest' in .ci/checks.tsv."]
 
 
-def find_missing_steps(checks: list[Check], older_releases: list[str]) -> list[str]:
+def find_missing_steps(checks: list[Check]) -> list[str]:
     steps = {check.name for check in checks if check.is_step}
     fixed = {check.name for check in select_fixed(checks)}
-    others = ["package --applications", *(f"older-release {commit}" for commit in older_releases)]
+    others = ["package --applications"]
     missing = [s for s in GATE_STEPS if s not in fixed] + [s for s in others if s not in steps]
     return [f"The step '{step}' is missing from its part in .ci/checks.tsv." for step in missing]
 

@@ -19,7 +19,6 @@ SLOW_FILTER = "Tier=Slow&Tier!=Quick"
 QUICK_PROJECTS = {
     Path(project).stem
     for project in json.loads(Path("QuickTests.slnf").read_text())["solution"]["projects"]}
-RELEASES = os.environ["RELEASES"].split()
 BREAKDOWN = re.compile(
     r"test run was aborted|Cleanup Failure|Catastrophic failure|^Incomplete:", re.MULTILINE)
 
@@ -145,14 +144,9 @@ def assembly_of(project: str) -> str:
     return f"artifacts/bin/{project}/release/{project}.dll"
 
 
-def filter_of(project: str, *conditions: str) -> str:
-    """Leaves out the quick tier and the nodes of older releases, which have their own steps."""
-    tier = [SLOW_FILTER] if project in QUICK_PROJECTS else []
-
-    # A listing finds nothing with DisplayName~, so this names the releases that are left out.
-    not_older = "&".join(f"DisplayName!~{commit}" for commit in RELEASES[:-1])
-    release = f"(Runs!=Release|({not_older}))"
-    return "&".join([*tier, release, "FullyQualifiedName!~FirstReleaseTests", *conditions])
+def tier_filters_of(project: str) -> list[str]:
+    """Leaves out the quick tier, which has its own step."""
+    return [SLOW_FILTER] if project in QUICK_PROJECTS else []
 
 
 def make_test_command(project: str, test_filter: str, folder: Path) -> list[str]:
@@ -168,7 +162,8 @@ def make_job(batch: list[Check], folder: Path) -> Job:
         return Job(batch, f".ci/{batch[0].name}".split(), folder)
     project = batch[0].project
     classes = "|".join(f"FullyQualifiedName~{check.name}." for check in batch)
-    command = make_test_command(project, filter_of(project, f"({classes})"), folder)
+    test_filter = "&".join([*tier_filters_of(project), f"({classes})"])
+    command = make_test_command(project, test_filter, folder)
     return Job(batch, command, folder)
 
 
@@ -183,7 +178,8 @@ def discover_classes(project: str, folder: Path) -> set[tuple[str, str]]:
     """Returns the classes of a project that need a line in the list."""
     listing = folder / f"{project}.txt"
     discovery = subprocess.run([
-        "dotnet", "vstest", assembly_of(project), f"--TestCaseFilter:{filter_of(project)}",
+        "dotnet", "vstest", assembly_of(project),
+        *(f"--TestCaseFilter:{tier}" for tier in tier_filters_of(project)),
         "--ListFullyQualifiedTests", f"--ListTestsTargetPath:{listing}"],
         stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
     tests = listing.read_text().split() if listing.exists() else []

@@ -15,7 +15,7 @@ from pathlib import Path
 import checks as rules
 import repository
 from checks import Check
-from jobs import RELEASES, Job, Test, discover_classes, make_job, make_retry
+from jobs import Job, Test, discover_classes, make_job, make_retry
 
 LIST = Path(".ci/checks.tsv")
 OUTPUT = Path("artifacts/checks")
@@ -266,7 +266,7 @@ def run_checks(run: Run, checks: list[Check], arguments: argparse.Namespace) -> 
 
     selected = select(checks, arguments)
     if not arguments.names:
-        run.problems += rules.find_excess(checks) + rules.find_missing_steps(checks, RELEASES[:-1])
+        run.problems += rules.find_excess(checks) + rules.find_missing_steps(checks)
     if not (arguments.names or arguments.all or arguments.rest):
         run.notes += list_overdue(checks, selected)
     print(f"Selected {len(selected)} of {len(checks)} checks, "

@@ -66,9 +66,9 @@ class ListTests(unittest.TestCase):
     def test_steps_that_are_missing_or_outside_the_gate_are_reported(self) -> None:
         steps = [replace(BUILD, name=name) for name in rules.GATE_STEPS]
         steps.append(Check(rules.STEP, "package --applications"))
-        self.assertEqual([], rules.find_missing_steps(steps, []))
-        self.assertIn("older-release abc", rules.find_missing_steps(steps, ["abc"])[0])
-        self.assertTrue(rules.find_missing_steps([replace(s, part="rest") for s in steps], []))
+        self.assertEqual([], rules.find_missing_steps(steps))
+        self.assertIn("package --applications", rules.find_missing_steps(steps[:-1])[0])
+        self.assertTrue(rules.find_missing_steps([replace(s, part="rest") for s in steps]))
 
     def test_classes_without_a_line_and_lines_without_a_class_are_reported(self) -> None:
         new, gone = rules.find_mismatches([BUILD, make_class("Gone")], {("Tests", "New")})

@@ -65,7 +65,7 @@ jobs:
           echo REQUIRE_QUIC=true >> "$GITHUB_ENV"
       - uses: actions/checkout@v5
         with:
-          fetch-depth: 0 # The history has the earlier releases, and tells which tests have changed.
+          fetch-depth: 0 # The history has the last release, and tells which tests have changed.
           persist-credentials: false
       - name: Trust the checkout, which belongs to another user than root
         run: git config --system --add safe.directory '*'
