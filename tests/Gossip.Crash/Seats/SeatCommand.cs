@@ -53,12 +53,12 @@ internal static class SeatCommand
 
     private static readonly Option<bool> Release = new("--release")
     {
-        Description = "With --seats: the instances run release 0.5.0.",
+        Description = "With --seats: the instances run the last release.",
     };
 
     private static readonly Option<bool> Upgrade = new("--upgrade")
     {
-        Description = "With --seats: the instances run release 0.5.0, and a rolling deployment "
+        Description = "With --seats: the instances run the last release, and a rolling deployment "
             + "upgrades them before the other faults begin.",
     };
 
@@ -80,18 +80,16 @@ internal static class SeatCommand
         }
 
         if (settings is { Databases: SeatDatabases.Separate } and ({ IsManaged: true }
-            or { Builds: not SeatBuilds.Current }
             or { Routes: SeatRoutes.None or SeatRoutes.OneWay }))
         {
             throw CommandException.Usage(
-                "--databases Separate needs the current build, the usual faults, and --routes All "
-                + "or NoLink.");
+                "--databases Separate needs the usual faults, and --routes All or NoLink.");
         }
 
         if (settings.Builds != SeatBuilds.Current && !File.Exists(SeatInstance.ReleaseProgram))
         {
-            throw CommandException.Usage("The services are not built for release 0.5.0. Run: "
-                + ".ci/release cf43580c && dotnet build -c Release tests/ReleaseService");
+            throw CommandException.Usage("The services are not built for the last release. Run: "
+                + ".ci/release && dotnet build -c Release tests/ReleaseService");
         }
 
         var hasPassed = true;

@@ -66,9 +66,6 @@ internal sealed class SeatInstance : IAsyncDisposable
     /// <summary>Whether it runs the release.</summary>
     public bool IsOld { get; }
 
-    /// <summary>Whether it is exempt from the promises that its release did not make.</summary>
-    public bool IsExempt => IsOld && _rig.Settings.Builds == SeatBuilds.Upgrade;
-
     /// <summary>The key of its seat, once it is ready.</summary>
     public string? Did => _did;
 
@@ -86,8 +83,6 @@ internal sealed class SeatInstance : IAsyncDisposable
     public bool FailsLiveness { get; set; }
 
     public TimeSpan StartedAt => _starting.From;
-
-    public TimeSpan EndedAt { get; private set; } = TimeSpan.MaxValue;
 
     /// <summary>Completes with the exit code, after all output has reached the ledger.</summary>
     public Task<int> Exit { get; }
@@ -211,7 +206,6 @@ internal sealed class SeatInstance : IAsyncDisposable
 
         await logged;
         await _process.WaitForExitAsync();
-        EndedAt = SeatClock.Now;
         lock (_gate)
         {
             _isClosed = true;
@@ -274,9 +268,9 @@ internal sealed class SeatInstance : IAsyncDisposable
                 _starting.Dispose();
                 _did = did;
                 break;
-            case ["handled", var topic, var number, var time, var author]:
+            case ["handled", var topic, var number, var time]:
                 ledger.RecordHandling(
-                    new(Service, topic, Parse(number)), new(new(Parse(time)), this, author));
+                    new(Service, topic, Parse(number)), new(new(Parse(time)), this));
                 break;
             case ["threw"]:
                 ledger.Count("handler_failures");

@@ -82,8 +82,8 @@ internal sealed class SeatLedger(SeatTimeline timeline)
         public override string ToString() => $"message {Number} of {Topic} for {Service}";
     }
 
-    /// <summary>A successful run of a handler. The author is the key of a seat.</summary>
-    internal sealed record Handling(TimeSpan Time, SeatInstance Instance, string Author);
+    /// <summary>A successful run of a handler.</summary>
+    internal sealed record Handling(TimeSpan Time, SeatInstance Instance);
 
     private sealed record Debt(TimeSpan Due, SeatCall? Call);
 }

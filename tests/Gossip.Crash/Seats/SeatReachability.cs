@@ -16,10 +16,8 @@ internal sealed class SeatReachability(SeatRig rig, SeatInstance instance)
         var added = reported.Except(_reported).ToArray();
         _reported = reported;
         rig.Ledger.Count("seat_unreachable_reports", added.Length);
-        var mayLackLink =
-            rig.Settings is { Routes: SeatRoutes.NoLink } or { Builds: not SeatBuilds.Current };
-        if (instance.IsExempt
-            || (mayLackLink && rig.Timeline.Had(Disturbance.BlockedLinks, time - Aftermath)))
+        if (rig.Settings.Routes == SeatRoutes.NoLink
+            && rig.Timeline.Had(Disturbance.BlockedLinks, time - Aftermath))
         {
             rig.Checks.Excuse(SeatCheck.Reachability);
             return;

@@ -42,10 +42,10 @@ internal enum SeatBuilds
 {
     Current,
 
-    /// <summary>Release 0.5.0. It must keep the same promises, so it fails as a control.</summary>
+    /// <summary>The last release, to find out whether a fault is new.</summary>
     Release,
 
-    /// <summary>Release 0.5.0, until a rolling deployment has replaced it.</summary>
+    /// <summary>The last release, until a rolling deployment has replaced it.</summary>
     Upgrade,
 }
 

@@ -21,8 +21,8 @@ public sealed class RecurringCommandTests(Browser browser) : IClassFixture<Brows
     public void Dispose() => _folder.Delete(recursive: true);
 
     [Theory]
-    [WithRelease(Builds.FirstWithRequests)]
-    public async Task The_command_publishes_and_an_old_member_only_keeps_the_record(string release)
+    [WithRelease(Builds.LastRelease)]
+    public async Task The_command_publishes_and_an_old_member_gets_each_message_once(string release)
     {
         const string Hocon = Key + """
              = [{
@@ -33,9 +33,8 @@ public sealed class RecurringCommandTests(Browser browser) : IClassFixture<Brows
         using var old = await RunningBuild.StartAsync(release, PathOf("old"));
         using var node = await RunningBuild.StartAsync(Builds.Current, PathOf("new"), old, Hocon);
 
-        await old.UntilAsync("two messages and the record", async () =>
-            (await old.GetAsync("/topics/news/entries"))["entries"]!.AsArray().Count > 1
-            && (await old.GetAsync("/topics/news/delayed"))["messages"]!.AsArray() is [_]);
+        await old.UntilAsync("two messages", async () =>
+            (await old.GetAsync("/topics/news/entries"))["entries"]!.AsArray().Count > 1);
         await node.StopAsync();
 
         var entries = (await old.GetAsync("/topics/news/entries"))["entries"]!.AsArray();

@@ -6,7 +6,7 @@ using Gossip.Tests.Nodes;
 
 namespace Gossip.Host.Tests.Groups;
 
-/// <summary>A member of release 0.2.0 in groups that use what it does not know.</summary>
+/// <summary>A member of the last release between the members of a group.</summary>
 [Slow]
 [Row("G23")]
 public sealed class OldGroupMemberTests : IDisposable
@@ -27,7 +27,7 @@ public sealed class OldGroupMemberTests : IDisposable
     public void Dispose() => _directory.Delete(recursive: true);
 
     [Theory]
-    [WithRelease(Builds.FirstWithGroups)]
+    [WithRelease(Builds.LastRelease)]
     public async Task It_relays_a_start_and_a_deletion_between_newer_members(string release)
     {
         using var old = await RunningBuild.StartAsync(release, Data);
@@ -51,24 +51,6 @@ public sealed class OldGroupMemberTests : IDisposable
         await JoinAsync(a, handled, Options);
         await UntilAsync(b, status => status is { Lag: 0 } && handled.Count >= 3);
         Assert.Equal(["after", "after", "before"], handled.Order());
-    }
-
-    [Theory]
-    [WithRelease(Builds.FirstWithGroups)]
-    public async Task Its_worker_is_reported_because_it_names_no_types(string release)
-    {
-        using var old = await RunningBuild.StartAsync(release, Data);
-        await using var cluster = new Cluster(onDisk: false);
-        var node = await StartAsync(cluster, "a", old);
-        await JoinAsync(node, [], Options);
-        var worker = new HttpWorker(old);
-
-        await old.UntilAsync("a warning about the old worker", async () =>
-        {
-            await worker.WorkAsync();
-            return node.Groups.Find(Topic, Group)?.Problems is [var problem]
-                && problem.Contains("release 0.2.0", StringComparison.Ordinal);
-        });
     }
 
     private static async Task<GossipNode> StartAsync(Cluster cluster, string name, RunningBuild old)

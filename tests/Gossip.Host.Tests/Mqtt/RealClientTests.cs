@@ -80,20 +80,18 @@ public sealed class RealClientTests
     }
 
     [Theory]
-    [WithRelease(Builds.OldestCompatible)]
-    [WithRelease(Builds.FirstWithGroups)]
-    public async Task A_releases_token_file_opens_and_the_release_refuses_it_with_an_MQTT_token(
-        string release)
+    [WithRelease(Builds.LastRelease)]
+    public async Task Each_build_reads_the_tokens_that_the_other_has_created(string release)
     {
         using var shell = new Shell();
 
         var lines = await shell.RunAsync($"""
             {Command(release)} token create --name old --scope read --out old
             {Command(Builds.Current)} token create --name new --scope read,mqtt --out new
-            {Command(release)} token list 2>&1 || true
+            {Command(release)} token list
             """);
 
-        Assert.Contains(lines, line => line.Contains("line 3 ", StringComparison.Ordinal));
+        Assert.Contains(lines, line => line.StartsWith("new ", StringComparison.Ordinal));
         var file = new Server.TokenFile(Path.Combine(shell.Folder, "gossip-data", "api.tokens"));
         Assert.Equal(["old", "new"], file.Read().Select(token => token.Name));
     }

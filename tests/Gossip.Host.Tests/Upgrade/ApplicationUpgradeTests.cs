@@ -22,8 +22,7 @@ public sealed class ApplicationUpgradeTests : IDisposable
     public void Dispose() => _directory.Delete(recursive: true);
 
     [Theory]
-    [WithRelease(Builds.FirstWithRequests)]
-    [WithRelease(Builds.FirstWithSeats)]
+    [WithRelease(Builds.LastRelease)]
     public Task Each_build_answers_the_requests_of_the_other(string release) =>
         RunBesideAsync(release, async (old, current) =>
         {
@@ -33,7 +32,7 @@ public sealed class ApplicationUpgradeTests : IDisposable
 
     /// <summary>A caller uses the topic of requests until the direct route is set up.</summary>
     [Theory]
-    [WithRelease(Builds.FirstWithSeats)]
+    [WithRelease(Builds.LastRelease)]
     public Task Requests_and_replies_go_directly_in_both_directions(string release) =>
         RunBesideAsync(release, (old, current, node) => Cluster.UntilAsync(
             async () =>
@@ -46,8 +45,7 @@ public sealed class ApplicationUpgradeTests : IDisposable
             () => "requests and replies that are not in the topic"));
 
     [Theory]
-    [WithRelease(Builds.FirstWithRequests)]
-    [WithRelease(Builds.FirstWithSeats)]
+    [WithRelease(Builds.LastRelease)]
     public Task Each_build_reaches_the_SignalR_clients_of_the_other(string release) =>
         RunBesideAsync(release, async (old, current) =>
         {
@@ -56,8 +54,7 @@ public sealed class ApplicationUpgradeTests : IDisposable
         });
 
     [Theory]
-    [WithRelease(Builds.FirstWithRequests)]
-    [WithRelease(Builds.FirstWithSeats)]
+    [WithRelease(Builds.LastRelease)]
     public Task Each_build_evicts_the_cache_entries_that_the_other_changes(string release) =>
         RunBesideAsync(release, async (old, current) =>
         {

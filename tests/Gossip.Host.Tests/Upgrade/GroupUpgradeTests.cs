@@ -19,9 +19,7 @@ public sealed class GroupUpgradeTests : IDisposable
     public void Dispose() => _directory.Delete(recursive: true);
 
     [Theory]
-    [WithRelease(Builds.FirstWithGroups)]
-    [WithRelease(Builds.FirstWithRequests)]
-    [WithRelease(Builds.FirstWithSeats)]
+    [WithRelease(Builds.LastRelease)]
     public async Task Both_builds_share_the_work_and_the_upgraded_node_keeps_the_progress(
         string release)
     {
@@ -53,9 +51,7 @@ public sealed class GroupUpgradeTests : IDisposable
     }
 
     [Theory]
-    [WithRelease(Builds.FirstWithGroups)]
-    [WithRelease(Builds.FirstWithRequests)]
-    [WithRelease(Builds.FirstWithSeats)]
+    [WithRelease(Builds.LastRelease)]
     public async Task A_handler_shares_the_work_and_its_dead_letters_with_an_old_worker(
         string release)
     {
@@ -92,7 +88,7 @@ public sealed class GroupUpgradeTests : IDisposable
     }
 
     [Theory]
-    [WithRelease(Builds.FirstWithGroups)]
+    [WithRelease(Builds.LastRelease)]
     public async Task An_old_worker_behind_a_relay_shares_a_group_with_many_logs(string release)
     {
         var topic = new TopicName(Topic);

@@ -15,8 +15,7 @@ public sealed class HandoverUpgradeTests : IDisposable
     public void Dispose() => _directory.Delete(recursive: true);
 
     [Theory]
-    [WithRelease(Builds.FirstWithRequests)]
-    [WithRelease(Builds.FirstWithSeats)]
+    [WithRelease(Builds.LastRelease)]
     public async Task Each_build_hands_over_a_session_with_its_message_in_flight(string release)
     {
         using var old = await RunningBuild.StartAsync(release, DataOf("old"), hocon: Settings);

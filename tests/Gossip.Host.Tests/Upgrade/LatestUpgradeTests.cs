@@ -4,7 +4,7 @@ using Gossip.Tests.Nodes;
 
 namespace Gossip.Host.Tests.Upgrade;
 
-/// <summary>Runs a latest-value topic beside a node of release 0.2.0.</summary>
+/// <summary>Runs a latest-value topic beside a node of the last release.</summary>
 [Slow]
 [Row("G30")]
 public sealed class LatestUpgradeTests
@@ -12,7 +12,7 @@ public sealed class LatestUpgradeTests
     private const string Topic = RunningBuild.PublicTopic;
 
     [Theory]
-    [WithRelease(Builds.FirstWithGroups)]
+    [WithRelease(Builds.LastRelease)]
     public async Task An_old_node_relays_the_topic_while_the_others_compact_it(string release)
     {
         await using var cluster = new Cluster();

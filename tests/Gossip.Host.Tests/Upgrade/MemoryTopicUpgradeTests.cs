@@ -4,14 +4,14 @@ using Gossip.Tests.Nodes;
 
 namespace Gossip.Host.Tests.Upgrade;
 
-/// <summary>A release without memory topics beside a node that has them.</summary>
+/// <summary>Runs the memory topics of a fleet with a site of the last release.</summary>
 [Slow]
 [Row("G38")]
 public sealed class MemoryTopicUpgradeTests
 {
     [Theory]
-    [WithRelease(Builds.FirstWithMqtt)]
-    public async Task A_released_site_is_offered_no_memory_topic_until_its_upgrade(string release)
+    [WithRelease(Builds.LastRelease)]
+    public async Task A_site_gets_the_memory_topics_before_and_after_its_upgrade(string release)
     {
         await using var cluster = new Cluster();
         var hub = await cluster.StartHubAsync("hub", options => options with
@@ -22,25 +22,22 @@ public sealed class MemoryTopicUpgradeTests
         var data = cluster.DirectoryOf("site");
         var hocon = $"gossip {{ preset = site, bootstrap = [\"{hub.Address}\"], "
             + $"join-offers-from = [\"{hub.Did}\"] }}";
+
+        // The site counts the time that the messages have already spent on the hub.
+        hocon += "\ngossip.retention.memory-keep = 1 h";
         using var old = await RunningBuild.StartAsync(release, data, hocon: hocon);
         await hub.Fleet.AddAsync("oslo", [old.Did]);
         await hub.PublishAsync("memory:fleet@hub", "price");
         await hub.PublishAsync("memory:site/oslo@hub", "blink");
-        await hub.PublishAsync("memory:public", "hello");
-
-        // The hub offers this topic last, so the site has read all that came before it.
-        await hub.PublishAsync("fleet/last@hub", "durable");
-        await ExpectAsync(old, TopicName.Of("fleet/last", hub.Did), "durable");
+        await ExpectAsync(old, TopicName.Of("memory:fleet", hub.Did), "price");
+        await ExpectAsync(old, TopicName.Of("memory:site/oslo", hub.Did), "blink");
 
         var counters = (await old.GetAsync("/status"))["counters"]!.AsObject();
         Assert.DoesNotContain(counters, counter =>
             counter.Key.StartsWith("refused.", StringComparison.Ordinal)
             && (long)counter.Value! > 0);
-        Assert.DoesNotContain("memory:", $"{old.Log}", StringComparison.Ordinal);
         await old.StopAsync();
 
-        // The site counts the time that the messages have already spent on the hub.
-        hocon += "\ngossip.retention.memory-keep = 1 h";
         using var upgraded = await RunningBuild.StartAsync(Builds.Current, data, hocon: hocon);
         await ExpectAsync(upgraded, TopicName.Of("memory:fleet", hub.Did), "price");
         await ExpectAsync(upgraded, TopicName.Of("memory:site/oslo", hub.Did), "blink");

@@ -2,7 +2,7 @@ using Gossip.Tests;
 
 namespace Gossip.Host.Tests.Upgrade;
 
-/// <summary>Runs retention beside releases that delete only whole segments.</summary>
+/// <summary>Runs retention beside a node of the last release.</summary>
 [Slow]
 [Row("E3")]
 public sealed class RetentionUpgradeTests : IDisposable
@@ -18,12 +18,11 @@ public sealed class RetentionUpgradeTests : IDisposable
     public void Dispose() => _directory.Delete(recursive: true);
 
     [Theory]
-    [WithRelease(Builds.OldestCompatible)]
-    [WithRelease(Builds.FirstWithGroups)]
-    public async Task An_upgrade_deletes_down_to_the_quota_and_an_old_node_replicates_the_rest(
+    [WithRelease(Builds.LastRelease)]
+    public async Task An_upgraded_node_deletes_down_to_a_quota_and_an_old_one_gets_the_rest(
         string release)
     {
-        using var before = await RunningBuild.StartAsync(release, DataOf("first"), hocon: Quota);
+        using var before = await RunningBuild.StartAsync(release, DataOf("first"));
         var created = await before.PostAsync("/topics", new() { ["label"] = "plans" });
         string[] topics = [News, (string)created["topic"]!];
         await Task.WhenAll(topics.Select(topic => PublishAsync(before, topic, "123456789")));
@@ -53,8 +52,7 @@ public sealed class RetentionUpgradeTests : IDisposable
     }
 
     [Theory]
-    [WithRelease(Builds.OldestCompatible)]
-    [WithRelease(Builds.FirstWithMqtt)]
+    [WithRelease(Builds.LastRelease)]
     public async Task A_node_with_limits_for_a_topic_replicates_with_an_old_node(string release)
     {
         const string Limits = "gossip.retention { topics = [{ topic = \"*\", bytes-max = 70000 }], "
@@ -72,9 +70,8 @@ public sealed class RetentionUpgradeTests : IDisposable
     }
 
     [Theory]
-    [WithRelease(Builds.FirstWithGroups)]
-    public async Task What_an_old_member_sends_is_deleted_in_the_order_of_the_authors_times(
-        string release)
+    [WithRelease(Builds.LastRelease)]
+    public async Task What_an_old_member_sends_is_deleted_in_the_order_of_its_age(string release)
     {
         using var old = await RunningBuild.StartAsync(release, DataOf("old"));
         foreach (var message in "123456")

@@ -6,15 +6,13 @@ using Gossip.Tests.Nodes;
 namespace Gossip.Host.Tests.Upgrade;
 
 /// <summary>
-/// Runs a process of a release beside one of the current build, and then upgrades it.
+/// Runs a process of the last release beside one of the current build, and then upgrades it.
 /// </summary>
 [Slow]
 public sealed class RollingUpgradeTests : IDisposable
 {
     /// <summary>Large enough to be stored in a payload file, and just below the limit.</summary>
     private const int LargeCharacters = 240 * 1024;
-
-    private static readonly string[] DuringDispute = ["from the old node", "from the new node"];
 
     private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("gossip-");
 
@@ -27,60 +25,24 @@ public sealed class RollingUpgradeTests : IDisposable
     public void Dispose() => _directory.Delete(recursive: true);
 
     [Theory]
-    [WithRelease(Builds.OldestCompatible, Builds.Current)]
-    [WithRelease(Builds.Current, Builds.OldestCompatible)]
-    public async Task Nodes_replicate_before_and_after_the_older_one_is_upgraded(
-        string listening, string dialing)
+    [WithRelease(Builds.LastRelease)]
+    public async Task Both_builds_agree_that_a_revoked_take_over_is_void(string release)
     {
-        using var listener = await RunningBuild.StartAsync(listening, DataOf(listening));
-        await PublishAsync(listener);
-        using var dialer = await RunningBuild.StartAsync(dialing, DataOf(dialing), listener);
-        var (old, current) = dialing == Builds.Current ? (listener, dialer) : (dialer, listener);
-        await ShareTopicsAndErasuresAsync(old, current);
+        using var old = await RunningBuild.StartAsync(release, DataOf(release));
+        using var current = await RunningBuild.StartAsync(Builds.Current, DataOf("new"), old);
         await using var dispute = new VoidTakeOver();
+
         await dispute.RunAsync(old, current);
+
         _isDisputed = true;
-        await ExpectFlowDespiteOtherRightsAsync(dispute.Topic, old, current);
-
-        await old.StopAsync();
-        await PublishAsync(current);
-        using var upgraded = await RunningBuild.StartAsync(
-            Builds.Current, DataOf(Builds.OldestCompatible), dialer == old ? current : null);
-        Assert.Equal(old.Did, upgraded.Did);
-        await upgraded.ExpectAsync(dispute.Topic, [.. VoidTakeOver.Kept, .. DuringDispute]);
-        await ExchangeAsync(upgraded, current);
-        Assert.Empty((await current.GetAsync("/status"))["accessWarnings"]!.AsArray());
+        _published[dispute.Topic] = [.. VoidTakeOver.Kept];
+        await ExchangeAsync(old, current);
     }
 
     [Theory]
-    [WithRelease(Builds.FirstWithGroups, Builds.Current)]
-    [WithRelease(Builds.Current, Builds.FirstWithGroups)]
-    public async Task Nodes_replicate_before_and_after_one_of_0_2_0_is_upgraded(
-        string listening, string dialing)
-    {
-        using var listener = await RunningBuild.StartAsync(listening, DataOf(listening));
-        await PublishAsync(listener);
-        using var dialer = await RunningBuild.StartAsync(dialing, DataOf(dialing), listener);
-        var (old, current) = dialing == Builds.Current ? (listener, dialer) : (dialer, listener);
-        await ShareTopicsAndErasuresAsync(old, current);
-
-        await old.StopAsync();
-        await PublishAsync(current);
-        using var upgraded = await RunningBuild.StartAsync(
-            Builds.Current, DataOf(Builds.FirstWithGroups), dialer == old ? current : null);
-
-        Assert.Equal(old.Did, upgraded.Did);
-        await ExchangeAsync(upgraded, current);
-    }
-
-    [Theory]
-    [WithRelease(Builds.FirstWithMqtt, Builds.Current)]
-    [WithRelease(Builds.Current, Builds.FirstWithMqtt)]
-    [WithRelease(Builds.FirstWithRequests, Builds.Current)]
-    [WithRelease(Builds.Current, Builds.FirstWithRequests)]
-    [WithRelease(Builds.FirstWithSeats, Builds.Current)]
-    [WithRelease(Builds.Current, Builds.FirstWithSeats)]
-    public async Task Nodes_share_topics_and_an_MQTT_session_while_the_older_one_is_upgraded(
+    [WithRelease(Builds.LastRelease, Builds.Current)]
+    [WithRelease(Builds.Current, Builds.LastRelease)]
+    public async Task Nodes_share_topics_and_an_MQTT_session_through_an_upgrade_and_its_rollback(
         string listening, string dialing)
     {
         const string Mqtt = MovingMqttSession.Settings;
@@ -103,11 +65,19 @@ public sealed class RollingUpgradeTests : IDisposable
         Assert.Equal(old.Did, upgraded.Did);
         await ExchangeAsync(upgraded, current);
         await MovingMqttSession.MoveAsync(from: current, to: upgraded, "third");
+
+        await upgraded.StopAsync();
+        await PublishAsync(current);
+        using var reverted = await RunningBuild.StartAsync(release, DataOf(release), current, Mqtt);
+
+        Assert.Equal(old.Did, reverted.Did);
+        await ExchangeAsync(reverted, current);
+        await MovingMqttSession.MoveAsync(from: current, to: reverted, "fourth");
     }
 
     /// <summary>The old node dials, because only the accepting side behaves differently.</summary>
     [Theory]
-    [WithRelease(Builds.OldestCompatible)]
+    [WithRelease(Builds.LastRelease)]
     public async Task An_old_node_with_the_secret_replicates_with_one_that_accepts_only_members(
         string release)
     {
@@ -127,7 +97,7 @@ public sealed class RollingUpgradeTests : IDisposable
         await old.ExpectAsync(RunningBuild.PublicTopic, ["from the new node", "from the old node"]);
         await Cluster.ConvergeAsync(2, current);
 
-        // The old node is a member, but a consumer group neither waits for it nor writes to it.
+        // The old node is a member without a worker, so the group must not leave it any work.
         var worker = await current.Groups.JoinAsync(
             RunningBuild.PublicTopic, "g", new() { JoinTimeout = default, LeaveTimeout = default });
         Assert.Equal(2, (await worker.FetchAsync(10, TimeSpan.FromMinutes(2))).Count);
@@ -136,30 +106,6 @@ public sealed class RollingUpgradeTests : IDisposable
             RunningBuild.PublicTopic, ["from the new node", "from the old node", "later"]);
         var counters = (await old.GetAsync("/status"))["counters"]!;
         Assert.Equal(0, (long)counters["refused.message-unexpected"]!);
-    }
-
-    private static async Task ExpectFlowDespiteOtherRightsAsync(
-        string topic, RunningBuild old, RunningBuild current)
-    {
-        await old.PublishAsync(topic, DuringDispute[0]);
-        await current.PublishAsync(topic, DuringDispute[1]);
-        await current.ExpectAsync(topic, [.. VoidTakeOver.Kept, .. DuringDispute]);
-        await old.ExpectAsync(topic, DuringDispute);
-
-        // The roots differ until the upgrade, but no round waits for what the peer cannot show.
-        foreach (var node in new[] { old, current, old, current })
-        {
-            await node.UntilAsync("a round that ends", async () =>
-                (await node.PostAsync("/sync"))["results"]!.AsArray() is [{ } round]
-                && (string?)round["outcome"] == "mended");
-        }
-
-        await ExpectGoodReputationAsync(old, current);
-        await ExpectGoodReputationAsync(current, old);
-        var warnings = (await current.GetAsync("/status"))["accessWarnings"]!.AsArray();
-        Assert.StartsWith(
-            $"{old.Did} needs an upgrade", (string?)Assert.Single(warnings),
-            StringComparison.Ordinal);
     }
 
     /// <summary>Publishes a payload and erases it, so that the rounds cover erasures.</summary>
@@ -235,7 +181,7 @@ public sealed class RollingUpgradeTests : IDisposable
             ];
             foreach (var payload in payloads)
             {
-                // A key adds a field to the entry's header, which the old build does not know.
+                // A key adds a field to the entry's header.
                 var key = published.Count % 2 == 0 ? $"key-{published.Count}" : null;
                 await node.PublishAsync(topic, payload, key);
                 published.Add(payload);

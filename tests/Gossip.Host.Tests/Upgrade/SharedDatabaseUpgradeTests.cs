@@ -3,13 +3,14 @@ using Gossip.Tests.Storage;
 
 namespace Gossip.Host.Tests.Upgrade;
 
-/// <summary>Runs processes of a release and of the current build in one shared database.</summary>
+/// <summary>Runs processes of the last release and of this build with shared databases.</summary>
 [Slow]
 [Row("G43")]
 public sealed class SharedDatabaseUpgradeTests(PostgresServer server)
     : IClassFixture<PostgresServer>, IDisposable
 {
     private const string Topic = RunningBuild.PublicTopic;
+    private const string Secret = "c2VydmljZXMgc2hhcmUgdGhpcyBzZWNyZXQ=";
 
     private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("gossip-");
     private readonly List<string> _published = [];
@@ -19,7 +20,7 @@ public sealed class SharedDatabaseUpgradeTests(PostgresServer server)
     public void Dispose() => _directory.Delete(recursive: true);
 
     [PostgresTheory]
-    [WithRelease(Builds.FirstWithSeats)]
+    [WithRelease(Builds.LastRelease)]
     public async Task A_deployment_and_its_rollback_keep_the_messages_and_the_group(string release)
     {
         _database = await server.CreateDatabaseAsync();
@@ -59,10 +60,45 @@ public sealed class SharedDatabaseUpgradeTests(PostgresServer server)
         Assert.Equal(2L, await QueryAsync("SELECT count(*) FROM gossip_seats.seats"));
     }
 
-    private Task<RunningBuild> StartAsync(string build) => RunningBuild.StartAsync(
+    [PostgresTheory]
+    [WithRelease(Builds.LastRelease)]
+    public async Task Instances_that_do_not_listen_connect_through_the_database(string release)
+    {
+        _database = await server.CreateDatabaseAsync();
+        using var old = await StartAsync(release, listen: "none");
+        using var added = await StartAsync(Builds.Current, listen: "none");
+
+        await old.ExpectEqualRoundAsync(added);
+        await added.ExpectEqualRoundAsync(old);
+        await ExchangeAsync(old, added);
+    }
+
+    [PostgresTheory]
+    [WithRelease(Builds.LastRelease, Builds.Current)]
+    [WithRelease(Builds.Current, Builds.LastRelease)]
+    public async Task Services_with_a_database_each_exchange_messages(
+        string listening, string dialing)
+    {
+        using var shop = await StartServiceAsync(listening, "shop", dials: null);
+        using var billing = await StartServiceAsync(dialing, "billing", shop);
+
+        await ExchangeAsync(shop, billing);
+    }
+
+    private async Task<RunningBuild> StartServiceAsync(
+        string build, string name, RunningBuild? dials) => await RunningBuild.StartAsync(
         build,
-        Path.Combine(_directory.FullName, Path.GetRandomFileName()),
-        hocon: $"gossip {{ shared-database = \"{_database}\", application-name = shop }}");
+        Path.Combine(_directory.FullName, name),
+        dials,
+        $"gossip {{ shared-database = \"{await server.CreateDatabaseAsync()}\", "
+            + $"application-name = {name}, member-secret = \"{Secret}\" }}");
+
+    private Task<RunningBuild> StartAsync(string build, string listen = "127.0.0.1:0") =>
+        RunningBuild.StartAsync(
+            build,
+            Path.Combine(_directory.FullName, Path.GetRandomFileName()),
+            hocon: $"gossip {{ shared-database = \"{_database}\", application-name = shop }}",
+            listen: listen);
 
     private async Task PublishAsync(RunningBuild node)
     {

@@ -7,8 +7,7 @@ namespace Gossip.Host.Tests.Upgrade;
 
 /// <summary>
 /// Makes two node processes members of a topic in which a successor takes over, and the owner then
-/// revokes it. Release 50a6274 counts that take-over, and the current build does not. The owner and
-/// the successor run in the test's process, and are stopped afterwards.
+/// revokes it. The owner and the successor run in the test's process, and are stopped afterwards.
 /// </summary>
 internal sealed class VoidTakeOver : IAsyncDisposable
 {

@@ -45,8 +45,7 @@ internal sealed class CancellationLoad(SeatRig rig, Random seeds) : SeatLoad(rig
         {
             var returned = call.Returned;
             var first = Ledger.FindFirst(new(Shop, Topic, number));
-            if (returned + Tolerance > due || due > SeatClock.Now
-                || (first is not null && MayBeFromRelease(first, due)))
+            if (returned + Tolerance > due || due > SeatClock.Now)
             {
                 Checks.Excuse(SeatCheck.Cancellation);
                 continue;
@@ -59,11 +58,6 @@ internal sealed class CancellationLoad(SeatRig rig, Random seeds) : SeatLoad(rig
                 + $"handled it at {Rig.Timeline.Describe(first?.Time ?? due)}");
         }
     }
-
-    /// <summary>The author is a seat, which instances of both builds can have had.</summary>
-    private bool MayBeFromRelease(SeatLedger.Handling handling, TimeSpan due) =>
-        Rig.Fleet.All.Any(instance => instance.IsExempt && instance.EndedAt >= due
-            && instance.Did == handling.Author);
 
     private async Task CancelAsync(Random random)
     {

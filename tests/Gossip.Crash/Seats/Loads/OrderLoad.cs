@@ -79,11 +79,7 @@ internal sealed class OrderLoad(SeatRig rig, Random seeds) : SeatLoad(rig, seeds
                 continue;
             }
 
-            if (publish.Instance.IsExempt)
-            {
-                Checks.Excuse(SeatCheck.Order);
-            }
-            else if (latest.Publish is { } earlier)
+            if (latest.Publish is { } earlier)
             {
                 Checks.JudgeUnlessLost(
                     SeatCheck.Order, first.Time >= latest.Time,

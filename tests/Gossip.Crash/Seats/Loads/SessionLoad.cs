@@ -85,11 +85,7 @@ internal sealed class SessionLoad(SeatRig rig, Random seeds) : SeatLoad(rig, see
         // The first CONNACK has acknowledged the session itself.
         void JudgeResumption(SeatInstance instance)
         {
-            if (isExpected && instance.IsExempt)
-            {
-                Checks.Excuse(SeatCheck.MqttSession);
-            }
-            else if (isExpected)
+            if (isExpected)
             {
                 Checks.Judge(
                     SeatCheck.MqttSession, client.HasResumed,

@@ -17,7 +17,7 @@ internal sealed class SeatHandler : IMessageHandler<SeatMessage>
     /// the time, because the trial reads the pipes of several processes in any order.
     /// </summary>
     public static void Report(Message<SeatMessage> message) => Console.WriteLine(
-        $"handled {message.Topic} {message.Value.Number} {SeatClock.Now.Ticks} {message.Author}");
+        $"handled {message.Topic} {message.Value.Number} {SeatClock.Now.Ticks}");
 
     public Task HandleAsync(Message<SeatMessage> message, CancellationToken cancellationToken)
     {

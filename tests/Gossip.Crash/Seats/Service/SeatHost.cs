@@ -80,11 +80,9 @@ internal sealed record SeatHost(
             Bootstrap = Access.Bootstrap,
             Listen = Listen,
             Advertise = Advertise,
+            DatabaseLink = HasLink,
+            MemberSecret = Access.Secret,
         };
-
-        // Release 0.5.0 has no such options.
-        typeof(GossipOptions).GetProperty("DatabaseLink")?.SetValue(options, HasLink);
-        typeof(GossipOptions).GetProperty("MemberSecret")?.SetValue(options, Access.Secret);
         var gossip = builder.Services.AddGossip(options).AddMessage<SeatMessage>("numbered");
         foreach (var (_, topic) in Groups.Where(group => group.Service == Service))
         {
