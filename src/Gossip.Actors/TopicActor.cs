@@ -290,11 +290,6 @@ public abstract class TopicActor : ReceiveActor
 
     private void Begin(TopicActorMessage.Begin begin)
     {
-        if (TopicActorClass.RefusalOf(GetType()) is { } outdated)
-        {
-            throw new TopicActorFault(null, new NotSupportedException(outdated));
-        }
-
         var refusal = begin.Former is { } former ? RestoreFormer(former)
             : begin.State is not { } saved ? null
             : _state is null ? "it no longer keeps state"

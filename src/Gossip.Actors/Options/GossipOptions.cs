@@ -365,7 +365,7 @@ public sealed record GossipOptions
         foreach (var topic in TopicScopes)
         {
             var refusal = topic.Topic.Contains('@', StringComparison.Ordinal)
-                ? "the scope of an owned topic is set in its policy; use gossip topic terms"
+                ? "the scope of an owned topic is set in its policy; use gossip topics terms"
                 : RefusalOf(topic.Scope);
             Check(refusal is null, $"topic-scopes: {topic}: {refusal}");
         }

@@ -21,8 +21,7 @@ internal sealed record ActorShape(
     [JsonIgnore(Condition = WhenWritingNull)]
     public int? MessagesToSkip { get; init; }
 
-    /// <summary>Null in the answer of a node of release 50a6274.</summary>
-    public MessagePosition[]? SkippedMessages { get; init; }
+    public required MessagePosition[] SkippedMessages { get; init; }
 
     [JsonIgnore(Condition = WhenWritingDefault)]
     public int Retries { get; init; }

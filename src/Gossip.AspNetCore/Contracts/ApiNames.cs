@@ -9,7 +9,10 @@ internal static class ApiNames
     /// <summary>Response header with a warning, which commands print.</summary>
     public const string WarningHeader = "Gossip-Warning";
 
-    /// <summary>The runtime that a status reports. Every node runs on Akka.NET.</summary>
+    /// <summary>
+    /// The field <c>runtime</c>, without which a client that was generated from the OpenAPI
+    /// document of 0.6.0 refuses the status and the version.
+    /// </summary>
     public const string Runtime = "akka";
 
     public static string Version { get; } =

@@ -6,7 +6,7 @@ namespace Gossip.AspNetCore.Contracts;
 
 /// <summary>
 /// The fields of a consumer's <see cref="Actors.Backlog"/>. They are left out if it was not
-/// measured, and in the answers of earlier releases.
+/// measured.
 /// </summary>
 internal abstract record ConsumerShape
 {

@@ -17,7 +17,7 @@ internal sealed record MomentShape(long Time, long Uptime);
 internal sealed record SelfShape(
     string Did, string Network, string? Address, string Store, string Cluster, string Version,
     string[] NotReady, PartitionView[] Partitions, int Twins, string? ForgettingSuspended,
-    string? Name, string? ConsumerFault)
+    string? Name)
 {
     /// <summary>Those of the reasons in NotReady that do not end by themselves.</summary>
     public string[] Faults { get; init; } = [];
@@ -28,7 +28,7 @@ internal sealed record SelfShape(
         $"{status.Did}", status.Network, status.Address, status.Store, status.Cluster,
         ApiNames.Version, [.. status.NotReady],
         [.. status.Partitions.OrderBy(apart => apart.Did, StringComparer.Ordinal)],
-        status.Twins.Length, status.ForgettingSuspended, status.Name, status.ConsumerFault)
+        status.Twins.Length, status.ForgettingSuspended, status.Name)
     {
         Unsent = UnsentShape.Of(status.Unsent),
     };
@@ -43,7 +43,7 @@ internal sealed record CarriedTopicShape(
     string Name, string Root, long Entries, long Bytes, int Logs, long Newest, long Position,
     int Peers, int Compared, TopicLagShape[] Lags, int Blocked, int Lost, ClosureShape[] Closures,
     string Scope, string JoinCommand, string Id, string Condition, string? ConditionReason,
-    long? Delivered = null, TopicLimitsShape? Limits = null, bool InMemory = false,
+    long Delivered, TopicLimitsShape Limits, bool InMemory,
     [property: JsonIgnore(Condition = WhenWritingDefault)] bool ReadOnly = false,
     [property: JsonIgnore(Condition = WhenWritingDefault)] bool Hidden = false)
 {

@@ -56,13 +56,9 @@ internal sealed record FetchedMessageShape(
     [property: JsonIgnore(Condition = WhenWritingNull)] string? Base64,
     [property: JsonIgnore(Condition = WhenWritingNull)] SortedDictionary<string, string>? Headers)
 {
-    /// <summary>Null only in the answer of a node of 0.2.0.</summary>
-    [JsonIgnore(Condition = WhenWritingNull)]
-    public string? IdempotencyKey { get; init; }
+    public required string IdempotencyKey { get; init; }
 
-    /// <summary>Null only in the answer of a node that does not know patterns.</summary>
-    [JsonIgnore(Condition = WhenWritingNull)]
-    public string? Topic { get; init; }
+    public required string Topic { get; init; }
 
     public static FetchedMessageShape Of(FetchedMessage fetched)
     {

@@ -76,7 +76,8 @@ internal static class ResponseMapper
             entry.Log, entry.Seq, entry.Time, payload.Data, payload.Base64, payload.Headers,
             entry.Late, index == 0 ? entry.Missed : null)
         {
-            IdempotencyKey = entry.IdempotencyKeys?[index] ?? IdAsKey(entry, index),
+            IdempotencyKey = entry.IdempotencyKeys?[index]
+                ?? (entry.Payloads.Length == 0 ? null : $"{entry.Id}:{index}"),
         });
 
     public static TopicShape Shape(TopicStatus topic) => new(
@@ -169,7 +170,6 @@ internal static class ResponseMapper
             Name = status.Name,
             Problems = [.. status.Problems.Select(ProblemShape.Of)],
             PeerWarnings = [.. status.PeerWarnings],
-            TopicWarnings = [.. status.TopicWarnings],
             Unsent = UnsentShape.Of(status.Unsent),
             AccessWarnings = [.. status.AccessWarnings],
             AbsentActors = [.. status.AbsentActors],
@@ -178,7 +178,6 @@ internal static class ResponseMapper
                 .. status.StartStages.Select(each =>
                     new StartStageShape(each.Stage, (long)each.Duration.TotalMilliseconds)),
             ],
-            ConsumerFault = status.ConsumerFault,
         };
 
     public static SyncShape Shape(SyncResult result) => new(
@@ -190,13 +189,6 @@ internal static class ResponseMapper
 
     /// <summary>Full name of a log: author, incarnation, and invitation if there is one.</summary>
     public static string Name(LogId log) => log.Name;
-
-    /// <summary>Null for a message with a message id, whose key an older node did not send.
-    /// </summary>
-    private static string? IdAsKey(EntryShape entry, int index) => entry.Payloads.Length == 0
-        || entry.Payloads[index].Headers?.ContainsKey(Payload.MessageIdHeader) == true
-            ? null
-            : $"{entry.Id}:{index}";
 
     private static string Name(Dot dot) => dot.Name;
 

@@ -60,7 +60,7 @@ internal sealed record EntryShape(
 {
     /// <summary>
     /// The key of each payload, if one of them has a message id. They are not in the payloads,
-    /// because released commands refuse unknown members there.
+    /// because the command of 0.6.0 refuses unknown members there.
     /// </summary>
     [JsonIgnore(Condition = WhenWritingNull)]
     public string[]? IdempotencyKeys { get; init; }
@@ -164,7 +164,7 @@ internal sealed record TopicShape(
 
     public string? ConditionReason { get; init; }
 
-    public TopicLimitsShape? Limits { get; init; }
+    public required TopicLimitsShape Limits { get; init; }
 
     public bool InMemory { get; init; }
 
@@ -176,7 +176,7 @@ internal sealed record TopicShape(
 /// <summary>What the node keeps of a topic, and why. A limit of 0 means none.</summary>
 internal sealed record TopicLimitsShape(
     double KeepSeconds, string KeepReason, long BytesMax, string BytesMaxReason,
-    string[] ShorterPeers, string[]? PeersWithoutDisk = null);
+    string[] ShorterPeers, string[] PeersWithoutDisk);
 
 internal sealed record LanesShape(LaneView[] Lanes);
 
@@ -197,7 +197,7 @@ internal sealed record TwinShape(
 internal sealed record StartStageShape(string Stage, long Milliseconds);
 
 internal sealed record StatusShape(
-    string Did, string Network, string? Address, string Store, string Runtime,
+    string Did, string Network, string? Address, string Store, string? Runtime,
     long UptimeMilliseconds,
     int PeersConnected, string[] NotReady, PartitionView[] Partitions, TwinShape[] Twins,
     int PayloadBytesMax,
@@ -207,31 +207,24 @@ internal sealed record StatusShape(
 {
     public string? Name { get; init; }
 
-    /// <summary>Null in the answer of a node older than 0.4.0.</summary>
-    public ProblemShape[]? Problems { get; init; }
+    public required ProblemShape[] Problems { get; init; }
 
     /// <summary>Only a site has it.</summary>
     [JsonIgnore(Condition = WhenWritingNull)]
     public UnsentShape? Unsent { get; init; }
 
-    public string[]? PeerWarnings { get; init; }
+    public required string[] PeerWarnings { get; init; }
 
-    public string[]? TopicWarnings { get; init; }
-
-    public string[]? AccessWarnings { get; init; }
+    public required string[] AccessWarnings { get; init; }
 
     public ActorShape[]? Actors { get; init; }
 
-    public string[]? AbsentActors { get; init; }
+    public required string[] AbsentActors { get; init; }
 
-    /// <summary>Null in the answer of a node older than 0.6.0.</summary>
-    public StartStageShape[]? StartStages { get; init; }
+    public required StartStageShape[] StartStages { get; init; }
 
     /// <summary>Null if the store has not answered.</summary>
     public SubscriptionShape[]? Subscriptions { get; init; }
-
-    [JsonIgnore(Condition = WhenWritingNull)]
-    public string? ConsumerFault { get; init; }
 }
 
 /// <summary>The messages of a site that its hub lacks, and the age of the oldest.</summary>
@@ -259,4 +252,4 @@ internal sealed record SyncsShape(SyncShape[] Results);
 
 internal sealed record HealthShape(string Status, string[] Reasons);
 
-internal sealed record VersionShape(string Version, int Protocol, string Runtime);
+internal sealed record VersionShape(string Version, int Protocol, string? Runtime);

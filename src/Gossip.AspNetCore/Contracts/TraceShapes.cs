@@ -74,7 +74,7 @@ internal sealed record StageShape(string Stage, string State);
 /// <summary>Verdict: delivered, cause-found or unknown. The first finding is the cause.</summary>
 internal sealed record DiagnosisShape(
     string Verdict, string Node, FindingShape[] Findings, StageShape[] Stages, TraceShape Entry,
-    string[]? Warnings = null)
+    string[] Warnings)
 {
     public static DiagnosisShape Of(EntryDiagnosis found) => new(
         ApiJson.NameOf(found.Verdict), $"{found.Node}",
@@ -95,7 +95,6 @@ internal sealed record MissingShape(
         missing.Slots.Slots, DiagnosisShape.Of(missing.Diagnosis));
 }
 
-internal sealed record AllMissingShape(
-    string Node, MissingShape[] Missing, string[]? Warnings = null);
+internal sealed record AllMissingShape(string Node, MissingShape[] Missing, string[] Warnings);
 
 internal sealed record MendedShape(string Node);

@@ -22,26 +22,12 @@ internal sealed class CursorTail(
 
     public long Printed { get; private set; }
 
-    /// <summary>Returns false, and prints nothing, if the node's version has no cursors.</summary>
-    /// <param name="count">The most messages to print.</param>
-    /// <param name="follows">Whether to wait for new messages.</param>
-    /// <param name="stop">Ends the tail.</param>
-    public async Task<bool> TryRunAsync(long count, bool follows, CancellationToken stop)
-    {
-        try
-        {
-            await (follows
-                ? new StreamRetry(terminal, time).RunAsync(
-                    ended => StreamAsync(count, follows, ended), () => Printed,
-                    () => "resuming after the last message", stop)
-                : ReadStoredAsync(count, stop));
-            return true;
-        }
-        catch (CommandException e) when (e.Code == "query-invalid" && _cursor is null)
-        {
-            return false;
-        }
-    }
+    /// <summary>Prints up to a number of messages, and waits for new ones if it follows.</summary>
+    public Task RunAsync(long count, bool follows, CancellationToken stop) => follows
+        ? new StreamRetry(terminal, time).RunAsync(
+            ended => StreamAsync(count, follows, ended), () => Printed,
+            () => "resuming after the last message", stop)
+        : ReadStoredAsync(count, stop);
 
     public async Task ReadTurnAsync(NodeClient node, long max, CancellationToken stop)
     {

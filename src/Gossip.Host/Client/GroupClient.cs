@@ -116,10 +116,8 @@ internal sealed class GroupClient(
         return late == 0;
     }
 
-    /// <summary>A node before 0.6.0 refuses the field of a permanent failure, even if it is false.
-    /// </summary>
     public Task RejectAsync(FetchedMessageShape message, string error, bool isPermanent) =>
-        SettleAsync("reject", new([message.Token], error, isPermanent ? true : null));
+        SettleAsync("reject", new([message.Token], error, isPermanent));
 
     public Task ReleaseAsync(FetchedMessageShape[] messages) =>
         SettleAsync("release", TokensOf(messages));

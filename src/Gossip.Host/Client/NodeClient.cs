@@ -155,9 +155,7 @@ internal sealed class NodeClient : IDisposable
         }
     }
 
-    /// <summary>
-    /// Returns null if the node is older than 0.4.0. Other refusals are left to the next request.
-    /// </summary>
+    /// <summary>Returns null if the node refuses, which the next request then reports.</summary>
     public async Task<NamesShape?> ReadNamesAsync(CancellationToken stop)
     {
         try

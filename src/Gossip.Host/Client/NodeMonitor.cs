@@ -28,7 +28,7 @@ internal sealed class NodeMonitor
     /// <summary>Applies an object of changed values by key; null for those that are gone.</summary>
     public void Apply(JsonObject changes)
     {
-        (_before, _entriesBefore) = (Now, Topics.ToDictionary(t => t.Name, DeliveredIn));
+        (_before, _entriesBefore) = (Now, Topics.ToDictionary(t => t.Name, t => t.Delivered));
         foreach (var (key, value) in changes)
         {
             if (value is null)
@@ -47,11 +47,8 @@ internal sealed class NodeMonitor
     public double RateOf(CarriedTopicShape topic) =>
         _before is { } before && Now is { } now && now.Uptime > before.Uptime
         && _entriesBefore.TryGetValue(topic.Name, out var entries)
-            ? (DeliveredIn(topic) - entries) * 1000.0 / (now.Uptime - before.Uptime)
+            ? (topic.Delivered - entries) * 1000.0 / (now.Uptime - before.Uptime)
             : 0;
-
-    /// <summary>Nodes of earlier releases report no count, and skip no positions.</summary>
-    private static long DeliveredIn(CarriedTopicShape topic) => topic.Delivered ?? topic.Position;
 
     private T? One<T>(string key)
         where T : class => _values.TryGetValue(key, out var value) ? Read<T>(value) : null;

@@ -36,7 +36,7 @@ internal sealed class SubscriptionCursor(string topic, string name, bool takesOv
     /// before the first entry.
     /// </summary>
     public Task OpenAsync(NodeClient node, ReadPosition? position, CancellationToken stop) =>
-        MoveAsync(node, new(position, Reader, takesOver), stop);
+        PutAsync(node, _path, new(position, Reader, takesOver), stop);
 
     /// <summary>Acknowledges what the reader of the output has taken.</summary>
     /// <returns>How many entries are left to read.</returns>
@@ -45,26 +45,9 @@ internal sealed class SubscriptionCursor(string topic, string name, bool takesOv
     {
         var count = output.TakenCount;
         var isNews = Behind(output) > 0 && !output.IsInDoubt;
-        var now = await MoveAsync(node, new(isNews ? output.Taken : null, Reader), stop);
+        var now = await PutAsync(node, _path, new(isNews ? output.Taken : null, Reader), stop);
         _acknowledged = isNews ? count : _acknowledged;
         return now.Lag;
-    }
-
-    private async Task<SubscriptionShape> MoveAsync(
-        NodeClient node, SubscriptionRequestShape request, CancellationToken stop)
-    {
-        try
-        {
-            return await PutAsync(node, _path, request, stop);
-        }
-        catch (CommandException e) when (e.Code == "body-invalid"
-            && request.Position is { IsWholeEntry: false } inside)
-        {
-            // Nodes up to release 50a6274 store only whole entries.
-            return await PutAsync(
-                node, _path, request with { Position = ReadPosition.AfterEntry(inside.After) },
-                stop);
-        }
     }
 
     /// <summary>Creates or moves a subscription; without a position, only reads it.</summary>

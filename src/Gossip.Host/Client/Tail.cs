@@ -7,12 +7,11 @@ namespace Gossip.Host.Client;
 internal sealed record TailStart(ReadPosition? After);
 
 /// <summary>
-/// Prints a topic's payloads by their positions on one node: for a named subscription, and for a
-/// node without cursors. With a subscription the node stores how far the reader of the output has
-/// got, and a count ends the tail only between two entries.
+/// Prints the payloads of a named subscription. The node stores how far the reader of the output
+/// has got, and a count ends the tail only between two entries.
 /// </summary>
 internal sealed class Tail(
-    Func<NodeClient> connect, string topic, SubscriptionCursor? cursor, Terminal terminal,
+    Func<NodeClient> connect, string topic, SubscriptionCursor cursor, Terminal terminal,
     long count, TimeProvider time)
 {
     /// <summary>Payloads until an acknowledgement is due; when idle, it is sent at once.</summary>
@@ -30,8 +29,7 @@ internal sealed class Tail(
     /// </summary>
     private static readonly TimeSpan FirstReadTimeout = TimeSpan.FromSeconds(30);
 
-    private readonly TailOutput _output =
-        new(terminal, cursor is null ? null : terminal.OpenPipe());
+    private readonly TailOutput _output = new(terminal, terminal.OpenPipe());
 
     private ReadPosition? _last;
     private bool _isInsideEntry;
@@ -41,7 +39,7 @@ internal sealed class Tail(
     /// <summary>The topic that each line of JSON names; null for none.</summary>
     public string? ShownTopic { get; init; }
 
-    private bool IsDone => Printed >= count && (cursor is null || !_isInsideEntry);
+    private bool IsDone => Printed >= count && !_isInsideEntry;
 
     /// <summary>Whether a tail that could end stops waiting for its reader. If so, it says why.
     /// </summary>
@@ -58,17 +56,12 @@ internal sealed class Tail(
         return givesUp;
     }
 
-    /// <summary>Runs from the start given, else from the subscription or the first entry.</summary>
+    /// <summary>Runs from the start given, or else from the subscription's position.</summary>
     public async Task RunAsync(TailStart? start, bool follows, CancellationToken stop)
     {
         using (var node = connect())
         {
             _last = await StartAsync(node, start, stop);
-            if (!follows && cursor is null)
-            {
-                await ReadToEndAsync(node, stop);
-                return;
-            }
         }
 
         try
@@ -91,43 +84,8 @@ internal sealed class Tail(
             ? null
             : start.After ?? ReadPosition.AfterEntry((await node.GetAsync(
                 NodeClient.Path(topic), ApiJson.Shared.TopicShape, stop)).Position);
-        if (cursor is null)
-        {
-            return after ?? ReadPosition.Start;
-        }
-
         await cursor.OpenAsync(node, after, stop);
         return after;
-    }
-
-    private async Task ReadToEndAsync(NodeClient node, CancellationToken stop)
-    {
-        while (!IsDone)
-        {
-            // A half-printed entry is read again: Covers leaves out what was printed.
-            var last = _last!.Value;
-            var page = await node.GetAsync(
-                NodeClient.Path(topic, $"/entries?after={last.After}&limit=1000"),
-                ApiJson.Shared.PageShape, stop);
-            if (page.Entries.Length == 0)
-            {
-                return;
-            }
-
-            foreach (var item in page.Entries.SelectMany(ResponseMapper.Stream)
-                .TakeWhile(_ => !IsDone))
-            {
-                if (!last.Covers(item.Position, item.Index))
-                {
-                    Take(item);
-                }
-            }
-
-            if (!_isInsideEntry)
-            {
-                _last = ReadPosition.AfterEntry(Math.Max(page.Next, _last!.Value.Position));
-            }
-        }
     }
 
     private async Task<bool> StreamAsync(bool follows, CancellationToken stop)
@@ -135,16 +93,15 @@ internal sealed class Tail(
         using var node = connect();
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(stop);
         await using var items = node.ReadAsync(
-            cursor?.Stream ?? NodeClient.Path(topic, "/stream"), _last?.ToString(),
-            ApiJson.Shared.StreamShape, ended.Token).GetAsyncEnumerator(ended.Token);
+            cursor.Stream, _last?.ToString(), ApiJson.Shared.StreamShape, ended.Token)
+            .GetAsyncEnumerator(ended.Token);
         var next = Task.FromResult(true);
         try
         {
             while (!IsDone)
             {
                 next = items.MoveNextAsync().AsTask();
-                if (cursor is not null
-                    && (!next.IsCompleted || cursor.Behind(_output) > BehindMax)
+                if ((!next.IsCompleted || cursor.Behind(_output) > BehindMax)
                     && await AcknowledgeUntilAsync(node, next, mayEnd: !follows, stop))
                 {
                     return true;
@@ -189,7 +146,7 @@ internal sealed class Tail(
         NodeClient node, Task? next, bool mayEnd, CancellationToken stop)
     {
         var begun = time.GetTimestamp();
-        var left = await cursor!.AcknowledgeAsync(node, _output, stop);
+        var left = await cursor.AcknowledgeAsync(node, _output, stop);
         while (_output.HasUnread && next is not { IsCompleted: true })
         {
             if (mayEnd && GivesUpOn(_output, time.GetElapsedTime(begun), terminal))
@@ -224,7 +181,7 @@ internal sealed class Tail(
     private async Task AcknowledgeLastAsync()
     {
         _output.Refresh();
-        if (cursor is null || cursor.Behind(_output) == 0)
+        if (cursor.Behind(_output) == 0)
         {
             return;
         }

@@ -43,7 +43,7 @@ internal sealed class WorkVariables : IDisposable
         All = new()
         {
             ["MESSAGE_ID"] = message.Id,
-            ["MESSAGE_IDEMPOTENCY_KEY"] = message.IdempotencyKey ?? message.Id,
+            ["MESSAGE_IDEMPOTENCY_KEY"] = message.IdempotencyKey,
             ["MESSAGE_TOPIC"] = topic,
             ["MESSAGE_SUBJECT"] = SubjectOf(message),
             ["MESSAGE_GROUP"] = group,

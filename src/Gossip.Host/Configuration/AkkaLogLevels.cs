@@ -12,7 +12,8 @@ internal static class AkkaLogLevels
     {
         foreach (var key in Keys)
         {
-            if (RuntimeSetting.FieldAt(akka, key) is { Value: HoconValue.Scalar level } field
+            if ((akka?.Value as HoconValue.Object)?.Fields.GetValueOrDefault(key)
+                    is { Value: HoconValue.Scalar level } field
                 && !Levels.Contains(level.Text, StringComparer.OrdinalIgnoreCase))
             {
                 fail(new(

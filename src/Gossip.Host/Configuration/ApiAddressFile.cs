@@ -22,7 +22,7 @@ internal static class ApiAddressFile
     {
         try
         {
-            // A power cut can leave the file empty, and release 0.1.0 writes it in place.
+            // A power cut can leave the file empty.
             return File.ReadAllText(PathIn(directory)).Trim() is [_, ..] address ? address : null;
         }
         catch (IOException)

@@ -58,25 +58,18 @@ internal static class ConfigurationLayers
         applied.Apply(gossip);
         var settings = applied.Settings;
         return new(
-            settings with { Akka = AkkaOf(root, gossip, reader, environment) },
+            settings with { Akka = AkkaOf(root, reader, environment) },
             applied.Origins, InOrder(reader.Errors), applied.Notes);
     }
 
     /// <summary>The akka section as JSON. Akka.NET ignores keys that it does not know.</summary>
     private static string AkkaOf(
-        HoconNode.Object root, HoconValue.Field? gossip, HoconReader reader,
-        IReadOnlyDictionary<string, string> environment)
+        HoconNode.Object root, HoconReader reader, IReadOnlyDictionary<string, string> environment)
     {
         var akka = Resolver.Resolve(
             root, ["akka"], name => environment.GetValueOrDefault(name), reader.Add);
-        RuntimeSetting.CheckCertificate(gossip, akka, reader.Add);
         AkkaLogLevels.Check(akka, reader.Add);
-        return akka is null
-            ? ""
-            : new JsonObject
-            {
-                ["akka"] = RuntimeSetting.WithoutFormerSeedNodes(akka.Value.ToJson()),
-            }.ToJsonString();
+        return akka is null ? "" : new JsonObject { ["akka"] = akka.Value.ToJson() }.ToJsonString();
     }
 
     /// <summary>Sorts errors by file as read, then by line; those outside files last.</summary>

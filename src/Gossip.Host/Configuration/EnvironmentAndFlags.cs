@@ -46,12 +46,6 @@ internal static partial class EnvironmentAndFlags
             {
                 Assign(layer, key, key.IsList ? SettingType.Split(value) : [value], Name(name));
             }
-            else if (name == RuntimeSetting.Variable)
-            {
-                var location = new SourceLocation(new(Name(name), false), 1, 1);
-                layer.Assign(
-                    RuntimeSetting.Path.Split('.'), new(location, Text(value, location), false));
-            }
             else if (!OfService().IsMatch($"{name}={value}"))
             {
                 var meant = SpellingSuggestions.DidYouMean(name, Keys.Select(k => k.Variable));

@@ -19,7 +19,7 @@ internal sealed class SettingsBinder(Action<HoconException> report)
 
     public IReadOnlyDictionary<string, SourceLocation> Origins => _set;
 
-    /// <summary>Warnings about obsolete settings and likely mistakes.</summary>
+    /// <summary>Warnings about likely mistakes.</summary>
     public IReadOnlyList<string> Notes => _notes;
 
     public void Apply(HoconValue.Field? gossip)
@@ -47,10 +47,6 @@ internal sealed class SettingsBinder(Action<HoconException> report)
         if (Schema.ByPath.TryGetValue(path, out var key))
         {
             Set(key, field);
-        }
-        else if (path == RuntimeSetting.Path)
-        {
-            _notes.Add(RuntimeSetting.Warning(field));
         }
         else if (path != "gossip" && !Schema.Sections.Contains(path))
         {

@@ -19,7 +19,7 @@ internal static class CheckpointCheck
     {
         var name = $"checkpoint {checkpoint.Id} of {checkpoint.Type} in '{checkpoint.Topic}'";
         var accept = ShellCommand.Format(
-            "gossip topic accept-checkpoints", [checkpoint.Topic],
+            "gossip topics accept-checkpoints", [checkpoint.Topic],
             ShellCommand.Option("--from", $"{checkpoint.Author}"));
         return checkpoint switch
         {

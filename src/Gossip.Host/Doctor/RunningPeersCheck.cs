@@ -28,7 +28,7 @@ internal static class RunningPeersCheck
         string?[] warnings =
         [
             DescribeIsolation(status, peers, hubs),
-            .. status.PeerWarnings ?? [],
+            .. status.PeerWarnings,
             .. peers.Where(peer => peer.Reputation.Standing is "blocked" or "banned").Select(peer =>
                 $"This node has {peer.Reputation.Standing} {peer.Did}. For the reason, run: gossip "
                 + "peers"),

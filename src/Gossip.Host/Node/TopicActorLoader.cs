@@ -67,8 +67,6 @@ internal sealed class TopicActorLoader
                 ? throw Unusable(source,
                     $"{type} has no public parameterless constructor, which the node needs to "
                     + "create it after each restart.")
-            : TopicActorRegistration.RefusalOf(type) is { } refusal
-                ? throw Unusable(source, refusal)
             : type;
     }
 

@@ -2,7 +2,6 @@ using System.Net;
 using System.Net.ServerSentEvents;
 using System.Net.Sockets;
 using Gossip.AspNetCore.Api;
-using Gossip.AspNetCore.Contracts;
 using Gossip.Host.Client;
 using Gossip.Tests;
 
@@ -38,21 +37,17 @@ public sealed class ReaderTests
         Assert.Equal(
             "gossip: missed 2042 entries that retention deleted before this reader got there; "
             + "the oldest remaining entry is at position 2048\n",
-            await TailAsync(new(ReadPosition.AfterEntry(5)), null));
+            await TailAsync("--from", "5"));
         Assert.Contains(
-            "missed 2047 entries", await TailAsync(null, new("news", "mail", takesOver: false)),
-            StringComparison.Ordinal);
-        Assert.Empty(await TailAsync(new(ReadPosition.AfterEntry(2047)), null));
+            "missed 2047 entries", await TailAsync("--name", "mail"), StringComparison.Ordinal);
+        Assert.Empty(await TailAsync("--from", "2047"));
 
-        async Task<string> TailAsync(TailStart? start, SubscriptionCursor? cursor)
+        async Task<string> TailAsync(params string[] options)
         {
-            using var output = new StringWriter();
-            using var error = new StringWriter();
-            await new Tail(
-                () => new(rig.Server.Address), "news", cursor, new(output, error, false),
-                long.MaxValue, TimeProvider.System).RunAsync(start, follows: false, default);
-            Assert.Equal(entries - 2047, output.ToString().Count(c => c == 'x'));
-            return error.ToString();
+            var (_, output, error) = await InProcess.RunAsync(
+                ["tail", "news", "--no-follow", "--api", rig.Server.Address, .. options]);
+            Assert.Equal(entries - 2047, output.Count(c => c == 'x'));
+            return error;
         }
     }
 

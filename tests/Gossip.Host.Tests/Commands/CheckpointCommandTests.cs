@@ -60,7 +60,7 @@ public sealed class CheckpointCommandTests : IDisposable
 
     private static Task<(int Code, string Output, string Error)> AcceptAsync(
         ApiRig rig, params string[] arguments) => InProcess.RunAsync(
-            ["topic", "accept-checkpoints", .. arguments, "--api", rig.Server.Address]);
+            ["topics", "accept-checkpoints", .. arguments, "--api", rig.Server.Address]);
 
     private async Task<Finding> FindingAsync() => Assert.Single(
         (await RunningNode.TryExamineAsync(_data.FullName, url => new(url), default))!,

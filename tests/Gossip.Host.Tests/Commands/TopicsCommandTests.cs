@@ -17,5 +17,8 @@ public sealed class TopicsCommandTests
     private static TopicShape Topic(string name, params long[] floors) => new(
         name, "", "", 229, 229, 0, 1, 0, 0, 3300,
         [.. floors.Select(floor => new RowShape("", "", floor, 3300, "", 3300, null, ""))],
-        [], [], [], [], "global");
+        [], [], [], [], "global")
+    {
+        Limits = new(0, "", 0, "", [], []),
+    };
 }

@@ -189,22 +189,6 @@ public sealed class ActorTests : IDisposable
     }
 
     [Fact]
-    public async Task An_actor_built_for_228347b_is_refused_before_the_store_is_upgraded()
-    {
-        UnpackStoreOf228347b();
-        var store = Path.Combine(_data, "gossip.db");
-        var before = await File.ReadAllBytesAsync(store);
-
-        var (code, _, error) = await GossipProcess.RunAsync(
-            "seed", "--data", _data, "--listen", "127.0.0.1:0", "--api", "127.0.0.1:0", "--actor",
-            $"numbers={Path.Combine(_data, "actors.dll")}:Gossip.Tests.Releases.ReleaseActor@sum");
-
-        Assert.Equal(ExitCode.Usage, code);
-        Assert.Contains("was built for Gossip 228347b", error, StringComparison.Ordinal);
-        Assert.Equal(before, await File.ReadAllBytesAsync(store));
-    }
-
-    [Fact]
     public async Task Skipping_a_snapshot_says_that_the_state_is_discarded()
     {
         UnpackStoreOf228347b();

@@ -5,7 +5,7 @@ using Gossip.Tests.Nodes;
 namespace Gossip.Host.Tests.Node;
 
 /// <summary>
-/// Does <c>gossip topic</c> let in whom its owner invites, and nobody else? Two real processes.
+/// Does <c>gossip topics</c> let in whom its owner invites, and nobody else? Two real processes.
 /// </summary>
 [Trait("Row", "D6")]
 [Slow]
@@ -22,7 +22,7 @@ public sealed class PolicyTests : IDisposable
         using var owner = await GossipProcess.StartNodeAsync(a);
         using var guest = await GossipProcess.StartNodeAsync(
             b, "--bootstrap", owner.Listen);
-        var made = await JsonAsync(["topic", "create", "plans", "--data", a]);
+        var made = await JsonAsync(["topics", "create", "plans", "--data", a]);
         var (name, reference) = (Text(made, "topic"), Text(made, "ref"));
         var did = guest.Did;
 
@@ -32,7 +32,7 @@ public sealed class PolicyTests : IDisposable
         Assert.Equal(4, refused.Code);
         Assert.Contains($"an invitation for {did}", refused.Error, StringComparison.Ordinal);
 
-        var policy = await JsonAsync(["topic", "invite", name, did, "--data", a]);
+        var policy = await JsonAsync(["topics", "invite", name, did, "--data", a]);
         Assert.Equal("writer", Text(policy.GetProperty("members")[0], "right"));
         await GossipProcess.RunAsync("hello\n", ["publish", name, "--data", a]);
         var tail = await GossipProcess.RunAsync("tail", name, "--count", "1", "--data", b);
@@ -43,7 +43,7 @@ public sealed class PolicyTests : IDisposable
             "hello back\n", ["publish", name, "--acks", "1", "--data", b]);
         Assert.True(answer.Code == 0, answer.Error);
 
-        var revoked = await JsonAsync(["topic", "revoke", name, did, "--data", a]);
+        var revoked = await JsonAsync(["topics", "revoke", name, did, "--data", a]);
         Assert.Equal(0, revoked.GetProperty("members").GetArrayLength());
         var closed = (await JsonAsync(["topics", "--closed", "--data", a]))
             .GetProperty("closures").EnumerateArray().Single();
@@ -55,12 +55,12 @@ public sealed class PolicyTests : IDisposable
         var table = await InProcess.RunAsync("topics", "--closed", "--wide", "--data", a);
         Assert.Matches($@"revocation +0 +[0-9a-f]{{16}} +- +- +{did}", table.Output);
 
-        var twice = await InProcess.RunAsync("topic", "revoke", name, did, "--data", a);
+        var twice = await InProcess.RunAsync("topics", "revoke", name, did, "--data", a);
         Assert.Equal(4, twice.Code);
         Assert.Contains("not an invited node", twice.Error, StringComparison.Ordinal);
-        var taken = await InProcess.RunAsync("topic", "create", "plans", "--data", a);
+        var taken = await InProcess.RunAsync("topics", "create", "plans", "--data", a);
         Assert.Equal(4, taken.Code);
-        var foreign = await InProcess.RunAsync("topic", "invite", name, did, "--data", b);
+        var foreign = await InProcess.RunAsync("topics", "invite", name, did, "--data", b);
         Assert.Equal(4, foreign.Code);
     }
 
@@ -71,25 +71,25 @@ public sealed class PolicyTests : IDisposable
         using var owner = await GossipProcess.StartNodeAsync(a);
         using var heir = await GossipProcess.StartNodeAsync(b, "--bootstrap", owner.Listen);
         var gated = await InProcess.RunAsync(
-            "topic", "create", "circle", "--min-trust", "0.3", "--data", a);
+            "topics", "create", "circle", "--min-trust", "0.3", "--data", a);
         Assert.NotEqual(0, gated.Code);
         Assert.Contains("trust-gated", gated.Error, StringComparison.Ordinal);
 
         var made = await JsonAsync(
-            ["topic", "create", "plans", "--keep-seconds", "86400", "--data", a]);
+            ["topics", "create", "plans", "--keep-seconds", "86400", "--data", a]);
         var name = Text(made, "topic");
         await JsonAsync(["topics", "join", Text(made, "ref"), "--data", b]);
-        await JsonAsync(["topic", "appoint", name, heir.Did, "delegate", "--data", a]);
-        await JsonAsync(["topic", "appoint", name, heir.Did, "successor", "--data", a]);
+        await JsonAsync(["topics", "appoint", name, heir.Did, "delegate", "--data", a]);
+        await JsonAsync(["topics", "appoint", name, heir.Did, "successor", "--data", a]);
 
         // Nothing says that the two are connected yet; and an invitation is offered in its time.
         var policy = "";
         await Cluster.UntilAsync(
-            async () => (policy = (await InProcess.RunAsync("topic", "policy", name, "--data", b))
+            async () => (policy = (await InProcess.RunAsync("topics", "policy", name, "--data", b))
                 .Output).Contains("successor", StringComparison.Ordinal),
             () => policy);
 
-        var taken = await InProcess.RunAsync("topic", "take-over", name, "--data", b);
+        var taken = await InProcess.RunAsync("topics", "take-over", name, "--data", b);
         Assert.True(taken.Code == 0, taken.Error);
         Assert.Contains($"owner: {heir.Did}", taken.Output, StringComparison.Ordinal);
         Assert.Contains("keeps: entries for 86400 s", taken.Output, StringComparison.Ordinal);

@@ -1,4 +1,3 @@
-using System.Runtime.Loader;
 using System.Text.Json;
 using Akka.Actor;
 using Gossip.Actors;
@@ -128,33 +127,6 @@ public sealed class FormerActorTests : IDisposable
         Assert.Equal(entries.Sum(entry => entry.Payloads.Length) - 1, await CountAsync(careful));
     }
 
-    [Fact]
-    public async Task An_assembly_that_was_built_for_228347b_is_parked_before_its_first_entry()
-    {
-        using var file = File.OpenRead(_fixture.FileOf("actors.dll"));
-        var old = new AssemblyLoadContext("228347b").LoadFromStream(file)
-            .GetType(typeof(ReleaseActor).FullName!, throwOnError: true)!;
-        List<string> states = [];
-        await using var release = await _fixture.StartAsync();
-
-        await release.Node.AttachAsync(
-            ReleaseNode.Numbers,
-            "new",
-            () => (TopicActor)Activator.CreateInstance(
-                old, true, false, new Action<string>(states.Add))!,
-            default);
-
-        Assert.Contains(
-            "was built for Gossip 228347b",
-            await ReleaseFixture.ParkedAsync(release, "new"),
-            StringComparison.Ordinal);
-        Assert.Empty(states);
-    }
-
-    [Fact]
-    public void Methods_of_a_current_actor_may_have_the_former_names() =>
-        Assert.Null(TopicActorRegistration.RefusalOf(typeof(Overriding)));
-
     /// <summary>The actor answers after it has caught up, or fails if it is parked.</summary>
     private static Task<int> CountAsync(IActorRef actor) =>
         actor.Ask<int>("count", ReleaseFixture.Patience);
@@ -165,7 +137,7 @@ public sealed class FormerActorTests : IDisposable
     private Task<IActorRef> AttachAsync(ReleaseNode release, TopicName topic, string name) =>
         release.Node.AttachAsync(topic, name, () => new Ported(_port, () => _handovers++), default);
 
-    private class Ported : TopicActor
+    private sealed class Ported : TopicActor
     {
         private readonly Port _port;
         private int _payloads;
@@ -189,7 +161,7 @@ public sealed class FormerActorTests : IDisposable
             }
         }
 
-        public virtual void Restore(int payloads) => _payloads = _port == Port.Throwing
+        private void Restore(int payloads) => _payloads = _port == Port.Throwing
             ? throw new FormatException("Unknown format.")
             : payloads;
 
@@ -198,10 +170,5 @@ public sealed class FormerActorTests : IDisposable
             _payloads += entry.Payloads.Length;
             return Task.CompletedTask;
         }
-    }
-
-    private sealed class Overriding() : Ported(Port.Complete, () => { })
-    {
-        public override void Restore(int payloads) => base.Restore(payloads + 1);
     }
 }

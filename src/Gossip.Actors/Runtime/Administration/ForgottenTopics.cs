@@ -54,7 +54,7 @@ internal sealed class ForgottenTopics(NodeContext node, CarriedTopics topics, No
         var command = (FleetTopics.SiteOf(name.Value) ?? ValuesLabel.Of(name)?.Site) is { } site
             ? ShellCommand.Format("gossip fleet add", [site, $"{seen.Holder}"])
             : FleetTopics.IsCommon(name.Label) ? "gossip fleet add NAME DID"
-            : ShellCommand.Format("gossip topic create", [name.Label]);
+            : ShellCommand.Format("gossip topics create", [name.Label]);
         return new(
             NodeProblemCodes.TopicForgotten,
             $"The node {seen.Holder} holds the topic '{name}', which this node's key has founded, "

@@ -96,16 +96,13 @@ internal static class BugReportCommand
             }
         }
 
-        // These repeat the problems, except on a node older than 0.4.0.
-        if (ProblemsIn(status).Any())
-        {
-            status["topicWarnings"] = new JsonArray();
-            status["consumerFault"] = null;
-        }
+        // A node of 0.6.0 repeats the text of the problems in these fields.
+        status.AsObject().Remove("topicWarnings");
+        status.AsObject().Remove("consumerFault");
     }
 
     private static IEnumerable<JsonObject> ProblemsIn(JsonNode status) =>
-        (status["problems"] as JsonArray ?? []).OfType<JsonObject>();
+        status["problems"]!.AsArray().OfType<JsonObject>();
 
     /// <summary>A job, <c>NAME:TOPIC:OWNER</c>, can name a topic that the node lacks.</summary>
     private static IEnumerable<(string Kind, string Word)> TopicsOfJobs(JsonArray actors) =>

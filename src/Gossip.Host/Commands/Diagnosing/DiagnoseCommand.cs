@@ -131,7 +131,7 @@ internal static class DiagnoseCommand
             $"{finding.Code} {finding.Cause}\n  evidence   {finding.Evidence}\n  fixed by   "
             + $"{finding.Who}"
             + (CommandOf(finding, again) is { } command ? $"\n  command    {command}" : "")),
-        .. (found.Warnings ?? []).Select(warning => $"warning: {warning}"),
+        .. found.Warnings.Select(warning => $"warning: {warning}"),
     ]);
 
     private static string? CommandOf(FindingShape finding, string again) =>
@@ -146,7 +146,7 @@ internal static class DiagnoseCommand
             terminal.Print($"{answer.Node} has all entries that this node has.");
         }
 
-        Array.ForEach(answer.Warnings ?? [], warning => terminal.Print($"warning: {warning}"));
+        Array.ForEach(answer.Warnings, warning => terminal.Print($"warning: {warning}"));
         foreach (var cause in answer.Missing.GroupBy(m => m.Diagnosis.Findings.FirstOrDefault()))
         {
             terminal.Print(cause.Key is { } finding

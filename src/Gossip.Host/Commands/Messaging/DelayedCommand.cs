@@ -99,12 +99,6 @@ internal static class DelayedCommand
         });
     }
 
-    /// <summary>Prefers the id in the path, because older nodes have only that route.</summary>
-    private static HttpRequestMessage CreateCancellation(string topic, string id)
-    {
-        var path = NodeClient.Path(topic);
-        return PathSegment.IsDotSegment(id)
-            ? new(HttpMethod.Post, $"{path}/cancel-delayed?id={Uri.EscapeDataString(id)}")
-            : new(HttpMethod.Delete, $"{path}/delayed/{NodeClient.EncodeSegment(id)}");
-    }
+    private static HttpRequestMessage CreateCancellation(string topic, string id) => new(
+        HttpMethod.Post, NodeClient.Path(topic, $"/cancel-delayed?id={Uri.EscapeDataString(id)}"));
 }

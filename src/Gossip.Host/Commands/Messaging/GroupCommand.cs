@@ -187,23 +187,11 @@ internal static class GroupCommand
                 : throw CommandException.Usage("Specify either the ID of a message or --all."));
     }
 
-    private static async Task DiscardAsync(ClientCall call, string path, string? id)
-    {
-        var route = $"{path}{LetterPath(id)}/discard";
-        try
-        {
-            await PostAsync(id is null ? $"{route}?all=true" : route);
-        }
-        catch (CommandException e) when (e.Code == "query-invalid" && id is null)
-        {
-            // A node before 0.6.0 refuses the parameter.
-            await PostAsync(route);
-        }
-
-        Task PostAsync(string target) => call.ShowAsync<DiscardedShape>(
-            new(HttpMethod.Post, target),
+    private static Task<DiscardedShape> DiscardAsync(ClientCall call, string path, string? id) =>
+        call.ShowAsync<DiscardedShape>(
+            new(HttpMethod.Post,
+                id is null ? $"{path}/discard?all=true" : $"{path}{LetterPath(id)}/discard"),
             result => call.Terminal.Print($"dead letters discarded: {result.Discarded}"));
-    }
 
     private static Argument<string?> MessageArgument(string help) => OptionalArgument(
         "ID", $"The id of a message, as gossip group dead-letters prints it. {help}");

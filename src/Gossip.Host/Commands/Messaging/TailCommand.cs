@@ -105,22 +105,11 @@ internal static class TailCommand
 
             await new StreamRetry(terminal, time)
                 .BeginAsync(() => node.JoinIfMayAsync(carried, terminal, stop), stop);
-            var tail =
-                new CursorTail(connect, carried, start.Query, terminal, time) { Filter = filter };
-            if (named is null && await tail.TryRunAsync(max, follows, stop))
-            {
-                return;
-            }
-
-            if (start.NeedsCursors || node.FailsOver || (named is null && filter is not null))
-            {
-                throw CommandException.Usage(
-                    "The node's version has no cursors. Upgrade it to use --last, --since, "
-                    + "--subject, --header, a cursor or several addresses.");
-            }
-
-            await new Tail(connect, carried, subscription, terminal, max, time)
-                .RunAsync(start.Position, follows, stop);
+            await (subscription is null
+                ? new CursorTail(connect, carried, start.Query, terminal, time) { Filter = filter }
+                    .RunAsync(max, follows, stop)
+                : new Tail(connect, carried, subscription, terminal, max, time)
+                    .RunAsync(start.Position, follows, stop));
 
             ITopicTail OpenMatch(string match, bool isInitial)
             {

@@ -110,8 +110,7 @@ internal static class ClientsCommand
         if (!result.ReachedAllNodes)
         {
             terminal.Warn(
-                "A node with an MQTT listener is unreachable or runs release 0.3.0. The client "
-                + "may be connected there.");
+                "A node with an MQTT listener is unreachable. The client may be connected there.");
         }
     }
 

@@ -79,16 +79,10 @@ internal static class StatusCommand
         : $"{Plural.Of(unsent.Messages, "message")} that the hub lacks, the oldest from "
             + $"{TimeSpan.FromSeconds(unsent.AgeSeconds):c} ago";
 
-    /// <summary>A node older than 0.4.0 has no list, but describes some of its problems.</summary>
-    private static IEnumerable<string> DescribeProblems(StatusShape status) =>
-        status.Problems is { } problems
-            ? ProblemText.Describe(problems.Select(problem => problem.ToProblem()))
-            : (status.TopicWarnings ?? []).Prepend(status.ConsumerFault).OfType<string>();
-
     /// <summary>A warning that lasts also becomes a problem, which is printed instead.</summary>
     private static IEnumerable<string> ListAccessWarnings(StatusShape status) =>
-        (status.AccessWarnings ?? [])
-            .Except((status.Problems ?? []).Select(each => $"{each.Message} {each.Remedy}"));
+        status.AccessWarnings
+            .Except(status.Problems.Select(each => $"{each.Message} {each.Remedy}"));
 
     private static void Print(StatusShape status, VersionShape version, ClientCall call)
     {
@@ -108,7 +102,7 @@ internal static class StatusCommand
             $"listen   {status.Address ?? "none (outbound connections only)"}",
             $"store    {status.Store}",
             $"uptime   {TimeSpan.FromSeconds(status.UptimeMilliseconds / 1000):c}",
-            .. status.StartStages is { } all ? [$"start    {Text(all)}"] : Array.Empty<string>(),
+            $"start    {Text(status.StartStages)}",
             $"peers    {status.PeersConnected} connected",
             $"cluster  {status.Cluster}",
             .. status.Unsent is { } unsent ? [$"unsent   {Text(unsent)}"] : Array.Empty<string>(),
@@ -123,17 +117,18 @@ internal static class StatusCommand
             .. status.ForgettingSuspended is { } reason
                 ? [$"warning  retention by age is suspended: {reason}"]
                 : Array.Empty<string>(),
-            .. (status.PeerWarnings ?? []).Select(warning => $"warning  {warning}"),
+            .. status.PeerWarnings.Select(warning => $"warning  {warning}"),
             .. ListAccessWarnings(status).Select(warning => $"access   {warning}"),
             .. (status.Actors ?? []).Select(actor =>
                 $"actor    {names.Topic(actor.Topic)}/{actor.Name} {actor.State}, lag {actor.Lag}"
                 + LagText.Suffix(actor)),
-            .. (status.AbsentActors ?? []).Select(
+            .. status.AbsentActors.Select(
                 actor => $"actor    {actor} has stored data but was not started"),
             .. (status.Subscriptions ?? []).Select(reader =>
                 $"reader   {names.Topic(reader.Topic)}/{reader.Name} lag {reader.Lag}"
                 + LagText.Suffix(reader)),
-            .. DescribeProblems(status).Select(problem => $"degraded {problem}"),
+            .. ProblemText.Describe(status.Problems.Select(problem => problem.ToProblem()))
+                .Select(problem => $"degraded {problem}"),
             $"ready    {ready}",
             .. status.Counters.Where(counter => counter.Value != 0)
                 .Select(counter => $"count    {counter.Key} {counter.Value}"),

@@ -50,7 +50,7 @@ internal static class ActorCommand
             ("TOPIC", a => call.Names.Topic(a.Topic)),
             ("NAME", a => a.Name), ("STATE", a => a.State),
             ("POSITION", a => a.Position), ("LAG", a => a.Lag), ("FAILURES", a => a.Failures),
-            ("SKIPPED", a => a.Skipped.Length + (a.SkippedMessages?.Length ?? 0)),
+            ("SKIPPED", a => a.Skipped.Length + a.SkippedMessages.Length),
             ("MESSAGES", LagText.Messages), ("OLDEST", LagText.Oldest));
         foreach (var actor in actors.Where(actor => actor.State == Parked))
         {

@@ -8,16 +8,15 @@ namespace Gossip.Host.Commands;
 /// <summary>The part of <c>gossip topics</c> that says which limits apply, and why.</summary>
 internal static class TopicLimitsTable
 {
-    /// <summary>Prints nothing for topics with the defaults, or for a node of an older release.
-    /// </summary>
+    /// <summary>Prints nothing for topics with the defaults.</summary>
     public static void Print(TopicShape[] topics, ClientCall call)
     {
         var terminal = call.Terminal;
         (string Name, TopicLimitsShape Limits)[] all =
         [
             .. from topic in topics
-               where topic.Limits is not null && topic.Name != SystemTopic.Trust.Value
-               select (call.Names.Topic(topic.Name), topic.Limits!),
+               where topic.Name != SystemTopic.Trust.Value
+               select (call.Names.Topic(topic.Name), topic.Limits),
         ];
         if (Array.FindAll(all, topic => !AreDefault(topic.Limits)) is [_, ..] limited)
         {
@@ -35,7 +34,7 @@ internal static class TopicLimitsTable
                 + string.Join(", ", limits.ShorterPeers.Select(call.Names.Node)));
         }
 
-        var withoutDisk = all.SelectMany(topic => topic.Limits.PeersWithoutDisk ?? []).ToList();
+        var withoutDisk = all.SelectMany(topic => topic.Limits.PeersWithoutDisk).ToList();
         if (withoutDisk.Count > 0)
         {
             terminal.Print(

@@ -10,7 +10,7 @@ using static Gossip.Host.Commands.Inputs;
 namespace Gossip.Host.Commands;
 
 /// <summary>
-/// <c>gossip topic create, invite, revoke, …</c>: manage topics with an owner, and their members.
+/// <c>gossip topics create, invite, revoke, …</c>: manage topics with an owner, and their members.
 /// </summary>
 internal static class TopicPolicyCommand
 {
@@ -117,7 +117,7 @@ internal static class TopicPolicyCommand
             },
             (made, call) => call.Terminal.Print(
                 $"created '{made.Topic}'\nref: {made.Ref}\nto invite a node: "
-                + ShellCommand.Format("gossip topic invite", [made.Topic, "DID"], call.Again)
+                + ShellCommand.Format("gossip topics invite", [made.Topic, "DID"], call.Again)
                 + "\nthen, on that node: "
                 + $"{ShellCommand.Format("gossip topics join", [made.Ref])}"));
     }

@@ -76,7 +76,7 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState>
                 $"Old entries of '{_host.Topic}' were removed, and no valid checkpoint of "
                 + $"{_host.Type} replaces them. Try again when a peer that runs these entities is "
                 + "connected. If a fork or a revocation has cut off the checkpoint, the owner can "
-                + "restore it with: gossip topic accept-checkpoints");
+                + "restore it with: gossip topics accept-checkpoints");
         }
     }
 

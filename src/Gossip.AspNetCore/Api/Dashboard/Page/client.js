@@ -22,7 +22,7 @@ const actions = {
   },
 };
 
-const PARTIAL = ' A node is unreachable or runs release 0.3.0. The client may be connected there.';
+const PARTIAL = ' A node is unreachable. The client may be connected there.';
 
 export const nodeOf = ({ node }, model) => (node ? model.name(node) : 'unknown');
 
