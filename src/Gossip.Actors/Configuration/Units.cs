@@ -3,6 +3,10 @@ using System.Globalization;
 namespace Gossip.Actors.Configuration;
 
 /// <summary>Parses and formats durations and sizes, in common units.</summary>
+/// <remarks>
+/// Akka.NET parses units only inside a HOCON value and formats none, but flags, variables and
+/// <c>IConfiguration</c> need the same units, and the settings are printed with them.
+/// </remarks>
 internal static class Units
 {
     private const decimal TicksPerMillisecond = TimeSpan.TicksPerMillisecond;

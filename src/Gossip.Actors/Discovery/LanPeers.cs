@@ -9,6 +9,10 @@ namespace Gossip.Actors.Discovery;
 /// Finds the nodes of the same network on the LAN, and lets them find this one, by multicast DNS:
 /// none needs an address. IPv4 only. Whoever answers proves its identity when it is dialled.
 /// </summary>
+/// <remarks>
+/// .NET has no multicast DNS, and the usual package for it was last released in 2019 and needs
+/// newer versions of its dependencies than it declares.
+/// </remarks>
 /// <param name="isOnAll">Whether this node can be dialled at each address of its machine.</param>
 /// <param name="time">Times questions, announcements and their ends.</param>
 internal sealed class LanPeers(bool isOnAll, TimeProvider time) : IPeerSource

@@ -6,7 +6,8 @@ namespace Gossip.Actors;
 
 /// <summary>
 /// Reads the address of a PostgreSQL database: a connection string of Npgsql, or a URL of libpq
-/// such as <c>postgres://user@host:5432/database?sslmode=verify-full</c>.
+/// such as <c>postgres://user@host:5432/database?sslmode=verify-full</c>. Npgsql does not read
+/// URLs, although they are the form in which most hosting services provide a database.
 /// </summary>
 /// <remarks>No error quotes a value, because it may be a password.</remarks>
 internal static partial class PostgresConnectionString

@@ -8,6 +8,10 @@ namespace Gossip.AspNetCore.Api;
 /// Writes the current values of instruments for Prometheus, in the text format 0.0.4 of
 /// prometheus.io/docs/instrumenting/exposition_formats; names as OpenTelemetry maps them.
 /// </summary>
+/// <remarks>
+/// OpenTelemetry's exporter for Prometheus is not used, because it has no stable release on which
+/// this package could depend.
+/// </remarks>
 internal sealed class MetricsText
 {
     public const string ContentType = "text/plain; version=0.0.4; charset=utf-8";

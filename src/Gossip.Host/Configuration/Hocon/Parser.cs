@@ -4,6 +4,10 @@ namespace Gossip.Host.Configuration.Hocon;
 /// Parses tokens into objects and lists. A wrong field or element is reported and skipped.
 /// Substitutions stay unresolved: they may refer to other files.
 /// </summary>
+/// <remarks>
+/// Akka.NET's parser is not used, because it fails on several of this project's files and misreads
+/// a file that lacks a closing brace.
+/// </remarks>
 /// <param name="tokens">The text.</param>
 /// <param name="includedAt">The key under which this text is included.</param>
 /// <param name="report">Gets each error.</param>

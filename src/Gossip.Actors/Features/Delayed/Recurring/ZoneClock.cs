@@ -7,6 +7,7 @@ namespace Gossip.Actors.Delayed;
 /// for the offset at an instant, because .NET misreports the local times that are skipped or
 /// repeated in zones with negative daylight saving, such as Europe/Dublin.
 /// </summary>
+/// <remarks>Cronos is not given the zone, because its search can loop forever there.</remarks>
 internal sealed class ZoneClock(TimeZoneInfo zone)
 {
     /// <summary>No zone changes its offset twice within this time, or by more than it.</summary>
