@@ -18,6 +18,7 @@ internal sealed class ApiServer : IAsyncDisposable
 {
     private readonly WebApplication _app;
     private readonly ApiRefusals _refusals = new();
+    private readonly RequestRate _rate;
     private readonly ApiAuthorization _authorization;
     private readonly NodeApi _api;
     private readonly IDisposable _watch;
@@ -39,7 +40,8 @@ internal sealed class ApiServer : IAsyncDisposable
                 + $"create{ShellCommand.Option("--tokens", http.Tokens!)}");
         }
 
-        _authorization = new(Tokens, new(http, _refusals, time), _refusals);
+        _rate = new(http, _refusals);
+        _authorization = new(Tokens, _rate, _refusals);
         var bodies = new RequestBodyBudget(http, _refusals);
         _app = Build(settings, Certificate, logs, time);
         _watch = RejectedRequestCounter.Watch(_app.Services, _refusals);
@@ -50,7 +52,7 @@ internal sealed class ApiServer : IAsyncDisposable
             _api.ServiceNotReady = "The MQTT listener is starting.";
         }
 
-        _app.Run(_api.AnswerAsync);
+        _app.Use(Connections.Guard).Run(_api.AnswerAsync);
     }
 
     /// <summary>
@@ -103,6 +105,7 @@ internal sealed class ApiServer : IAsyncDisposable
         _watch.Dispose();
         await _app.DisposeAsync();
         _api.Dispose();
+        _rate.Dispose();
         _stopping.Dispose();
     }
 
@@ -141,8 +144,8 @@ internal sealed class ApiServer : IAsyncDisposable
         builder.Services.AddSingleton(logs);
         builder.Services.AddSingleton<IHostLifetime, NoLifetime>();
         builder.WebHost.UseKestrelCore().UseKestrelHttpsConfiguration();
-        builder.Services.AddSingleton<IConnectionListenerFactory>(new ApiConnectionListenerFactory(
-            settings.Http, new(settings.Http, _refusals), _refusals, logs, time));
+        builder.Services.AddSingleton<IConnectionListenerFactory>(
+            new ApiConnectionListener.Factory(new(settings.Http, _refusals), logs, time));
         builder.WebHost.ConfigureKestrel(kestrel =>
         {
             kestrel.Apply(settings.Http);

@@ -155,7 +155,7 @@ public sealed class ScopeTests
         var context = new DefaultHttpContext();
         context.SetEndpoint(builder.Build());
         var refusals = new ApiRefusals();
-        var rate = new RequestRate(new(), refusals, TimeProvider.System);
+        using var rate = new RequestRate(new(), refusals);
 
         var refusal = await Assert.ThrowsAsync<ApiException>(() =>
             new ApiAuthorization(null, rate, refusals).Guard(context, _ => Task.CompletedTask));

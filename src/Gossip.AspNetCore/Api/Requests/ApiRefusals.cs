@@ -12,7 +12,6 @@ internal enum ApiLimit
     /// <summary>A connection without an authorized request was evicted for a new one.</summary>
     ConnectionsIdle,
 
-
     /// <summary>A connection that had sent no request yet was evicted for a new one.</summary>
     ConnectionsWaiting,
     ConnectionsPerAddress,
@@ -23,7 +22,7 @@ internal enum ApiLimit
     /// <summary>Bytes of all request bodies together.</summary>
     Bodies,
 
-    /// <summary>A head, a body or a handshake that took too long.</summary>
+    /// <summary>A head or a body that took too long.</summary>
     Slow,
     Malformed,
     Host,
