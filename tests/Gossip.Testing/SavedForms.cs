@@ -11,10 +11,10 @@ internal static class SavedForms
     private static readonly string[] Marks = ["", "\uFEFF"];
     private static readonly string[] Endings = ["\n", "\r\n", "\r"];
 
-    /// <summary>Nothing saves UTF-32 without a byte order mark.</summary>
+    /// <summary>Only UTF-8 can be read without a byte order mark.</summary>
     public static IEnumerable<byte[]> Of(string text) =>
         from encoding in Encodings
-        from mark in encoding is UTF32Encoding ? ["\uFEFF"] : Marks
+        from mark in encoding is UTF8Encoding ? Marks : ["\uFEFF"]
         from ending in Endings
         select encoding.GetBytes(mark + text.Replace("\n", ending, StringComparison.Ordinal));
 }

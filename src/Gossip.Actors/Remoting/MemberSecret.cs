@@ -58,7 +58,7 @@ internal static class MemberSecret
 
         try
         {
-            return SecretText.TryDecode(PrivateFile.Read(path, FileBytesMax))
+            return SecretText.TryDecode(SavedText.Decode(PrivateFile.ReadBytes(path, FileBytesMax)))
                 ?? throw new FormatException($"It must be {SecretText.Form}.");
         }
         catch (Exception e) when (e is FormatException or IOException

@@ -31,14 +31,14 @@ public static class PrivateFile
     private const UnixFileMode OthersWrite = UnixFileMode.GroupWrite | UnixFileMode.OtherWrite;
 
     /// <summary>
-    /// Reads a text file in UTF-8, UTF-16 or UTF-32, without its byte order mark. Checks the
+    /// Reads a text file in UTF-8, or in the encoding of its byte order mark. Checks the
     /// permissions of the open file, so it cannot be swapped.
     /// </summary>
     /// <exception cref="FileExposedException">With what to do.</exception>
     /// <exception cref="IOException">It cannot be read, or is larger.</exception>
     /// <exception cref="UnauthorizedAccessException">This user may not read it.</exception>
     public static string Read(string path, int bytesMax) =>
-        SavedText.Decode(ReadBytes(path, bytesMax), isStrict: false);
+        SavedText.DecodeLossy(ReadBytes(path, bytesMax));
 
     /// <summary>
     /// Reads a file with its byte order mark. Bytes that are not UTF-8 become U+FFFD.
@@ -66,7 +66,7 @@ public static class PrivateFile
         }
     }
 
-    private static ReadOnlySpan<byte> ReadBytes(string path, int bytesMax)
+    internal static byte[] ReadBytes(string path, int bytesMax)
     {
         using var stream = Open(path);
         var bytes = new ArrayBufferWriter<byte>();
@@ -76,7 +76,7 @@ public static class PrivateFile
         }
 
         return bytes.WrittenCount <= bytesMax
-            ? bytes.WrittenSpan
+            ? bytes.WrittenSpan.ToArray()
             : throw new IOException($"{path} has more than {bytesMax} bytes.");
     }
 

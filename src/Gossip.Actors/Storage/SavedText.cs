@@ -3,82 +3,95 @@ using System.Text;
 namespace Gossip.Actors.Storage;
 
 /// <summary>
-/// Reads text as editors and shells save it: as UTF-8, UTF-16 or UTF-32, with or without a byte
-/// order mark. Windows PowerShell, for example, writes UTF-16 for <c>&gt;</c>.
+/// Reads text with a <see cref="StreamReader"/>: in the encoding of its byte order mark, or else in
+/// the one that the user has named, or else as UTF-8.
 /// </summary>
 internal static class SavedText
 {
-    /// <summary>The number of bytes at the start of a text that reveal its encoding.</summary>
-    private const int SampleBytes = 64;
+    /// <summary>With a preamble, so that the reader keeps it after the mark of UTF-8.</summary>
+    private static readonly Encoding Default = new UTF8Encoding(true, throwOnInvalidBytes: true);
 
-    /// <summary>The mark of UTF-32 begins with that of UTF-16, so it comes first.</summary>
-    private static readonly Encoding[] Marked =
-    [
-        new UTF8Encoding(true, throwOnInvalidBytes: true),
-        new UTF32Encoding(false, true, throwOnInvalidCharacters: true),
-        new UTF32Encoding(true, true, throwOnInvalidCharacters: true),
-        new UnicodeEncoding(false, true, throwOnInvalidBytes: true),
-        new UnicodeEncoding(true, true, throwOnInvalidBytes: true),
-    ];
+    /// <summary>Returns an encoding that throws for invalid bytes, or null if it is unknown.
+    /// </summary>
+    public static Encoding? FindEncoding(string name)
+    {
+        var encoder = EncoderFallback.ExceptionFallback;
+        var decoder = DecoderFallback.ExceptionFallback;
+        try
+        {
+            return CodePagesEncodingProvider.Instance.GetEncoding(name, encoder, decoder)
+                ?? Encoding.GetEncoding(name, encoder, decoder);
+        }
+        catch (Exception e) when (e is ArgumentException or NotSupportedException)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>Pass everything that the reader returns to <see cref="Check"/>.</summary>
+    public static StreamReader Open(Stream input, Encoding? named = null, int bufferBytes = -1) =>
+        new(input, named ?? Default, detectEncodingFromByteOrderMarks: true, bufferBytes, true);
 
     /// <summary>
-    /// Returns the encoding of a text, which throws for invalid bytes, and the length of its byte
-    /// order mark. A text that reveals no other encoding counts as UTF-8.
+    /// Refuses what the reader lets through. After the mark of another encoding, it turns invalid
+    /// bytes into U+FFFD, and UTF-16 without a mark can be valid UTF-8.
     /// </summary>
-    public static (Encoding Encoding, int MarkBytes) Detect(ReadOnlySpan<byte> start)
+    /// <exception cref="DecoderFallbackException">The text was not decoded correctly.</exception>
+    public static void Check(StreamReader reader, ReadOnlySpan<char> text)
     {
-        foreach (var encoding in Marked)
+        if (reader.CurrentEncoding.DecoderFallback is DecoderReplacementFallback
+            ? text.Contains('\uFFFD')
+            : ReferenceEquals(reader.CurrentEncoding, Default) && text.Contains('\0'))
         {
-            if (start.StartsWith(encoding.Preamble))
-            {
-                return (encoding, encoding.Preamble.Length);
-            }
+            throw new DecoderFallbackException();
         }
-
-        var sample = start[..Math.Min(start.Length, SampleBytes)];
-        return (IsUtf16(sample, high: 1) ? Marked[^2]
-            : IsUtf16(sample, high: 0) ? Marked[^1]
-            : Marked[0], 0);
     }
 
-    /// <summary>Whether more bytes could make these the beginning of a longer mark.</summary>
-    public static bool IsPartOfMark(ReadOnlySpan<byte> start)
-    {
-        foreach (var encoding in Marked)
-        {
-            if (encoding.Preamble.Length > start.Length && encoding.Preamble.StartsWith(start))
-            {
-                return true;
-            }
-        }
+    /// <summary>Names the cause, as words that follow a subject such as "The input".</summary>
+    public static string Describe(StreamReader reader, DecoderFallbackException error) =>
+        error.BytesUnknown is null && ReferenceEquals(reader.CurrentEncoding, Default)
+            ? "has a NUL character, like UTF-16 without a byte order mark"
+            : $"is not valid {reader.CurrentEncoding.WebName.ToUpperInvariant()}";
 
-        return false;
+    /// <summary>Decodes a whole text. If it has no LF, each CR becomes one.</summary>
+    /// <exception cref="UndecodableTextException">The text is invalid in its encoding.</exception>
+    public static string Decode(byte[] bytes, Encoding? named = null)
+    {
+        using var reader = Open(new MemoryStream(bytes), named);
+        try
+        {
+            var text = reader.ReadToEnd();
+            Check(reader, text);
+            return WithLineFeeds(text);
+        }
+        catch (DecoderFallbackException e)
+        {
+            var text = DecodeLossy(bytes).AsSpan();
+            var before = text[..Math.Max(0, text.IndexOfAny('\uFFFD', '\0'))];
+            throw new UndecodableTextException(1 + before.Count('\n'), Describe(reader, e));
+        }
     }
 
     /// <summary>
-    /// Decodes a text without its byte order mark. If it has no LF, each CR becomes one.
+    /// Turns invalid bytes into U+FFFD. It is for files of keys, tokens and passwords, which must
+    /// open whatever their comments contain, and whose parsers report a damaged line.
     /// </summary>
-    /// <param name="bytes">The whole text.</param>
-    /// <param name="isStrict">Whether invalid bytes throw. Otherwise they become U+FFFD.</param>
-    /// <exception cref="DecoderFallbackException">The text has invalid bytes.</exception>
-    public static string Decode(ReadOnlySpan<byte> bytes, bool isStrict)
+    public static string DecodeLossy(byte[] bytes)
     {
-        var (encoding, markBytes) = Detect(bytes);
-        var text = (isStrict ? encoding : Encoding.GetEncoding(encoding.CodePage))
-            .GetString(bytes[markBytes..]);
-        return text.Contains('\n', StringComparison.Ordinal) ? text : text.Replace('\r', '\n');
+        using var reader = new StreamReader(new MemoryStream(bytes));
+        return WithLineFeeds(reader.ReadToEnd());
     }
 
-    /// <summary>In UTF-16, the high byte of each ASCII character is zero.</summary>
-    private static bool IsUtf16(ReadOnlySpan<byte> sample, int high)
-    {
-        var (characters, ascii) = (sample.Length / 2, 0);
-        for (var i = 0; i < characters; i++)
-        {
-            ascii += sample[2 * i + high] == 0
-                && sample[2 * i + 1 - high] is 9 or 10 or 13 or (>= 32 and < 127) ? 1 : 0;
-        }
+    private static string WithLineFeeds(string text) =>
+        text.Contains('\n', StringComparison.Ordinal) ? text : text.Replace('\r', '\n');
+}
 
-        return characters >= 2 && 4 * ascii >= 3 * characters;
-    }
+/// <summary>A line of a text is invalid in the text's encoding.</summary>
+internal sealed class UndecodableTextException(int line, string cause)
+    : IOException($"Line {line} {cause}. Save the file as UTF-8.")
+{
+    public int Line => line;
+
+    /// <summary>The words that follow the subject, such as "is not valid UTF-8".</summary>
+    public string Cause => cause;
 }

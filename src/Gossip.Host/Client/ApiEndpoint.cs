@@ -39,7 +39,7 @@ internal sealed record ApiEndpoint(
     {
         try
         {
-            var token = PrivateFile.Read(path, BytesMax).Trim();
+            var token = SavedText.Decode(PrivateFile.ReadBytes(path, BytesMax)).Trim();
             return !Ascii.IsValid(token)
                 ? throw new IOException("It contains characters that are not ASCII.")
                 : token.Contains('\n', StringComparison.Ordinal)

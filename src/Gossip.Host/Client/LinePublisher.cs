@@ -1,6 +1,6 @@
 using System.Buffers;
 using System.Text;
-using System.Text.Unicode;
+using Gossip.Actors.Storage;
 using Gossip.AspNetCore.Contracts;
 using Gossip.Host.Output;
 
@@ -24,33 +24,40 @@ internal sealed class LinePublisher(
     private bool _endsWithCr;
     private bool _hasWarned;
 
-    /// <summary>The encoding of an input without a byte order mark; null to detect it.</summary>
+    /// <summary>The encoding of an input without a byte order mark; null for UTF-8.</summary>
     public Encoding? Encoding { get; init; }
 
     /// <summary>Receives warnings about input that is converted or probably misread.</summary>
     public Action<string>? Warn { get; init; }
 
-    /// <exception cref="CommandException">A line is too long, or the node refused.</exception>
+    /// <exception cref="CommandException">The input is invalid, or the node refused.</exception>
     public async Task RunAsync(Stream input, CancellationToken stop)
     {
-        var reader = new Utf8Input(input, Encoding);
-        while (true)
+        using var reader = SavedText.Open(input, Encoding, LineBatch.BytesMax);
+        var chunk = new char[LineBatch.BytesMax];
+        var rest = ReadOnlyMemory<char>.Empty;
+        for (var (isFirst, isCompleted) = (true, false); !isCompleted; isFirst = false)
         {
-            var read = await reader.ReadAsync(stop);
-            var rest = read.Buffer;
+            var count = await ReadAsync(reader, chunk, stop);
+            isCompleted = count == 0;
+            rest = string.Concat(rest.Span, chunk.AsSpan(0, count)).AsMemory();
+            if (isFirst)
+            {
+                WarnIfConverted(reader.CurrentEncoding);
+            }
+
             if (_line == 0)
             {
-                WarnIfConverted(reader.Detected);
-                ChooseLineEnding(rest, read.IsCompleted);
+                ChooseLineEnding(rest.Span, isCompleted);
             }
 
-            while (TakeLine(ref rest, read.IsCompleted, _endsWithCr) is { } line)
+            while (TakeLine(ref rest, isCompleted, _endsWithCr) is { } line)
             {
-                WarnIfMisread(line);
-                await AddAsync(line, stop);
+                WarnOfCr(line);
+                await AddAsync(new(Encoding.UTF8.GetBytes(line)), stop);
             }
 
-            if (!terms.IsOneRequest || read.IsCompleted)
+            if (!terms.IsOneRequest || isCompleted)
             {
                 await SendAsync(stop);
             }
@@ -58,12 +65,6 @@ internal sealed class LinePublisher(
             if (rest.Length > lineBytesMax + 1)
             {
                 throw TooLong();
-            }
-
-            reader.Keep(rest);
-            if (read.IsCompleted)
-            {
-                return;
             }
         }
     }
@@ -85,53 +86,54 @@ internal sealed class LinePublisher(
     /// <summary>
     /// The next line without its end (LF, CR LF or, if asked, CR); null if it has not ended yet.
     /// </summary>
-    internal static ReadOnlySequence<byte>? TakeLine(
-        ref ReadOnlySequence<byte> rest, bool isCompleted, bool endsWithCr = false)
+    internal static string? TakeLine(
+        ref ReadOnlyMemory<char> rest, bool isCompleted, bool endsWithCr = false)
     {
-        ReadOnlySequence<byte> line;
-        if (rest.PositionOf((byte)(endsWithCr ? '\r' : '\n')) is { } end)
-        {
-            line = rest.Slice(0, end);
-            rest = rest.Slice(rest.GetPosition(1, end));
-        }
-        else if (isCompleted && !rest.IsEmpty)
-        {
-            line = rest;
-            rest = rest.Slice(rest.End);
-        }
-        else
+        var end = rest.Span.IndexOf(endsWithCr ? '\r' : '\n');
+        if (end < 0 && (!isCompleted || rest.IsEmpty))
         {
             return null;
         }
 
-        var beforeLast = Math.Max(0, line.Length - 1);
-        return line.Slice(beforeLast).FirstSpan.SequenceEqual("\r"u8)
-            ? line.Slice(0, beforeLast)
-            : line;
+        var line = end < 0 ? rest.Span : rest.Span[..end];
+        rest = end < 0 ? default : rest[(end + 1)..];
+        return new(line is [.. var text, '\r'] ? text : line);
     }
 
-    private static bool IsText(ReadOnlySpan<byte> bytes) =>
-        Utf8.IsValid(bytes) && !bytes.Contains((byte)0);
+    private static async Task<int> ReadAsync(
+        StreamReader reader, char[] chunk, CancellationToken stop)
+    {
+        try
+        {
+            // A read of standard input cannot be cancelled, but the wait for it can.
+            var count = await reader.ReadAsync(chunk, stop).AsTask().WaitAsync(stop);
+            SavedText.Check(reader, chunk.AsSpan(0, count));
+            return count;
+        }
+        catch (DecoderFallbackException e)
+        {
+            throw CommandException.Failed("input-encoding",
+                $"The input {SavedText.Describe(reader, e)}. Name its encoding, as in --encoding "
+                + "windows-1252 or --encoding utf-16, or publish binary data with --whole.");
+        }
+    }
 
     /// <summary>Binary data can begin like UTF-16, so a conversion is never silent.</summary>
-    private void WarnIfConverted(Encoding? detected)
+    private void WarnIfConverted(Encoding used)
     {
-        if (detected is not null)
+        if (used is not UTF8Encoding && used.CodePage != Encoding?.CodePage)
         {
             Warn?.Invoke(
-                $"The input is converted from {detected.WebName} to UTF-8. To confirm this, add "
-                + $"--encoding {detected.WebName}. For binary data, use --whole.");
+                $"The input is converted from {used.WebName} to UTF-8. To confirm this, add "
+                + $"--encoding {used.WebName}. For binary data, use --whole.");
         }
     }
 
     /// <summary>CR alone ends the lines of a text only once no LF can end its first line.</summary>
-    private void ChooseLineEnding(ReadOnlySequence<byte> start, bool isCompleted)
+    private void ChooseLineEnding(ReadOnlySpan<char> start, bool isCompleted)
     {
         if ((isCompleted || start.Length > lineBytesMax + 1)
-            && start.PositionOf((byte)'\n') is null
-            && start.PositionOf((byte)'\r') is { } first
-            && start.Slice(first).Length > 1
-            && (!isCompleted || IsText(start.ToArray())))
+            && !start.Contains('\n') && start is [.. var inner, _] && inner.Contains('\r'))
         {
             _endsWithCr = true;
             Warn?.Invoke(
@@ -139,25 +141,14 @@ internal sealed class LinePublisher(
         }
     }
 
-    /// <summary>Nothing reveals a code page, so such a line is published as it is.</summary>
-    private void WarnIfMisread(ReadOnlySequence<byte> line)
+    private void WarnOfCr(string line)
     {
-        if (_hasWarned)
-        {
-            return;
-        }
-
-        var bytes = line.IsSingleSegment ? line.FirstSpan : line.ToArray();
-        var problem = !IsText(bytes)
-            ? "is not UTF-8 text, and is published byte for byte. If the input has another "
-                + "encoding, name it, as in --encoding windows-1252. For binary data, use --whole."
-            : bytes.Contains((byte)'\r')
-            ? "contains a CR, which stays in the message because the input's lines end with LF."
-            : null;
-        if (problem is not null)
+        if (!_hasWarned && line.Contains('\r', StringComparison.Ordinal))
         {
             _hasWarned = true;
-            Warn?.Invoke($"Line {_line + 1} {problem}");
+            Warn?.Invoke(
+                $"Line {_line + 1} contains a CR, which stays in the message because the input's "
+                + "lines end with LF.");
         }
     }
 

@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Storage;
 using Gossip.AspNetCore.Api;
 using Gossip.AspNetCore.Contracts;
 using Gossip.Host.Output;
@@ -36,8 +37,7 @@ internal static class WithdrawnImport
     private static async Task<List<Payload>> ReadCopiesAsync(
         Stream export, TopicId topic, CancellationToken stop)
     {
-        using var reader =
-            new StreamReader(export, new UTF8Encoding(false, throwOnInvalidBytes: true));
+        using var reader = SavedText.Open(export);
         var copies = new List<Payload>();
         for (var number = 1; await ReadLineAsync(reader, stop) is { } line; number++)
         {
@@ -56,11 +56,14 @@ internal static class WithdrawnImport
         try
         {
             // A read of standard input cannot be cancelled, but the wait for it can.
-            return await reader.ReadLineAsync(stop).AsTask().WaitAsync(stop);
+            var line = await reader.ReadLineAsync(stop).AsTask().WaitAsync(stop);
+            SavedText.Check(reader, line);
+            return line;
         }
-        catch (DecoderFallbackException)
+        catch (DecoderFallbackException e)
         {
-            throw CommandException.Usage("The export is not valid UTF-8. Nothing was imported.");
+            throw CommandException.Usage(
+                $"The export {SavedText.Describe(reader, e)}. Nothing was imported.");
         }
     }
 

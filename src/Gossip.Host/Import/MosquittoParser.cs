@@ -24,7 +24,7 @@ internal static class MosquittoParser
         {
             throw line.Error(
                 "This line is not a setting of mosquitto.conf. Each line must have a name, a space "
-                + "and a value, or begin with #.");
+                + "and a value, or begin with #, and the file must be UTF-8.");
         }
 
         return line.Value.AsSpan().ContainsAny('\0', '\uFFFD')

@@ -42,6 +42,9 @@ internal sealed class AccessText
 
     private static string? FindWrongEncoding(string line) => line switch
     {
+        _ when line.Contains('\0', StringComparison.Ordinal) =>
+            "The line has a NUL character, like UTF-16 without a byte order mark. Save the file as "
+            + "UTF-8.",
         _ when line.Contains('\r', StringComparison.Ordinal) =>
             "A carriage return in this line hides what follows it. Save the file with one kind of "
             + "line end.",

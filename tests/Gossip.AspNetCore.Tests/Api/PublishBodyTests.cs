@@ -51,13 +51,26 @@ public sealed class PublishBodyTests
     }
 
     [Theory]
+    [InlineData("{\"data\":no*}", "invalid JSON literal")]
+    [InlineData("{\"*\":1}", "unknown or duplicated")]
+    public void An_error_does_not_repeat_a_long_line(string line, string cause)
+    {
+        var body = Encoding.UTF8.GetBytes(line.Replace("*", new string('x', 100_000)));
+
+        var e = Assert.Throws<ApiException>(() => PublishBody.ParseLines(body));
+
+        Assert.InRange(e.Message.Length, 0, 600);
+        Assert.Contains(cause, e.Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
     [Row("F8")]
     [InlineData("{\"data\":\"a\"}\n{\"data\":1}", "Line 2")]
     [InlineData("{\"data\":\"a\",\"base64\":\"YQ==\"}", "exactly one")]
     [InlineData("{}", "exactly one")]
     [InlineData("{\"dta\":\"a\"}", "dta")]
     [InlineData("{\"base64\":\"?\"}", "Line 1")]
-    [InlineData("{\"data\":nothing}", "'nothing' must be in quotes")]
+    [InlineData("{\"data\":nothing}", "is an invalid JSON literal")]
     [InlineData("{\"data\":\"a\"} {}", "Line 1")]
     [InlineData("{\"data\":\"\\ud800\"}", "not valid Unicode")]
     [InlineData("{\"data\":\"a\",\"headers\":{\"k\":null}}", "the value of a header")]

@@ -29,10 +29,24 @@ public sealed class SavedBodyTests
             "not valid UTF-8", await PutAsync(Encoding.Latin1.GetBytes("{\"reader\":\"Zoë\"}")),
             StringComparison.Ordinal);
 
+        Assert.Contains(
+            "NUL character", await PutAsync(Encoding.Unicode.GetBytes("{}")),
+            StringComparison.Ordinal);
+        foreach (var (encoding, charset) in new[]
+        {
+            (Encoding.Latin1, "iso-8859-1"), (Encoding.Unicode, "\"utf-16\""),
+            (Encoding.UTF8, "utf8"),
+        })
+        {
+            var batch = encoding.GetBytes("{\"data\":\"Zoë\"}");
+            var messages = await PublishAsync(batch, $"application/x-ndjson; charset={charset}");
+            Assert.Equal(["Zoë"], messages.Select(Encoding.UTF8.GetString));
+        }
+
         async Task<byte[][]> PublishAsync(byte[] body, string type)
         {
             using var content = new ByteArrayContent(body);
-            content.Headers.ContentType = new MediaTypeHeaderValue(type);
+            content.Headers.ContentType = MediaTypeHeaderValue.Parse(type);
             using var response = await client.PostAsync("/topics/news/entries", content);
             response.EnsureSuccessStatusCode();
             var entry = (await rig.Node.ReadAsync(new("news"), position++, 1, default))[0];

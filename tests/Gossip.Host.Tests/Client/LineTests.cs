@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Text;
 using Gossip.Host.Client;
 
@@ -14,11 +13,11 @@ public sealed class LineTests
     [InlineData("", null)]
     public void Lines_end_with_LF_or_CRLF_and_the_last_may_lack_it(string text, string? expected)
     {
-        var rest = new ReadOnlySequence<byte>(Encoding.UTF8.GetBytes(text));
+        var rest = text.AsMemory();
         var lines = new List<string>();
         while (LinePublisher.TakeLine(ref rest, isCompleted: true) is { } line)
         {
-            lines.Add(Encoding.UTF8.GetString(line));
+            lines.Add(line);
         }
 
         Assert.Equal(expected, lines.Count == 0 ? null : string.Join('|', lines));
@@ -27,7 +26,7 @@ public sealed class LineTests
     [Fact]
     public void An_unfinished_line_waits_for_its_rest()
     {
-        var rest = new ReadOnlySequence<byte>("abc"u8.ToArray());
+        var rest = "abc".AsMemory();
         Assert.Null(LinePublisher.TakeLine(ref rest, isCompleted: false));
         Assert.Equal(3, rest.Length);
     }

@@ -1,5 +1,6 @@
 using System.Text;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Storage;
 using Gossip.Host.Client;
 using Gossip.Host.Contracts;
 using Gossip.Host.Tests.Api;
@@ -52,38 +53,40 @@ public sealed class PublishInputTests : IAsyncLifetime
         }
     }
 
-    [Fact]
-    public async Task Binary_data_is_not_split_at_a_CR()
+    [Theory]
+    [InlineData("080D10FF01", "is not valid UTF-8")]
+    [InlineData("6F6E650A5A6FEB0A", "is not valid UTF-8")]
+    [InlineData("EFBBBF5A6FEB0A", "is not valid UTF-8")]
+    [InlineData("5A6FC3", "is not valid UTF-8")]
+    [InlineData("61000A00", "has a NUL character")]
+    [InlineData("FFFE00D80A00", "is not valid UTF-16")]
+    [InlineData("FFFE610062", "is not valid UTF-16")]
+    public async Task Undecodable_lines_are_refused_with_the_cause(string hex, string cause)
     {
-        byte[] bytes = [0x08, 0x0D, 0x10, 0xFF, 0x01];
+        await File.WriteAllBytesAsync(_file, Convert.FromHexString(hex));
 
-        var (payloads, _) = await PublishFileAsync(bytes);
+        var (code, _, error) = await RunAsync([_file]);
 
-        Assert.Equal(bytes, Assert.Single(payloads).Data.ToArray());
+        Assert.Equal(ExitCode.Failed, code);
+        Assert.Matches($"The input {cause}.*--encoding.*--whole", error);
+        Assert.Empty(await NewPayloadsAsync());
     }
 
-    [Fact]
-    public async Task A_named_encoding_gets_no_warning()
+    [Theory]
+    [InlineData("FFFE5A00EB000A00", "utf-16", "Zë")]
+    [InlineData("5A00EB000A00", "utf-16", "Zë")]
+    [InlineData("FFFE5A00FDFF", "utf-16", "Z\uFFFD")]
+    [InlineData("5AEB2080", "windows-1252", "Zë €")]
+    [InlineData("EFBBBF5AC3AB", "windows-1252", "Zë")]
+    [InlineData("5A0061", "utf-8", "Z\0a")]
+    public async Task A_named_encoding_is_converted_without_a_warning(
+        string hex, string encoding, string expected)
     {
-        var (payloads, error) = await PublishFileAsync(
-            Encoding.Unicode.GetBytes("\uFEFFone\n"), "--encoding", "utf-16");
+        var (payloads, error) =
+            await PublishFileAsync(Convert.FromHexString(hex), "--encoding", encoding);
 
-        Assert.Equal(["one"], Texts(payloads));
+        Assert.Equal([expected], Texts(payloads));
         Assert.Empty(error);
-    }
-
-    [Fact]
-    public async Task A_code_page_gets_one_warning_unless_it_is_named()
-    {
-        byte[] bytes = [.. "one\nZo"u8, 0xEB, .. "\n5 "u8, 0x80];
-
-        var (kept, warning) = await PublishFileAsync(bytes);
-        var (converted, none) = await PublishFileAsync(bytes, "--encoding", "windows-1252");
-
-        Assert.Equal([(byte)'Z', (byte)'o', 0xEB], kept[1].Data.ToArray());
-        Assert.Matches("^gossip: warning: Line 2 is not UTF-8 .*--encoding .*\n$", warning);
-        Assert.Equal(["one", "Zoë", "5 €"], Texts(converted));
-        Assert.Empty(none);
     }
 
     [Fact]
@@ -132,31 +135,24 @@ public sealed class PublishInputTests : IAsyncLifetime
         Assert.Empty(await NewPayloadsAsync());
     }
 
-    [Fact]
-    public async Task Half_a_character_of_UTF16_is_an_error_and_not_a_replacement_character()
+    [Theory]
+    [InlineData("utf-8")]
+    [InlineData("utf-16")]
+    public async Task A_mark_and_characters_may_arrive_byte_by_byte(string name)
     {
-        await File.WriteAllBytesAsync(_file, [0xFF, 0xFE, 0x00, 0xD8, (byte)'\n', 0]);
-
-        var (code, _, error) = await RunAsync([_file]);
-
-        Assert.Equal(ExitCode.Failed, code);
-        Assert.Contains("The input is not valid utf-16", error, StringComparison.Ordinal);
-        Assert.Empty(await NewPayloadsAsync());
-    }
-
-    [Fact]
-    public async Task A_mark_and_characters_may_arrive_byte_by_byte()
-    {
-        using var stream = new OneByteAtATime(Encoding.Unicode.GetBytes("\uFEFFa😀"));
-        var input = new Utf8Input(stream, null);
-        var read = await input.ReadAsync(default);
-        while (!read.IsCompleted)
+        var encoding = SavedText.FindEncoding(name)!;
+        using var stream = new OneByteAtATime(encoding.GetBytes("\uFEFFa😀"));
+        using var client = new NodeClient(_rig.Server.Address);
+        using var lines = new LinePublisher(
+            client, "news", PublishQueryString.None, new Dictionary<string, string>(), 100,
+            _ => { }, TimeProvider.System)
         {
-            input.Keep(read.Buffer);
-            read = await input.ReadAsync(default);
-        }
+            Encoding = encoding,
+        };
 
-        Assert.Equal("a😀", Encoding.UTF8.GetString(read.Buffer));
+        await lines.RunAsync(stream, default);
+
+        Assert.Equal(["a😀"], Texts(await NewPayloadsAsync()));
     }
 
     private static IEnumerable<string> Texts(Payload[] payloads) =>

@@ -20,7 +20,7 @@ public sealed class TokenNameFileTests : IDisposable
 
     [Theory]
     [InlineData("# Hall\n\"a\";\n;\nb; # new\n", "utf-8", "a b", "^$")]
-    [InlineData("a\r\nb\r\n", "utf-16", "a b", "^$")]
+    [InlineData("\uFEFFa\r\nb\r\n", "utf-16", "a b", "^$")]
     [InlineData("Name\na\nname\n", "utf-8", "a name", "line 1: 'Name' is skipped")]
     [InlineData("device\na\n", "utf-8", "device a", "line 1: 'device' gets a token")]
     [InlineData("a\nb\na\n", "utf-8", "a b", "line 3: 'a' is also in line 1")]

@@ -92,13 +92,13 @@ public sealed class TypingTests
     }
 
     /// <summary>A named tail writes to its pipe directly, and others use the console.</summary>
-    [ShellFact("test -e /proc/self/cmdline")]
-    public async Task A_value_in_Latin1_is_refused_but_a_real_replacement_character_is_stored()
+    [ShellFact("true")]
+    public async Task A_value_in_Latin1_is_refused_and_the_same_in_UTF8_is_stored()
     {
         await using var rig = await ApiRig.StartAsync(new());
         var put = $"dotnet '{Path.Combine(AppContext.BaseDirectory, "gossip.dll")}' latest put "
             + $"--api {rig.Server.Address} prices";
-        var script = $"{put} valid \uFFFD; {put} latin $(printf 'caf\\351') 2>&1";
+        var script = $"{put} valid café; {put} latin $(printf 'caf\\351') 2>&1";
         using var shell = Process.Start(
             new ProcessStartInfo("sh", ["-c", script]) { RedirectStandardOutput = true })!;
 

@@ -177,9 +177,8 @@ public sealed class TypedSettingsTests : IDisposable
             });
 
     [Theory]
-    [InlineData("gossip:\n  network: test\n  topics:\n    - news\n",
-        "1:1: This file looks like YAML")]
-    [InlineData("---\r\nnetwork: test\r\n", "1:1: This file looks like YAML")]
+    [InlineData("gossip:\n  network: test\n", "1:7: A value is missing after ':'")]
+    [InlineData("g\0o\0", "1:1: This line has a NUL character, like UTF-16 without a byte")]
     [InlineData("gossip {\n  network:\n    test\n  push = @\n}", "4:10: '@' is not allowed")]
     [InlineData("gossip {}\n\ngossip.network = köln", "3:1: This line is not valid UTF-8.")]
     public void A_file_that_cannot_be_read_gets_one_error_with_the_cause_and_no_warning(

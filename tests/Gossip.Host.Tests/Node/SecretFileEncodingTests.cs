@@ -111,6 +111,16 @@ public sealed class SecretFileEncodingTests : IDisposable
         }
     }
 
+    [Fact]
+    public void A_token_file_opens_with_a_comment_in_another_encoding()
+    {
+        var line = new AccessToken("one", Scope.Read, AccessToken.HashOf(AccessToken.Draw()));
+
+        var file = new TokenFile(Write("f", Encoding.Latin1.GetBytes($"# {Text}\n{line}\n")));
+
+        Assert.Single(file.Read());
+    }
+
     /// <summary>Encrypts as release 50a6274 did, but with one iteration to save time.</summary>
     private string WriteEarlierKey(byte[] passphraseFile)
     {

@@ -38,6 +38,18 @@ public sealed class SavedAccessFileTests
         Assert.Equal("file has 5 more lines with warnings.", Assert.Single(warnings.Skip(20)));
     }
 
+    [Theory]
+    [InlineData("utf-16")]
+    [InlineData("utf-16BE")]
+    public void UTF16_without_a_byte_order_mark_is_refused_with_the_cause(string encoding)
+    {
+        var acl = Encoding.GetEncoding(encoding).GetBytes("# Rights\r\ntopic deny a\r\n");
+
+        Assert.Contains(
+            "NUL character",
+            Assert.Throws<AccessFileException>(() => AclFile.Parse(new("file", acl))).Message);
+    }
+
     [Fact]
     public void The_rules_are_the_same_however_the_file_was_saved()
     {

@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.Unicode;
 using Gossip.Actors.Storage;
 
 namespace Gossip.Actors.Packages;
@@ -6,11 +7,9 @@ namespace Gossip.Actors.Packages;
 /// <summary>The bytes of a file, and its path for error messages.</summary>
 internal sealed record FileContent(string Path, byte[] Bytes)
 {
-    public string ReadText() => SavedText.Decode(Bytes, isStrict: false);
+    public string ReadText() => SavedText.DecodeLossy(Bytes);
 
-    /// <summary>Returns the text without its byte order mark. A file in UTF-8 is not copied.
-    /// </summary>
-    public ReadOnlyMemory<byte> ReadUtf8() => SavedText.Detect(Bytes) is (UTF8Encoding, var mark)
-        ? Bytes.AsMemory(mark)
-        : Encoding.UTF8.GetBytes(ReadText());
+    /// <summary>A file in UTF-8 is not copied, and so keeps its byte order mark.</summary>
+    public ReadOnlyMemory<byte> ReadUtf8() =>
+        Utf8.IsValid(Bytes) ? Bytes : Encoding.UTF8.GetBytes(ReadText());
 }

@@ -24,7 +24,7 @@ internal static class PublishBody
     {
         var bytesMax = (int)RequestBody.Limit(request);
         var bytes = await ReadBytesAsync(request, bytesMax, isBatch: true, stop);
-        return ParseLines(RequestBody.AsUtf8(bytes));
+        return ParseLines(RequestBody.DecodeJson(request, bytes));
     }
 
     /// <summary>Reads the body as one payload, whatever its type.</summary>
@@ -87,8 +87,8 @@ internal static class PublishBody
         catch (FormatException e)
         {
             throw ApiException.Invalid("body-invalid",
-                $"Line {number} of the batch is invalid: {e.Message}. No message of the batch was "
-                + "published.");
+                $"Line {number} of the batch is invalid: {RequestBody.Shorten(e.Message)}. No "
+                + "message of the batch was published.");
         }
     }
 

@@ -16,11 +16,6 @@ internal static class PublishLine
     /// <exception cref="FormatException">Says what is wrong with the line.</exception>
     public static Payload Read(Memory<byte> line)
     {
-        if (JsonTokenGuard.Odd(line.Span) is { } reason)
-        {
-            throw new FormatException(reason);
-        }
-
         try
         {
             return ReadObject(line);

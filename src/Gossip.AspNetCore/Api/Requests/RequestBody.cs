@@ -61,21 +61,37 @@ internal static class RequestBody
     /// Converts JSON to UTF-8 without a byte order mark: it often comes from a file. Never use this
     /// for the data of a message, which stays byte for byte.
     /// </summary>
-    public static Memory<byte> AsUtf8(byte[] json)
+    public static Memory<byte> DecodeJson(HttpRequest request, byte[] json)
     {
-        var (encoding, markBytes) = SavedText.Detect(json);
+        // An unknown name, such as the common utf8, counts as no name.
+        var named = request.GetTypedHeaders().ContentType?.Charset is { Length: > 0 } charset
+            ? SavedText.FindEncoding(charset.Value!.Trim('"'))
+            : null;
+        if (named is null or UTF8Encoding
+            && json is [(byte)'{', ..] && !json.Contains((byte)0) && Utf8.IsValid(json))
+        {
+            // Decoding would copy a batch of megabytes, and return the same bytes.
+            return json;
+        }
+
         try
         {
-            return encoding is UTF8Encoding
-                ? json.AsMemory(markBytes)
-                : Encoding.Convert(
-                    encoding, Encoding.UTF8, json, markBytes, json.Length - markBytes);
+            return Encoding.UTF8.GetBytes(SavedText.Decode(json, named));
         }
-        catch (DecoderFallbackException)
+        catch (UndecodableTextException e)
         {
-            throw NotUtf8();
+            throw ApiException.Invalid("body-invalid",
+                $"Line {e.Line} of the request body {e.Cause}. Send JSON in UTF-8, or name its "
+                + "encoding with the parameter charset of the Content-Type.");
         }
     }
+
+    /// <summary>
+    /// Cuts the middle out of a parser's error, which can quote all the rest of the body. The cause
+    /// and the position are at its end.
+    /// </summary>
+    public static string Shorten(string error) =>
+        error.Length > 400 ? $"{error[..100]}…{error[^300..]}" : error;
 
     /// <summary>Reads one JSON object; null when the body is blank or null.</summary>
     /// <param name="context">The request.</param>
@@ -90,20 +106,10 @@ internal static class RequestBody
             ?? throw ApiException.TooLarge("body-too-large",
                 $"The request body is larger than the limit of {bytesMax} bytes. Expected "
                 + $"{expected}.");
-        var bytes = AsUtf8(body).Span;
+        var bytes = DecodeJson(context.Request, body).Span;
         if (bytes.Trim(" \r\n\t"u8).IsEmpty)
         {
             return null;
-        }
-
-        if (!Utf8.IsValid(bytes))
-        {
-            throw NotUtf8();
-        }
-
-        if (JsonTokenGuard.Odd(bytes) is { } reason)
-        {
-            throw ApiException.Invalid("body-invalid", $"Expected {expected}: {reason}");
         }
 
         try
@@ -112,10 +118,8 @@ internal static class RequestBody
         }
         catch (JsonException e)
         {
-            throw ApiException.Invalid("body-invalid", $"Expected {expected}: {e.Message}");
+            throw ApiException.Invalid(
+                "body-invalid", $"Expected {expected}: {Shorten(e.Message)}");
         }
     }
-
-    private static ApiException NotUtf8() => ApiException.Invalid(
-        "body-invalid", "The request body is not valid UTF-8. Send JSON in UTF-8.");
 }

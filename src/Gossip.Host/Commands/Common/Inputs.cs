@@ -36,6 +36,25 @@ internal static class Inputs
     public static string? AtLeastOne(long? count) => count < 1
         ? "--count must be at least 1." : null;
 
+    /// <summary>
+    /// Refuses U+FFFD in a command that stores its arguments as data, because .NET puts that
+    /// character in place of bytes that are not UTF-8.
+    /// </summary>
+    public static Command RequireUtf8(this Command command)
+    {
+        command.Validators.Add(result =>
+        {
+            if (result.Children.SelectMany(child => child.Tokens).FirstOrDefault(
+                token => token.Value.Contains('\uFFFD', StringComparison.Ordinal)) is { } damaged)
+            {
+                result.AddError(
+                    $"The argument '{damaged.Value}' is not valid UTF-8, or contains U+FFFD. "
+                    + "Convert it, for example with iconv, or set the terminal to UTF-8.");
+            }
+        });
+        return command;
+    }
+
     /// <summary>Refuses every value but these.</summary>
     public static Option<string> AcceptOnly(this Option<string> option, params string[] values)
     {

@@ -36,7 +36,7 @@ internal sealed partial class ListFile
     {
         try
         {
-            return new(path, SavedText.Decode(File.ReadAllBytes(path), isStrict: false));
+            return new(path, SavedText.Decode(File.ReadAllBytes(path)));
         }
         catch (Exception e) when (
             e is IOException or UnauthorizedAccessException or ArgumentException)

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Gossip.Actors.Storage;
 using Gossip.Host.Contracts;
 using Gossip.Host.Demo;
 using Gossip.Host.Output;
@@ -120,7 +121,8 @@ internal static class DemoCommand
         new FileInfo(path).Length > InputBytesMax
             ? throw CommandException.Usage(
                 $"{path} has more than {InputBytesMax} bytes. Choose a smaller file.")
-            : File.ReadAllLines(path) is { Length: > 0 } lines ? lines
+            : SavedText.Decode(File.ReadAllBytes(path)).Replace("\r\n", "\n") is [_, ..] text
+            ? (text.EndsWith('\n') ? text[..^1] : text).Split('\n')
             : throw CommandException.Usage(
                 $"{path} is empty. Choose a file with at least one line."));
 }

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Net.Http.Headers;
 using System.Text;
 using Gossip.Actors.Diagnostics;
+using Gossip.Actors.Storage;
 using Gossip.Host.Output;
 using static Gossip.Host.Commands.Inputs;
 
@@ -30,8 +31,8 @@ internal sealed class PublishInputOptions
 
     private readonly Option<string?> _encoding = Option<string?>("--encoding", "NAME",
         "The encoding of the lines, such as windows-1252. They are published as UTF-8. Default: "
-        + "UTF-8, or the UTF-16 or UTF-32 that the input reveals.")
-        .Check(name => EncodingOf(name!) is null
+        + "UTF-8, or the encoding of the input's byte order mark.")
+        .Check(name => SavedText.FindEncoding(name!) is null
             ? $"The encoding '{name}' is unknown. Use a name such as windows-1252 or utf-16."
             : null);
 
@@ -104,7 +105,7 @@ internal sealed class PublishInputOptions
         {
             Messages = messages,
             IsWhole = isWhole,
-            Encoding = encoding is null ? null : EncodingOf(encoding),
+            Encoding = encoding is null ? null : SavedText.FindEncoding(encoding),
             IsTyped = messages.Length == 0 && file is null && !Console.IsInputRedirected,
         };
     }
@@ -124,21 +125,6 @@ internal sealed class PublishInputOptions
         _ => CommandException.Reading(
             () => File.OpenRead(path), "Specify a readable file, or - for standard input."),
     };
-
-    private static Encoding? EncodingOf(string name)
-    {
-        var encoder = EncoderFallback.ExceptionFallback;
-        var decoder = DecoderFallback.ExceptionFallback;
-        try
-        {
-            return CodePagesEncodingProvider.Instance.GetEncoding(name, encoder, decoder)
-                ?? Encoding.GetEncoding(name, encoder, decoder);
-        }
-        catch (Exception e) when (e is ArgumentException or NotSupportedException)
-        {
-            return null;
-        }
-    }
 }
 
 /// <summary>What to publish: the texts of the command line, or else a stream.</summary>

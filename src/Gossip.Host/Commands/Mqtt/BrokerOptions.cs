@@ -95,8 +95,8 @@ internal sealed class BrokerOptions
         }
     }
 
-    private static byte[] ReadPassword(string path) =>
-        Encoding.UTF8.GetBytes(PrivateFile.Read(path, PasswordBytesMax).TrimEnd('\r', '\n'));
+    private static byte[] ReadPassword(string path) => Encoding.UTF8.GetBytes(
+        SavedText.Decode(PrivateFile.ReadBytes(path, PasswordBytesMax)).TrimEnd('\r', '\n'));
 
     private static X509Certificate2Collection ReadAuthorities(string path)
     {

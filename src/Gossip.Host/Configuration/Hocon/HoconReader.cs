@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Text;
 using Gossip.Actors.Storage;
 
 namespace Gossip.Host.Configuration.Hocon;
@@ -75,13 +74,9 @@ internal sealed class HoconReader(Func<string, Stream?> resources)
         {
             var count = stream.ReadAtLeast(
                 bytes, HoconLimits.FileBytesMax + 1, throwOnEndOfStream: false);
-            if (Text(source, bytes.AsSpan(0, count)) is not { } text)
-            {
-                return null;
-            }
-
-            var root = Parse(source, text, includedAt, Path.GetDirectoryName(path) ?? "");
-            return ReportIfYaml(source, text) ? null : root;
+            return Text(source, bytes[..count]) is { } text
+                ? Parse(source, text, includedAt, Path.GetDirectoryName(path) ?? "")
+                : null;
         }
         finally
         {
@@ -90,23 +85,7 @@ internal sealed class HoconReader(Func<string, Stream?> resources)
         }
     }
 
-    /// <summary>Replaces a file's syntax errors with their common cause, if that is YAML.</summary>
-    private bool ReportIfYaml(HoconSource source, string text)
-    {
-        if (!_errors.Exists(error => error.Location.Source == source) || !Yaml.Resembles(text))
-        {
-            return false;
-        }
-
-        _errors.RemoveAll(error => error.Location.Source == source);
-        Add(new(new(source, 1, 1),
-            "This file looks like YAML, but the format must be HOCON or JSON. Put sections in "
-            + "braces and lists in brackets: gossip { network = test, topics = [news] }. To list "
-            + "all settings, run gossip config reference."));
-        return true;
-    }
-
-    private string? Text(HoconSource source, ReadOnlySpan<byte> bytes)
+    private string? Text(HoconSource source, byte[] bytes)
     {
         if (source.Name.EndsWith(JavaProperties, StringComparison.Ordinal))
         {
@@ -125,16 +104,11 @@ internal sealed class HoconReader(Func<string, Stream?> resources)
 
         try
         {
-            return SavedText.Decode(bytes, isStrict: true);
+            return SavedText.Decode(bytes);
         }
-        catch (DecoderFallbackException e)
+        catch (UndecodableTextException e)
         {
-            var (encoding, markBytes) = SavedText.Detect(bytes);
-            var before = bytes[..Math.Clamp(markBytes + e.Index, 0, bytes.Length)];
-            var line = 1 + SavedText.Decode(before, isStrict: false).Count('\n');
-            Report(new(new(source, line, 1),
-                $"This line is not valid {encoding.WebName.ToUpperInvariant()}. Save the file as "
-                + "UTF-8."));
+            Report(new(new(source, e.Line, 1), $"This line {e.Cause}. Save the file as UTF-8."));
             return null;
         }
     }

@@ -37,9 +37,10 @@ internal sealed class TokenFile(string path)
             if (IsToken(line))
             {
                 var token = AccessToken.Parse(line) ?? throw Unusable(
-                    $"line {index + 1} is not a valid token. Expected name scope[,scope] "
-                    + $"sha256-in-hex, with token scopes from {Scopes.Names}, and optionally "
-                    + "topics=topic[,topic] and lists such as mqtt-publish=filter[,filter].");
+                    $"line {index + 1} is not a valid token. Expected UTF-8 text with name "
+                    + $"scope[,scope] sha256-in-hex, with token scopes from {Scopes.Names}, and "
+                    + "optionally topics=topic[,topic] and lists such as "
+                    + "mqtt-publish=filter[,filter].");
                 tokens.Add(names.Add(token.Name)
                     ? token
                     : throw Unusable($"line {index + 1} repeats the token name '{token.Name}'."));
