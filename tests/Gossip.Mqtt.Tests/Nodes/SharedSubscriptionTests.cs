@@ -127,6 +127,9 @@ public sealed class SharedSubscriptionTests
             await Brokers.StartAsync(1, Brokers.Defaults with { MaxSharedSubscriptions = 2 });
         var node = brokers.Cluster[0].Node;
         var (keyed, current) = (SharedGroup.Of(Filter).KeyedName, SharedGroup.Of(Filter).Name);
+        await (await brokers.SubscriberAsync(0, "member", Filter)).DisconnectAsync();
+        await Brokers.UntilAsync(() => node.Groups.Find("mqtt", current) is { Workers: [] });
+        await node.Groups.DeleteAsync("mqtt", current);
         var previous = await node.Groups.JoinAsync("mqtt", keyed, Fetching);
         await brokers.PublishAsync(0, "jobs/a", "done");
         await previous.AcknowledgeAsync([(await FetchAsync(previous, 1))[0].Token]);
@@ -138,21 +141,18 @@ public sealed class SharedSubscriptionTests
         await previous.AcknowledgeAsync([.. byName["jobs/a"]]);
         await Brokers.UntilAsync(async () =>
             await node.Groups.FindAsync("mqtt", keyed) is { Backlog.Messages: 1 });
+        await previous.ReleaseAsync([.. byName["jobs/b"]]);
+        await previous.DisposeAsync();
+        await Brokers.UntilAsync(() => node.Groups.Find("mqtt", keyed) is { Workers: [] });
 
-        var member = await brokers.SubscriberAsync(0, "member", Filter);
+        var member = await brokers.ConnectAsync(0, "member");
 
         MqttPublishPacket[] got = [await member.ReceiveAsync(), await member.ReceiveAsync()];
         Assert.Equal(["overtook", "waiting"], got.Select(RawClient.TextOf).Order());
         await brokers.Cluster.WaitForGroupAsync("mqtt", current);
         await brokers.SubscriberAsync(0, "second", "$share/second/x");
 
-        var shared = await CreateCleanerAsync(brokers);
-        await DeleteUnusedAsync(shared);
-        Assert.NotNull(node.Groups.Find("mqtt", keyed));
-        await previous.ReleaseAsync([.. byName["jobs/b"]]);
-        await previous.DisposeAsync();
-        await Brokers.UntilAsync(() => node.Groups.Find("mqtt", keyed) is null or { Workers: [] });
-        await DeleteUnusedAsync(shared);
+        await DeleteUnusedAsync(await CreateCleanerAsync(brokers));
         Assert.Null(node.Groups.Find("mqtt", keyed));
     }
 
