@@ -34,9 +34,6 @@ internal enum PeerProblemKind
 
     /// <summary>The two databases have the same id or keys, but not the same seats.</summary>
     DatabaseCopy,
-
-    /// <summary>The peer has a seat elsewhere, and its release presents no database id.</summary>
-    EarlierSeat,
 }
 
 /// <summary>A problem that was seen on a connection with a peer.</summary>
@@ -71,7 +68,7 @@ internal sealed record PeerProblem(
         or PeerProblemKind.PeerHasNoSecret or PeerProblemKind.NoOwnSecret
         or PeerProblemKind.SecretRequired or PeerProblemKind.NotAccepted
         or PeerProblemKind.NotInvited or PeerProblemKind.NotInvitedByPeer
-        or PeerProblemKind.DatabaseCopy or PeerProblemKind.EarlierSeat;
+        or PeerProblemKind.DatabaseCopy;
 
     /// <summary>Whether it cannot be intended. An open network has nodes without a secret.
     /// </summary>
@@ -91,10 +88,6 @@ internal sealed record PeerProblem(
             + "has just lost its seat, one database is a copy of the other. A copy for testing "
             + "must stay apart. Only to start a new service from a copy, stop that service, and "
             + "run this in the copy: DROP SCHEMA gossip_seats CASCADE",
-        PeerProblemKind.EarlierSeat =>
-            "uses another database with Gossip 0.5.0, which accepts only the instances of its own. "
-            + $"Upgrade that service. {GiveBoth}",
-        PeerProblemKind.Outdated => $"{OutdatedCause} {Handshake.UpgradeAdvice}",
         PeerProblemKind.WrongNetwork =>
             $"uses another network name ({Shown}). Set the same gossip.network on both nodes.",
         PeerProblemKind.BarredByPeer =>
