@@ -88,6 +88,7 @@ internal sealed record PeerProblem(
             + "has just lost its seat, one database is a copy of the other. A copy for testing "
             + "must stay apart. Only to start a new service from a copy, stop that service, and "
             + "run this in the copy: DROP SCHEMA gossip_seats CASCADE",
+        PeerProblemKind.Outdated => $"{OutdatedCause} {Handshake.UpgradeAdvice}",
         PeerProblemKind.WrongNetwork =>
             $"uses another network name ({Shown}). Set the same gossip.network on both nodes.",
         PeerProblemKind.BarredByPeer =>
