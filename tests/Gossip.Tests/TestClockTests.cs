@@ -18,7 +18,6 @@ public sealed partial class TestClockTests
         "tests/Gossip.Host.Tests/Dashboard/StreamTests.cs",
         "tests/Gossip.Host.Tests/Node/StopBudgetTests.cs",
         "tests/Gossip.Host.Tests/Upgrade/BootstrapCheckTests.cs",
-        "tests/Gossip.Host.Tests/Upgrade/VersionRefusalTests.cs",
         "tests/Gossip.Mqtt.Tests/Nodes/LimitTests.cs",
         "tests/Gossip.Mqtt.Tests/Rules/RecordQuotaTests.cs",
         "tests/Gossip.Testing/Nodes/StallClock.cs",

@@ -6,7 +6,7 @@ namespace Gossip.Actors.Wire;
 
 /// <summary>
 /// Encodes and decodes the last slots that do not fit into a revocation. They follow it in the
-/// entry's payload list, where releases up to 0.3.0 skip them.
+/// entry's payload list. Stored entries have this form.
 /// </summary>
 internal static class FurtherSlotsFormat
 {
@@ -48,8 +48,8 @@ internal static class FurtherSlotsFormat
     }
 
     /// <summary>
-    /// Returns the further slots in a payload list. Malformed ones count as absent, as they do in
-    /// earlier releases.
+    /// Returns the further slots in a payload list. Malformed ones count as absent, because all
+    /// nodes must read a signed entry alike.
     /// </summary>
     public static List<LastSlot> Decode(ReadOnlyMemory<byte> payloadList)
     {

@@ -170,10 +170,7 @@ internal static class PolicyCommands
         return new(changes.DrainToImmutable());
     }
 
-    /// <summary>
-    /// Keeps what is held of each log. Long logs come first, because earlier releases read only the
-    /// first ones.
-    /// </summary>
+    /// <summary>Keeps what is held of each log, and names the longest logs first.</summary>
     private static PolicyChange.Revocation RevocationOf(
         Did who, ImmutableArray<InvitationId> admissions, TopicState topic) => new(
         who,
