@@ -1,5 +1,4 @@
 using System.Text;
-using Akka.Actor;
 using Gossip.Actors;
 using Gossip.Actors.Entities;
 using Gossip.Actors.Protocol;

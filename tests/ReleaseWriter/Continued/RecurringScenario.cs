@@ -1,5 +1,3 @@
-using Gossip.Actors;
-
 namespace Gossip.Tests.Releases;
 
 /// <summary>Writes a recurring message that was published, and one that was only declared.

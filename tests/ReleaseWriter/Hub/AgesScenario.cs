@@ -1,5 +1,3 @@
-using Gossip.Actors;
-
 namespace Gossip.Tests.Releases;
 
 /// <summary>

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using Gossip.Actors;
 
 namespace Gossip.Tests.Releases;
 
