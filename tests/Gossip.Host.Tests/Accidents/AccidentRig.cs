@@ -32,14 +32,12 @@ internal sealed class AccidentRig : IDisposable
         }
     }
 
-    /// <summary>Waits for exactly these problems. Releases before 0.4.0 have no such list.
-    /// </summary>
+    /// <summary>Waits for exactly these problems.</summary>
     public static Task ExpectProblemsAsync(RunningBuild node, params string[] codes) =>
         node.UntilAsync(
             $"the problems [{string.Join(' ', codes)}]",
-            async () => (await node.GetAsync("/status"))["problems"] is not JsonArray problems
-                || problems.Select(problem => (string)problem!["code"]!).ToHashSet()
-                    .SetEquals(codes));
+            async () => (await node.GetAsync("/status"))["problems"]!.AsArray()
+                .Select(problem => (string)problem!["code"]!).ToHashSet().SetEquals(codes));
 
     /// <summary>Adds a site to its hub, and waits until it may publish.</summary>
     public static async Task EnrolAsync(RunningBuild hub, RunningBuild site)
