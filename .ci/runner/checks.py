@@ -22,7 +22,7 @@ RECENT_SECONDS = 12 * 60 * 60
 PARTS = ("setup", "first", "fixed", "rest")
 RESULTS = ("passed", "unstable", "failed", "skipped")
 STEP = "step"
-GATE_STEPS = ("scripts", "lint", "newest-release", "quick-tests", "package")
+GATE_STEPS = ("scripts", "lint", "newest-release", "quick-tests", "package", "release-programs")
 COLUMNS = "# part\tcpu\twall\tran\tresult\tproject\tname"
 
 SIMULATIONS_AND_TRIALS = re.compile(
@@ -149,7 +149,7 @@ def find_excess(checks: list[Check]) -> list[str]:
 def find_missing_steps(checks: list[Check]) -> list[str]:
     steps = {check.name for check in checks if check.is_step}
     fixed = {check.name for check in select_fixed(checks)}
-    others = ["package --applications"]
+    others = ["package --applications", "release-programs --applications"]
     missing = [s for s in GATE_STEPS if s not in fixed] + [s for s in others if s not in steps]
     return [f"The step '{step}' is missing from its part in .ci/checks.tsv." for step in missing]
 

@@ -65,6 +65,7 @@ class ListTests(unittest.TestCase):
 
     def test_steps_that_are_missing_or_outside_the_gate_are_reported(self) -> None:
         steps = [replace(BUILD, name=name) for name in rules.GATE_STEPS]
+        steps.append(Check(rules.STEP, "release-programs --applications"))
         steps.append(Check(rules.STEP, "package --applications"))
         self.assertEqual([], rules.find_missing_steps(steps))
         self.assertIn("package --applications", rules.find_missing_steps(steps[:-1])[0])

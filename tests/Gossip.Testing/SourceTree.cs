@@ -10,6 +10,10 @@ internal static partial class SourceTree
 
     public static string Root { get; } = FindRoot();
 
+    /// <summary>The script .ci/release-programs selects the samples of the last release.</summary>
+    public static string Samples =>
+        Environment.GetEnvironmentVariable("SAMPLES_FOLDER") ?? Path.Combine(Root, "samples");
+
     public static IEnumerable<string> Folders => Below(new DirectoryInfo(Root));
 
     /// <summary>Paths from the root, with slashes, in order.</summary>

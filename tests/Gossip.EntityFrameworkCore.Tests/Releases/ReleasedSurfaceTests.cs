@@ -7,8 +7,8 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 namespace Gossip.EntityFrameworkCore.Tests;
 
 /// <summary>
-/// Checks that the outbox still reports what it did in each release. The class with this name in
-/// the tests of the command checks everything else, and one command records the lists of both.
+/// Checks that the outbox still reports what the last release did, and writes its rows as every
+/// release did.
 /// </summary>
 [Slow]
 public sealed class ReleasedSurfaceTests
@@ -32,7 +32,7 @@ public sealed class ReleasedSurfaceTests
         ];
 
         var ofOutbox = items.Where(item => item.Contains("outbox", StringComparison.Ordinal));
-        ReleasedItems.AssertNoneIsMissing("outbox", ofOutbox, since: "e742d7bf");
+        ShownNames.AssertNoneIsMissing("outbox", ofOutbox);
     }
 
     [Fact]
@@ -60,15 +60,5 @@ public sealed class ReleasedSurfaceTests
         ];
 
         ReleasedItems.AssertNoneIsMissing("outbox-marks", marks, ReleaseLists.FirstWithSeats);
-    }
-
-    [Fact]
-    public void Released_log_events_and_problem_codes_of_the_outbox_still_exist()
-    {
-        var package = typeof(OutboxMessage).Assembly;
-        var items = AssemblySurface.ListLogEvents(package)
-            .Concat(AssemblySurface.ListProblemCodes(package));
-
-        ReleasedItems.AssertNoneIsMissing("outbox-reports", items, ReleaseLists.FirstWithFormats);
     }
 }

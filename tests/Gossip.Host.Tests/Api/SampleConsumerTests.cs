@@ -65,7 +65,7 @@ public sealed class SampleConsumerTests : IDisposable
 
         Process Start(string token) => Process.Start(new ProcessStartInfo(
             program,
-            [Path.Combine(SourceTree.Root, "samples", sample), rig.Server.Address, $"{Topic}",
+            [Path.Combine(SourceTree.Samples, sample), rig.Server.Address, $"{Topic}",
                 "my billing"])
         {
             Environment = { ["GOSSIP_TOKEN"] = token },

@@ -16,7 +16,7 @@ internal static partial class ErrorSurface
         .. HostSources.Find(Code(), HostSources.All),
         Terminal.Unwritable,
         .. typeof(ExitCode).GetFields().Where(field => field.FieldType == typeof(int))
-            .Select(field => $"exit code {field.GetValue(null)}: {field.Name}"),
+            .Select(field => $"exit code {field.GetValue(null)}"),
     ];
 
     /// <summary>

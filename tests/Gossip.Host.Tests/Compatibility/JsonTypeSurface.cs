@@ -9,7 +9,8 @@ namespace Gossip.Host.Tests.Compatibility;
 
 /// <summary>
 /// Lists every field, however deeply nested or rarely written, of the types that the program
-/// serializes. The dashboard's types are excluded, because they are private to the page.
+/// serializes. The dashboard's types are excluded, because they are private to the page. The
+/// types' names are left out, because no user sees them.
 /// </summary>
 internal static class JsonTypeSurface
 {
@@ -21,8 +22,8 @@ internal static class JsonTypeSurface
         from attribute in context.GetCustomAttributesData()
         where attribute.AttributeType == typeof(JsonSerializableAttribute)
         let root = (Type)attribute.ConstructorArguments[0].Value!
-        from item in Describe(root.Name, root, OptionsOf(context), [])
-        select item;
+        from item in Describe("", root, OptionsOf(context), [])
+        select item.TrimStart('.');
 
     /// <summary>A context's <c>Shared</c> instance has the naming policy that is in use.</summary>
     private static JsonSerializerOptions OptionsOf(Type context) =>

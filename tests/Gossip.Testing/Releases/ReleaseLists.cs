@@ -1,14 +1,12 @@
 namespace Gossip.Tests.Releases;
 
 /// <summary>
-/// Stores what each release offered, as one sorted text file for each release and kind of item.
+/// Stores what each release wrote, as one sorted text file for each release and kind of item.
 /// The script tests/ReleaseWriter/record writes the lists of a new release.
 /// </summary>
 internal sealed class ReleaseLists(string folder)
 {
-    public const string FirstRelease = "50a6274";
-
-    /// <summary>The first release with lists of formats, log events and problem codes.</summary>
+    /// <summary>The first release with lists of formats.</summary>
     public const string FirstWithFormats = "56e5b473";
 
     /// <summary>The first release with seats, recurring messages and direct requests.</summary>

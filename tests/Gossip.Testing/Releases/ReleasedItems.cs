@@ -1,6 +1,6 @@
 namespace Gossip.Tests.Releases;
 
-/// <summary>Compares what the current build offers with the lists of the releases.</summary>
+/// <summary>Compares what the current build writes with the lists of the releases.</summary>
 internal static class ReleasedItems
 {
     /// <summary>Records a missing list first if <see cref="ReleaseLists.RecordVariable"/> is set.
@@ -8,8 +8,7 @@ internal static class ReleasedItems
     /// <param name="kind">The name of the lists.</param>
     /// <param name="surface">The current items.</param>
     /// <param name="since">The first release that has a list of this kind.</param>
-    public static void AssertNoneIsMissing(
-        string kind, IEnumerable<string> surface, string since = ReleaseLists.FirstRelease)
+    public static void AssertNoneIsMissing(string kind, IEnumerable<string> surface, string since)
     {
         string[] current = [.. surface];
         var lists = ReleaseLists.OfRepository;
@@ -27,7 +26,7 @@ internal static class ReleasedItems
         if (lists.Missing(kind, current) is [_, ..] missing)
         {
             throw new InvalidOperationException(
-                "Programs may depend on these items of a release, but they no longer exist. "
+                "Stored data or peers may have these items of a release, which no longer exist. "
                 + $"Restore them; do not edit the release's list.\n{string.Join('\n', missing)}");
         }
     }

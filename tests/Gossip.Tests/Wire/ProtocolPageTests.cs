@@ -71,7 +71,7 @@ public sealed partial class ProtocolPageTests
         var node = await cluster.StartAsync("node", null);
         await Cluster.PublishAsync(node, "before");
         using var python = System.Diagnostics.Process.Start(new ProcessStartInfo(
-            "python3", [Path.Combine(SourceTree.Root, "samples", "peer.py"), node.Address!,
+            "python3", [Path.Combine(SourceTree.Samples, "peer.py"), node.Address!,
                 "news", "hello from Python", "--network", RigDefaults.Network])
         {
             RedirectStandardOutput = true,

@@ -30,6 +30,7 @@ internal static class TopicsCommand
             Join(), TopicRemovalCommand.Leave(), TopicRemovalCommand.Purge(), Show(), End(), Skip(),
         });
         TopicPolicyCommand.CreateAll().ToList().ForEach(command.Subcommands.Add);
+        command.Aliases.Add("topic");
         return command;
     }
 
