@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Runtime;
 
@@ -16,8 +15,7 @@ public sealed partial class GossipNode
     /// Lists the topic actors like <see cref="Actors"/>, and reads the
     /// <see cref="TopicActorStatus.Backlog"/> of each from the store.
     /// </summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public async Task<ImmutableArray<TopicActorStatus>> ActorsAsync(
+    internal async Task<ImmutableArray<TopicActorStatus>> ActorsAsync(
         CancellationToken cancellationToken = default) =>
     [
         .. await Task.WhenAll(Actors().Select(async actor => actor with

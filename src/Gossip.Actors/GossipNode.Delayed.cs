@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Gossip.Actors.Delayed;
 
 namespace Gossip.Actors;
@@ -30,7 +29,6 @@ public sealed partial class GossipNode
     /// <exception cref="GossipException">
     /// options-invalid, message-type-unknown, topic-in-memory, topic-unknown, store-…, stopped.
     /// </exception>
-    [EditorBrowsable(EditorBrowsableState.Never)]
     public async Task DeclareRecurringMessageAsync<T>(
         string name, string cron, string topic, Func<DateTimeOffset, T> create,
         RecurringMessageOptions? options = null, CancellationToken cancellationToken = default)

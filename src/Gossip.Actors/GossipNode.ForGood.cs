@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Runtime.CompilerServices;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Runtime;
@@ -142,8 +141,7 @@ public sealed partial class GossipNode
     /// <exception cref="GossipException">
     /// entry-invalid, skip-refused, topic-unknown, store-…, stopped.
     /// </exception>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public async Task SkipEntriesAsync(
+    internal async Task SkipEntriesAsync(
         TopicName topic, string slot, CancellationToken stop = default)
     {
         ArgumentNullException.ThrowIfNull(slot);
@@ -168,7 +166,6 @@ public sealed partial class GossipNode
     /// <exception cref="GossipException">
     /// key-given, key-unwritable, store-…, topic-…, stopped.
     /// </exception>
-    [EditorBrowsable(EditorBrowsableState.Never)]
     public Task<KeyRotation> RotateKeyAsync(CancellationToken stop = default) =>
         _node.Administration.KeyRotation.RunAsync(stop);
 

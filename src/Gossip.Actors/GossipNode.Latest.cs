@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Gossip.Actors.Runtime;
 
 namespace Gossip.Actors;
@@ -7,8 +6,7 @@ namespace Gossip.Actors;
 public sealed partial class GossipNode
 {
     /// <summary>The latest-value topics of this node, by name.</summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public IReadOnlyList<LatestStatus> LatestTopics => _node.Latest.Statuses;
+    internal IReadOnlyList<LatestStatus> LatestTopics => _node.Latest.Statuses;
 
     internal LatestTopics Latest => _node.Latest;
 

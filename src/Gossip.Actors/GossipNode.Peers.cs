@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 using Gossip.Actors.Protocol;
 
 namespace Gossip.Actors;
@@ -37,8 +36,7 @@ public sealed partial class GossipNode
     /// dropped.
     /// </summary>
     /// <exception cref="GossipException">address-unusable: it is no address.</exception>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public void Discover(string address) => _node.Peers.Administration.Discover(address);
+    internal void Discover(string address) => _node.Peers.Administration.Discover(address);
 
     /// <summary>
     /// Removes a peer that is gone for good, on this node and on all cluster members: from the list
@@ -48,7 +46,6 @@ public sealed partial class GossipNode
     /// <param name="address">Its DID or its address, as <see cref="Peers"/> shows them.</param>
     /// <exception cref="GossipException">peer-unknown, peer-self; peer-alive: it is connected.
     /// </exception>
-    [EditorBrowsable(EditorBrowsableState.Never)]
     public void RemovePeer(string address) => _node.Peers.Administration.Remove(address);
 
     /// <summary>
@@ -56,8 +53,7 @@ public sealed partial class GossipNode
     /// reputation before the call.
     /// </summary>
     /// <exception cref="GossipException">store-…, topic-busy, stopped.</exception>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public Task<PeerReputation> PardonAsync(Did peer, CancellationToken stop = default) =>
+    internal Task<PeerReputation> PardonAsync(Did peer, CancellationToken stop = default) =>
         _node.Peers.Administration.PardonAsync(peer, stop);
 
     /// <summary>
@@ -66,15 +62,13 @@ public sealed partial class GossipNode
     /// </summary>
     /// <exception cref="GossipException">peer-self, block-reason, store-…, topic-busy, stopped.
     /// </exception>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public Task<PeerReputation> BlockAsync(
+    internal Task<PeerReputation> BlockAsync(
         Did peer, string reason, CancellationToken stop = default) =>
         _node.Peers.Administration.BlockAsync(peer, reason, stop);
 
     /// <summary>Lifts a block; proven misconduct still counts. Returns as above.</summary>
     /// <exception cref="GossipException">store-…, topic-busy, stopped.</exception>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public Task<PeerReputation> UnblockAsync(Did peer, CancellationToken stop = default) =>
+    internal Task<PeerReputation> UnblockAsync(Did peer, CancellationToken stop = default) =>
         _node.Peers.Administration.UnblockAsync(peer, stop);
 
     internal IReadOnlyList<string> ListPeersWith(string topic) =>

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Runtime;
 
@@ -10,8 +9,7 @@ public sealed partial class GossipNode
 {
     /// <summary>Counts the entries of a topic that can be read after a position.</summary>
     /// <exception cref="GossipException">topic-unknown, store-…, stopped.</exception>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public async Task<long> CountAsync(
+    internal async Task<long> CountAsync(
         TopicName topic, long after, CancellationToken stop = default)
     {
         var id = IdOf(topic);
@@ -102,8 +100,7 @@ public sealed partial class GossipNode
     /// their lag then has these values.
     /// </summary>
     /// <exception cref="GossipException">store-…, stopped.</exception>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public async Task<ImmutableArray<SubscriptionStatus>> AllSubscriptionsAsync(
+    internal async Task<ImmutableArray<SubscriptionStatus>> AllSubscriptionsAsync(
         CancellationToken cancellationToken = default)
     {
         var all = new List<SubscriptionStatus>();

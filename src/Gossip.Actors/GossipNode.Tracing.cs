@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 using Gossip.Actors.Diagnosis;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Runtime;
@@ -20,8 +19,7 @@ public sealed partial class GossipNode
     /// entry-invalid, entry-ambiguous, entry-unknown, topic-missing, topic-unknown, store-…,
     /// stopped.
     /// </exception>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public Task<EntryRoute> TraceAsync(
+    internal Task<EntryRoute> TraceAsync(
         string entry, TopicName? topic, CancellationToken stop = default) =>
         _node.Tracing.Inquiry.TraceAsync(entry, RefOf(topic), stop);
 
@@ -40,8 +38,7 @@ public sealed partial class GossipNode
     /// of each; empty if it lacks none. Asks for 1,000 logs, and lists 100, at most.
     /// </summary>
     /// <exception cref="GossipException">topic-unknown, store-…, stopped.</exception>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public Task<ImmutableArray<MissingEntries>> DiagnoseMissingAsync(
+    internal Task<ImmutableArray<MissingEntries>> DiagnoseMissingAsync(
         Did node, TopicName? topic, CancellationToken stop = default) =>
         new MissingEntrySearch(_node.Tracing.Inquiry, _node.Topics, _node.Outputs.Status)
             .RunAsync(node, RefOf(topic), stop);
@@ -51,8 +48,7 @@ public sealed partial class GossipNode
     /// with it now.
     /// </summary>
     /// <exception cref="GossipException">stopped.</exception>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public Task MendAsync(
+    internal Task MendAsync(
         Did node, CancellationToken stop = default) => _node.Tracing.Inquiry.MendAsync(node, stop);
 
     /// <inheritdoc cref="EntryDiagnosis.Warnings"/>

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Trust;
 
@@ -9,7 +8,6 @@ public sealed partial class GossipNode
 {
     /// <summary>Source of trust scores, from any viewpoint; also signals changes.</summary>
     /// <exception cref="GossipException">trust-off, trust-not-carried.</exception>
-    [EditorBrowsable(EditorBrowsableState.Never)]
     public ITrustSource Trust => _node.Trust.Source;
 
     /// <summary>

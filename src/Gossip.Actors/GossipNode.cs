@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 using System.Runtime.CompilerServices;
 using Akka.Actor;
 using Gossip.Actors.Protocol;
@@ -71,15 +70,13 @@ public sealed partial class GossipNode : IAsyncDisposable
         _node.Context.Self.ListenAddress.Length > 0 ? _node.Context.Self.ListenAddress : null;
 
     /// <summary>Description of the store that holds the entries.</summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public string StoreDescription => _node.StoreAccess.Store.Description;
+    internal string StoreDescription => _node.StoreAccess.Store.Description;
 
     /// <summary>
     /// Says which file of the data directory was removed or replaced while the node ran, so that
     /// writes are refused; null when all are in place. It can also be read after the node stops.
     /// </summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public string? FileFault => _node.Frame.Files.Fault;
+    internal string? FileFault => _node.Frame.Files.Fault;
 
     /// <exception cref="GossipException">
     /// options-invalid, directory-…, key-…, store-…, address-…: with what to do.
@@ -171,17 +168,14 @@ public sealed partial class GossipNode : IAsyncDisposable
     /// Returns a warning for users if this is the name of a public topic on this node and also the
     /// label of an owned one; otherwise null.
     /// </summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public string? AmbiguityOf(TopicName topic) => _node.Topics.WarningFor(topic);
+    internal string? AmbiguityOf(TopicName topic) => _node.Topics.WarningFor(topic);
 
     /// <summary>Returns the joined topic with this name.</summary>
     /// <exception cref="GossipException">topic-unknown: with what to do.</exception>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public TopicRef GetTopic(TopicName topic) => new(IdOf(topic), topic);
+    internal TopicRef GetTopic(TopicName topic) => new(IdOf(topic), topic);
 
     /// <summary>The carried topic with this name; null when there is none.</summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public TopicRef? Find(TopicName topic) => _node.Topics.Find(topic);
+    internal TopicRef? Find(TopicName topic) => _node.Topics.Find(topic);
 
     /// <summary>Commands for topics with an owner: create, invite, revoke.</summary>
     public TopicPolicies Policies => new(_node.Administration.Topics);
@@ -257,8 +251,7 @@ public sealed partial class GossipNode : IAsyncDisposable
     /// attached in this one, for example because it was renamed. The node does this by itself a
     /// minute after its start; call this method to do it as soon as all actors are attached.
     /// </summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public void ReportAbsentActors() => _node.TopicActors.Stored.ReportAbsent();
+    internal void ReportAbsentActors() => _node.TopicActors.Stored.ReportAbsent();
 
     /// <summary>The topic actors that run here, by topic and name.</summary>
     public ImmutableArray<TopicActorStatus> Actors() => _node.TopicActors.All;
@@ -284,8 +277,7 @@ public sealed partial class GossipNode : IAsyncDisposable
         _node.Outputs.Events.WatchAsync(stop);
 
     /// <summary>An entry by its id; null when this node does not hold it.</summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public Task<Entry?> FindAsync(EntryId id, CancellationToken stop = default) =>
+    internal Task<Entry?> FindAsync(EntryId id, CancellationToken stop = default) =>
         _node.StoreAccess.AskAsync(store => store.FindAsync(id, stop));
 
     /// <summary>
@@ -341,15 +333,13 @@ public sealed partial class GossipNode : IAsyncDisposable
     /// old.
     /// </summary>
     /// <exception cref="GossipException">topic-unknown, stopped.</exception>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public Task<ImmutableArray<LaneView>> LanesAsync(
+    internal Task<ImmutableArray<LaneView>> LanesAsync(
         TopicName topic, CancellationToken stop = default) =>
         _node.Status.Lanes.OfAsync(IdOf(topic)).WaitAsync(stop);
 
     /// <summary>Every closed log of every topic: forked, ended, rotated or revoked.</summary>
     /// <exception cref="GossipException">store-…, stopped.</exception>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public async Task<ImmutableArray<ClosedLog>> ClosedLogsAsync(CancellationToken stop = default)
+    internal async Task<ImmutableArray<ClosedLog>> ClosedLogsAsync(CancellationToken stop = default)
     {
         var closed = ImmutableArray.CreateBuilder<ClosedLog>();
         foreach (var (id, name) in _node.Topics.All)
@@ -379,29 +369,25 @@ public sealed partial class GossipNode : IAsyncDisposable
     /// Lists why the node is not ready, as text for people: a publish would fail, or its first
     /// catch-up has not ended. Empty when it is ready. Writes to the store to test it.
     /// </summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public Task<ImmutableArray<string>> CheckAsync(CancellationToken stop = default) =>
+    internal Task<ImmutableArray<string>> CheckAsync(CancellationToken stop = default) =>
         _node.Status.Readiness.CheckAsync(stop);
 
     /// <summary>The actors that run the node's state machines and jobs, by path.</summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public ImmutableArray<ActorStatus> ActorTree() =>
+    internal ImmutableArray<ActorStatus> ActorTree() =>
     [
         .. _node.Frame.Machines.All.Concat(Jobs.All.Select(job => job.Status).OfType<ActorStatus>())
             .OrderBy(actor => actor.Path, StringComparer.Ordinal),
     ];
 
     /// <summary>Current use of every limit, and how often each was reached.</summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public ImmutableArray<LimitStatus> Limits() => _node.Status.Limits.All;
+    internal ImmutableArray<LimitStatus> Limits() => _node.Status.Limits.All;
 
     /// <summary>
     /// Begins to stop, for a host that answers its own callers first: refuses new publishes, and
     /// ends waits for peers with the acknowledgements so far. All else runs until
     /// <see cref="DisposeAsync"/>.
     /// </summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public void BeginStop()
+    internal void BeginStop()
     {
         _node.Messaging.Publisher.Close();
         _node.Outputs.ReplicationAcks.Stop();

@@ -130,7 +130,7 @@ public sealed class Subscription : IDurableSubscription
     /// <exception cref="GossipException">
     /// subscription-taken: another reader goes on; the message names it and its start.
     /// </exception>
-    public Task WaitUntilFreeAsync(CancellationToken stop = default) =>
+    internal Task WaitUntilFreeAsync(CancellationToken stop = default) =>
         _leases.WaitUntilFreeAsync((_id, Name), stop);
 
     /// <summary>Ends the current reader, which gets subscription-taken.</summary>

@@ -3,7 +3,7 @@ using Gossip.Actors.Protocol;
 namespace Gossip.Actors;
 
 /// <summary>A topic actor under a name that is unique in its topic.</summary>
-public sealed record TopicActorRegistration(
+internal sealed record TopicActorRegistration(
     TopicName Topic, string Name, Func<TopicActor> Create)
 {
     internal TopicActorOptions Options { get; init; } = new();

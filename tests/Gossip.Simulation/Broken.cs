@@ -5,7 +5,7 @@ using System.Text;
 namespace Gossip.Simulation;
 
 /// <summary>A rule that every node must keep at every step was broken.</summary>
-public sealed class BrokenException(string rule) : Exception(rule);
+internal sealed class BrokenException(string rule) : Exception(rule);
 
 internal static class Broken
 {

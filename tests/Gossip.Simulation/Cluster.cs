@@ -5,7 +5,7 @@ using Gossip.Actors.Protocol;
 namespace Gossip.Simulation;
 
 /// <summary>How is a simulated cluster built?</summary>
-public sealed record ClusterShape
+internal sealed record ClusterShape
 {
     public required int Nodes { get; init; }
 
@@ -56,7 +56,7 @@ public sealed record ClusterShape
 /// A world in one thread: nodes, their network, disks, time and chance, under one seed. What goes
 /// wrong in it is watched after every step.
 /// </summary>
-public sealed class Cluster
+internal sealed class Cluster
 {
     public Cluster(ClusterShape shape)
     {

@@ -5,7 +5,7 @@ namespace Gossip.Simulation;
 /// <summary>
 /// Did everybody who lives end up with the same, and does nothing wait any more?
 /// </summary>
-public static class Convergence
+internal static class Convergence
 {
     /// <summary>Every topic has one root, and the same is delivered.</summary>
     public static bool IsReached(Cluster cluster) => cluster.Core.All(n => n.IsWhole)

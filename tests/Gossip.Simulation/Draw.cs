@@ -1,7 +1,7 @@
 namespace Gossip.Simulation;
 
 /// <summary>All chance of one simulation, from one seed.</summary>
-public sealed class Draw(int seed)
+internal sealed class Draw(int seed)
 {
     public Random Random { get; } = new(seed);
 

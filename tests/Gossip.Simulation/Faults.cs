@@ -4,7 +4,7 @@ namespace Gossip.Simulation;
 /// What goes wrong with each message, commit and read, and how often? What happens at a moment (a
 /// crash, a partition, a clock jump) stands in a script instead.
 /// </summary>
-public sealed record Faults
+internal sealed record Faults
 {
     /// <summary>Of single gossip frames; above 0 only where links behave like datagrams.</summary>
     public double Loss { get; init; }

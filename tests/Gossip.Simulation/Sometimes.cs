@@ -6,7 +6,7 @@ namespace Gossip.Simulation;
 /// What must happen now and then? A run over many seeds that never reached one of these has not
 /// tested what it claims to.
 /// </summary>
-public enum Rarity
+internal enum Rarity
 {
     CrashedWhileCommitting,
     CommitLostInCrash,
@@ -35,7 +35,7 @@ public enum Rarity
 }
 
 /// <summary>How often did each rare thing happen in this run?</summary>
-public sealed class Sometimes
+internal sealed class Sometimes
 {
     private readonly SortedDictionary<Rarity, long> _reached = [];
 

@@ -6,7 +6,7 @@ namespace Gossip.Simulation;
 /// Was this run the same as that one? A running hash (FNV-1a) over every signal and effect in
 /// order: kinds, links and entry ids, never signatures.
 /// </summary>
-public sealed class Trace
+internal sealed class Trace
 {
     private const ulong Prime = 0x100000001b3;
     private readonly Dictionary<Type, ulong> _kinds = [];

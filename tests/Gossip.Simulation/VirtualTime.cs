@@ -3,7 +3,7 @@ namespace Gossip.Simulation;
 /// <summary>
 /// What happens next? A queue of actions by time, and by the order they were asked in.
 /// </summary>
-public sealed class VirtualTime
+internal sealed class VirtualTime
 {
     private readonly PriorityQueue<Action, Turn> _queue = new(Turn.Earlier);
     private long _number;

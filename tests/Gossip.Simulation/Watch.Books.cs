@@ -4,7 +4,7 @@ using Gossip.Actors.Protocol;
 namespace Gossip.Simulation;
 
 /// <content>What was asked, written, acknowledged, and what may be forgotten.</content>
-public sealed partial class Watch
+internal sealed partial class Watch
 {
     private readonly Dictionary<(TopicId Topic, Dot Dot), EntryId> _written = [];
     private readonly HashSet<EntryId> _authored = [];

@@ -3,7 +3,7 @@ using Gossip.Actors.Protocol;
 namespace Gossip.Simulation;
 
 /// <content>The entries that their author may push before they are durable.</content>
-public sealed partial class Watch
+internal sealed partial class Watch
 {
     private readonly HashSet<Hash> _earlyPayloads = [];
     private readonly Dictionary<EntryId, EarlyEntry> _earlyEntries = [];

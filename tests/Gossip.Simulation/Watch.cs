@@ -7,7 +7,7 @@ namespace Gossip.Simulation;
 /// Is any rule broken? Looks at every signal and effect of every node from outside, by its own
 /// books: what each disk committed, what was acknowledged, in which order it was delivered.
 /// </summary>
-public sealed partial class Watch(Cluster cluster)
+internal sealed partial class Watch(Cluster cluster)
 {
     private readonly Dictionary<(int Node, TopicId Topic, LogId Log), DiskLog> _disks = [];
     private readonly Dictionary<int, Order> _orders = [];

@@ -4,4 +4,4 @@ namespace Gossip.Actors;
 /// <param name="Path">In the actor system: /user/gossip/topics/news, for one.</param>
 /// <param name="Waiting">Messages in its mailbox.</param>
 /// <param name="Fault">Why the actor is not running; null when it is.</param>
-public sealed record ActorStatus(string Path, int Waiting, string? Fault);
+internal sealed record ActorStatus(string Path, int Waiting, string? Fault);

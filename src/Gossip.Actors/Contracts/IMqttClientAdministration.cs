@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace Gossip.Actors;
 
 /// <summary>
@@ -10,8 +8,7 @@ namespace Gossip.Actors;
 /// Client ids are separate for each user. The parameter <c>user</c> can be null if only one user
 /// has the id. It is empty for an anonymous client.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IMqttClientAdministration
+internal interface IMqttClientAdministration
 {
     /// <summary>The topic that holds the listener's messages.</summary>
     string Topic { get; }

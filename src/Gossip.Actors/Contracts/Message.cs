@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 using System.Diagnostics;
 using Gossip.Actors.Diagnostics;
 using Gossip.Actors.Protocol;
@@ -141,7 +140,6 @@ public sealed class Message<T>
     /// retention has deleted that.
     /// </summary>
     /// <exception cref="FormatException">The text is not the slot of a message.</exception>
-    [EditorBrowsable(EditorBrowsableState.Never)]
     public string Slot
     {
         get => _origin.Dot is { } dot ? SlotText.Format(dot, _index) : "";

@@ -1,7 +1,7 @@
 namespace Gossip.Actors;
 
 /// <summary>The values of <see cref="NodeProblem.Code"/> that this package reports.</summary>
-public static class NodeProblemCodes
+internal static class NodeProblemCodes
 {
     /// <summary>A background job has failed, and is being retried.</summary>
     public const string JobFailed = "job-failed";

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Gossip.Actors.Configuration;
 
 namespace Gossip.Actors.Packages;
@@ -7,8 +6,7 @@ namespace Gossip.Actors.Packages;
 /// Lets the package Gossip.Mqtt read its section of the node's configuration. The package registers
 /// it as a service, and the node fills it before it starts.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract class PackageSection
+internal abstract class PackageSection
 {
     private protected PackageSection()
     {
@@ -24,8 +22,7 @@ public abstract class PackageSection
 /// <param name="defaults">The values of what the section does not set.</param>
 /// <param name="keys">The allowed keys.</param>
 /// <param name="keysOfCommand">The keys of this section that only the gossip command has.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class PackageSection<T>(
+internal sealed class PackageSection<T>(
     T defaults, IReadOnlyList<PackageSetting> keys, IReadOnlyList<string> keysOfCommand)
     : PackageSection
     where T : class

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Gossip.Actors.Configuration;
 
 namespace Gossip.Actors.Packages;
@@ -7,8 +6,7 @@ namespace Gossip.Actors.Packages;
 /// A key of a <see cref="PackageSection{T}"/>, and its allowed values. The key
 /// <c>keep-bytes</c> sets the property <c>KeepBytes</c>.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class PackageSetting
+internal sealed class PackageSetting
 {
     private PackageSetting(string name, SettingType type) => Key = new(name, type);
 

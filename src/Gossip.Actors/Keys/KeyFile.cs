@@ -6,7 +6,7 @@ namespace Gossip.Actors.Keys;
 /// The file <c>node.key</c> with a node's private key (PKCS#8 PEM), readable only by its owner and,
 /// with a passphrase, encrypted.
 /// </summary>
-public static class KeyFile
+internal static class KeyFile
 {
     public const string Name = "node.key";
 

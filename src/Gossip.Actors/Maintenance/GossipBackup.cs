@@ -14,7 +14,7 @@ namespace Gossip.Actors;
 /// archive of the databases, the node's key and the addresses of its peers, with their SHA-256
 /// hashes and a format version. Only its owner may read it: it holds the key.
 /// </summary>
-public static class GossipBackup
+internal static class GossipBackup
 {
     /// <summary>Hashes of the other files, as <c>sha256sum --check</c> reads them.</summary>
     private const string Hashes = "SHA256SUMS";

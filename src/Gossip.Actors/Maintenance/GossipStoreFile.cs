@@ -11,7 +11,7 @@ namespace Gossip.Actors;
 /// a <see cref="GossipException"/>, store-missing or store-corrupt, where there is none, and an
 /// <see cref="IOException"/> when it cannot be read.
 /// </summary>
-public static class GossipStoreFile
+internal static class GossipStoreFile
 {
     private const int EntriesPerReport = 10_000;
 
@@ -212,10 +212,10 @@ public static class GossipStoreFile
 /// <param name="Entries">Those that are intact.</param>
 /// <param name="Missing">Those that are damaged, gone, or were not reached.</param>
 /// <param name="Problem">The first defect in the file's structure; null: none.</param>
-public sealed record StoreCheck(long Entries, long Missing, string? Problem);
+internal sealed record StoreCheck(long Entries, long Missing, string? Problem);
 
 /// <summary>What <see cref="GossipStoreFile.Repair"/> saved.</summary>
 /// <param name="Entries">Those that the store holds now.</param>
 /// <param name="Missing">Those that it is known to have held, and lacks.</param>
 /// <param name="Kept">Path of the file as it was.</param>
-public sealed record StoreRepair(long Entries, long Missing, string Kept);
+internal sealed record StoreRepair(long Entries, long Missing, string Kept);

@@ -54,7 +54,7 @@ public sealed record GossipAntiEntropyOptions
     public static IReadOnlyList<string> MethodNames { get; } = [.. ReconciliationMethods.Names];
 
     /// <summary>The names of all strategies for <see cref="Partners"/>.</summary>
-    public static IReadOnlyList<string> PartnerNames { get; } = [.. PartnerSelection.Names];
+    internal static IReadOnlyList<string> PartnerNames { get; } = [.. PartnerSelection.Names];
 
     internal IEnumerable<string> Refusals() =>
         (from method in TopicMethods.Select(topic => topic.Method).Prepend(Method)

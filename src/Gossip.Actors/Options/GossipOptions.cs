@@ -348,7 +348,7 @@ public sealed record GossipOptions
     }
 
     /// <summary>Lists every value that is out of range; empty when the node can start.</summary>
-    public IReadOnlyList<string> Refusals()
+    internal IReadOnlyList<string> Refusals()
     {
         var refusals = OptionKeys.RefusalsOf(this).ToList();
         foreach (var address in Bootstrap.Append(Listen).Append(Advertise).OfType<string>())

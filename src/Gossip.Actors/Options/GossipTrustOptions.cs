@@ -41,7 +41,7 @@ public sealed record GossipTrustOptions
     public double FederatedMin { get; init; } = 0.7;
 
     /// <summary>Returns the class of a score; a score equal to a threshold reaches it.</summary>
-    public TrustClass ClassOf(Score score) =>
+    internal TrustClass ClassOf(Score score) =>
         score >= Score.Of(FederatedMin) ? TrustClass.Federated
         : score >= Score.Of(PartnerMin) ? TrustClass.Partner
         : score >= Score.Of(KnownMin) ? TrustClass.Known

@@ -1,11 +1,9 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 
 namespace Gossip.Actors.Protocol;
 
 /// <summary>Priority of a message on a link when not everything fits.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum SendPriority
+internal enum SendPriority
 {
     /// <summary>
     /// Session, subscriptions, rounds, requests: never dropped; a full queue ends the link.
@@ -26,8 +24,7 @@ public enum SendPriority
 /// Everything a state machine can request. The effects of one step are carried out in order;
 /// answers (<see cref="Signal"/>s) arrive at any time.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record Effect
+internal abstract record Effect
 {
     private Effect()
     {
@@ -318,8 +315,7 @@ public abstract record Effect
 }
 
 /// <summary>Reason for a refusal. Each has a counter.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum RefusalCode
+internal enum RefusalCode
 {
     FrameMalformed,
     FrameTooLarge,
@@ -352,8 +348,7 @@ public enum RefusalCode
 }
 
 /// <summary>Counters other than those of refusals.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum Counter
+internal enum Counter
 {
     EntriesDuplicate,
     EntriesReceived,

@@ -1,18 +1,15 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 
 namespace Gossip.Actors.Protocol;
 
 /// <summary>16 random bytes that each side draws for a connection.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct Nonce(UInt128 Value);
+internal readonly record struct Nonce(UInt128 Value);
 
 /// <summary>
 /// Name of a topic on one link: SHA-256(lower nonce || higher nonce || topic id). Only a peer that
 /// knows the topic recognises it, and no two links use the same name.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct TopicToken(Hash Hash)
+internal readonly record struct TopicToken(Hash Hash)
 {
     public static TopicToken Of(Nonce one, Nonce other, TopicId topic)
     {
@@ -29,8 +26,7 @@ public readonly record struct TopicToken(Hash Hash)
 /// Reason for the end of a session; sent in <see cref="GossipMessage.Goodbye"/> and logged by both
 /// sides.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum GoodbyeCode
+internal enum GoodbyeCode
 {
     None,
     Leaving,
@@ -53,8 +49,7 @@ public enum GoodbyeCode
 /// Message between two nodes. The four gossip messages keep ICN's names: Announcement, PullRequest,
 /// PullResponse, AntiEntropy.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record GossipMessage
+internal abstract record GossipMessage
 {
     private GossipMessage()
     {
@@ -356,8 +351,7 @@ internal enum ClaimAnswer
 }
 
 /// <summary>The steps of a round, in order.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum RoundStep
+internal enum RoundStep
 {
     /// <summary>One hash over the roots of all topics both sides carry.</summary>
     Summary = 1,
@@ -373,8 +367,7 @@ public enum RoundStep
 }
 
 /// <summary>Entries, headers and proof that are requested of one log.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record WantedEntries(
+internal sealed record WantedEntries(
     LogId Log,
     IntervalSet Entries,
     ImmutableArray<long> Headers,

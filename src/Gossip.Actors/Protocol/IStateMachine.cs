@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Diagnostics;
 using System.Runtime.CompilerServices;
 
@@ -7,8 +6,7 @@ namespace Gossip.Actors.Protocol;
 /// <summary>
 /// Reading of both clocks: monotonic time, and wall-clock time in Unix milliseconds.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct ClockReading(TimeSpan Elapsed, long UnixMilliseconds)
+internal readonly record struct ClockReading(TimeSpan Elapsed, long UnixMilliseconds)
 {
     /// <summary>The milliseconds that the node has added to its system clock.</summary>
     internal long Correction { get; init; }
@@ -19,15 +17,13 @@ public readonly record struct ClockReading(TimeSpan Elapsed, long UnixMillisecon
 }
 
 /// <summary>A pure state machine. No clock, I/O, task or lock: same inputs, same effects.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IStateMachine
+internal interface IStateMachine
 {
     void Handle(Signal signal, ClockReading now, Outbox outbox);
 }
 
 /// <summary>The effects of one step, in order.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Outbox
+internal sealed class Outbox
 {
     private readonly List<Effect> _effects = [];
 
@@ -65,8 +61,7 @@ public sealed class Outbox
 /// Thrown when an invariant is broken: a bug in this node, never a peer's fault. The state machine
 /// restarts.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class InvariantException(string message)
+internal sealed class InvariantException(string message)
     : InvalidOperationException($"BUG! {message}");
 
 /// <summary>Assertions that stay on in production, because they guard data.</summary>

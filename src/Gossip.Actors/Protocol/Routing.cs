@@ -1,11 +1,9 @@
-using System.ComponentModel;
 using System.Diagnostics;
 
 namespace Gossip.Actors.Protocol;
 
 /// <summary>Identifies a state machine: one per node, one per topic or one per link.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record MachineId
+internal abstract record MachineId
 {
     private MachineId()
     {
@@ -34,8 +32,7 @@ public abstract record MachineId
 /// Routing table from signals to state machines, shared by every runtime and the simulator.
 /// Recipients that no longer exist are skipped.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class Routing
+internal static class Routing
 {
     /// <summary>A recipient that stands for every topic, or every session.</summary>
     public enum Everyone

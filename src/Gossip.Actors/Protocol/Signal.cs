@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 using Gossip.Actors.Wire;
 
 namespace Gossip.Actors.Protocol;
@@ -11,8 +10,7 @@ namespace Gossip.Actors.Protocol;
 /// <remarks>
 /// The node handles the signals that reach a stopped actor, so they are not logged as dead letters.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record Signal : Akka.Event.IDeadLetterSuppression
+internal abstract record Signal : Akka.Event.IDeadLetterSuppression
 {
     private Signal()
     {
@@ -613,8 +611,7 @@ public abstract record Signal : Akka.Event.IDeadLetterSuppression
 }
 
 /// <summary>Reason for a lookup of stored headers.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record LookupReason
+internal abstract record LookupReason
 {
     private LookupReason()
     {

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 
 namespace Gossip.Actors.Protocol;
 
@@ -7,8 +6,7 @@ namespace Gossip.Actors.Protocol;
 /// Latest state of a state machine, complete, so that the newest replaces the last. Status commands
 /// show it, and the node decides by it.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record StatusView
+internal abstract record StatusView
 {
     private StatusView()
     {
@@ -388,8 +386,7 @@ public sealed record LagView(string Did, long Behind, bool IsEqual, long Compare
 /// entries it brought first, those whose entries it is sent, and those of which it hears only that
 /// there is something new. Outside the mesh it gets none; comparisons tell it all.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record LaneView(string Did, bool IsInMesh, int First, int Entries, int Heads);
+internal sealed record LaneView(string Did, bool IsInMesh, int First, int Entries, int Heads);
 
 /// <summary>
 /// A peer that was silent for longer than the threshold, since when (Unix milliseconds), and

@@ -1,13 +1,10 @@
-using System.ComponentModel;
-
 namespace Gossip.Actors.Storage;
 
 /// <summary>
 /// Ownership of a data directory, by a lock file that is held while this object lives. Two nodes in
 /// one directory would write two histories of one log. The system frees the lock after a crash.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class DataDirectory : IDisposable
+internal sealed class DataDirectory : IDisposable
 {
     public const string LockFile = "node.lock";
 

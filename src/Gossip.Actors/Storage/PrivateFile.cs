@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.ComponentModel;
 using System.Text;
 using Gossip.Actors.Diagnostics;
 using Microsoft.Win32.SafeHandles;
@@ -7,8 +6,7 @@ using Microsoft.Win32.SafeHandles;
 namespace Gossip.Actors.Storage;
 
 /// <summary>A file that users other than its owner could read, change or replace.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class FileExposedException(string message) : IOException(message)
+internal sealed class FileExposedException(string message) : IOException(message)
 {
     /// <summary>Whether the file itself is private, but others can write to its folder.</summary>
     internal bool IsCausedByFolder { get; init; }
@@ -19,8 +17,7 @@ public sealed class FileExposedException(string message) : IOException(message)
 /// is not read, nor one in a folder where other users could replace it. On Linux, a file that
 /// root owns may also be readable by its group, as Kubernetes and systemd provide secrets.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class PrivateFile
+internal static class PrivateFile
 {
     internal const char ByteOrderMark = '\uFEFF';
 

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 using Gossip.Actors.Protocol;
 
 namespace Gossip.Actors.Storage;
@@ -8,8 +7,7 @@ namespace Gossip.Actors.Storage;
 /// Reads the response to a pull request, one page at most: proofs, then entries and headers in log
 /// and seq order. A request that repeats itself costs no more than that page.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class PullPageReader
+internal static class PullPageReader
 {
     /// <summary>
     /// Limits the page by bytes, and wanted entries also by number; an entry larger than a page is

@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.ComponentModel;
 
 namespace Gossip.Actors.Diagnostics;
 
@@ -7,8 +6,7 @@ namespace Gossip.Actors.Diagnostics;
 /// Formats the commands that messages suggest, so that they can be pasted into a POSIX shell
 /// whatever names and paths they contain.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class ShellCommand
+internal static class ShellCommand
 {
     private const string EndOfOptions = " -- ";
 

@@ -9,7 +9,7 @@ namespace Gossip.Actors.Transport;
 /// <summary>
 /// Transport over TCP and mutual TLS: a peer's DID is the key of its certificate.
 /// </summary>
-public sealed class TcpTransport(
+internal sealed class TcpTransport(
     P256Signer keys,
     GossipTimeoutOptions times,
     GossipLimitOptions sizes,

@@ -88,4 +88,4 @@ public sealed record EntryDiagnosis(
 }
 
 /// <summary>Entries of one log that a node lacks, and why it lacks the first of them.</summary>
-public sealed record MissingEntries(LogId Log, IntervalSet Slots, EntryDiagnosis Diagnosis);
+internal sealed record MissingEntries(LogId Log, IntervalSet Slots, EntryDiagnosis Diagnosis);

@@ -10,7 +10,7 @@ namespace Gossip.Actors.Trust;
 /// One payload of <see cref="SystemTopic.Trust"/>: the entry's author trusts this subject so much.
 /// The entry's signature covers it.
 /// </summary>
-public sealed record Attestation(Did Subject, TrustWeight Weight, string Note)
+internal sealed record Attestation(Did Subject, TrustWeight Weight, string Note)
 {
     /// <summary>Bytes of UTF-8: a sentence that gives the reason.</summary>
     public const int NoteBytesMax = 128;

@@ -22,7 +22,7 @@ public readonly record struct Score : IComparable<Score>
     public double Value => Trillionths / (double)Full;
 
     /// <exception cref="ArgumentOutOfRangeException">Not 0 to 10^12.</exception>
-    public static Score OfTrillionths(long trillionths) => trillionths is >= 0 and <= Full
+    internal static Score OfTrillionths(long trillionths) => trillionths is >= 0 and <= Full
         ? new(trillionths)
         : throw new ArgumentOutOfRangeException(
             nameof(trillionths), trillionths, $"A score must be from 0 to {Full} trillionths.");

@@ -4,7 +4,7 @@ namespace Gossip.Actors.Trust;
 /// Classes of scores, from the lowest; the thresholds are options. The names are those of the
 /// Intercooperative Network.
 /// </summary>
-public enum TrustClass
+internal enum TrustClass
 {
     Isolated,
     Known,

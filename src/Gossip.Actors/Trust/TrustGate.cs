@@ -12,7 +12,7 @@ namespace Gossip.Actors.Trust;
 /// <param name="MembersMax">
 /// Limit for members; the most trusted come first. Each admission is an entry that stays for ever.
 /// </param>
-public sealed record TrustGateOptions(
+internal sealed record TrustGateOptions(
     Score MinTrust, Score Hysteresis = default, int MembersMax = 4096)
 {
     /// <summary>The lowest score with which a member stays.</summary>
@@ -24,16 +24,16 @@ public sealed record TrustGateOptions(
 /// Member of a gated topic. Members by other rights than trust (the owner, a delegate, an identity
 /// that the owner invited) stay whatever the score.
 /// </summary>
-public sealed record GateMember(Did Who, bool IsByTrust = true);
+internal sealed record GateMember(Did Who, bool IsByTrust = true);
 
 /// <summary>Identities to admit, the most trusted first, and members to remove, by DID.</summary>
-public sealed record GateDecision(ImmutableArray<Did> Admit, ImmutableArray<GateMember> Close)
+internal sealed record GateDecision(ImmutableArray<Did> Admit, ImmutableArray<GateMember> Close)
 {
     public bool IsNothing => Admit.IsEmpty && Close.IsEmpty;
 }
 
 /// <summary>Decides which identities a topic's gate admits, and which members it removes.</summary>
-public static class TrustGate
+internal static class TrustGate
 {
     /// <param name="rules">The topic's.</param>
     /// <param name="members">The current members.</param>

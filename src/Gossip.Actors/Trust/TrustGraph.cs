@@ -10,7 +10,7 @@ namespace Gossip.Actors.Trust;
 /// scores depend. After a key rotation the attestations by and about the old key apply to the new
 /// one, unless there are some by or about the new key itself.
 /// </summary>
-public sealed class TrustGraph
+internal sealed class TrustGraph
 {
     /// <summary>
     /// Number of viewpoints, the last ones used, whose scores stay whole when not everything fits.

@@ -22,7 +22,7 @@ public readonly record struct TrustWeight : IComparable<TrustWeight>
     public double Value => Millionths / (double)One;
 
     /// <exception cref="ArgumentOutOfRangeException">Not 0 to 1,000,000.</exception>
-    public static TrustWeight OfMillionths(int millionths) => millionths is >= 0 and <= One
+    internal static TrustWeight OfMillionths(int millionths) => millionths is >= 0 and <= One
         ? new(millionths)
         : throw new ArgumentOutOfRangeException(
             nameof(millionths), millionths, $"A weight must be from 0 to {One} millionths.");

@@ -1,12 +1,10 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 using Gossip.Actors.Protocol;
 
 namespace Gossip.Actors.Wire;
 
 /// <summary>Content of a frame: a message, or the reason why there is none.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record DecodeResult
+internal abstract record DecodeResult
 {
     private DecodeResult()
     {

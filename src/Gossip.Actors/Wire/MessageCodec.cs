@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 using Gossip.Actors.Protocol;
 
 namespace Gossip.Actors.Wire;
@@ -8,8 +7,7 @@ namespace Gossip.Actors.Wire;
 /// Encodes and decodes messages. Pure: no I/O, no clock, and nothing a peer sends can make it
 /// throw. Signatures are not checked here, but before an entry is stored.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class MessageCodec
+internal static class MessageCodec
 {
     /// <summary>Encodes a message. Before the peer's hello the names are null.</summary>
     public static byte[] Encode(GossipMessage message, TopicTokens? names) =>

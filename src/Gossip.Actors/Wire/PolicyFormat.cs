@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 using System.Text;
 using Gossip.Actors.Protocol;
@@ -7,8 +6,7 @@ using Google.Protobuf;
 namespace Gossip.Actors.Wire;
 
 /// <summary>Encodes and decodes changes of policy: the data of a policy entry's payload.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class PolicyFormat
+internal static class PolicyFormat
 {
     /// <summary>Protobuf fields of the longest revocation, nested ones included.</summary>
     private const int FieldsMax = 8 * PolicyChange.Revocation.LogsMax

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Gossip.Actors.Protocol;
 
 namespace Gossip.Actors.Wire;
@@ -7,8 +6,7 @@ namespace Gossip.Actors.Wire;
 /// Tokens that name topics on one link, made from both hellos' nonces. Only topics that this node
 /// carries have one, so their number is bounded.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class TopicTokens(Nonce own, Nonce peer)
+internal sealed class TopicTokens(Nonce own, Nonce peer)
 {
     private readonly Dictionary<TopicId, TopicToken> _tokens = [];
     private readonly Dictionary<TopicToken, TopicId> _topics = [];

@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace Gossip.Actors.Wire;
 
 /// <summary>Limits for one message. Senders stay below, receivers refuse what is above.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class WireLimits
+internal static class WireLimits
 {
     /// <summary>
     /// Ranges in a log digest or want. A sender with more sends the lowest: the others are

@@ -7,7 +7,7 @@ namespace Gossip.Simulation.Commands;
 /// <summary>
 /// Does what is asked. Exit 0 when all held, 1 when a seed failed, 2 when it is not understood.
 /// </summary>
-public static class CommandLine
+internal static class CommandLine
 {
     public static async Task<int> RunAsync(string[] args, TextWriter output, TextWriter errors)
     {

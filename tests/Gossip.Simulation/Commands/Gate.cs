@@ -1,7 +1,7 @@
 namespace Gossip.Simulation.Commands;
 
 /// <summary>A figure of a scenario, and how high it may be by number of nodes.</summary>
-public sealed record Gate(
+internal sealed record Gate(
     string Scenario, string Figure, params (int Nodes, double Highest)[] Bounds)
 {
     private static readonly int[] Sizes = [25, 100, 1000, 5000];

@@ -5,7 +5,7 @@ using System.Text.Json.Nodes;
 namespace Gossip.Simulation.Commands;
 
 /// <summary>Plays what the gates are about, and prints each figure with its bound.</summary>
-public static class GateTable
+internal static class GateTable
 {
     /// <summary>Larger networks are played with the first seed alone.</summary>
     private const int ManySeedsMax = 100;

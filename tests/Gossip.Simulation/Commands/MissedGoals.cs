@@ -4,7 +4,7 @@ namespace Gossip.Simulation.Commands;
 /// The gates whose goal the protocol does not reach. Each has its measured value, rounded up, as
 /// its bound, so that it still catches a regression. Lower a bound when its figure improves.
 /// </summary>
-public static class MissedGoals
+internal static class MissedGoals
 {
     private static readonly Dictionary<(string Scenario, int Nodes, string Figure), double> Bounds =
         new()

@@ -3,7 +3,7 @@ using System.Globalization;
 namespace Gossip.Simulation.Commands;
 
 /// <summary>What is asked of the simulator, as the command line says it.</summary>
-public sealed record Options
+internal sealed record Options
 {
     public const string Usage = """
         usage: Gossip.Simulation

@@ -6,7 +6,7 @@ using Gossip.Simulation.Scenarios;
 namespace Gossip.Simulation.Commands;
 
 /// <summary>How did all the seeds end, in one JSON object?</summary>
-public sealed class Report(Options options, Outcome[] outcomes, TimeSpan wall)
+internal sealed class Report(Options options, Outcome[] outcomes, TimeSpan wall)
 {
     private IEnumerable<Outcome> Failed => outcomes.Where(o => o.Failure is not null);
 

@@ -5,7 +5,7 @@ using Gossip.Simulation.Scenarios;
 namespace Gossip.Simulation.Commands;
 
 /// <summary>Plays seeds, one after the other, in this process.</summary>
-public static class Worker
+internal static class Worker
 {
     public static Outcome[] Run(Options options) =>
         [.. Enumerable.Range(options.First, options.Seeds).Select(seed => Run(options, seed))];

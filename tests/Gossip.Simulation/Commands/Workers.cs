@@ -10,7 +10,7 @@ namespace Gossip.Simulation.Commands;
 /// Plays seeds in several processes, each of which takes the next seed as soon as it has ended one.
 /// A process that dies fails the seed that it played, and a new one goes on.
 /// </summary>
-public static class Workers
+internal static class Workers
 {
     /// <summary>In this process, if one is enough.</summary>
     public static async Task<Outcome[]> PlayAsync(Options options, TextWriter errors) =>

@@ -5,7 +5,7 @@ using Gossip.Actors.Storage;
 namespace Gossip.Simulation;
 
 /// <summary>How does a disk behave for now?</summary>
-public enum DiskMood
+internal enum DiskMood
 {
     Honest,
 
@@ -28,7 +28,7 @@ public enum DiskMood
 /// What survives a crash? A store whose commits take time; the one under way at a crash may or may
 /// not have happened. A lying disk loses commits that it called durable.
 /// </summary>
-public sealed class SimulatedDisk(Cluster cluster, int node)
+internal sealed class SimulatedDisk(Cluster cluster, int node)
 {
     private static readonly TimeSpan SyncMean = TimeSpan.FromSeconds(1);
 

@@ -6,7 +6,7 @@ namespace Gossip.Simulation;
 /// A bug put in on purpose, from outside: around a machine, or in what its disk answers. A
 /// simulator that does not find it is worth nothing.
 /// </summary>
-public class Mutation
+internal class Mutation
 {
     public static readonly Mutation None = new();
 

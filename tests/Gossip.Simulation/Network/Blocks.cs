@@ -1,7 +1,7 @@
 namespace Gossip.Simulation;
 
 /// <summary>Something that keeps frames from going some ways, until it is lifted.</summary>
-public sealed class Block(IReadOnlyList<(int From, int To)> ways)
+internal sealed class Block(IReadOnlyList<(int From, int To)> ways)
 {
     public IReadOnlyList<(int From, int To)> Ways => ways;
 
@@ -9,7 +9,7 @@ public sealed class Block(IReadOnlyList<(int From, int To)> ways)
 }
 
 /// <summary>Which ways are closed? Blocks may overlap: a way is open when none is left.</summary>
-public sealed class Blocks(int nodes)
+internal sealed class Blocks(int nodes)
 {
     private int[] _closed = []; // Most runs of many nodes close none.
 

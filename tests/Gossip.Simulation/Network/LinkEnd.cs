@@ -3,7 +3,7 @@ using Gossip.Actors.Protocol;
 namespace Gossip.Simulation;
 
 /// <summary>One end of a connection: whose it is, and what that node calls it.</summary>
-public sealed class LinkEnd(SimulatedNode node, Link link)
+internal sealed class LinkEnd(SimulatedNode node, Link link)
 {
     public SimulatedNode Node => node;
 

@@ -8,7 +8,7 @@ namespace Gossip.Simulation;
 /// send class, then a window of bytes on the wire at a rate, then a reader that stops without
 /// credit. In order and whole until it breaks; where gossip is loose, its frames are datagrams.
 /// </summary>
-public sealed class Pipe(Cluster cluster, LinkEnd from)
+internal sealed class Pipe(Cluster cluster, LinkEnd from)
 {
     /// <summary>The payload of a TCP segment on Ethernet.</summary>
     private const int PacketBytes = 1448;

@@ -6,7 +6,7 @@ namespace Gossip.Simulation;
 /// Who can reach whom, and how long does it take? Opens and breaks links between nodes; each way
 /// of a link is a <see cref="Pipe"/>.
 /// </summary>
-public sealed class SimulatedNetwork(Cluster cluster)
+internal sealed class SimulatedNetwork(Cluster cluster)
 {
     private readonly List<LinkEnd> _ends = [];
     private readonly List<Block> _standing = [];

@@ -4,7 +4,7 @@ using Gossip.Actors.Runtime;
 namespace Gossip.Simulation;
 
 /// <summary>One machine, the signals that wait for it, and the bytes it owes to readers.</summary>
-public sealed class Inbox(MachineId id, IStateMachine stateMachine, long generation)
+internal sealed class Inbox(MachineId id, IStateMachine stateMachine, long generation)
 {
     public MachineId Id => id;
 
@@ -25,7 +25,7 @@ public sealed class Inbox(MachineId id, IStateMachine stateMachine, long generat
 /// Who goes next in one node? Each machine hears its signals in the order they were told; which
 /// machine goes next is drawn, as threads would race.
 /// </summary>
-public sealed class Inboxes(Draw draw, Action<Signal> deadLetter)
+internal sealed class Inboxes(Draw draw, Action<Signal> deadLetter)
 {
     private readonly Dictionary<MachineId, Inbox> _all = [];
     private readonly List<Inbox> _ready = [];

@@ -6,7 +6,7 @@ namespace Gossip.Simulation;
 /// <summary>
 /// What came out of one node, over all its restarts: answers, counters, views, credit.
 /// </summary>
-public sealed class NodeRecord
+internal sealed class NodeRecord
 {
     private readonly Dictionary<Counter, long> _tallies = [];
     private readonly Dictionary<RefusalCode, long> _refusals = [];

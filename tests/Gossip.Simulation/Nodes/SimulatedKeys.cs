@@ -7,7 +7,7 @@ namespace Gossip.Simulation;
 /// <summary>
 /// Who signed, when a seed must fix every byte? Anybody could forge these; no simulated node does.
 /// </summary>
-public sealed class SimulatedKeys(int number) : ISigner
+internal sealed class SimulatedKeys(int number) : ISigner
 {
     public Did Self { get; } = Did.FromKey(
         [2, .. SHA256.HashData(Encoding.UTF8.GetBytes($"simulated key {number}"))]);

@@ -6,7 +6,7 @@ namespace Gossip.Simulation;
 /// <content>
 /// One step of one machine, and what follows from it: the simulator's switchboard.
 /// </content>
-public sealed partial class SimulatedNode
+internal sealed partial class SimulatedNode
 {
     private readonly Outbox _outbox = new();
     private bool _isDraining;

@@ -4,7 +4,7 @@ using Gossip.Actors.Storage;
 namespace Gossip.Simulation;
 
 /// <content>What a user of the node would do and see.</content>
-public sealed partial class SimulatedNode
+internal sealed partial class SimulatedNode
 {
     /// <summary>Publishes, and lets time pass until it is durable.</summary>
     public Receipt PublishAndWait(string topic, params byte[][] payloads) =>

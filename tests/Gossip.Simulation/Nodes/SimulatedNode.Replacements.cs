@@ -5,7 +5,7 @@ using Gossip.Actors.Storage;
 namespace Gossip.Simulation;
 
 /// <content>Another machine takes this node's address, or an earlier one returns to it.</content>
-public sealed partial class SimulatedNode
+internal sealed partial class SimulatedNode
 {
     private readonly Queue<Machine> _retired = [];
 

@@ -7,7 +7,7 @@ namespace Gossip.Simulation;
 /// What the runtime's supervisor does: a machine that fails comes back after a while, as a new
 /// generation that knows only what the store holds, while its siblings state their facts again.
 /// </content>
-public sealed partial class SimulatedNode
+internal sealed partial class SimulatedNode
 {
     private static readonly TimeSpan BackoffMin = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan BackoffMax = TimeSpan.FromSeconds(5);

@@ -8,7 +8,7 @@ namespace Gossip.Simulation;
 /// What would a real node do? Runs the very machines of the library and performs their effects, in
 /// virtual time, over a simulated network and disk.
 /// </summary>
-public sealed partial class SimulatedNode
+internal sealed partial class SimulatedNode
 {
     private readonly Cluster _cluster;
     private readonly Inboxes _inboxes;

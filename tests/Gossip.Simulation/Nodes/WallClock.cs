@@ -4,7 +4,7 @@ namespace Gossip.Simulation;
 /// What does one node's wall clock show? Wrong by its own amount, and it may jump either way;
 /// the monotonic time of its timers goes on undisturbed.
 /// </summary>
-public sealed class WallClock(Cluster cluster)
+internal sealed class WallClock(Cluster cluster)
 {
     private TimeSpan _skew;
     private bool _hasStarted;

@@ -8,7 +8,7 @@ namespace Gossip.Simulation.Scenarios;
 /// for 90 seconds. A node that delivers nothing for a minute, although a connected peer has more,
 /// must report it. After healing, no node may report anything.
 /// </summary>
-public sealed class DeliveryHealth : Scenario
+internal sealed class DeliveryHealth : Scenario
 {
     private const int FaultSeconds = 90;
     private const int SilentSecondsMax = 60;

@@ -8,7 +8,7 @@ namespace Gossip.Simulation.Scenarios;
 /// publish while links, nodes, disks and clocks break (safety); then faults end on a core, the rest
 /// stays dead, and the core must agree within ten seconds (liveness).
 /// </summary>
-public sealed class FaultMix(Storm storm) : Scenario
+internal sealed class FaultMix(Storm storm) : Scenario
 {
     public Script ScriptOf(int nodes, int seed) => storm.Draw(nodes, seed);
 

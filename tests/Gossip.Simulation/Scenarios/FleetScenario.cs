@@ -7,7 +7,7 @@ namespace Gossip.Simulation.Scenarios;
 /// A hub of two nodes with its sites, which have only their preset and the hub's addresses and
 /// keys. It checks the promises of a fleet, and measures what an idle site costs the hub.
 /// </summary>
-public sealed class FleetScenario : Scenario
+internal sealed class FleetScenario : Scenario
 {
     private const int HubNodes = 2;
     private const int SalesPerSite = 3;

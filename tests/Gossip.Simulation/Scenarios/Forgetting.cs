@@ -9,7 +9,7 @@ namespace Gossip.Simulation.Scenarios;
 /// show the same root, deliver the same from the highest floor on, and everything where somebody
 /// kept it; and nobody asks for anything again.
 /// </summary>
-public sealed class Forgetting : Scenario
+internal sealed class Forgetting : Scenario
 {
     private const string Topic = "t";
     private const int Entries = 3300;

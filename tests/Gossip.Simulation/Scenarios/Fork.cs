@@ -7,7 +7,7 @@ namespace Gossip.Simulation.Scenarios;
 /// What if an author shows two faces? Nodes 0 and 1 write one log with different entries, each to
 /// half of the cluster; once the halves meet, the log must be closed at one slot everywhere.
 /// </summary>
-public sealed class Fork : Scenario
+internal sealed class Fork : Scenario
 {
     private const string Topic = "t";
     private static readonly TimeSpan AgreeWithin = TimeSpan.FromSeconds(60);

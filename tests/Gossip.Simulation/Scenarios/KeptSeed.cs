@@ -7,7 +7,7 @@ namespace Gossip.Simulation.Scenarios;
 /// A seed that failed once, for good reason, and must never fail again. They stand in
 /// failed-seeds.txt: scenario, nodes, seed, why.
 /// </summary>
-public sealed record KeptSeed(string Scenario, int Nodes, int Seed, string Why)
+internal sealed record KeptSeed(string Scenario, int Nodes, int Seed, string Why)
 {
     public static IReadOnlyList<KeptSeed> All { get; } = [.. Read()];
 

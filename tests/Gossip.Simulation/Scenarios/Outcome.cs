@@ -3,7 +3,7 @@ using System.Collections.Immutable;
 namespace Gossip.Simulation.Scenarios;
 
 /// <summary>How did one seed of a scenario end? Travels between processes as JSON.</summary>
-public sealed record Outcome
+internal sealed record Outcome
 {
     public required int Seed { get; init; }
 

@@ -8,7 +8,7 @@ namespace Gossip.Simulation.Scenarios;
 /// owner invites and revokes on one, a delegate on the other; nodes crash. In the end everybody who
 /// may read holds the same entries, under the same root, and nobody else has got one since.
 /// </summary>
-public sealed class PolicyChanges : Scenario
+internal sealed class PolicyChanges : Scenario
 {
     private static readonly TimeSpan AgreeWithin = TimeSpan.FromSeconds(60);
 

@@ -6,7 +6,7 @@ namespace Gossip.Simulation.Scenarios;
 /// Counts the intervals until rounds alone make a network equal in which every node wrote in every
 /// topic. There should be at most 2 × diameter + ⌈log2 N⌉ in 99 % of seeds, never twice as many.
 /// </summary>
-public sealed class RoundsAlone(Func<int, Random, IEnumerable<int>> dialsOf) : Scenario
+internal sealed class RoundsAlone(Func<int, Random, IEnumerable<int>> dialsOf) : Scenario
 {
     /// <summary>Each node is connected with the one before it.</summary>
     public static RoundsAlone Line { get; } = new((node, _) => node == 0 ? [] : [node - 1]);

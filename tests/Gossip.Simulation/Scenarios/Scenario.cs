@@ -3,7 +3,7 @@ using Gossip.Actors.Storage;
 namespace Gossip.Simulation.Scenarios;
 
 /// <summary>One run under one seed: its world, as soon as there is one, and its figures.</summary>
-public sealed class Trial(int nodes, int seed, Mutation mutation)
+internal sealed class Trial(int nodes, int seed, Mutation mutation)
 {
     public int Nodes => nodes;
 
@@ -28,7 +28,7 @@ public sealed class Trial(int nodes, int seed, Mutation mutation)
 }
 
 /// <summary>What is simulated, and what must hold at the end?</summary>
-public abstract class Scenario
+internal abstract class Scenario
 {
     public static IReadOnlyDictionary<string, Scenario> All { get; } =
         new SortedDictionary<string, Scenario>(StringComparer.Ordinal)

@@ -10,7 +10,7 @@ namespace Gossip.Simulation.Scenarios;
 /// <param name="RoundTripMs">The round trip of an empty link.</param>
 /// <param name="Entries">The entries in each topic.</param>
 /// <param name="PayloadBytes">The size of each payload, which cannot be compressed.</param>
-public sealed record SlowBacklog(int Kilobits, int RoundTripMs, int Entries, int PayloadBytes)
+internal sealed record SlowBacklog(int Kilobits, int RoundTripMs, int Entries, int PayloadBytes)
 {
     private const string OtherTopic = "other";
 
@@ -165,6 +165,6 @@ public sealed record SlowBacklog(int Kilobits, int RoundTripMs, int Entries, int
 /// <param name="Disconnects">Sessions that ended.</param>
 /// <param name="Score">The most penalty points that any node gave.</param>
 /// <param name="RoundsFailed">Rounds that ended without a result.</param>
-public sealed record SlowCatchUp(
+internal sealed record SlowCatchUp(
     double Ratio, TimeSpan OtherTopic, long Copies, int Disconnects, double Score,
     long RoundsFailed);

@@ -4,7 +4,7 @@ namespace Gossip.Simulation.Scenarios;
 /// A node catches up over a slow link, with default settings. The seed chooses the rate, the round
 /// trip and the size of the entries, so that 96 seeds cover all combinations.
 /// </summary>
-public sealed class SlowLink : Scenario
+internal sealed class SlowLink : Scenario
 {
     private const int LargestPayload = 256 * 1024;
 

@@ -7,7 +7,7 @@ namespace Gossip.Simulation.Scenarios;
 /// What if a node comes back with an old copy of its store? It must take a new incarnation, whether
 /// its store notices, its peers show it, or it only learns after it wrote: then its log closes.
 /// </summary>
-public sealed class Stale : Scenario
+internal sealed class Stale : Scenario
 {
     private const string Topic = "t";
     private static readonly TimeSpan AgreeWithin = TimeSpan.FromSeconds(60);

@@ -8,7 +8,7 @@ namespace Gossip.Simulation.Scenarios;
 /// shows it, a new incarnation begins and no log forks. Where nothing can, the old log closes and
 /// its node publishes again in a new one, within five seconds after it is connected.
 /// </summary>
-public sealed class StaleRestore : Scenario
+internal sealed class StaleRestore : Scenario
 {
     private const string Topic = "t";
     private static readonly TimeSpan RecoveredWithin = TimeSpan.FromSeconds(5);

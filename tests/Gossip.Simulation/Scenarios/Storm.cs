@@ -7,7 +7,7 @@ namespace Gossip.Simulation.Scenarios;
 /// How bad can it get? The ranges that a seed draws its faults from, after TigerBeetle's VOPR
 /// (vopr.zig), as far as a node has such parts. A tick is 100 ms.
 /// </summary>
-public sealed record Storm
+internal sealed record Storm
 {
     public static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(100);
 

@@ -3,7 +3,7 @@ using System.Globalization;
 namespace Gossip.Simulation.Scripts;
 
 /// <summary>How are faults spelled? As name=value, what is not named stays quiet.</summary>
-public static class FaultWords
+internal static class FaultWords
 {
     public static Faults Read(Words words)
     {
@@ -69,7 +69,7 @@ public static class FaultWords
 }
 
 /// <summary>How are things written in scripts and traces?</summary>
-public static class Spelled
+internal static class Spelled
 {
     public static string Time(TimeSpan time) => string.Create(
         CultureInfo.InvariantCulture, $"{Math.Round(time.TotalMilliseconds)}ms");

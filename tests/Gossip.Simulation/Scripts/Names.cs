@@ -6,7 +6,7 @@ namespace Gossip.Simulation.Scripts;
 /// What do people call a log? The number of its author's node, and a letter per incarnation in the
 /// order they are met: 0a, 0b, 1a.
 /// </summary>
-public sealed class Names(Cluster cluster)
+internal sealed class Names(Cluster cluster)
 {
     private readonly Dictionary<LogId, string> _logs = [];
     private readonly Dictionary<Did, int> _incarnations = [];

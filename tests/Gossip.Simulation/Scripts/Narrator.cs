@@ -4,7 +4,7 @@ using Gossip.Actors.Protocol;
 namespace Gossip.Simulation.Scripts;
 
 /// <summary>What can be told of a running world?</summary>
-public enum Tale
+internal enum Tale
 {
     Commits,
     Acks,
@@ -25,7 +25,7 @@ public enum Tale
 /// <summary>
 /// What happened, in words? One line for each thing of the kinds that are shown, with its time.
 /// </summary>
-public sealed class Narrator
+internal sealed class Narrator
 {
     private readonly Cluster _cluster;
 

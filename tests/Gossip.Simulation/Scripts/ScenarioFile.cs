@@ -8,7 +8,7 @@ namespace Gossip.Simulation.Scripts;
 /// up to a blank line.
 /// Source: the interaction tests of etcd's raft.
 /// </summary>
-public static class ScenarioFile
+internal static class ScenarioFile
 {
     private const string Rule = "----";
 

@@ -7,7 +7,7 @@ namespace Gossip.Simulation.Scripts;
 /// waits for it. The same words stand in scenario files, in what a seed draws, and in what is left
 /// of a failing schedule after shrinking.
 /// </summary>
-public sealed record Script(ImmutableArray<string> Settings, ImmutableArray<string> Acts)
+internal sealed record Script(ImmutableArray<string> Settings, ImmutableArray<string> Acts)
 {
     public IEnumerable<string> Lines => [.. Settings, .. Acts];
 

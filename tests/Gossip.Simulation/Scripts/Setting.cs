@@ -3,7 +3,7 @@ using Gossip.Actors;
 namespace Gossip.Simulation.Scripts;
 
 /// <summary>How is the world set before the first act? The opening lines of a script.</summary>
-public sealed class Setting
+internal sealed class Setting
 {
     /// <summary>Two faces of one author begin the same log: this incarnation.</summary>
     public const ulong SharedIncarnation = 42;
@@ -125,7 +125,7 @@ public sealed class Setting
 }
 
 /// <summary>Whom does a node dial?</summary>
-public static class Dials
+internal static class Dials
 {
     public static IEnumerable<int> Of(string kind, int node, int nodes) => kind switch
     {

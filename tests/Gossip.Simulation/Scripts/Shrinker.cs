@@ -4,14 +4,15 @@ using Gossip.Simulation.Scenarios;
 namespace Gossip.Simulation.Scripts;
 
 /// <summary>What is left of a script that fails, and how it fails.</summary>
-public sealed record Shrunk(Script Script, string Failure, int Tries);
+internal sealed record Shrunk(Script Script, string Failure, int Tries);
 
 /// <summary>
 /// What does it take to fail? Leaves out nodes, faults and acts as long as the script still breaks
 /// the same rule.
 /// Source: Zeller, Hildebrandt 2002, delta debugging (ddmin), over lines.
 /// </summary>
-public sealed partial class Shrinker(Mutation mutation, Action<string> progress, int triesMax = 600)
+internal sealed partial class Shrinker(
+    Mutation mutation, Action<string> progress, int triesMax = 600)
 {
     private int _tries;
     private string _rule = "";

@@ -5,7 +5,7 @@ using Gossip.Actors.Protocol;
 namespace Gossip.Simulation.Scripts;
 
 /// <content>What can be done to nodes, disks, clocks and ways.</content>
-public sealed partial class Stage
+internal sealed partial class Stage
 {
     private readonly Dictionary<int, ImmutableArray<TopicCommit>> _backups = [];
     private int _replacements;

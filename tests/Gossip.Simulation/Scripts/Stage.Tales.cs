@@ -1,7 +1,7 @@
 namespace Gossip.Simulation.Scripts;
 
 /// <content>What is told of it.</content>
-public sealed partial class Stage
+internal sealed partial class Stage
 {
     private Narrator? _narrator;
 

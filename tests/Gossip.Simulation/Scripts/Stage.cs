@@ -5,7 +5,7 @@ namespace Gossip.Simulation.Scripts;
 /// <summary>
 /// Does what a script says, line by line. The world is built when the first act comes.
 /// </summary>
-public sealed partial class Stage
+internal sealed partial class Stage
 {
     private readonly Setting _setting = new();
     private readonly Mutation _mutation;

@@ -3,10 +3,10 @@ using System.Globalization;
 namespace Gossip.Simulation.Scripts;
 
 /// <summary>A line of a script that cannot be understood.</summary>
-public sealed class ScriptException(string message) : FormatException(message);
+internal sealed class ScriptException(string message) : FormatException(message);
 
 /// <summary>One line of a script, word by word; quotes hold a word together.</summary>
-public sealed class Words
+internal sealed class Words
 {
     private readonly List<string> _words;
     private readonly string _line;

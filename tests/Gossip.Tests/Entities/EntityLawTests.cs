@@ -76,7 +76,7 @@ public sealed class EntityLawTests
     {
         private static long _calls;
 
-        protected override Notes Apply(Notes state, Note change, EventContext context) =>
+        protected internal override Notes Apply(Notes state, Note change, EventContext context) =>
             state with { Sum = new(Interlocked.Increment(ref _calls)) };
     }
 

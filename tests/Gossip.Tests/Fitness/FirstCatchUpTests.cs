@@ -323,7 +323,7 @@ public sealed class FirstCatchUpTests : IAsyncLifetime
     {
         public ManualResetEventSlim? Hold { get; init; }
 
-        protected override Notes Apply(Notes state, Note change, EventContext context)
+        protected internal override Notes Apply(Notes state, Note change, EventContext context)
         {
             Hold?.Wait(Deadline);
             return base.Apply(state, change, context);

@@ -88,7 +88,7 @@ public sealed class FrameAttackTests
     [InlineData("version", GoodbyeCode.WrongVersion, "version-wrong")]
     [InlineData("network", GoodbyeCode.WrongNetwork, "network-wrong")]
     [InlineData("identity", GoodbyeCode.WrongIdentity, "identity-wrong")]
-    public async Task A_hello_that_does_not_fit_is_answered_with_the_reason(
+    internal async Task A_hello_that_does_not_fit_is_answered_with_the_reason(
         string what, GoodbyeCode code, string refusal)
     {
         await using var siege = await Siege.BeginAsync();

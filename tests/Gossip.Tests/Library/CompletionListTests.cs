@@ -3,7 +3,10 @@ using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Text.RegularExpressions;
 using Gossip.Actors;
+using Gossip.Actors.Hosting;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.PublishSubscribe;
+using Gossip.Actors.Storage;
 using Gossip.Actors.Transport;
 
 namespace Gossip.Tests.Library;
@@ -26,59 +29,60 @@ public sealed partial class CompletionListTests
            select method,
     ];
 
-    private static IEnumerable<MemberInfo> Offered => NodeMembers.Where(m => !IsHidden(m));
+    /// <summary>What a custom store or transport implements, wraps or throws.</summary>
+    private static readonly Type[] Extensions =
+    [
+        typeof(IEntryStore), typeof(DelegatingStore), typeof(MemoryStore), typeof(SqliteStore),
+        typeof(PostgresStore), typeof(StoreException), typeof(ITransport),
+        typeof(TransportException),
+    ];
 
-    /// <summary>The pages for users, without those that list the names of old releases.</summary>
-    private static IEnumerable<string> Manual => SourceTree.Files
-        .Where(file => ManualPage().IsMatch(file)).Select(SourceTree.Read);
+    /// <summary>The names in the code of the pages for users.</summary>
+    private static readonly HashSet<string> Named =
+    [
+        .. from file in SourceTree.Files
+           where ManualPage().IsMatch(file)
+           from code in Find(Code(), SourceTree.Read(file))
+           from name in Find(TypeName(), code)
+           select name,
+    ];
 
     [Fact]
-    public void A_node_offers_at_most_60_names() =>
-        Assert.InRange(Offered.DistinctBy(member => member.Name).Count(), 1, 60);
+    public void A_node_offers_at_most_64_names() =>
+        Assert.InRange(NodeMembers.DistinctBy(member => member.Name).Count(), 1, 64);
 
     [Fact]
     public void The_reference_explains_exactly_the_names_that_a_node_offers() => Assert.Equal(
-        Offered.Select(member => member.Name).Distinct().Order(StringComparer.Ordinal),
+        NodeMembers.Select(member => member.Name).Distinct().Order(StringComparer.Ordinal),
         Find(ExplainedName(), SourceTree.Read("docs/reference/node.md"))
             .Order(StringComparer.Ordinal));
 
     [Fact]
-    public void The_manual_calls_no_hidden_member_of_a_node() => Assert.Empty(
-        NodeMembers.Where(IsHidden).Select(member => member.Name)
-            .Intersect(Manual.SelectMany(page => Find(NodeCall(), page))));
-
-    [Fact]
-    public void Hidden_members_of_a_node_compile_without_a_warning() =>
-        Assert.DoesNotContain(NodeMembers, member => member.IsDefined(typeof(ObsoleteAttribute)));
-
-    [Fact]
-    public void A_type_of_the_protocol_is_offered_only_if_a_documented_call_needs_it()
+    public void A_type_is_public_only_if_a_page_or_a_visible_signature_needs_it()
     {
-        var named = Manual.SelectMany(page => Find(Code(), page))
-            .SelectMany(code => Find(TypeName(), code)).ToHashSet();
-        var visible = Exported.Where(type => !type.IsNested && !IsHidden(type)).ToList();
-        var documented = visible.Where(type => named.Contains(type.Name.Split('`')[0]));
+        // An error message names the first type, and the mediator answers with the second.
+        Type[] others =
+        [
+            typeof(HostedGossip), typeof(UnsubscribeAck), .. Extensions,
+            .. typeof(Mqtt.MqttListener).GetMembers().SelectMany(TypesOf).SelectMany(WithArguments),
+        ];
+        var documented = Exported.Where(type => type.IsDefined(typeof(ExtensionAttribute))
+            || Named.Contains(type.Name.Split('`')[0].Replace("Attribute", "")));
 
-        var needed = FindReachable(documented.Concat(Offered.SelectMany(TypesOf)));
-
-        Assert.All(
-            visible.Where(type => type.Namespace == typeof(Did).Namespace),
-            type => Assert.True(needed.Contains(type), $"Hide or document {type.Name}."));
+        Assert.Empty(Exported.Except(FindReachable(documented.Concat(others))));
     }
 
     [Fact]
-    public void Everything_obsolete_is_hidden()
-    {
-        // The compiler marks the constructors of types with required members as obsolete.
-        var obsolete = Exported.SelectMany(type => type.GetMembers().Append(type))
-            .Where(member => member is not ConstructorInfo
-                && member.Module == typeof(GossipNode).Module
-                && member.IsDefined(typeof(ObsoleteAttribute)))
-            .ToArray();
+    public void A_type_is_hidden_only_if_custom_stores_or_transports_need_it() =>
+        Assert.Empty(Exported.Where(IsHidden).Except(FindReachable(Extensions)));
 
-        Assert.NotEmpty(obsolete);
-        Assert.All(obsolete, member => Assert.True(IsHidden(member)));
-    }
+    /// <summary>The configuration binder of .NET sets only public properties.</summary>
+    [Fact]
+    public void The_only_hidden_member_is_the_one_for_the_configuration_binder() => Assert.Equal(
+        [nameof(GossipOptions.BootstrapSection)],
+        Exported.SelectMany(type => type.GetMembers())
+            .Where(member => member.Module == typeof(GossipNode).Module && IsHidden(member))
+            .Select(member => member.Name));
 
     [Theory]
     [InlineData(typeof(TopicCommit))]
@@ -97,17 +101,20 @@ public sealed partial class CompletionListTests
         where IsHidden(used)
         select $"{type.Name}.{method.Name} uses {used.Name}");
 
-    /// <summary>Follows the signatures of all members that are not hidden.</summary>
+    /// <summary>Follows base types, and the signatures of public and protected members.</summary>
     private static HashSet<Type> FindReachable(IEnumerable<Type> roots)
     {
+        const BindingFlags All = BindingFlags.Public | BindingFlags.NonPublic
+            | BindingFlags.Instance | BindingFlags.Static;
         var reached = new HashSet<Type>();
         var open = new Queue<Type>(roots);
         while (open.TryDequeue(out var type))
         {
-            if (type.Module == typeof(GossipNode).Module && !IsHidden(type) && reached.Add(type))
+            if (type.Module == typeof(GossipNode).Module && type.IsVisible && reached.Add(type))
             {
-                var members = type.GetMembers().Where(member => !IsHidden(member));
-                members.SelectMany(TypesOf).ToList().ForEach(open.Enqueue);
+                type.GetMembers(All).SelectMany(TypesOf).Concat(type.GetInterfaces())
+                    .Concat([type.BaseType ?? type, type.DeclaringType ?? type])
+                    .SelectMany(WithArguments).ToList().ForEach(open.Enqueue);
             }
         }
 
@@ -117,9 +124,8 @@ public sealed partial class CompletionListTests
     private static IEnumerable<Type> TypesOf(MemberInfo member) => member switch
     {
         Type nested => [nested],
-        PropertyInfo property => WithArguments(property.PropertyType),
-        MethodInfo { IsSpecialName: false } method => method.GetParameters()
-            .Append(method.ReturnParameter).SelectMany(used => WithArguments(used.ParameterType)),
+        MethodInfo method when method.IsPublic || method.IsFamily || method.IsFamilyOrAssembly =>
+            method.GetParameters().Append(method.ReturnParameter).Select(p => p.ParameterType),
         _ => [],
     };
 
@@ -133,9 +139,6 @@ public sealed partial class CompletionListTests
     [GeneratedRegex(@"(?<=^\|[^|\n]*)`(\w+)`", RegexOptions.Multiline)]
     private static partial Regex ExplainedName();
 
-    [GeneratedRegex(@"[nN]ode\.(\w+)")]
-    private static partial Regex NodeCall();
-
     [GeneratedRegex("`+([^`]+)`+")]
     private static partial Regex Code();
 
@@ -143,7 +146,9 @@ public sealed partial class CompletionListTests
     private static partial Regex TypeName();
 
     private static IEnumerable<Type> WithArguments(Type type) =>
-        type.GenericTypeArguments.SelectMany(WithArguments).Append(type);
+        type.HasElementType ? WithArguments(type.GetElementType()!)
+        : type.GenericTypeArguments.SelectMany(WithArguments)
+            .Append(type.IsGenericType ? type.GetGenericTypeDefinition() : type);
 
     private static bool IsHidden(MemberInfo member) =>
         member.GetCustomAttribute<EditorBrowsableAttribute>(inherit: false)

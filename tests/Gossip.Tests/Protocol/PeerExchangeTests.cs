@@ -79,7 +79,7 @@ public sealed class PeerExchangeTests
         Assert.Equal(0, later[^1]);
     }
 
-    public static TheoryData<string, PeerRecord> NotBelieved => new()
+    public static TheoryData NotBelieved => new TheoryData<string, PeerRecord>
     {
         { "not signed", Records(9, 1)[0] with { Signature = new byte[64] } },
         { "of another network", ExchangeRig.Record(9, "node-9:1", network: "other") },
@@ -91,7 +91,7 @@ public sealed class PeerExchangeTests
 
     [Theory]
     [MemberData(nameof(NotBelieved))]
-    public void What_is_wrong_is_not_learned(string why, PeerRecord record)
+    internal void What_is_wrong_is_not_learned(string why, PeerRecord record)
     {
         var node = new ExchangeRig(1, [record]);
         Assert.True(node.Dialable.IsEmpty, why);

@@ -97,7 +97,7 @@ public sealed class SendQueueTests
     [Theory]
     [InlineData(SendPriority.Direct, SendPriority.Own)]
     [InlineData(SendPriority.Relayed, SendPriority.Direct)]
-    public void Requests_and_replication_get_equal_bytes(SendPriority large, SendPriority small)
+    internal void Requests_and_replication_get_equal_bytes(SendPriority large, SendPriority small)
     {
         var queue = new SendQueue(1_000_000);
         for (var i = 0; i < 100; i++)

@@ -139,7 +139,7 @@ public sealed class TrustScoreTests
     [InlineData(0.699999999999, TrustClass.Partner)]
     [InlineData(0.7, TrustClass.Federated)]
     [InlineData(1, TrustClass.Federated)]
-    public void A_class_begins_exactly_at_its_threshold(double score, TrustClass expected) =>
+    internal void A_class_begins_exactly_at_its_threshold(double score, TrustClass expected) =>
         Assert.Equal(expected, new GossipTrustOptions().ClassOf(Score.Of(score)));
 
     private static IEnumerable<(int From, int To)> Pairs =>

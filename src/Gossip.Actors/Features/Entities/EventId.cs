@@ -15,7 +15,7 @@ public readonly record struct EventId(UInt128 Log, long Seq, int Payload, int In
     : IComparable<EventId>
 {
     /// <summary>The first 16 bytes of a hash over the log's full name.</summary>
-    public static UInt128 LogOf(LogId log)
+    internal static UInt128 LogOf(LogId log)
     {
         ArgumentNullException.ThrowIfNull(log);
         Span<byte> name = stackalloc byte[LogId.Bytes];

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
 using System.Threading.Channels;
@@ -64,8 +63,7 @@ public static class ReplicatedEntities
 
     /// <summary>Returns an entity's state and newest events, for people.</summary>
     /// <exception cref="GossipException">entity-unknown, actor-parked.</exception>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public static Task<EntityReport> InspectEntityAsync(
+    internal static Task<EntityReport> InspectEntityAsync(
         this GossipNode node, TopicName topic, string type, string id,
         CancellationToken stop = default)
     {

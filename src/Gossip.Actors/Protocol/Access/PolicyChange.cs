@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 
 namespace Gossip.Actors.Protocol;
 
@@ -32,7 +31,7 @@ public enum PolicyRole
 public sealed record PolicyTerms
 {
     /// <summary>A score of 1 as it is encoded: in millionths.</summary>
-    public const int TrustUnit = 1_000_000;
+    internal const int TrustUnit = 1_000_000;
 
     /// <summary>Largest <see cref="Keep"/> in seconds, some 2,000 years: others are not read.
     /// </summary>
@@ -57,14 +56,12 @@ public sealed record PolicyTerms
 }
 
 /// <summary>Last slot that a revocation leaves of a log.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct LastSlot(LogId Log, long Seq);
+internal readonly record struct LastSlot(LogId Log, long Seq);
 
 /// <summary>
 /// Content of a policy log's entry: one change, since its id may name an invitation.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record PolicyChange
+internal abstract record PolicyChange
 {
     private PolicyChange()
     {
@@ -133,8 +130,7 @@ public abstract record PolicyChange
 }
 
 /// <summary>Command of a user to change a topic's policy, before it is signed.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record PolicyCommand
+internal abstract record PolicyCommand
 {
     private PolicyCommand()
     {

@@ -1,11 +1,9 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 
 namespace Gossip.Actors.Protocol;
 
 /// <summary>Identities that may read a topic, as far as this node knows its policy.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ReadAccess
+internal sealed class ReadAccess
 {
     /// <summary>
     /// For a public topic, and for one of which nothing is held yet, not even its policy.

@@ -20,8 +20,7 @@ public enum TopicScope
 /// Where the peer of a link is: whether it says that it is in this node's region, and whether its
 /// connection proved that it is a member.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct PeerLocality(bool IsInRegion, bool IsMember)
+internal readonly record struct PeerLocality(bool IsInRegion, bool IsMember)
 {
     /// <summary>The rule of scopes: whether a link to this peer may carry such a topic.</summary>
     public bool IsWithin(TopicScope scope) => scope switch

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 
 namespace Gossip.Actors.Protocol;
 
@@ -8,8 +7,7 @@ namespace Gossip.Actors.Protocol;
 /// peers, chosen by <see cref="PartnerSelection"/>; a new peer at once. With each peer at most one
 /// round of ours runs, and one of its own.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class AntiEntropy(GossipOptions options, Random random) : IStateMachine
+internal sealed class AntiEntropy(GossipOptions options, Random random) : IStateMachine
 {
     /// <summary>
     /// Round timeouts after which a round ends although it goes on: two nodes that hold a million

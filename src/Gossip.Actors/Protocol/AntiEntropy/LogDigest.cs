@@ -1,6 +1,5 @@
 using System.Buffers.Binary;
 using System.Collections.Immutable;
-using System.ComponentModel;
 using System.Security.Cryptography;
 
 namespace Gossip.Actors.Protocol;
@@ -61,13 +60,13 @@ public sealed record LogDigest(
     public long End => ClosedAt ?? long.MaxValue;
 
     /// <summary>Largest size in a message, in bytes.</summary>
-    public int SizeMax => SizeMin + 20 * Holdings.Islands.Count;
+    internal int SizeMax => SizeMin + 20 * Holdings.Islands.Count;
 
     /// <summary>
     /// Stands for this log and what is held of it, where sets of digests are reconciled. It is
     /// hashed once.
     /// </summary>
-    public UInt128 Element => _keyOrElement switch
+    internal UInt128 Element => _keyOrElement switch
     {
         null => (UInt128)(_keyOrElement = HashElement()),
         UInt128 element => element,
@@ -117,7 +116,7 @@ public sealed record LogDigest(
 
     public override int GetHashCode() => HashCode.Combine(Log, Digest);
 
-    public static UInt128 DigestOf(
+    internal static UInt128 DigestOf(
         EntryId headId,
         IEnumerable<KeyValuePair<long, EntryId>> islandIds,
         long? closedAt)
@@ -142,7 +141,7 @@ public sealed record LogDigest(
     /// Hashes a topic's digests, ordered by log: equal roots, equal entries above the floors. For
     /// people, and for peers that do not read rounds with a key.
     /// </summary>
-    public static Hash Root(IEnumerable<LogDigest> rows)
+    internal static Hash Root(IEnumerable<LogDigest> rows)
     {
         using var sha = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         Span<byte> bytes = stackalloc byte[LogId.Bytes + 16];
@@ -167,8 +166,7 @@ public sealed record LogDigest(
 }
 
 /// <summary>Digest of one topic in a round; its log digests may come in several parts.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record TopicDigest(
+internal sealed record TopicDigest(
     TopicId Topic,
     Hash Root,
     bool HasRows,
@@ -212,8 +210,7 @@ public sealed record TopicDigest(
 
 /// <summary>Logs in their order: after one, up to another. Null: from the first, to the last.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record LogRange(LogId? After, LogId? Through)
+internal sealed record LogRange(LogId? After, LogId? Through)
 {
     public static readonly LogRange All = new(null, null);
 
@@ -232,8 +229,7 @@ public sealed record LogRange(LogId? After, LogId? Through)
 /// <param name="Method">The method's name.</param>
 /// <param name="Key">Drawn by the side that began, for this topic and round.</param>
 /// <param name="Message">In the method's own format.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ReconciliationPart(
+internal sealed record ReconciliationPart(
     string Method, UInt128 Key, ReadOnlyMemory<byte> Message)
 {
     /// <summary>Largest size in a message, in bytes.</summary>

@@ -1,6 +1,5 @@
 using System.Buffers.Binary;
 using System.Collections.Immutable;
-using System.ComponentModel;
 
 namespace Gossip.Actors.Protocol;
 
@@ -10,8 +9,7 @@ namespace Gossip.Actors.Protocol;
 /// <param name="Root">The hash of the digests.</param>
 /// <param name="Digests">One for each log.</param>
 /// <param name="IsShared">Whether the peer that this was taken for carries the topic too.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record TopicSnapshot(
+internal sealed record TopicSnapshot(
     TopicId Topic,
     TopicName Name,
     Hash Root,
@@ -61,5 +59,4 @@ public sealed record TopicSnapshot(
 }
 
 /// <summary>Identifies a round with a peer: its number, and which side began it.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct RoundId(long Number, bool IsOurs);
+internal readonly record struct RoundId(long Number, bool IsOurs);

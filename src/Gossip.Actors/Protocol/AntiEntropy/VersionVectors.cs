@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Gossip.Actors.Wire;
 
 namespace Gossip.Actors.Protocol;
@@ -8,8 +7,7 @@ namespace Gossip.Actors.Protocol;
 /// to compare and lag to show. Own holdings are recorded only after a commit, so no digest ever
 /// claims what the disk does not hold.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class VersionVectors(LocalNode self, GossipOptions options) : IStateMachine
+internal sealed class VersionVectors(LocalNode self, GossipOptions options) : IStateMachine
 {
     /// <summary>A publisher may wait for peers outside its mesh, so they report soon.</summary>
     private static readonly TimeSpan ReportsMax = TimeSpan.FromSeconds(1);

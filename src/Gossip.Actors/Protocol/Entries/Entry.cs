@@ -118,7 +118,7 @@ public sealed record SignedHeader(
     /// <summary>
     /// A copy with its own bytes, so that what is kept for long keeps no received frame alive.
     /// </summary>
-    public SignedHeader Detached() => this with
+    internal SignedHeader Detached() => this with
     {
         HeaderBytes = HeaderBytes.ToArray(),
         Signature = Signature.ToArray(),

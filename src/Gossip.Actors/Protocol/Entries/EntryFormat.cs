@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 using Google.Protobuf;
 using Gossip.Actors.Wire;
@@ -11,8 +10,7 @@ namespace Gossip.Actors.Protocol;
 /// Encodes and decodes headers and payload lists. Only the author encodes an entry, once, so no
 /// canonical form is needed.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class EntryFormat
+internal static class EntryFormat
 {
     public static byte[] Encode(Header header)
     {

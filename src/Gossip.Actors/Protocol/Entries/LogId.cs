@@ -68,7 +68,7 @@ public sealed record LogId(
     }
 
     /// <summary>Full name: author, incarnation, and invitation if there is one.</summary>
-    public string Name => $"{Author}/{Incarnation:x16}"
+    internal string Name => $"{Author}/{Incarnation:x16}"
         + (Invitation == InvitationId.None ? "" : $"/{Invitation.Seq}-{Invitation.Id}");
 
     /// <summary>For people: the end of the author's DID and the incarnation.</summary>
@@ -88,7 +88,7 @@ public readonly record struct Dot(LogId Log, long Seq)
     public const long SeqMax = 1L << 53;
 
     /// <summary>Full name: that of the log, and the slot.</summary>
-    public string Name => $"{Log.Name}#{Seq}";
+    internal string Name => $"{Log.Name}#{Seq}";
 
     public override string ToString() => $"{Log}#{Seq}";
 }

@@ -1,13 +1,10 @@
-using System.ComponentModel;
-
 namespace Gossip.Actors.Protocol;
 
 /// <summary>
 /// Limits that all nodes must share, because they decide what a valid entry is: constants, never
 /// options. All other limits are options.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class ProtocolLimits
+internal static class ProtocolLimits
 {
     /// <summary>Nodes of different versions refuse each other.</summary>
     public const int ProtocolVersion = 1;

@@ -1,13 +1,10 @@
-using System.ComponentModel;
-
 namespace Gossip.Actors.Protocol;
 
 /// <summary>
 /// Public topics that the system itself keeps, and the length of a log in them. Every node must
 /// agree, so these are constants.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class SystemTopic
+internal static class SystemTopic
 {
     /// <summary>Attestations: who trusts whom, and how much.</summary>
     public static readonly TopicName Trust = new("gossip.trust");

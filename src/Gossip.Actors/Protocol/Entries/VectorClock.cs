@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 
 namespace Gossip.Actors.Protocol;
 
@@ -48,7 +47,7 @@ public sealed class VectorClock : IEquatable<VectorClock>
 
     /// <summary>The same clock with one component set; 0 removes it.</summary>
     /// <exception cref="ClockBoundsException">Below 0 or above 2^53.</exception>
-    public VectorClock With(LogId log, long seq)
+    internal VectorClock With(LogId log, long seq)
     {
         ArgumentNullException.ThrowIfNull(log);
         if (seq is < 0 or > Dot.SeqMax)
@@ -60,10 +59,10 @@ public sealed class VectorClock : IEquatable<VectorClock>
         return new(seq == 0 ? _components.Remove(log) : _components.SetItem(log, seq));
     }
 
-    public VectorClock Increment(LogId log) => With(log, Get(log) + 1);
+    internal VectorClock Increment(LogId log) => With(log, Get(log) + 1);
 
     /// <summary>The larger of the two in every component.</summary>
-    public VectorClock Merge(VectorClock other)
+    internal VectorClock Merge(VectorClock other)
     {
         var merged = _components.ToBuilder();
         foreach (var (log, seq) in other._components)
@@ -75,7 +74,7 @@ public sealed class VectorClock : IEquatable<VectorClock>
     }
 
     /// <summary>The components that are larger here than they were then.</summary>
-    public IEnumerable<KeyValuePair<LogId, long>> Since(VectorClock earlier) =>
+    internal IEnumerable<KeyValuePair<LogId, long>> Since(VectorClock earlier) =>
         _components.Where(c => c.Value > earlier.Get(c.Key));
 
     public ClockOrder CompareTo(VectorClock other)
@@ -106,6 +105,5 @@ public sealed class VectorClock : IEquatable<VectorClock>
 }
 
 /// <summary>A clock component outside 0 … 2^53. Nothing changed.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ClockBoundsException(string message)
+internal sealed class ClockBoundsException(string message)
     : ArgumentOutOfRangeException(null, message);

@@ -25,7 +25,7 @@ public sealed record Erasure(Dot Dot, EntryId Entry, Did By, ReadOnlyMemory<byte
         Proto.Erasures.Parser.WithDiscardUnknownFields(true);
 
     /// <summary>The hash to sign.</summary>
-    public static EntryId StatementOf(EntryId entry) =>
+    internal static EntryId StatementOf(EntryId entry) =>
         new(Hash.Of("gossip/erasure/1", entry.Hash.ToArray()));
 
     internal static Erasure Sign(Dot dot, EntryId entry, LocalAuthor author) =>

@@ -23,9 +23,7 @@ public readonly record struct ErasureFingerprint(long Count, UInt128 Sum)
 }
 
 /// <summary>The erased entries of one log.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct ErasedLog(LogId Log, ErasureFingerprint Fingerprint);
+internal readonly record struct ErasedLog(LogId Log, ErasureFingerprint Fingerprint);
 
 /// <summary>The erased entries after the previous range, up to and including a slot.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct ErasedRange(long Last, ErasureFingerprint Fingerprint);
+internal readonly record struct ErasedRange(long Last, ErasureFingerprint Fingerprint);

@@ -37,7 +37,7 @@ public sealed class Did : IEquatable<Did>, IComparable<Did>
     public ReadOnlySpan<byte> Key => _key;
 
     /// <summary>The last eight characters, enough for a person to tell peers apart.</summary>
-    public string Tail => ToString()[^8..];
+    internal string Tail => ToString()[^8..];
 
     /// <summary>
     /// Reads 33 bytes; whether the point lies on the curve is seen when it is used.

@@ -12,7 +12,7 @@ public readonly record struct Hash(ulong A, ulong B, ulong C, ulong D) : ICompar
     /// <summary>
     /// The first 16 bytes: the part of an id that log digests and clock components carry.
     /// </summary>
-    public UInt128 Prefix => new(A, B);
+    internal UInt128 Prefix => new(A, B);
 
     /// <summary>Empty between calls. Making one takes longer than hashing a header.</summary>
     [field: ThreadStatic]
@@ -38,7 +38,7 @@ public readonly record struct Hash(ulong A, ulong B, ulong C, ulong D) : ICompar
         return Finish(Sha);
     }
 
-    public static Hash Finish(IncrementalHash sha)
+    internal static Hash Finish(IncrementalHash sha)
     {
         Span<byte> hash = stackalloc byte[Bytes];
         sha.GetHashAndReset(hash);

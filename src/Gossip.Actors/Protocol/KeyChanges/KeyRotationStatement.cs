@@ -13,7 +13,7 @@ public sealed record KeyRotationStatement(Did Successor, ReadOnlyMemory<byte> Si
     /// Hash that the successor signs: of network, topic, log, slot and previous entry, so that the
     /// signature is valid for no other rotation.
     /// </summary>
-    public static EntryId StatementOf(
+    internal static EntryId StatementOf(
         string network, TopicId topic, LogId log, long seq, EntryId prev)
     {
         var name = Encoding.UTF8.GetBytes(network);

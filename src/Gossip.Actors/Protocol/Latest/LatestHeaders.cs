@@ -1,7 +1,7 @@
 namespace Gossip.Actors;
 
 /// <summary>The headers that make a message a write to a key of a latest-value topic.</summary>
-public static class LatestHeaders
+internal static class LatestHeaders
 {
     /// <summary>Holds the key, which has 1 to 1,024 bytes of UTF-8.</summary>
     public const string Key = "gossip-key";

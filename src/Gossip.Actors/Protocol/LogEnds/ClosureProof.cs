@@ -9,10 +9,10 @@ namespace Gossip.Actors.Protocol;
 public sealed record ClosureProof(SignedHeader First, SignedHeader Second)
 {
     /// <summary>A copy with its own bytes: a proof is kept for ever.</summary>
-    public ClosureProof Detached() =>
+    internal ClosureProof Detached() =>
         IsEnd ? OfEnd(First.Compacted()) : new(First.Compacted(), Second.Compacted());
 
-    public static ClosureProof OfEnd(SignedHeader last) => new(last, last);
+    internal static ClosureProof OfEnd(SignedHeader last) => new(last, last);
 
     /// <summary>The author ended the log in order.</summary>
     public bool IsEnd => First.Id == Second.Id && First.Header.IsEnd;
@@ -57,6 +57,6 @@ public sealed record LogClosure(long Slot, ClosureProof Proof)
 {
     public LogId Log => Proof.First.Header.Log;
 
-    public static LogClosure? Merge(LogClosure? one, LogClosure? other) =>
+    internal static LogClosure? Merge(LogClosure? one, LogClosure? other) =>
         one is null || other?.Slot < one.Slot ? other : one;
 }

@@ -13,7 +13,7 @@ public sealed record PeerReputation(
     long? BannedUntil,
     ImmutableArray<PeerReason> Reasons)
 {
-    public static readonly PeerReputation Unknown = new(ReputationLevel.Good, 0, 0, null, []);
+    internal static readonly PeerReputation Unknown = new(ReputationLevel.Good, 0, 0, null, []);
 
     /// <summary>The operator's reason for a block; null when there is none.</summary>
     public string? Blocked { get; init; }
@@ -22,7 +22,7 @@ public sealed record PeerReputation(
     public bool IsBarred => Level is ReputationLevel.Banned or ReputationLevel.Blocked;
 
     /// <summary>Returns this reputation with its score decayed to another time.</summary>
-    public PeerReputation At(long unixMilliseconds, TimeSpan halfLife)
+    internal PeerReputation At(long unixMilliseconds, TimeSpan halfLife)
     {
         var passed = TimeSpan.FromMilliseconds(Math.Max(0, unixMilliseconds - ScoredAt));
         return this with

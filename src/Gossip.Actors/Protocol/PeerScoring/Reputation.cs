@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 
 namespace Gossip.Actors.Protocol;
 
@@ -8,8 +7,7 @@ namespace Gossip.Actors.Protocol;
 /// suspicion quarantines, only proof bans, scores decay, and the operator has the last word.
 /// Entries are accepted or refused by what they are, never by reputation.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Reputation : IStateMachine
+internal sealed class Reputation : IStateMachine
 {
     private readonly PeerScores _peerScores;
     private readonly LinkIdentities _links = new();

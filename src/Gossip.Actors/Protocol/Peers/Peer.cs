@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace Gossip.Actors.Protocol;
 
 /// <summary>Node at the other end of a link, as its hello and its certificate say.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Peer(Did Did, ulong Instance, string ListenAddress, string? DialedAddress)
+internal sealed record Peer(Did Did, ulong Instance, string ListenAddress, string? DialedAddress)
 {
     /// <summary>Whether it tells whom it knows.</summary>
     public bool ExchangesPeers { get; init; }

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 
 namespace Gossip.Actors.Protocol;
 
@@ -8,8 +7,7 @@ namespace Gossip.Actors.Protocol;
 /// members, again and again with backoff and jitter, and known peers until enough are connected;
 /// keeps one link per peer.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class PeerBook(
+internal sealed class PeerBook(
     LocalNode self,
     GossipOptions options,
     Random random,

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 
 namespace Gossip.Actors.Protocol;
 
@@ -9,8 +8,7 @@ namespace Gossip.Actors.Protocol;
 /// decides whom of them to dial. Source: iterative peer discovery, as in Malachite; the cursor and
 /// the slow refresh, which it lacks, find more than 100 peers, and those that come later.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class PeerExchange(
+internal sealed class PeerExchange(
     LocalNode self,
     ISigner signer,
     GossipOptions options,

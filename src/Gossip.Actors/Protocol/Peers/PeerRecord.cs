@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Globalization;
 using Google.Protobuf;
 using Gossip.Actors.Wire;
@@ -15,8 +14,7 @@ namespace Gossip.Actors.Protocol;
 /// <param name="Time">When it was signed, in Unix milliseconds.</param>
 /// <param name="Bytes">What is signed: all of the above.</param>
 /// <param name="Signature">By the node, over the bytes.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PeerRecord(
+internal sealed record PeerRecord(
     Did Did,
     string Network,
     string Address,

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 
 namespace Gossip.Actors.Protocol;
 
@@ -8,8 +7,7 @@ namespace Gossip.Actors.Protocol;
 /// the order of delivery. One commit is stored at a time, and nothing is told before it is durable,
 /// except for an entry that is pushed early (see <see cref="EarlyPushMark"/>).
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class TopicReplica : IStateMachine
+internal sealed class TopicReplica : IStateMachine
 {
     private readonly GossipOptions _options;
     private readonly Did _self;

@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace Gossip.Actors.Protocol;
 
 /// <summary>
@@ -8,8 +6,7 @@ namespace Gossip.Actors.Protocol;
 /// node's own quota. What arrives is never refused for it; but a topic of which entities need
 /// more than the quota is not replicated any more.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Retention(GossipOptions options) : IStateMachine
+internal sealed class Retention(GossipOptions options) : IStateMachine
 {
     /// <summary>Time until the next sweep, while there is more to forget.</summary>
     private static readonly TimeSpan Rush = TimeSpan.FromSeconds(1);

@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace Gossip.Actors.Protocol;
 
 /// <summary>Identifies a connection. Numbered by the node, never re-used.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct Link(long Number) : IComparable<Link>
+internal readonly record struct Link(long Number) : IComparable<Link>
 {
     public int CompareTo(Link other) => Number.CompareTo(other.Number);
 

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Gossip.Actors.Wire;
 
 namespace Gossip.Actors.Protocol;
@@ -7,16 +6,14 @@ namespace Gossip.Actors.Protocol;
 /// Rate limits of one identity. All its links share them, and so does its next link: reconnecting
 /// gains nothing.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IPeerRateLimiter
+internal interface IPeerRateLimiter
 {
     /// <summary>Returns how many of these may be taken now; the rest is dropped.</summary>
     long Take(LimitKind limit, long amount, ClockReading now);
 }
 
 /// <summary>Token buckets, one per rate. Not thread-safe: callers must lock.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class PeerRateLimiter : IPeerRateLimiter
+internal sealed class PeerRateLimiter : IPeerRateLimiter
 {
     private readonly Dictionary<LimitKind, TokenBucket> _buckets = [];
 

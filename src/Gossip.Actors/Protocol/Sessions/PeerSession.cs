@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Gossip.Actors.Wire;
 
 namespace Gossip.Actors.Protocol;
@@ -7,8 +6,7 @@ namespace Gossip.Actors.Protocol;
 /// Session with one peer over one link. After hellos both ways, every message comes from the
 /// identity that the connection proved, and speaks only of topics both sides carry.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class PeerSession(
+internal sealed class PeerSession(
     Link link,
     Did proven,
     string? dialedAddress,

@@ -1,13 +1,10 @@
-using System.ComponentModel;
-
 namespace Gossip.Actors.Protocol;
 
 /// <summary>
 /// Takes the place of a session when the identity that the connection proved is barred: sends a
 /// goodbye with the reason, and ignores what arrives.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class RejectedSession(Link link, Did proven, string? dialedAddress, string reason)
+internal sealed class RejectedSession(Link link, Did proven, string? dialedAddress, string reason)
     : IStateMachine
 {
     public void Handle(Signal signal, ClockReading now, Outbox outbox)

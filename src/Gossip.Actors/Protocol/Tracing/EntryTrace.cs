@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace Gossip.Actors.Protocol;
 
 /// <summary>What became of an entry at one node.</summary>
@@ -118,10 +116,8 @@ public sealed record EntryTrace(EntryState State)
 public sealed record EntryRefusal(string Code, Did? From, long At);
 
 /// <summary>Entry that a refusal is about, and the link on which it came.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct RefusedEntry(TopicId Topic, EntryId Id, Dot Dot, Link Link);
+internal readonly record struct RefusedEntry(TopicId Topic, EntryId Id, Dot Dot, Link Link);
 
 /// <summary>Entries of one log that came from a peer in a row.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct ArrivedEntries(
+internal readonly record struct ArrivedEntries(
     LogId Log, SeqRange Slots, Did From, EntryArrival Arrival);

@@ -10,7 +10,7 @@ namespace Gossip.Actors.Storage;
 /// </summary>
 public sealed class SqliteStore : SqlStore
 {
-    public const string FileName = "gossip.db";
+    internal const string FileName = "gossip.db";
 
     private readonly string _file;
 
@@ -95,7 +95,7 @@ public sealed class SqliteStore : SqlStore
     /// Gives the space of deleted entries back to the disk. Writes the whole file anew, and needs
     /// as much room again meanwhile; all else waits.
     /// </summary>
-    public Task CompactAsync(CancellationToken stop) => Writer.WriteAsync(
+    internal Task CompactAsync(CancellationToken stop) => Writer.WriteAsync(
         (session, _) =>
         {
             // The file shrinks at some later checkpoint.

@@ -1,7 +1,7 @@
 namespace Gossip.AspNetCore;
 
 /// <summary>The codes of the problems that the SignalR backplane adds to its node's list.</summary>
-public static class SignalRProblemCodes
+internal static class SignalRProblemCodes
 {
     /// <summary>The backplane cannot read or write its topic.</summary>
     public const string Failed = "signalr-failed";

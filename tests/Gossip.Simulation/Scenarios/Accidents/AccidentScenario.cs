@@ -6,7 +6,7 @@ namespace Gossip.Simulation.Scenarios;
 /// Three accidents of operation befall a fleet. No acknowledged message may be lost while a copy of
 /// it exists, and no node may have a problem once the withdrawn messages are published again.
 /// </summary>
-public sealed class AccidentScenario : Scenario
+internal sealed class AccidentScenario : Scenario
 {
     private const int AccidentsPerSeed = 3;
     private const int HealingSeconds = 12;

@@ -6,7 +6,7 @@ namespace Gossip.Simulation.Scenarios;
 /// A writer that restarts while it is offline begins a log each time. Its revocation must keep all
 /// of them, also on a node that joins afterwards.
 /// </summary>
-public sealed class ManyLogs : Scenario
+internal sealed class ManyLogs : Scenario
 {
     private const int Logs = 2000;
 

@@ -7,7 +7,7 @@ namespace Gossip.Simulation.Scenarios;
 /// Draws every operation that changes rights, entries or entities, together with partitions,
 /// crashes and restores. In the end, all members must agree: see <see cref="AgreementCheck"/>.
 /// </summary>
-public sealed class Agreement : Scenario
+internal sealed class Agreement : Scenario
 {
     public const string Name = "agreement";
 

@@ -3,7 +3,7 @@ using Gossip.Actors.Entities;
 namespace Gossip.Simulation.Scenarios;
 
 /// <summary>An entity whose state shows which events it has applied, and in which order.</summary>
-public sealed class Journal : ReplicatedEntity<JournalLine, JournalLine, JournalText>
+internal sealed class Journal : ReplicatedEntity<JournalLine, JournalLine, JournalText>
 {
     protected internal override JournalText Empty { get; } = new("");
 
@@ -16,9 +16,9 @@ public sealed class Journal : ReplicatedEntity<JournalLine, JournalLine, Journal
 }
 
 [EventName("line")]
-public sealed record JournalLine(string Label);
+internal sealed record JournalLine(string Label);
 
-public sealed record JournalText(string Labels)
+internal sealed record JournalText(string Labels)
 {
     public int Count(string label) => Labels.Split(' ', '|').Count(word => word == label);
 }

@@ -4,7 +4,7 @@ namespace Gossip.Simulation.Scenarios;
 /// What the seeds of <see cref="Agreement"/> must meet for a pass to mean something: operations
 /// that were acknowledged or took effect, and the races between them.
 /// </summary>
-public enum Occurrence
+internal enum Occurrence
 {
     Published,
     Commanded,

@@ -3,7 +3,7 @@ using Gossip.Actors.Entities;
 namespace Gossip.Simulation.Scenarios;
 
 /// <summary>An entity with every data type, and a text that depends on the order.</summary>
-public class Notebook : ReplicatedEntity<Note, Note, Notes>
+internal class Notebook : ReplicatedEntity<Note, Note, Notes>
 {
     protected internal override string TypeName => nameof(Notebook);
 
@@ -31,8 +31,8 @@ public class Notebook : ReplicatedEntity<Note, Note, Notes>
 
 /// <summary>Adds a word, or removes it.</summary>
 [EventName("note")]
-public sealed record Note(string Word, bool IsRemoved = false);
+internal sealed record Note(string Word, bool IsRemoved = false);
 
-public sealed record Notes(
+internal sealed record Notes(
     string Order, LastWriterWinsRegister<string> Last, LastWriterWinsMap<string, long> Slots,
     MultiValueRegister<string> Newest, ObservedRemoveSet<string> Words, Counter Sum);

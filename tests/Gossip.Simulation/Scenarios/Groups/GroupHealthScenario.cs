@@ -6,7 +6,7 @@ namespace Gossip.Simulation.Scenarios;
 /// Runs a consumer group with the default times through faults that last for minutes, and checks
 /// what its nodes report. An even seed has one fault, and an odd seed has three that overlap.
 /// </summary>
-public sealed class GroupHealthScenario : Scenario
+internal sealed class GroupHealthScenario : Scenario
 {
     /// <summary>With those that the faults publish, they fit the model's limit of 64.</summary>
     private const int Entries = 60;

@@ -9,7 +9,7 @@ namespace Gossip.Simulation.Scenarios;
 /// different types. In the end only the handlers still fail, and a rolling deployment gives every
 /// node a worker for all types.
 /// </summary>
-public sealed class GroupScenario(bool hasFaults) : Scenario
+internal sealed class GroupScenario(bool hasFaults) : Scenario
 {
     private const int Entries = 40;
     private static readonly TimeSpan Active = TimeSpan.FromSeconds(2);

@@ -9,7 +9,7 @@ namespace Gossip.Simulation.Scenarios;
 /// everywhere at one slot, with a proof that anybody can check, within five seconds after a path
 /// joins the parts; no honest log ends, and none waits.
 /// </summary>
-public sealed class TwoFaced : Scenario
+internal sealed class TwoFaced : Scenario
 {
     private const string Topic = "t";
     private const int Mesh = 8;
