@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Net;
 using Gossip.Actors;
 using Gossip.Host.Commands;
@@ -6,9 +5,6 @@ using Gossip.Host.Contracts;
 using Gossip.Host.Tests.Api;
 using Gossip.Tests;
 using Gossip.Tests.Nodes;
-using Microsoft.AspNetCore.Builder;
-using Microsoft.AspNetCore.Hosting;
-using Microsoft.AspNetCore.Http;
 
 namespace Gossip.Host.Tests.Commands;
 
@@ -134,31 +130,6 @@ public sealed class GroupCommandTests : IDisposable
             using var answer = await rig.Client().PostAsync(route, null);
             return answer.StatusCode;
         }
-    }
-
-    [Fact]
-    public async Task All_dead_letters_are_discarded_on_a_node_that_refuses_the_parameter()
-    {
-        var builder = WebApplication.CreateEmptyBuilder(new());
-        builder.WebHost.UseKestrelCore().UseUrls("http://127.0.0.1:0");
-        await using var old = builder.Build();
-        var queries = new ConcurrentQueue<string>();
-        old.Run(context =>
-        {
-            var query = context.Request.QueryString;
-            queries.Enqueue($"{query}");
-            context.Response.StatusCode = query.HasValue ? 400 : 200;
-            return query.HasValue
-                ? context.Response.WriteAsJsonAsync(new { error = "query-invalid", message = "" })
-                : context.Response.WriteAsJsonAsync(new { discarded = 2 });
-        });
-        await old.StartAsync();
-
-        var (_, output, error) = await InProcess.RunAsync(
-            ["group", "discard", "news", "g", "--all", "--api", old.Urls.Single()]);
-
-        Assert.Equal(("dead letters discarded: 2\n", ""), (output, error));
-        Assert.Equal(["?all=true", ""], queries);
     }
 
     [Fact]

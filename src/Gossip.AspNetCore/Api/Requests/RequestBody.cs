@@ -91,7 +91,7 @@ internal static class RequestBody
     /// and the position are at its end.
     /// </summary>
     public static string Shorten(string error) =>
-        error.Length > 400 ? $"{error[..100]}…{error[^300..]}" : error;
+        error.Length > 400 ? $"{error[..30]}…{error[^130..]}" : error;
 
     /// <summary>Reads one JSON object; null when the body is blank or null.</summary>
     /// <param name="context">The request.</param>
