@@ -11,7 +11,7 @@ public sealed partial class GossipNode : IGossipPublisher
     private BatchWriter Writer => _node.Messaging.Outgoing.Writer;
 
     /// <inheritdoc/>
-    [OverloadResolutionPriority(-2)] // In older calls, new("name") means a TopicName.
+    [OverloadResolutionPriority(-2)] // Otherwise new("name") would be ambiguous as a topic.
     public async Task<PublishReceipt> PublishAsync<T>(
         string topic,
         T message,

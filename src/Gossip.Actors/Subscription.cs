@@ -19,7 +19,6 @@ public sealed class Subscription : IDurableSubscription
     private readonly GossipNode _node;
     private readonly StoreAccess _storage;
     private readonly SubscriptionReaders _leases;
-    private readonly TopicReader _entries;
     private readonly PassedWithdrawals _withdrawals;
     private readonly TopicId _id;
     private readonly string? _reader;
@@ -35,7 +34,6 @@ public sealed class Subscription : IDurableSubscription
     {
         (_node, _storage) = (node, storage);
         _leases = leases;
-        _entries = node.ReaderOf(topic);
         _withdrawals = new(storage, id);
         (_id, Topic, Name, _reader) = (id, topic, name, reader);
     }

@@ -23,8 +23,7 @@ public sealed record GossipEntityOptions
 
     /// <summary>
     /// Whether a command that two nodes store with the same id and the same events counts once. It
-    /// applies to events that both nodes write from now on. It is off because release 50a6274
-    /// counts both and would compute other states: upgrade all nodes before you turn it on.
+    /// applies only if it was on for both nodes when they wrote the events.
     /// </summary>
-    public bool CountCommandsOnce { get; init; }
+    public bool CountCommandsOnce { get; init; } = true;
 }

@@ -101,7 +101,7 @@ public sealed record GossipRetentionOptions
     /// <summary>
     /// Whether the logs of a public topic can be deleted completely, except for the eight that were
     /// written last. This keeps a flood of new keys from filling the disk. It is off by default,
-    /// because a node of release 50a6274 that missed such a log waits for its entries.
+    /// because a node that joins later does not know what the deleted entries depended on.
     /// </summary>
     public bool DeleteIdleLogs { get; init; }
 

@@ -8,8 +8,8 @@ public sealed record EntityCommand(string Id, object Command)
     /// <summary>
     /// Identifies the command, so that a retry counts once: 1 to 256 bytes of UTF-8. The last 256
     /// of an entity are remembered. A different command with a remembered id is refused with
-    /// command-conflict. If two nodes store one command before they hear from each other, both
-    /// count, unless <see cref="GossipEntityOptions.CountCommandsOnce"/> is set.
+    /// command-conflict. If two nodes store one command before they hear from each other, it
+    /// counts once if their events are equal.
     /// </summary>
     public string? CommandId { get; init; }
 

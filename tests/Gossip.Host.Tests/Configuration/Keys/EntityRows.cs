@@ -42,7 +42,7 @@ internal static class EntityRows
         new("retention.entity-settle", "100 ms", "a checkpoint", SettleAsync),
         new("entities.forget-deleted", "1 ms", "forgotten", ForgetAsync),
         new("entities.wait-for-peers", "on", "entity-behind", WaitAsync),
-        new("entities.count-commands-once", "on", "counted to 1", CountAsync),
+        new("entities.count-commands-once", "off", "counted to 2", CountAsync),
         new("entities.verify", "on", "found", async s =>
         {
             await using var node = await StartAsync(s.Options);
