@@ -1,6 +1,5 @@
 using Gossip.Actors;
 using Gossip.AspNetCore.Contracts;
-using Gossip.Host.Output;
 
 namespace Gossip.Host.Client;
 

@@ -1,5 +1,4 @@
 using Gossip.Actors;
-using Gossip.Actors.Packages;
 using Gossip.Mqtt.Context;
 using Gossip.Mqtt.Delivery;
 using Gossip.Mqtt.Peers;

@@ -1,4 +1,3 @@
-using Gossip.Actors.Hosting;
 using Gossip.Actors.Packages;
 using Gossip.Mqtt.Requests;
 using Gossip.Mqtt.Topics;

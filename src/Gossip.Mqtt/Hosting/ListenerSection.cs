@@ -2,7 +2,6 @@ using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Gossip.Actors;
-using Gossip.Actors.Hosting;
 using Gossip.Actors.Packages;
 using Gossip.Mqtt.Transport;
 

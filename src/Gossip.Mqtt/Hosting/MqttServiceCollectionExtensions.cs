@@ -1,5 +1,4 @@
 using System.Runtime.CompilerServices;
-using Gossip.Actors.Hosting;
 using Gossip.Actors.Packages;
 using Gossip.Mqtt.Hosting;
 using Microsoft.Extensions.DependencyInjection;

@@ -79,7 +79,7 @@ public sealed class PeerExchangeTests
         Assert.Equal(0, later[^1]);
     }
 
-    public static TheoryData NotBelieved => new TheoryData<string, PeerRecord>
+    public static IEnumerable<object[]> NotBelieved => new TheoryData<string, PeerRecord>
     {
         { "not signed", Records(9, 1)[0] with { Signature = new byte[64] } },
         { "of another network", ExchangeRig.Record(9, "node-9:1", network: "other") },

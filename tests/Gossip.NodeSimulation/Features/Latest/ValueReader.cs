@@ -1,4 +1,3 @@
-using Gossip.Actors;
 using Gossip.Actors.Packages;
 
 namespace Gossip.NodeSimulation;
