@@ -29,8 +29,8 @@ internal sealed record ApiSettings
 
     /// <summary>
     /// Connections at once that have sent no request yet; at the limit the oldest is closed. Each
-    /// is a socket and about 24 KiB. Many, because closed clients reconnect, and accepting costs
-    /// more than holding.
+    /// is a socket and 1 KiB. Many, because closed clients reconnect, and accepting costs more than
+    /// holding.
     /// </summary>
     public int WaitingMax { get; init; } = 8192;
 
@@ -43,7 +43,7 @@ internal sealed record ApiSettings
     /// <summary>Time for the head of a request; a normal one arrives in one packet.</summary>
     public TimeSpan HeadTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>Idle time before each request on a connection.</summary>
+    /// <summary>Idle time between two requests on one connection.</summary>
     public TimeSpan KeepAliveTimeout { get; init; } = TimeSpan.FromMinutes(2);
 
     /// <summary>Bytes of all headers of a request; a token and a trace need a tenth.</summary>

@@ -52,7 +52,7 @@ internal sealed class ApiServer : IAsyncDisposable
             _api.ServiceNotReady = "The MQTT listener is starting.";
         }
 
-        _app.Use(Connections.Guard).Run(_api.AnswerAsync);
+        _app.Run(_api.AnswerAsync);
     }
 
     /// <summary>
@@ -144,8 +144,8 @@ internal sealed class ApiServer : IAsyncDisposable
         builder.Services.AddSingleton(logs);
         builder.Services.AddSingleton<IHostLifetime, NoLifetime>();
         builder.WebHost.UseKestrelCore().UseKestrelHttpsConfiguration();
-        builder.Services.AddSingleton<IConnectionListenerFactory>(
-            new ApiConnectionListener.Factory(new(settings.Http, _refusals), logs, time));
+        builder.Services.AddSingleton<IConnectionListenerFactory>(new ApiConnectionListenerFactory(
+            settings.Http, new(settings.Http, _refusals), _refusals, logs, time));
         builder.WebHost.ConfigureKestrel(kestrel =>
         {
             kestrel.Apply(settings.Http);

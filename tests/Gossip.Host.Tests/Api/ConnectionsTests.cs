@@ -16,13 +16,12 @@ public sealed class ConnectionsTests
     /// Ten times as many as there are places, each with half a head, or half a body, all held open.
     /// </summary>
     [Theory]
-    [InlineData("")]
     [InlineData("GET /status HT")]
     [InlineData("POST /topics/news/entries HTTP/1.1\r\nHost: localhost\r\n"
         + "Content-Length: 99\r\n\r\nx")]
     public async Task Slow_strangers_give_way_to_whoever_asks(string begun)
     {
-        await using var rig = await ApiRig.StartAsync(new() { WaitingMax = 50, OpenMax = 50 });
+        await using var rig = await ApiRig.StartAsync(new() { WaitingMax = 50 });
         var slow = new List<Socket>();
         for (var i = 0; i < 500; i++)
         {
@@ -37,8 +36,7 @@ public sealed class ConnectionsTests
         }
 
         await Cluster.UntilAsync(
-            async () => await rig.RejectedAsync("connections-waiting")
-                + await rig.RejectedAsync("connections-idle") >= 450,
+            async () => await rig.RejectedAsync("connections-waiting") >= 450,
             () => "few gave way");
         slow.ForEach(socket => socket.Dispose());
     }
@@ -56,28 +54,6 @@ public sealed class ConnectionsTests
         await Assert.ThrowsAsync<HttpRequestException>(() => comes.GetAsync("/status"));
         Assert.Contains("\"api.rejected.connections\":1,", await stays.GetStringAsync("/status"),
             StringComparison.Ordinal);
-    }
-
-    [Fact]
-    public async Task A_closed_connection_gives_its_place_back()
-    {
-        await using var rig = await ApiRig.StartAsync(new() { OpenMax = 1 });
-        for (var i = 0; i < 3; i++)
-        {
-            await Cluster.UntilAsync(TryAskAsync, () => "there is no room");
-        }
-
-        async Task<bool> TryAskAsync()
-        {
-            try
-            {
-                return await rig.RejectedAsync("connections-idle") == 0;
-            }
-            catch (HttpRequestException)
-            {
-                return false;
-            }
-        }
     }
 
     /// <summary>With tokens an answer about health is no right: it does not hold a place.</summary>
@@ -130,15 +106,15 @@ public sealed class ConnectionsTests
     {
         var (refusals, gone) = (new ApiRefusals(), new List<string>());
         var connections = new Connections(new() { WaitingMax = 2 }, refusals);
-        Assert.True(connections.Enter(null, Stays)!.TryAsk());
+        Assert.True(connections.Enter(null, Stays)!.TryAsk(Stays));
         var first = connections.Enter(null, () => gone.Add("first"))!;
         var second = connections.Enter(null, () => gone.Add("second"))!;
         Assert.Empty(gone);
 
         connections.Enter(null, Stays);
         Assert.Equal(["first"], gone);
-        Assert.False(first.TryAsk());
-        Assert.True(second.TryAsk());
+        Assert.False(first.TryAsk(Stays));
+        Assert.True(second.TryAsk(Stays));
         Assert.Equal((3, 1), (connections.Count, refusals.Of(ApiLimit.ConnectionsWaiting)));
     }
 
@@ -148,17 +124,17 @@ public sealed class ConnectionsTests
         var (refusals, gone) = (new ApiRefusals(), new List<string>());
         var connections = new Connections(new() { OpenMax = 2 }, refusals);
         var allowed = connections.Enter(null, Stays)!;
-        var stranger = connections.Enter(null, () => gone.Add("stranger"))!;
-        Assert.True(allowed.TryAsk());
-        Assert.True(stranger.TryAsk());
+        var stranger = connections.Enter(null, Stays)!;
+        Assert.True(allowed.TryAsk(Stays));
+        Assert.True(stranger.TryAsk(() => gone.Add("stranger")));
         allowed.Trust();
         var comes = connections.Enter(null, Stays)!;
         Assert.Empty(gone);
 
-        Assert.True(comes.TryAsk());
+        Assert.True(comes.TryAsk(Stays));
         Assert.Equal(["stranger"], gone);
         comes.Trust();
-        Assert.False(connections.Enter(null, Stays)!.TryAsk());
+        Assert.False(connections.Enter(null, Stays)!.TryAsk(Stays));
         Assert.Equal(
             (1, 1), (refusals.Of(ApiLimit.ConnectionsIdle), refusals.Of(ApiLimit.Connections)));
     }

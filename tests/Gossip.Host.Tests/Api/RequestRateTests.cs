@@ -44,6 +44,23 @@ public sealed class RequestRateTests
         Assert.InRange(Allowed(rate, "2001:db8::2"), 0, 1 + Seconds);
     }
 
+    [Fact]
+    public void A_small_burst_does_not_lower_a_high_rate()
+    {
+        using var rate = Limit(perSecond: 1000);
+        var context = new DefaultHttpContext();
+
+        var refusal = Record.Exception(() =>
+        {
+            for (var i = 0; i < 200; i++)
+            {
+                rate.Take(context, null);
+            }
+        });
+
+        Assert.Null(refusal);
+    }
+
     private static RequestRate Limit(int perSecond) =>
         new(new() { RequestsPerSecond = perSecond, RequestsBurst = Burst }, new());
 

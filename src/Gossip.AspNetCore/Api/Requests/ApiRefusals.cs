@@ -22,7 +22,7 @@ internal enum ApiLimit
     /// <summary>Bytes of all request bodies together.</summary>
     Bodies,
 
-    /// <summary>A head or a body that took too long.</summary>
+    /// <summary>A head, a body or a handshake that took too long.</summary>
     Slow,
     Malformed,
     Host,

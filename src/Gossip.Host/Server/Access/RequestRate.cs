@@ -12,12 +12,13 @@ namespace Gossip.Host.Server;
 /// </summary>
 internal sealed class RequestRate(ApiSettings settings, ApiRefusals refusals) : IDisposable
 {
-    // The limiter refills its buckets ten times a second, by the number of periods that has passed.
+    // The limiter refills its buckets only about ten times a second, so a smaller bucket than a
+    // fifth of the rate would lower the rate.
     private readonly PartitionedRateLimiter<string> _buckets =
         PartitionedRateLimiter.Create<string, string>(
             caller => RateLimitPartition.GetTokenBucketLimiter(caller, _ => new()
             {
-                TokenLimit = settings.RequestsBurst,
+                TokenLimit = Math.Max(settings.RequestsBurst, settings.RequestsPerSecond / 5),
                 TokensPerPeriod = 1,
                 ReplenishmentPeriod = TimeSpan.FromSeconds(1) / settings.RequestsPerSecond,
                 AutoReplenishment = false,

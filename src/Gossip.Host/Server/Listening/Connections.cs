@@ -5,8 +5,9 @@ using Gossip.Host.Configuration;
 namespace Gossip.Host.Server;
 
 /// <summary>
-/// Limits the API's connections by evicting the oldest one without an authorized request, because
-/// Kestrel's own limit refuses the newest one, so that stalled clients would lock every caller out.
+/// Limits the API's open connections: those without a first request, and those with one. At a
+/// limit, the oldest connection without an authorized request is evicted, so that idle or endless
+/// senders lock no caller out.
 /// </summary>
 internal sealed class Connections(ApiSettings settings, ApiRefusals refusals)
 {
@@ -66,19 +67,7 @@ internal sealed class Connections(ApiSettings settings, ApiRefusals refusals)
         return open;
     }
 
-    /// <summary>Counts a connection's first request, and aborts it if there is no room.</summary>
-    public static Task Guard(HttpContext context, RequestDelegate next)
-    {
-        if (context.Features.Get<Open>() is { HasAsked: false } open && !open.TryAsk())
-        {
-            context.Abort();
-            return Task.CompletedTask;
-        }
-
-        return next(context);
-    }
-
-    private bool TryAsk(Open open)
+    private bool TryAsk(Open open, Action sendAway)
     {
         Open? leaving = null;
         lock (_gate)
@@ -104,7 +93,7 @@ internal sealed class Connections(ApiSettings settings, ApiRefusals refusals)
             _asked++;
             _waiting.Remove(open.Place);
             _strangers.AddLast(open.Place);
-            open.HasAsked = true;
+            open.Admit(sendAway);
         }
 
         leaving?.SendAway();
@@ -132,21 +121,25 @@ internal sealed class Connections(ApiSettings settings, ApiRefusals refusals)
         : IEvictableConnection
     {
         /// <summary>Whether the connection was evicted or has closed.</summary>
-        internal bool IsGone { get; set; }
+        public bool IsGone
+        {
+            get => Volatile.Read(ref field);
+            internal set => Volatile.Write(ref field, value);
+        }
 
         internal IPAddress? Address => address;
 
         internal LinkedListNode<Open> Place => field ??= new(this);
 
-        internal Action SendAway => sendAway;
+        internal Action SendAway { get; private set; } = sendAway;
 
-        internal bool HasAsked { get; set; }
+        internal bool HasAsked { get; private set; }
 
         /// <summary>
         /// Records the first request; false when the connection was evicted, or the limit is
         /// reached.
         /// </summary>
-        public bool TryAsk() => all.TryAsk(this);
+        public bool TryAsk(Action sendAway) => all.TryAsk(this, sendAway);
 
         public void Trust()
         {
@@ -164,5 +157,7 @@ internal sealed class Connections(ApiSettings settings, ApiRefusals refusals)
                 all.Remove(this);
             }
         }
+
+        internal void Admit(Action sendAway) => (HasAsked, SendAway) = (true, sendAway);
     }
 }

@@ -7,12 +7,15 @@ using Microsoft.AspNetCore.Server.Kestrel.Https;
 
 namespace Gossip.Host.Server;
 
-/// <summary>Limits of Kestrel for each caller.</summary>
+/// <summary>Limits of Kestrel for each caller; none is left at its default.</summary>
 internal static class KestrelSettings
 {
     // Several times what a request needs; fixed, because no deployment needs another value.
     private const int HeadersMax = 64;
     private const int LineBytesMax = 8 * 1024;
+
+    // Evicted connections that are not closed yet: one second of the worst flood.
+    private const long LeavingMax = 4096;
 
     // Read ahead of the handler: with every connection in use, 64 MiB.
     private const int BufferBytes = 64 * 1024;
@@ -21,6 +24,10 @@ internal static class KestrelSettings
     {
         kestrel.AddServerHeader = false;
         var limits = kestrel.Limits;
+
+        // A second limit, far above that of Connections, which no longer counts evicted connections
+        // that are still closing. This one refuses new connections instead of evicting old ones.
+        limits.MaxConcurrentConnections = settings.OpenMax + LeavingMax;
         limits.MaxConcurrentUpgradedConnections = 0;
         limits.RequestHeadersTimeout = settings.HeadTimeout;
         limits.KeepAliveTimeout = settings.KeepAliveTimeout;
@@ -34,6 +41,9 @@ internal static class KestrelSettings
         limits.MinRequestBodyDataRate = rate;
         limits.MinResponseDataRate = rate;
     }
+
+    /// <summary>Bytes of a request's line and its headers together.</summary>
+    public static int HeadBytesMax(ApiSettings settings) => LineBytesMax + settings.HeadBytesMax;
 
     /// <summary>
     /// Sets up HTTP/1.1 and TLS. No route needs the streams of HTTP/2, which add attacks.
