@@ -74,6 +74,17 @@ public sealed class SeatRulesTests
             ListOf(other).Choose("another", TimeSpan.FromSeconds(waited)).GetType().Name;
     }
 
+    [Fact]
+    public void A_seat_is_not_lost_because_one_list_took_its_holder_for_outdated()
+    {
+        var outdated = Held(2) with { HasOutdatedHolder = true };
+        var predecessor = outdated with { Claim = new(7, Instance: 99), Occupant = 99 };
+
+        Assert.Empty(ListOf(outdated).FindStillOutdated(ListOf(Held(2))));
+        Assert.Empty(ListOf(outdated).FindStillOutdated(ListOf(predecessor)));
+        Assert.Equal([outdated], ListOf(outdated).FindStillOutdated(ListOf(outdated)));
+    }
+
     [Theory]
     [InlineData(4, true)]
     [InlineData(5, false)]

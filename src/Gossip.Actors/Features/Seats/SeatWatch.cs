@@ -165,7 +165,7 @@ internal sealed class SeatWatch(
     /// </summary>
     private async Task DismissOutdatedAsync(SeatList list, CancellationToken stop)
     {
-        foreach (var seat in list.FindOutdated())
+        foreach (var seat in list.FindStillOutdated(facts.Seats?.List ?? SeatList.Empty))
         {
             await lease.Registry.ReleaseAsync(seat, stop).ConfigureAwait(false);
             node.Logger.OutdatedInstanceDismissed(seat.DescribeOccupant());

@@ -87,6 +87,13 @@ internal sealed record SeatList(ImmutableArray<Seat> Seats, TimeSpan ServerUptim
     public IEnumerable<Seat> FindOutdated() =>
         Seats.Where(seat => seat.HasOutdatedHolder && !IsUnoccupied(seat));
 
+    /// <summary>
+    /// Lists those that an earlier list had too. One list can be wrong, because the server frees
+    /// the locks of a closing session one after the other.
+    /// </summary>
+    public IEnumerable<Seat> FindStillOutdated(SeatList earlier) => FindOutdated()
+        .Where(seat => earlier.FindOutdated().Any(seen => seen.Claim == seat.Claim));
+
     public bool IsTooNew(Seat seat) => seat.Format > Format;
 
     /// <summary>Lists the other seats whose tables exist, and have a known format.</summary>
