@@ -1,10 +1,12 @@
 using System.Reflection;
 using System.Runtime.CompilerServices;
+using System.Text.RegularExpressions;
+using Microsoft.Extensions.Logging;
 
 namespace Gossip.Host.Tests.Compatibility;
 
 /// <summary>Lists the names in an assembly that programs and alerts rely on.</summary>
-internal static class LibrarySurface
+internal static partial class LibrarySurface
 {
     private const BindingFlags All = BindingFlags.Static | BindingFlags.Instance
         | BindingFlags.Public | BindingFlags.NonPublic;
@@ -20,12 +22,21 @@ internal static class LibrarySurface
             .SelectMany(NamesOf).Prepend("")
         select type.FullName + name;
 
-    public static IEnumerable<string> ListCodes(Assembly assembly) =>
+    /// <summary>Lists all constants, so that it does not matter which class has a code.</summary>
+    public static IEnumerable<string> ListConstants(Assembly assembly) =>
         from type in assembly.GetTypes()
-        where type.Name.EndsWith("ProblemCodes", StringComparison.Ordinal)
-        from code in type.GetFields(All)
-        where code.IsLiteral
-        select $"problem {code.GetRawConstantValue()}";
+        from field in type.GetFields(All)
+        where field.IsLiteral && field.GetRawConstantValue() is string text && Code().IsMatch(text)
+        select $"{field.GetRawConstantValue()}";
+
+    public static IEnumerable<string> ListLogEvents(Assembly assembly) =>
+        from type in assembly.GetTypes()
+        from method in type.GetMethods(All)
+        from message in method.GetCustomAttributes<LoggerMessageAttribute>()
+        select $"{message.EventId}";
+
+    [GeneratedRegex("^[a-z]+(-[a-z]+)*$")]
+    private static partial Regex Code();
 
     private static IEnumerable<string> NamesOf(MemberInfo member)
     {

@@ -18,6 +18,8 @@ public sealed class ShownNameTests
     private static IEnumerable<Assembly> Libraries =>
         Packages.Select(name => Assembly.Load($"Gossip.{name}"));
 
+    private static IEnumerable<Assembly> Assemblies => Libraries.Append(Assembly.Load("gossip"));
+
     [Fact]
     public void Types_members_and_parameters_still_exist() =>
         ShownNames.AssertNoneIsMissing("api", Libraries.SelectMany(LibrarySurface.ListNames));
@@ -40,7 +42,11 @@ public sealed class ShownNameTests
 
     [Fact]
     public void Problem_codes_still_exist() => ShownNames.AssertNoneIsMissing(
-        "problems", Libraries.Append(Assembly.Load("gossip")).SelectMany(LibrarySurface.ListCodes));
+        "problems", Assemblies.SelectMany(LibrarySurface.ListConstants));
+
+    [Fact]
+    public void Log_events_keep_their_ids() => ShownNames.AssertNoneIsMissing(
+        "log-events", Assemblies.SelectMany(LibrarySurface.ListLogEvents));
 
     [Fact]
     public async Task Routes_and_query_parameters_still_exist() =>
