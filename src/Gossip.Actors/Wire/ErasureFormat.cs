@@ -7,6 +7,9 @@ namespace Gossip.Actors.Wire;
 /// <summary>Encodes and decodes the messages with which nodes repair their erasures.</summary>
 internal static class ErasureFormat
 {
+    /// <summary>A range has four fields. The rest is for those of later versions.</summary>
+    private const int RequestFieldsMax = 6 * WireLimits.ErasedRangesMax;
+
     public static Proto.ErasureRequest Encode(
         GossipMessage.ErasureRequest request, ByteString topic) => new()
         {
@@ -32,35 +35,18 @@ internal static class ErasureFormat
 
     public static GossipMessage.ErasureRequest Request(TopicId topic, ReadOnlyMemory<byte> body)
     {
-        var (request, log, first) = (0L, default(LogId), 0L);
-        var reader = new ProtobufReader(body);
-        var ranges = Builder<ErasedRange>(
-            reader.Count(Proto.ErasureRequest.RangesFieldNumber), WireLimits.ErasedRangesMax);
-        while (reader.Next())
-        {
-            switch (reader.Field)
-            {
-                case Proto.ErasureRequest.RequestFieldNumber:
-                    request = checked((long)reader.Varint);
-                    break;
-                case Proto.ErasureRequest.LogFieldNumber:
-                    log = RowDecoder.Log(reader.Bytes);
-                    break;
-                case Proto.ErasureRequest.FirstFieldNumber:
-                    first = SlotOrZero(reader.Varint);
-                    break;
-                case Proto.ErasureRequest.RangesFieldNumber:
-                    var (fingerprint, _, last) = Erased(reader.Bytes);
-                    ranges.Add(new(last, fingerprint));
-                    break;
-            }
-        }
-
+        var request = ProtobufFieldBudget.Parse<Proto.ErasureRequest>(body, RequestFieldsMax);
+        var log = request.Log is null ? null : RowDecoder.Log(request.Log);
+        var first = SlotOrZero(request.First);
+        var ranges = Builder<ErasedRange>(request.Ranges.Count, WireLimits.ErasedRangesMax);
+        ranges.AddRange(request.Ranges.Select(range => new ErasedRange(
+            SlotOrZero(range.Last),
+            new(SlotOrZero(range.Count), RowDecoder.Prefix(range.Sum.Memory)))));
         var isSound = ranges.Count == 0
             || (log is not null && first > 0 && first <= ranges[0].Last
                 && ranges.Zip(ranges.Skip(1)).All(pair => pair.First.Last < pair.Second.Last));
         return isSound
-            ? new(topic, request, log, first, ranges.DrainToImmutable())
+            ? new(topic, checked((long)request.Request), log, first, ranges.DrainToImmutable())
             : throw new FormatException("Ranges of erasures need a log and ascending slots.");
     }
 
@@ -81,10 +67,7 @@ internal static class ErasureFormat
                     request = checked((long)reader.Varint);
                     break;
                 case Proto.ErasureResponse.LogsFieldNumber:
-                    var (fingerprint, log, _) = Erased(reader.Bytes);
-                    logs.Add(new(
-                        log ?? throw new FormatException("A list of erased logs names no log."),
-                        fingerprint));
+                    logs.Add(Erased(reader.Bytes));
                     break;
                 case Proto.ErasureResponse.TombstonesFieldNumber:
                     items.TakeEntry(reader.Bytes, tombstones);
@@ -107,10 +90,9 @@ internal static class ErasureFormat
             Sum = EntryFormat.ToBytes(erased.Sum),
         };
 
-    private static (ErasureFingerprint Fingerprint, LogId? Log, long Last) Erased(
-        ReadOnlyMemory<byte> body)
+    private static ErasedLog Erased(ReadOnlyMemory<byte> body)
     {
-        var (log, last, count, sum) = (default(LogId), 0L, 0L, default(UInt128?));
+        var (log, count, sum) = (default(LogId), 0L, default(UInt128?));
         var reader = new ProtobufReader(body);
         while (reader.Next())
         {
@@ -118,9 +100,6 @@ internal static class ErasureFormat
             {
                 case Proto.ErasedEntries.LogFieldNumber:
                     log = RowDecoder.Log(reader.Bytes);
-                    break;
-                case Proto.ErasedEntries.LastFieldNumber:
-                    last = SlotOrZero(reader.Varint);
                     break;
                 case Proto.ErasedEntries.CountFieldNumber:
                     count = SlotOrZero(reader.Varint);
@@ -131,10 +110,9 @@ internal static class ErasureFormat
             }
         }
 
-        return (
-            new(count, sum ?? throw new FormatException("A fingerprint of erasures needs a sum.")),
-            log,
-            last);
+        return new(
+            log ?? throw new FormatException("A list of erased logs names no log."),
+            new(count, sum ?? throw new FormatException("A fingerprint of erasures needs a sum.")));
     }
 
     private static long SlotOrZero(ulong number) => number == 0 ? 0 : EntryFormat.DecodeSeq(number);

@@ -6,6 +6,8 @@ namespace Gossip.Actors.Wire;
 /// <summary>Encodes and decodes a node's limits for a topic, and the starts of logs.</summary>
 internal static class LimitFormat
 {
+    private const int FieldsMax = 16;
+
     /// <summary>Returns null if there are no limits.</summary>
     public static Proto.Limits? Encode(KeepBounds limits) => limits.IsBounded
         ? new()
@@ -22,14 +24,15 @@ internal static class LimitFormat
     /// <exception cref="FormatException">The message is malformed.</exception>
     public static KeepBounds LimitsIn(ReadOnlyMemory<byte> body, int field)
     {
-        KeepBounds limits = default;
+        ReadOnlyMemory<byte> bytes = default;
         var reader = new ProtobufReader(body);
         while (reader.Next())
         {
-            limits = reader.Field == field ? Decode(reader.Bytes) : limits;
+            bytes = reader.Field == field ? reader.Bytes : bytes;
         }
 
-        return limits;
+        return Decode(
+            bytes.IsEmpty ? null : ProtobufFieldBudget.Parse<Proto.Limits>(bytes, FieldsMax));
     }
 
     /// <exception cref="FormatException">The answer is malformed, or has too many.</exception>
@@ -57,18 +60,9 @@ internal static class LimitFormat
         return starts.DrainToImmutable();
     }
 
-    private static KeepBounds Decode(ReadOnlyMemory<byte> body)
-    {
-        var (keep, bytes) = (0UL, 0UL);
-        var reader = new ProtobufReader(body);
-        while (reader.Next())
-        {
-            keep = reader.Field == Proto.Limits.KeepMsFieldNumber ? reader.Varint : keep;
-            bytes = reader.Field == Proto.Limits.BytesMaxFieldNumber ? reader.Varint : bytes;
-        }
-
-        return new(
-            TimeSpan.FromMilliseconds((long)Math.Min(keep, EntryAge.Max)),
-            (long)Math.Min(bytes, long.MaxValue));
-    }
+    public static KeepBounds Decode(Proto.Limits? limits) => limits is null
+        ? default
+        : new(
+            TimeSpan.FromMilliseconds((long)Math.Min(limits.KeepMs, EntryAge.Max)),
+            (long)Math.Min(limits.BytesMax, long.MaxValue));
 }

@@ -7,81 +7,45 @@ namespace Gossip.Actors.Wire;
 /// <summary>Decodes the messages about the link itself, and the topic tokens in others.</summary>
 internal static class LinkMessageDecoder
 {
+    /// <summary>A hello has under 40 fields. The rest is for those of later releases.</summary>
+    private const int FieldsMax = 128;
+
     private static readonly UTF8Encoding StrictUtf8 = new(false, throwOnInvalidBytes: true);
 
     public static GossipMessage.Hello Hello(ReadOnlyMemory<byte> body)
     {
-        var (version, frameBytesMax, instance) = (0UL, 0UL, 0UL);
-        ReadOnlyMemory<byte> network = default, key = default, nonce = default, address = default;
-        ReadOnlyMemory<byte> region = default, name = default;
-        var reader = new ProtobufReader(body);
-        while (reader.Next())
-        {
-            switch (reader.Field)
-            {
-                case Proto.Hello.VersionFieldNumber:
-                    version = reader.Varint;
-                    break;
-                case Proto.Hello.NetworkFieldNumber:
-                    network = reader.Bytes;
-                    break;
-                case Proto.Hello.KeyFieldNumber:
-                    key = reader.Bytes;
-                    break;
-                case Proto.Hello.InstanceFieldNumber:
-                    instance = reader.Fixed64;
-                    break;
-                case Proto.Hello.NonceFieldNumber:
-                    nonce = reader.Bytes;
-                    break;
-                case Proto.Hello.ListenAddressFieldNumber:
-                    address = reader.Bytes;
-                    break;
-                case Proto.Hello.FrameBytesMaxFieldNumber:
-                    frameBytesMax = reader.Varint;
-                    break;
-                case Proto.Hello.RegionFieldNumber:
-                    region = reader.Bytes;
-                    break;
-                case Proto.Hello.NameFieldNumber:
-                    name = reader.Bytes;
-                    break;
-            }
-        }
+        var hello = ProtobufFieldBudget.Parse<Proto.Hello>(body, FieldsMax);
 
         // Every release sets the first flag. Release 0.6.0 adds the second, and sends no level.
-        var isRelease = IsSet(Proto.Hello.TracesEntriesFieldNumber);
-        var level = Math.Max(
-            (uint)Math.Min(NumberIn(body, Proto.Hello.LevelFieldNumber), uint.MaxValue),
-            isRelease && IsSet(Proto.Hello.ReadsForkEvidenceFieldNumber) ? 1u : 0u);
+        var isRelease = hello.TracesEntries;
+        var level = Math.Max(hello.Level, isRelease && hello.ReadsForkEvidence ? 1u : 0u);
+        var (nonce, frameBytesMax) = (hello.Nonce, hello.FrameBytesMax);
         return new(
-            checked((int)version),
-            Text(network, ProtocolLimits.NetworkBytesMax),
-            Did.FromKey(key.Span),
-            instance,
+            checked((int)hello.Version),
+            Text(hello.Network.Memory, ProtocolLimits.NetworkBytesMax),
+            Did.FromKey(hello.Key.Span),
+            hello.Instance,
             nonce.Length == 16
                 ? new(BinaryPrimitives.ReadUInt128BigEndian(nonce.Span))
                 : throw new FormatException($"A nonce must have 16 bytes, not {nonce.Length}."),
-            AddressIn(address),
+            AddressIn(hello.ListenAddress.Memory),
             frameBytesMax is >= WireLimits.FrameBytesMin and <= int.MaxValue
                 ? (int)frameBytesMax
                 : throw new FormatException(
                     $"A peer must accept frames of at least {WireLimits.FrameBytesMin} bytes, not "
                     + $"{frameBytesMax}."))
         {
-            Time = TimeIn(body, Proto.Hello.TimeMsFieldNumber),
+            Time = Time(hello.TimeMs),
             Level = level,
             IsOutdated = isRelease && level == 0,
-            TakesCompressed = IsSet(Proto.Hello.TakesCompressedFieldNumber),
-            ExchangesPeers = IsSet(Proto.Hello.ExchangesPeersFieldNumber),
-            HasGroups = IsSet(Proto.Hello.HasGroupsFieldNumber),
-            HasNoDisk = IsSet(Proto.Hello.HasNoDiskFieldNumber),
-            JoinsMemberTopics = IsSet(Proto.Hello.JoinsMemberTopicsFieldNumber),
-            Region = Text(region, ProtocolLimits.RegionBytesMax),
-            Name = NodeName.Read(name.Span),
+            TakesCompressed = hello.TakesCompressed,
+            ExchangesPeers = hello.ExchangesPeers,
+            HasGroups = hello.HasGroups,
+            HasNoDisk = hello.HasNoDisk,
+            JoinsMemberTopics = hello.JoinsMemberTopics,
+            Region = Text(hello.Region.Memory, ProtocolLimits.RegionBytesMax),
+            Name = NodeName.Read(hello.Name.Span),
         };
-
-        bool IsSet(int field) => NumberIn(body, field) != 0;
     }
 
     /// <summary>Empty if it is none: people read it in their terminals.</summary>
@@ -93,120 +57,71 @@ internal static class LinkMessageDecoder
     /// <summary>Decodes a goodbye. A code that is unknown here still ends the session.</summary>
     public static GossipMessage.Goodbye Goodbye(ReadOnlyMemory<byte> body)
     {
-        var code = 0UL;
-        ReadOnlyMemory<byte> reason = default;
-        var reader = new ProtobufReader(body);
-        while (reader.Next())
-        {
-            switch (reader.Field)
-            {
-                case Proto.Goodbye.CodeFieldNumber:
-                    code = reader.Varint;
-                    break;
-                case Proto.Goodbye.ReasonFieldNumber:
-                    reason = reader.Bytes;
-                    break;
-            }
-        }
-
+        var goodbye = ProtobufFieldBudget.Parse<Proto.Goodbye>(body, FieldsMax);
         return new(
-            code <= int.MaxValue && Enum.IsDefined((GoodbyeCode)code)
-                ? (GoodbyeCode)code
+            goodbye.Code <= int.MaxValue && Enum.IsDefined((GoodbyeCode)goodbye.Code)
+                ? (GoodbyeCode)goodbye.Code
                 : GoodbyeCode.None,
-            Text(reason, WireLimits.ReasonBytesMax));
+            Text(goodbye.Reason.Memory, WireLimits.ReasonBytesMax));
     }
 
-    public static GossipMessage.Ping Ping(ReadOnlyMemory<byte> body) => new(Token(body))
+    public static GossipMessage.Ping Ping(ReadOnlyMemory<byte> body)
     {
-        Time = TimeIn(body, Proto.Ping.TimeMsFieldNumber),
-        KeyUse = NumberIn(body, Proto.Ping.KeyUseFieldNumber)
-            is var use and <= (ulong)KeyUse.Exclusive
-                ? (KeyUse)use
-                : KeyUse.NotGiven,
-    };
+        var ping = ProtobufFieldBudget.Parse<Proto.Ping>(body, FieldsMax);
+        return new(ping.Token)
+        {
+            Time = Time(ping.TimeMs),
+            KeyUse = ping.KeyUse <= (uint)KeyUse.Exclusive ? (KeyUse)ping.KeyUse : KeyUse.NotGiven,
+        };
+    }
 
-    public static GossipMessage.Pong Pong(ReadOnlyMemory<byte> body) => new(Token(body))
+    public static GossipMessage.Pong Pong(ReadOnlyMemory<byte> body)
     {
-        Time = TimeIn(body, Proto.Pong.TimeMsFieldNumber),
-        Stage = NumberIn(body, Proto.Pong.CatchUpStageFieldNumber)
-            is var stage and <= (ulong)CatchUpStage.Receiving
-                ? (CatchUpStage)stage
+        var pong = ProtobufFieldBudget.Parse<Proto.Pong>(body, FieldsMax);
+        return new(pong.Token)
+        {
+            Time = Time(pong.TimeMs),
+            Stage = pong.CatchUpStage <= (uint)CatchUpStage.Receiving
+                ? (CatchUpStage)pong.CatchUpStage
                 : CatchUpStage.Searching,
-    };
+        };
+    }
+
+    public static GossipMessage.Subscribe Subscribe(ReadOnlyMemory<byte> body)
+    {
+        var subscribe = ProtobufFieldBudget.Parse<Proto.Subscribe>(body, FieldsMax);
+        return new(Topic(body))
+        {
+            Limits = LimitFormat.Decode(subscribe.Limits),
+            Offer = OfferIn(subscribe),
+        };
+    }
 
     /// <summary>
     /// Reads the offer in a subscription. One that this release would not make is ignored, so that
     /// a later release can offer other topics.
     /// </summary>
-    public static TopicOffer? OfferIn(ReadOnlyMemory<byte> body)
+    private static TopicOffer? OfferIn(Proto.Subscribe subscribe)
     {
-        ReadOnlyMemory<byte> bytes = default;
-        var reader = new ProtobufReader(body);
-        while (reader.Next())
-        {
-            bytes = reader.Field == Proto.Subscribe.NameFieldNumber ? reader.Bytes : bytes;
-        }
-
-        if (bytes.Length is 0 or > TopicName.BytesMax)
+        if (subscribe.Name.Length is 0 or > TopicName.BytesMax)
         {
             return null;
         }
 
-        var name = Encoding.UTF8.GetString(bytes.Span);
-        var scope = NumberIn(body, Proto.Subscribe.ScopeFieldNumber);
+        var name = subscribe.Name.ToStringUtf8();
         return TopicName.Refusal(name) is null && TopicOffer.IsOffered(new(name))
-            && scope <= (ulong)TopicScope.Cluster
-                ? new(new(name), (TopicScope)scope)
+            && subscribe.Scope <= (uint)TopicScope.Cluster
+                ? new(new(name), (TopicScope)subscribe.Scope)
                 : null;
     }
 
     /// <summary>Reads the sender's time. One that is no date counts as not given.</summary>
-    private static long TimeIn(ReadOnlyMemory<byte> body, int field) =>
-        NumberIn(body, field) is var time && time <= ProtocolLimits.TimeMax ? (long)time : 0;
-
-    private static ulong NumberIn(ReadOnlyMemory<byte> body, int field)
-    {
-        var number = 0UL;
-        var reader = new ProtobufReader(body);
-        while (reader.Next())
-        {
-            number = reader.Field == field ? reader.Varint : number;
-        }
-
-        return number;
-    }
-
-    /// <summary>Reads the number in a ping or a pong.</summary>
-    public static ulong Token(ReadOnlyMemory<byte> body)
-    {
-        var token = 0UL;
-        var reader = new ProtobufReader(body);
-        while (reader.Next())
-        {
-            token = reader.Field == Proto.Ping.TokenFieldNumber ? reader.Fixed64 : token;
-        }
-
-        return token;
-    }
+    private static long Time(ulong time) => time <= ProtocolLimits.TimeMax ? (long)time : 0;
 
     public static GossipMessage.PeersRequest PeersRequest(ReadOnlyMemory<byte> body)
     {
-        var (from, isOlder) = (0UL, false);
-        var reader = new ProtobufReader(body);
-        while (reader.Next())
-        {
-            switch (reader.Field)
-            {
-                case Proto.PeersRequest.FromFieldNumber:
-                    from = reader.Varint;
-                    break;
-                case Proto.PeersRequest.OlderFieldNumber:
-                    isOlder = reader.Varint != 0;
-                    break;
-            }
-        }
-
-        return new(checked((long)from), isOlder);
+        var request = ProtobufFieldBudget.Parse<Proto.PeersRequest>(body, FieldsMax);
+        return new(checked((long)request.From), request.Older);
     }
 
     /// <summary>

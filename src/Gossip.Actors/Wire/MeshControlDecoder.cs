@@ -6,23 +6,20 @@ namespace Gossip.Actors.Wire;
 /// <summary>Decodes what a peer says about the mesh of a topic.</summary>
 internal static class MeshControlDecoder
 {
+    private const int FieldsMax = 16;
+
     /// <summary>Reads a prune's backoff; a longer one than any node may set is cut.</summary>
     public static TimeSpan Backoff(ReadOnlyMemory<byte> body)
     {
-        var milliseconds = 0UL;
-        var reader = new ProtobufReader(body);
-        while (reader.Next())
-        {
-            milliseconds = reader.Field == Proto.Prune.BackoffMsFieldNumber
-                ? reader.Varint
-                : milliseconds;
-        }
-
+        var milliseconds = ProtobufFieldBudget.Parse<Proto.Prune>(body, FieldsMax).BackoffMs;
         return TimeSpan.FromMilliseconds(
             Math.Min(milliseconds, GossipMeshOptions.BackoffMost.TotalMilliseconds));
     }
 
-    /// <summary>Reads the logs of a choke or an unchoke.</summary>
+    /// <summary>
+    /// Reads the logs of a choke or an unchoke. The generated parser would allocate too much for
+    /// so many.
+    /// </summary>
     public static ImmutableArray<LogId> Logs(ReadOnlyMemory<byte> body)
     {
         var reader = new ProtobufReader(body);

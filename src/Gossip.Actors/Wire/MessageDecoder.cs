@@ -90,11 +90,7 @@ internal sealed class MessageDecoder(
             Field.Goodbye => LinkMessageDecoder.Goodbye(body),
             Field.Ping => LinkMessageDecoder.Ping(body),
             Field.Pong => LinkMessageDecoder.Pong(body),
-            Field.Subscribe => new GossipMessage.Subscribe(LinkMessageDecoder.Topic(body))
-            {
-                Limits = LimitFormat.LimitsIn(body, Proto.Subscribe.LimitsFieldNumber),
-                Offer = LinkMessageDecoder.OfferIn(body),
-            },
+            Field.Subscribe => LinkMessageDecoder.Subscribe(body),
             Field.Unsubscribe => new GossipMessage.Unsubscribe(LinkMessageDecoder.Topic(body)),
             Field.Announcement => Announcement(body),
             Field.PullRequest => PullRequest(body),

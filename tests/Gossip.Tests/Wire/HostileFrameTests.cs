@@ -80,6 +80,7 @@ public sealed class HostileFrameTests
     [InlineData(Proto.Frame.LogClaimFieldNumber, Proto.LogClaim.HeadsFieldNumber)]
     [InlineData(Proto.Frame.EntryQueryFieldNumber, Proto.EntryQuery.LogFieldNumber)]
     [InlineData(Proto.Frame.EntryReportFieldNumber, Proto.EntryReport.LogFieldNumber)]
+    [InlineData(Proto.Frame.ErasureRequestFieldNumber, Proto.ErasureRequest.LogFieldNumber)]
     public void Fields_that_are_nested_in_a_rare_message_are_refused_cheaply(int kind, int field)
     {
         // The field 2 of a removal, and the field 1 of the others, is allocated for each repeat.
@@ -238,6 +239,18 @@ public sealed class HostileFrameTests
         var read = (DecodeResult.Read)MessageCodec.Decode(
             frame.ToByteArray(), null, Samples.Sizes);
         Assert.Equal(taken, ((GossipMessage.Hello)read.Message).ListenAddress);
+    }
+
+    [Theory]
+    [InlineData(80, true)]
+    [InlineData(129, false)]
+    public void A_hello_has_room_for_the_fields_of_later_releases(int added, bool isRead)
+    {
+        var later = Enumerable.Range(1000, added).SelectMany(field => Framed(field, [1]));
+        var frame = Framed(
+            Proto.Frame.HelloFieldNumber, [.. Hello().Hello.ToByteArray(), .. later]);
+
+        Assert.Equal(isRead, MessageCodec.Decode(frame, null, Samples.Sizes) is DecodeResult.Read);
     }
 
     private static Proto.Frame Hello() => Proto.Frame.Parser.ParseFrom(
