@@ -56,9 +56,6 @@ internal sealed class NodeSupervisor : ReceiveActor
         }));
 
         Start(DeadLetters());
-        Start(ReadRepair());
-        Start(TrustGraph());
-        Receive<NodeStarted>(_ => Start(TrustGates()));
     }
 
     protected override SupervisorStrategy SupervisorStrategy() => RestartStrategy.Always;
@@ -118,29 +115,6 @@ internal sealed class NodeSupervisor : ReceiveActor
 
     private Child DeadLetters() => new(
         "dead-letters", ActorProps.Of<DeadLetterListener>(() => new(_parts.Effects.Undeliverable)));
-
-    private Child ReadRepair() => JobAt(
-        "read-repair",
-        "The node cannot repair damaged entries",
-        new ReadRepair(_parts.Node, _parts.Damaged, _parts.Store, _parts.Effects.Router).RunAsync);
-
-    private Child TrustGraph() =>
-        JobAt("trust-graph", "The node cannot read attestations", _parts.Trust.ReadGraphAsync);
-
-    private Child TrustGates() => JobAt(
-        "trust-gates",
-        "The node cannot manage the invitations of trust-gated topics",
-        _parts.Trust.KeepGatesAsync);
-
-    /// <summary>A job that is a direct child, because releases have shown its path.</summary>
-    private Child JobAt(string name, string failure, Func<CancellationToken, Task> run)
-    {
-        var job = new Job(name, failure, run) { RetryDelay = _parts.Node.Options.Times.ActorRetry };
-        return new(name, _parts.Jobs.PropsOf(job));
-    }
-
-    /// <summary>Tells the supervisor that all topics run and that peers can connect.</summary>
-    public sealed record NodeStarted;
 
     private sealed record Child(string Name, Props Props);
 

@@ -142,7 +142,7 @@ public sealed class JobTests : ActorTestKit
             stop.Token);
         ExpectMsg("began");
         Assert.Equal("/user/gossip/jobs/work:eu%2Forders", job.Status!.Path);
-        var actor = Watch(await Sys.ActorSelection("/user/gossip/jobs/*").ResolveOne(Patience));
+        var actor = Watch(await Sys.ActorSelection("/user/gossip/jobs/work*").ResolveOne(Patience));
 
         await stop.CancelAsync();
         release.SetResult();

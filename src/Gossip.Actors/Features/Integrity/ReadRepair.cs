@@ -4,7 +4,7 @@ using Gossip.Actors.Storage;
 namespace Gossip.Actors.Runtime;
 
 /// <summary>
-/// Repairs damaged entries, <c>/user/gossip/read-repair</c>. It asks their topics to fetch them
+/// Repairs damaged entries, as the job <c>read-repair</c>. It asks their topics to fetch them
 /// from peers, once in each round interval, until they can be read again.
 /// </summary>
 internal sealed class ReadRepair(

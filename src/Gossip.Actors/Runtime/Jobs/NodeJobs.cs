@@ -39,14 +39,12 @@ internal sealed class NodeJobs
     {
         var supervisor = _supervisor ?? throw new InvalidOperationException(
             $"Job {job.Subject} was started before the node's supervisor.");
-        var running = Add(job, stops);
+        var running = new RunningJob(Decorate(job), _node, this, [_node.Stopping, .. stops]);
+        _running[running] = true;
+        running.Open();
         supervisor.Tell(new JobSupervisor.Start(running), ActorRefs.NoSender);
         return running;
     }
-
-    /// <summary>Adds a job whose actor the caller creates, because it has a path of its own.
-    /// </summary>
-    public Props PropsOf(Job job) => JobActor.PropsOf(Add(job, []));
 
     public void Remove(RunningJob job) => _running.TryRemove(job, out _);
 
@@ -55,12 +53,4 @@ internal sealed class NodeJobs
 
     public IEnumerable<NodeProblem> FindProblems(Func<Job, bool> selects) =>
         All.Where(job => selects(job.Job)).Select(job => job.Problem).OfType<NodeProblem>();
-
-    private RunningJob Add(Job job, ReadOnlySpan<CancellationToken> stops)
-    {
-        var running = new RunningJob(Decorate(job), _node, this, [_node.Stopping, .. stops]);
-        _running[running] = true;
-        running.Open();
-        return running;
-    }
 }

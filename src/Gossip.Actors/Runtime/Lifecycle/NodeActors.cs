@@ -19,12 +19,17 @@ internal sealed class NodeActors
 
         // It is set afterwards, because the supervisor is created after the parts that have jobs.
         parts.Jobs.RunBelow(Supervisor);
+        var repair = new ReadRepair(parts.Node, parts.Damaged, parts.Store, parts.Effects.Router);
+        StartJob("read-repair", "The node cannot repair damaged entries", repair.RunAsync);
+        StartJob("trust-graph", "The node cannot read attestations", parts.Trust.ReadGraphAsync);
         lifecycle.OnStart(StartStage.Actors, _ => StartMachinesAsync());
 
         // It is the last, because it dials: peers that answer find every topic here.
         lifecycle.OnStart(StartStage.Topics, _ => StartAsync(new MachineId.PeerBook()));
-        lifecycle.OnStart(
-            StartStage.Peers, () => Supervisor.Tell(new NodeSupervisor.NodeStarted()));
+        lifecycle.OnStart(StartStage.Peers, () => StartJob(
+            "trust-gates",
+            "The node cannot manage the invitations of trust-gated topics",
+            parts.Trust.KeepGatesAsync));
         lifecycle.OnStop(StopStage.Goodbye, EndSessionsAsync);
         lifecycle.OnStop(
             StopStage.Actors,
@@ -39,6 +44,10 @@ internal sealed class NodeActors
     /// <summary>Starts the actor of a topic that is listed in <see cref="CarriedTopics"/>.
     /// </summary>
     public Task StartTopicAsync(TopicId topic) => StartAsync(new MachineId.Topic(topic));
+
+    private void StartJob(string name, string failure, Func<CancellationToken, Task> run) =>
+        _parts.Jobs.Start(
+            new(name, failure, run) { RetryDelay = _parts.Node.Options.Times.ActorRetry });
 
     private async Task StartMachinesAsync()
     {

@@ -24,9 +24,9 @@ public sealed class NodeSupervisorTests : ActorTestKit
             ("retention", typeof(RetentionActor)),
             ("groups", typeof(ConsumerGroupsActor)),
             ("jobs", typeof(JobSupervisor)),
-            ("read-repair", typeof(JobActor)),
-            ("trust-graph", typeof(JobActor)),
-            ("trust-gates", typeof(JobActor)),
+            ("jobs/read-repair", typeof(JobActor)),
+            ("jobs/trust-graph", typeof(JobActor)),
+            ("jobs/trust-gates", typeof(JobActor)),
             ("dead-letters", typeof(DeadLetterListener)),
         ];
         await AwaitAssertAsync(() => Assert.All(children, child =>

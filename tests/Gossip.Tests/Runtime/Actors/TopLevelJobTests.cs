@@ -6,7 +6,7 @@ using Gossip.Tests.Protocol;
 
 namespace Gossip.Tests.Runtime;
 
-/// <summary>The children of the supervisor that run background work.</summary>
+/// <summary>The jobs that start with the actors of a node.</summary>
 [Row("G9")]
 public sealed class TopLevelJobTests : ActorTestKit
 {
