@@ -31,7 +31,10 @@ internal sealed record NotificationBatch(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public long Run { get; init; }
 
-    /// <summary>The ticks since the cache was created; null if it knows no welcomes.</summary>
+    /// <summary>
+    /// The ticks since the cache was created; null in stored batches from before there were
+    /// welcomes, whose senders neither expect nor send one.
+    /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public long? Age { get; init; }
 

@@ -49,15 +49,11 @@ public sealed record NodeProblem(string Code, string Message, string Remedy)
     public override string ToString() => $"{Message} {Remedy}".TrimEnd();
 }
 
-/// <summary>Chooses the older member of <see cref="NodeStatus"/> that also shows a problem.
-/// </summary>
+/// <summary>Chooses whether a metric of its own also counts a problem.</summary>
 internal enum ProblemArea
 {
     Node,
 
-    /// <summary>It is in <see cref="NodeStatus.TopicWarnings"/>.</summary>
+    /// <summary>The metric <c>gossip_topic_warnings</c> counts it.</summary>
     Topic,
-
-    /// <summary>It is in <see cref="NodeStatus.ConsumerFault"/>.</summary>
-    Consumer,
 }

@@ -46,12 +46,6 @@ public sealed record NodeStatus(
     public ImmutableArray<string> PeerWarnings { get; init; } = [];
 
     /// <summary>
-    /// Describes those of the <see cref="Problems"/> that hold up a consumer; null if there are
-    /// none.
-    /// </summary>
-    public string? ConsumerFault { get; init; }
-
-    /// <summary>
     /// The topic actors and entity classes, as <c>topic/name</c>, that stored data in the last run
     /// and were not started in this one. See <c>GossipNode.ReportAbsentActors</c>.
     /// </summary>
@@ -59,12 +53,6 @@ public sealed record NodeStatus(
 
     /// <summary>How long each stage of the node's start has taken, in order.</summary>
     public ImmutableArray<StageDuration> StartStages { get; init; } = [];
-
-    /// <summary>
-    /// Describes those of the <see cref="Problems"/> that concern a topic's condition, latest
-    /// values, delayed messages or a fleet.
-    /// </summary>
-    public ImmutableArray<string> TopicWarnings { get; init; } = [];
 
     /// <summary>
     /// On a site, the messages of its topic that its hub has not reported holding, as of about a

@@ -27,10 +27,7 @@ internal sealed record TrustGateOptions(
 internal sealed record GateMember(Did Who, bool IsByTrust = true);
 
 /// <summary>Identities to admit, the most trusted first, and members to remove, by DID.</summary>
-internal sealed record GateDecision(ImmutableArray<Did> Admit, ImmutableArray<GateMember> Close)
-{
-    public bool IsNothing => Admit.IsEmpty && Close.IsEmpty;
-}
+internal sealed record GateDecision(ImmutableArray<Did> Admit, ImmutableArray<GateMember> Close);
 
 /// <summary>Decides which identities a topic's gate admits, and which members it removes.</summary>
 internal static class TrustGate

@@ -65,23 +65,22 @@ internal sealed class LineBatch : IDisposable
     }
 
     /// <summary>Adds a line; false when the batch is full. A large line is sent alone.</summary>
-    public bool TryAdd(ReadOnlySequence<byte> line)
+    public bool TryAdd(ReadOnlySpan<byte> line)
     {
         if (Count > 0 && (Count >= _linesMax || _bytes + _headerBytes + line.Length > BytesMax))
         {
             return false;
         }
 
-        var bytes = line.IsSingleSegment ? line.FirstSpan : line.ToArray();
         _json.Reset();
         _json.WriteStartObject();
-        if (Utf8.IsValid(bytes))
+        if (Utf8.IsValid(line))
         {
-            _json.WriteString("data"u8, bytes);
+            _json.WriteString("data"u8, line);
         }
         else
         {
-            _json.WriteBase64String("base64"u8, bytes);
+            _json.WriteBase64String("base64"u8, line);
         }
 
         if (_headers.Length > 0)
@@ -94,7 +93,7 @@ internal sealed class LineBatch : IDisposable
         _json.WriteEndObject();
         _json.Flush();
         _body.Write("\n"u8);
-        _bytes += _headerBytes + bytes.Length;
+        _bytes += _headerBytes + line.Length;
         Count++;
         return true;
     }

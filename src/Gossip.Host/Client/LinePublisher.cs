@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Text;
 using Gossip.Actors.Storage;
 using Gossip.AspNetCore.Contracts;
@@ -54,7 +53,7 @@ internal sealed class LinePublisher(
             while (TakeLine(ref rest, isCompleted, _endsWithCr) is { } line)
             {
                 WarnOfCr(line);
-                await AddAsync(new(Encoding.UTF8.GetBytes(line)), stop);
+                await AddAsync(Encoding.UTF8.GetBytes(line), stop);
             }
 
             if (!terms.IsOneRequest || isCompleted)
@@ -75,7 +74,7 @@ internal sealed class LinePublisher(
     {
         foreach (var message in messages)
         {
-            await AddAsync(new(message), stop);
+            await AddAsync(message, stop);
         }
 
         await SendAsync(stop);
@@ -152,7 +151,7 @@ internal sealed class LinePublisher(
         }
     }
 
-    private async Task AddAsync(ReadOnlySequence<byte> line, CancellationToken stop)
+    private async Task AddAsync(byte[] line, CancellationToken stop)
     {
         if (line.Length > lineBytesMax)
         {

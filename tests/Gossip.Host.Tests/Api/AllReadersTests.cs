@@ -165,7 +165,7 @@ public sealed class AllReadersTests : IAsyncLifetime, IDisposable
         bool IsDegraded()
         {
             Node.ReaderWatch.Check();
-            return Node.Status().ConsumerFault is not null;
+            return Node.ConsumerFault() is not null;
         }
     }
 
@@ -217,7 +217,7 @@ public sealed class AllReadersTests : IAsyncLifetime, IDisposable
         new(Encoding.UTF8.GetBytes(text), [new(header, value)]);
 
     private Task UntilAsync(Func<Task<bool>> condition) =>
-        Cluster.UntilAsync(condition, () => $"the fault is '{Node.Status().ConsumerFault}'");
+        Cluster.UntilAsync(condition, () => $"the fault is '{Node.ConsumerFault()}'");
 
     /// <summary>Writes one entry as it is, so that a message id can be stored twice.</summary>
     private async Task PublishAsync(params Payload[] payloads) =>

@@ -37,28 +37,28 @@ public sealed class LineTests
         using var batch = new LineBatch();
         for (var i = 0; i < LineBatch.LinesMax; i++)
         {
-            Assert.True(batch.TryAdd(new("x"u8.ToArray())));
+            Assert.True(batch.TryAdd("x"u8));
         }
 
-        Assert.False(batch.TryAdd(new("x"u8.ToArray())));
+        Assert.False(batch.TryAdd("x"u8));
         batch.Clear();
-        Assert.True(batch.TryAdd(new("x"u8.ToArray())));
+        Assert.True(batch.TryAdd("x"u8));
     }
 
     [Fact]
     public void A_batch_is_full_at_256_KiB_and_a_larger_line_goes_alone()
     {
         using var batch = new LineBatch();
-        Assert.True(batch.TryAdd(new(new byte[LineBatch.BytesMax + 1])));
-        Assert.False(batch.TryAdd(new("x"u8.ToArray())));
+        Assert.True(batch.TryAdd(new byte[LineBatch.BytesMax + 1]));
+        Assert.False(batch.TryAdd("x"u8));
     }
 
     [Fact]
     public void Lines_are_spelled_as_the_API_reads_them()
     {
         using var batch = new LineBatch();
-        batch.TryAdd(new("a\"b"u8.ToArray()));
-        batch.TryAdd(new(new byte[] { 0x79, 0xff }));
+        batch.TryAdd("a\"b"u8);
+        batch.TryAdd([0x79, 0xff]);
         Assert.Equal(
             "{\"data\":\"a\\\"b\"}\n{\"base64\":\"ef8=\"}\n",
             Encoding.UTF8.GetString(batch.Body.Span));

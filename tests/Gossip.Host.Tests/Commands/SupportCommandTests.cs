@@ -35,10 +35,8 @@ public sealed class SupportCommandTests
         using var published = await rig.Client().PostAsync("/topics/news/entries", body);
         var owned = await rig.Node.Policies.CreateAsync("x/salaries", new());
         await rig.Node.OpenLatestAsync(owned.Name.Value);
-        var job = rig.Node.Jobs.Start(new("work", "It fails", _ => throw new IOException("secret"))
-        {
-            Area = Actors.ProblemArea.Consumer,
-        });
+        var job = rig.Node.Jobs.Start(
+            new("work", "It fails", _ => throw new IOException("secret")));
         await Gossip.Tests.Nodes.Cluster.UntilAsync(
             () => Task.FromResult(job.Problem is not null), () => "the job has not failed");
         rig.Node.AddProblemSource(() =>

@@ -21,14 +21,14 @@ internal sealed class StallClock : TimeProvider
         node.ReaderWatch.Check();
         Skip();
         node.ReaderWatch.Check();
-        return node.Status().ConsumerFault;
+        return node.ConsumerFault();
     }
 
     public Task UntilStuckAsync(GossipNode node, string reader) => Cluster.UntilAsync(
         () => Task.FromResult(
             SkipAndCheck(node)?.Contains(reader, StringComparison.Ordinal) == true),
-        () => $"the fault is '{node.Status().ConsumerFault}'");
+        () => $"the fault is '{node.ConsumerFault()}'");
 
     public Task UntilHealthyAsync(GossipNode node) => Cluster.UntilAsync(
-        () => Task.FromResult(SkipAndCheck(node) is null), () => $"{node.Status().ConsumerFault}");
+        () => Task.FromResult(SkipAndCheck(node) is null), () => $"{node.ConsumerFault()}");
 }

@@ -76,7 +76,7 @@ public sealed class FirstCatchUpTests : IAsyncLifetime
 
         node = await _cluster.StartAsync("new", o => Offline(Patient(o)));
         Assert.Empty(await node.CheckAsync());
-        Assert.Empty(node.Status().TopicWarnings);
+        Assert.Empty(node.TopicWarnings());
         Assert.True(await node.WaitForCatchUpAsync().WaitAsync(Deadline));
     }
 
@@ -186,7 +186,7 @@ public sealed class FirstCatchUpTests : IAsyncLifetime
 
         Assert.True(await node.WaitForCatchUpAsync("news").WaitAsync(Deadline));
         await GroupRig.UntilAsync(
-            () => old.Status().TopicWarnings.Any(w => w.Contains("cannot store the messages")),
+            () => old.TopicWarnings().Any(w => w.Contains("cannot store the messages")),
             () => "the full disk is not reported");
 
         GossipOptions WithBoth(GossipOptions o) =>
@@ -230,7 +230,7 @@ public sealed class FirstCatchUpTests : IAsyncLifetime
         Assert.False(await shop.WaitForCatchUpAsync($"{topic}"));
         await owner.Policies.InviteAsync(topic.Name, shop.Did, new(), default);
         await Cluster.UntilAsync(() => shop.WaitForCatchUpAsync(), () => "it has not caught up");
-        Assert.Empty(shop.Status().TopicWarnings);
+        Assert.Empty(shop.TopicWarnings());
 
         await owner.Policies.RevokeAsync(topic.Name, shop.Did, default);
         await WarnedAsync(shop, "has no invitation");
@@ -309,8 +309,8 @@ public sealed class FirstCatchUpTests : IAsyncLifetime
 
     private Task WarnedAsync(GossipNode node, string text) => GroupRig.UntilAsync(
         () => _warnings.With(text).Length > 0
-            && node.Status().TopicWarnings.Any(warning => warning.Contains(text)),
-        () => $"the warnings are: {string.Join(' ', node.Status().TopicWarnings)}");
+            && node.TopicWarnings().Any(warning => warning.Contains(text)),
+        () => $"the warnings are: {string.Join(' ', node.TopicWarnings())}");
 
     private async Task<GossipNode> StartHolderAsync()
     {

@@ -34,7 +34,7 @@ public sealed class FleetNameTests
         var early = await Assert.ThrowsAsync<GossipException>(
             () => site.PublishAsync(FleetTopics.OwnSite, "sale"));
         Assert.Equal("policy-missing", early.Code);
-        Assert.EndsWith($"fleet add NAME {site.Did}", Assert.Single(site.Status().TopicWarnings));
+        Assert.EndsWith($"fleet add NAME {site.Did}", Assert.Single(site.TopicWarnings()));
         Assert.Equal(
             [$"The node is waiting for the topic '{FleetTopics.Common}' of its hub."],
             await site.Idle.FindWorkAsync(default));

@@ -1,3 +1,4 @@
+using System.Diagnostics.Metrics;
 using Gossip.Actors;
 using Gossip.Tests.Nodes;
 
@@ -41,7 +42,7 @@ public sealed class SiteStatusTests
         // Enrolling another site takes far longer than the threshold of a partition.
         await cluster.EnrolAsync("bergen", hub);
         Assert.Empty(hub.Status().Partitions);
-        Assert.Empty(hub.Status().TopicWarnings);
+        Assert.Empty(hub.TopicWarnings());
         Assert.Empty(await hub.CheckAsync());
         Assert.Empty(log.With($"{oslo.Did} has been unreachable"));
 
@@ -54,9 +55,26 @@ public sealed class SiteStatusTests
         Assert.InRange(
             overdue.LastConnected!.Value, offline.LastConnected!.Value,
             TimeProvider.System.GetUtcNow());
-        Assert.StartsWith(
-            "Site 'oslo' has been offline", Assert.Single(hub.Status().TopicWarnings));
+        Assert.StartsWith("Site 'oslo' has been offline", Assert.Single(hub.TopicWarnings()));
+        Assert.Equal(1, MeasureTopicWarnings(hub));
         Assert.Empty(await hub.CheckAsync());
         Assert.Single(log.With("Site 'oslo' has been offline"));
+    }
+
+    private static long MeasureTopicWarnings(GossipNode node)
+    {
+        var count = 0L;
+        using var listener = new MeterListener();
+        listener.InstrumentPublished = (instrument, _) =>
+        {
+            if (instrument.Meter.Scope == node && instrument.Name == "gossip.topic.warnings")
+            {
+                listener.EnableMeasurementEvents(instrument);
+            }
+        };
+        listener.SetMeasurementEventCallback<long>((_, value, _, _) => count += value);
+        listener.Start();
+        listener.RecordObservableInstruments();
+        return count;
     }
 }

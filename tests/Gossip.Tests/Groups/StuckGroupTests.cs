@@ -43,14 +43,14 @@ public sealed class StuckGroupTests
 
         await _rig.UntilAsync(a, status => status.Problems.Any(p => p.Contains($"{id} {cause}")));
         await _rig.UntilAsync(b, status => status.Problems.Any(p => p.Contains("'a' is stuck")));
-        Assert.Contains($"{id} {cause}", a.Status().ConsumerFault);
-        Assert.Null(b.Status().ConsumerFault);
+        Assert.Contains($"{id} {cause}", a.ConsumerFault());
+        Assert.Null(b.ConsumerFault());
 
         _repaired.SetResult();
         await _rig.FinishedAsync(4, a);
         await _rig.UntilAsync(a, status => status.Problems.Count == 0);
         await _rig.UntilAsync(b, status => status.Problems.Count == 0);
-        Assert.Null(a.Status().ConsumerFault);
+        Assert.Null(a.ConsumerFault());
         Assert.Single(_log.With($"{id} {cause}"));
     }
 
@@ -87,10 +87,10 @@ public sealed class StuckGroupTests
         var held = Assert.Single(await worker.FetchAsync(1, TimeSpan.FromMinutes(1)));
 
         await _rig.UntilAsync(node, status => status.Problems.Any(p => p.Contains("not finished")));
-        Assert.Contains(held.Message.Id, node.Status().ConsumerFault);
+        Assert.Contains(held.Message.Id, node.ConsumerFault());
         await worker.ReleaseAsync([held.Token]);
         await worker.DisposeAsync();
-        await _rig.UntilAsync(node, _ => node.Status().ConsumerFault is null);
+        await _rig.UntilAsync(node, _ => node.ConsumerFault() is null);
     }
 
     [Fact]

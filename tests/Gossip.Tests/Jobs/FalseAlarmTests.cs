@@ -34,7 +34,7 @@ public sealed class FalseAlarmTests
         await values.PutAsync("k", "v");
 
         Assert.True(await values.GetStatusAsync() is { IsIncomplete: true, Problem: null });
-        Assert.Empty(node.Status().TopicWarnings);
+        Assert.Empty(node.TopicWarnings());
         Assert.Empty(log.With("is incomplete"));
         clock.Skip(Hour);
         await GroupRig.UntilAsync(() => log.With("is incomplete") is [_], () => "no warning");
@@ -90,14 +90,14 @@ public sealed class FalseAlarmTests
         var marks = await node.AttachEntitiesAsync(Cluster.Topic, entity, default);
 
         await marks.AskAsync<int>("a", new Mark(), default);
-        await GroupRig.UntilAsync(() => node.Status().ConsumerFault is not null, () => "healthy");
-        Assert.Contains("At position 1: It is down.", node.Status().ConsumerFault);
+        await GroupRig.UntilAsync(() => node.ConsumerFault() is not null, () => "healthy");
+        Assert.Contains("At position 1: It is down.", node.ConsumerFault());
         await marks.AskAsync<int>("hangs", new Mark(), default);
         entity.IsDown = false;
 
         await GroupRig.UntilAsync(
             () => node.Status().Problems.All(each => each.Code != NodeProblemCodes.JobFailed),
-            () => $"{node.Status().ConsumerFault}");
+            () => $"{node.ConsumerFault()}");
     }
 
     [Fact]

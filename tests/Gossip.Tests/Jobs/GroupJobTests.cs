@@ -55,9 +55,10 @@ public sealed class GroupJobTests
         await rig.PublishAsync(node, "handled");
         await rig.FinishedAsync(1, node);
         await worker.DisposeAsync().AsTask().WaitAsync(TimeSpan.FromMinutes(2));
-        await GroupRig.UntilAsync(() => node.Status().ConsumerFault is not null, () => "healthy");
+        await GroupRig.UntilAsync(
+            () => node.ConsumerFault()?.Contains("group-progress") == true, () => "healthy");
         store.Fails = false;
-        await GroupRig.UntilAsync(() => node.Status().ConsumerFault is null, () => "degraded");
+        await GroupRig.UntilAsync(() => node.ConsumerFault() is null, () => "degraded");
 
         Assert.Single(log.With("cannot save the progress"));
         await cluster.KillAsync(node);

@@ -43,9 +43,9 @@ public sealed class UnreportedWaitTests
         await host.StopAsync();
 
         Task UntilAwaitedAsync(bool isAwaited) => GroupRig.UntilAsync(
-            () => isAwaited == site.Status().TopicWarnings.Any(
+            () => isAwaited == site.TopicWarnings().Any(
                 warning => warning.Contains($"not received the topic '{NewTopic}'")),
-            () => string.Join(' ', site.Status().TopicWarnings));
+            () => string.Join(' ', site.TopicWarnings()));
     }
 
     [Fact]

@@ -291,11 +291,11 @@ public sealed class CompactionTests
 
         await values.PutAsync("k", "v");
         Assert.False(await values.WaitForCatchUpAsync());
-        Assert.Contains(node.Status().TopicWarnings, text => text.Contains("is incomplete"));
+        Assert.Contains(node.TopicWarnings(), text => text.Contains("is incomplete"));
         Assert.Equal("latest-incomplete", await CodeOfAsync(() => values.SnapshotAsync()));
         await values.SnapshotAsync(acceptGap: true);
 
-        Assert.Empty(node.Status().TopicWarnings);
+        Assert.Empty(node.TopicWarnings());
         var other = await cluster.StartAsync("b", null, node);
         var fetched = await other.OpenLatestAsync<string>(Topic);
         await fetched.UntilAsync(status => status is { Snapshots: 1, IsIncomplete: false });

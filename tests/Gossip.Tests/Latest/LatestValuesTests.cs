@@ -192,7 +192,7 @@ public sealed class LatestValuesTests
         node.Latest.Find(node.GetTopic(Cluster.Topic).Id)!.Limit.LiveBytesMax = 2000;
         await values.PutAsync(longest, longest);
         Assert.Equal("latest-full", await CodeOfAsync(() => values.PutAsync("new", "")));
-        Assert.Contains(node.Status().TopicWarnings, text => text.Contains("refuses new keys"));
+        Assert.Contains(node.TopicWarnings(), text => text.Contains("refuses new keys"));
         await values.PutAsync(longest, "shorter");
         await values.PutAsync("new", "");
     }

@@ -22,7 +22,7 @@ public sealed class StuckReaderTests : IAsyncLifetime
     private Cluster _cluster = null!;
     private GossipNode _node = null!;
 
-    private string? Fault => _node.Status().ConsumerFault;
+    private string? Fault => _node.ConsumerFault();
 
     public async Task InitializeAsync()
     {

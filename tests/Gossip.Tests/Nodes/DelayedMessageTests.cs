@@ -276,7 +276,7 @@ public sealed class DelayedMessageTests : IAsyncLifetime, IDisposable
         await WaitForWarningAsync(node, "gossip delayed cancel news reminder");
         Assert.True(await node.CancelDelayedAsync(Topic, "reminder"));
         await Cluster.UntilAsync(
-            () => Task.FromResult(node.Status().TopicWarnings.IsEmpty), () => "it is degraded");
+            () => Task.FromResult(node.TopicWarnings() is []), () => "it is degraded");
     }
 
     [Fact]
@@ -433,9 +433,9 @@ public sealed class DelayedMessageTests : IAsyncLifetime, IDisposable
             () => $"the node does not have {count} schedules");
 
     private static Task WaitForWarningAsync(GossipNode node, string text) => Cluster.UntilAsync(
-        () => Task.FromResult(node.Status().TopicWarnings
+        () => Task.FromResult(node.TopicWarnings()
             .Any(warning => warning.Contains(text, StringComparison.Ordinal))),
-        () => string.Join(' ', node.Status().TopicWarnings));
+        () => string.Join(' ', node.TopicWarnings()));
 
     private Task<GossipNode> StartAsync(string name, params GossipNode[] bootstrap) =>
         _cluster.StartAsync(name, null, bootstrap);

@@ -123,7 +123,7 @@ public sealed class EntityLifeTests
         await mailing.NextAsync();
         await mailing.NextAsync();
 
-        Assert.Contains("OnStoredAsync", node.Status().ConsumerFault);
+        Assert.Contains("OnStoredAsync", node.ConsumerFault());
         var name = Assert.Single(await node.AllSubscriptionsAsync()).Name;
         var effects = await node.SubscribeAsync(Cluster.Topic, name);
         await effects.ResetAsync(node.NewestOf(Cluster.Topic));

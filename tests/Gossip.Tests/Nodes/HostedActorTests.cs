@@ -137,15 +137,15 @@ public sealed class HostedActorTests
         await PublishAsync(node, "+a");
         var book = await new OrderScript().AttachAsync(node);
         await Cluster.UntilAsync(
-            () => Task.FromResult(node.Status().ConsumerFault is not null), () => "no report");
+            () => Task.FromResult(node.ConsumerFault() is not null), () => "no report");
 
-        Assert.Contains("is waiting for its database", node.Status().ConsumerFault);
+        Assert.Contains("is waiting for its database", node.ConsumerFault());
         Assert.Null(node.Actors()[0].LastError);
         Assert.Equal("actor-database", Assert.Throws<GossipException>(
             () => node.ThrowIfActorsAreStarting(Cluster.Topic)).Code);
         SlowStore.Started.SetResult();
         Assert.Equal("a", await OpenOrdersAsync(book));
-        Assert.Null(node.Status().ConsumerFault);
+        Assert.Null(node.ConsumerFault());
         node.ThrowIfActorsAreStarting(Cluster.Topic);
         Assert.Empty(log.With("fail"));
     }

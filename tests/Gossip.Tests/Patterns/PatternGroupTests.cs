@@ -90,7 +90,7 @@ public sealed class PatternGroupTests : IAsyncLifetime
         await _rig.JoinAsync(
             _hub, "a", Options with { MaxAttempts = 2, StuckAfter = TimeSpan.FromSeconds(1) });
         await GroupRig.UntilAsync(
-            () => _hub.Status().ConsumerFault?.Contains(hanging) == true, () => "not stuck");
+            () => _hub.ConsumerFault()?.Contains(hanging) == true, () => "not stuck");
 
         var failing = await _hub.CreateTopicAsync("site/failing", "bad");
         await _hub.CreateTopicAsync("site/good", "good");
@@ -114,7 +114,7 @@ public sealed class PatternGroupTests : IAsyncLifetime
 
         var fault = "";
         await GroupRig.UntilAsync(
-            () => (fault = _hub.Status().ConsumerFault ?? "").Contains("In total, 12 problems"),
+            () => (fault = _hub.ConsumerFault() ?? "").Contains("In total, 12 problems"),
             () => fault);
         _released.SetResult();
 
@@ -132,8 +132,8 @@ public sealed class PatternGroupTests : IAsyncLifetime
         await _rig.FinishedAsync(1);
 
         // Each topic has a reader of its own, so the other one can finish first.
-        await GroupRig.UntilAsync(() => _hub.Status().ConsumerFault is not null, () => "no fault");
-        Assert.Contains($"cannot read topic '{taken}'", _hub.Status().ConsumerFault);
+        await GroupRig.UntilAsync(() => _hub.ConsumerFault() is not null, () => "no fault");
+        Assert.Contains($"cannot read topic '{taken}'", _hub.ConsumerFault());
         await rival.DisposeAsync();
 
         await IdleAsync(_hub);

@@ -122,15 +122,15 @@ public sealed class PatternSubscriptionTests : IAsyncLifetime, IDisposable
             _hub.SubscribeAsync<Sale>(_hub.Sites(), options).GetAsyncEnumerator(_deadline.Token);
         Assert.Equal([new(1)], await NextAsync(reader));
         var next = NextAsync(reader);
-        await GroupRig.UntilAsync(() => _hub.Status().ConsumerFault is not null, () => "healthy");
-        Assert.Contains(bad, _hub.Status().ConsumerFault);
+        await GroupRig.UntilAsync(() => _hub.ConsumerFault() is not null, () => "healthy");
+        Assert.Contains(bad, _hub.ConsumerFault());
 
         await _hub.PublishAsync(await _hub.CreateTopicAsync("site/good"), new Sale(2));
         Assert.Equal([new(2)], await next);
         repaired.SetResult();
 
         Assert.Equal([new(3)], await NextAsync(reader));
-        await GroupRig.UntilAsync(() => _hub.Status().ConsumerFault is null, () => "degraded");
+        await GroupRig.UntilAsync(() => _hub.ConsumerFault() is null, () => "degraded");
         Assert.NotEmpty(_log.With("Out of order."));
     }
 
@@ -145,7 +145,7 @@ public sealed class PatternSubscriptionTests : IAsyncLifetime, IDisposable
         var node = await older.StartAsync("older", null, _hub);
         await _hub.ShareAsync(bad, node);
         var next = FirstAsync(new() { Name = "ledger" });
-        await GroupRig.UntilAsync(() => node.Status().ConsumerFault is not null, () => "healthy");
+        await GroupRig.UntilAsync(() => node.ConsumerFault() is not null, () => "healthy");
         await Assert.ThrowsAsync<UnreadableMessageException>(
             () => FirstAsync(new() { OnUnreadable = UnreadableAction.Throw }));
 

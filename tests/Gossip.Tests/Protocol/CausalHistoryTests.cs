@@ -109,7 +109,8 @@ public sealed class CausalHistoryTests
             var log = Logs[random.Next(Logs.Length)];
             var other = Logs[random.Next(Logs.Length)];
             var seen = other == log ? 0 : clocks[other].Get(other);
-            clocks[log] = clocks[log].Merge(clocks[other]).Increment(log);
+            var merged = clocks[log].Merge(clocks[other]);
+            clocks[log] = merged.With(log, merged.Get(log) + 1);
             var slot = new Dot(log, clocks[log].Get(log));
             _clocks[slot] = clocks[log];
             Write(slot, seen == 0 ? [] : [new CausalDependency(other, seen, 0)]);

@@ -16,12 +16,12 @@ public sealed class VectorClockTests
 
     [Fact]
     [Row("A1")]
-    public void Absent_is_zero_and_the_first_increment_makes_one()
+    public void Absent_is_zero_and_setting_a_component_changes_no_other()
     {
         Assert.Equal(0, VectorClock.Zero.Get(A));
-        var once = VectorClock.Zero.Increment(A);
+        var once = VectorClock.Zero.With(A, 1);
         Assert.Equal(1, once.Get(A));
-        Assert.Equal(2, once.Increment(A).Get(A));
+        Assert.Equal(2, once.With(A, 2).Get(A));
         Assert.Equal(0, once.Get(B));
         Assert.Equal(0, VectorClock.Zero.Get(A));
     }
@@ -77,7 +77,6 @@ public sealed class VectorClockTests
             return truths.Length == 1
                 && t.a.CompareTo(t.b) == truths[0]
                 && t.a.Equals(t.b) == (truths[0] == ClockOrder.Equal)
-                && t.a.HappensBefore(t.b) == (truths[0] == ClockOrder.Before)
                 && (!t.a.Equals(t.b) || t.a.GetHashCode() == t.b.GetHashCode());
         });
 
@@ -129,7 +128,7 @@ public sealed class VectorClockTests
     public void Overflow_is_refused_and_changes_nothing()
     {
         var full = VectorClock.Zero.With(A, Dot.SeqMax);
-        Assert.Throws<ClockBoundsException>(() => full.Increment(A));
+        Assert.Throws<ClockBoundsException>(() => full.With(A, Dot.SeqMax + 1));
         Assert.Equal(Dot.SeqMax, full.Get(A));
     }
 

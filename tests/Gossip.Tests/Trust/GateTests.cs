@@ -46,12 +46,13 @@ public sealed class GateTests
     {
         var decision = TrustGate.Decide(Rules, [Member(1), Member(2)], [new(Who(2), Score.One)]);
         Assert.Equal([Member(1)], decision.Close.ToArray());
-        Assert.True(TrustGate.Decide(Rules, [Member(2)], [new(Who(2), Score.One)]).IsNothing);
+        Assert.True(TrustGate.Decide(Rules, [Member(2)], [new(Who(2), Score.One)]) is ([], []));
     }
 
     [Fact]
     public void Who_is_in_by_other_rights_than_trust_stays() =>
-        Assert.True(TrustGate.Decide(Rules, [Member(1) with { IsByTrust = false }], []).IsNothing);
+        Assert.True(
+            TrustGate.Decide(Rules, [Member(1) with { IsByTrust = false }], []) is ([], []));
 
     [Fact]
     public void Hysteresis_is_a_grace_for_members_only_and_none_by_default()

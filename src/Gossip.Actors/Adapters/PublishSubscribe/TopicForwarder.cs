@@ -26,7 +26,6 @@ internal sealed class TopicForwarder(GossipNode node, Subscribe request, StartAt
         {
             Topic = _topic.Value,
             Owner = _subscriber,
-            Area = ProblemArea.Consumer,
             IsExpected = IsLeft,
             Finish = Job.Step(progress.Dispose),
         });

@@ -12,8 +12,8 @@ internal sealed class Schedule(LatestValue<ReadOnlyMemory<byte>> stored)
     private const string IndexHeader = "gossip-index";
 
     /// <summary>
-    /// Holds the message id of a schedule with a delay key. Release 0.3.0 takes the key for the id,
-    /// and publishes this header. Two messages with one key thus never look like copies to it.
+    /// Holds the message id of a schedule with a delay key. Stored schedules have the id under this
+    /// name, so it cannot change.
     /// </summary>
     private const string KeyedIdHeader = MessagePrefix + "gossip-delay-id";
 

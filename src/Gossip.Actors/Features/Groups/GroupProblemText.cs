@@ -40,7 +40,6 @@ internal static class GroupProblemText
         {
             Topic = topic.Value,
             Subject = view.Id.Name,
-            Area = ProblemArea.Consumer,
         };
     }
 

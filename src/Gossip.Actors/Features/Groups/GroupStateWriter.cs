@@ -36,7 +36,6 @@ internal sealed class GroupStateWriter(NodeContext node, IGroupStore store, Carr
             "group-progress", "The node cannot save the progress of consumer groups",
             WriteAndPauseAsync)
         {
-            Area = ProblemArea.Consumer,
             NextChange = () => _arrivals.Next,
             RetryDelay = RetryDelay,
             Finish = CloseAsync,

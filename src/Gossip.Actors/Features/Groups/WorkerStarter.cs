@@ -68,7 +68,6 @@ internal sealed class WorkerStarter(
     /// <summary>The actor of the groups reports its own restart.</summary>
     private void StartHandler(Job job, IFetchingWorker worker) => groups.Jobs.Start(job with
     {
-        Area = ProblemArea.Consumer,
         EndsOn = _ => worker.IsLeaving,
         IsExpected = e => e is GossipException
         {

@@ -9,11 +9,11 @@ internal static class Capacity
 {
     private const string Header = "capacity";
 
-    /// <summary>Null if the header is missing or malformed.</summary>
-    public static int? Of(Payload offer) =>
+    /// <summary>Returns no limit if the header is missing or malformed.</summary>
+    public static int Of(Payload offer) =>
         int.TryParse(offer.HeaderOf(Header), CultureInfo.InvariantCulture, out var capacity)
             ? capacity
-            : null;
+            : int.MaxValue;
 
     public static Payload Write(int capacity, Payload content) => new(
         default,

@@ -47,7 +47,6 @@ internal sealed class RequestChannel : IDirectRecipient
             "requests", $"The node cannot read the requests of topic '{topic.Name}'", ReadAsync)
         {
             Topic = topic.Name.Value,
-            Area = ProblemArea.Consumer,
             EndsOn = _ => IsClosed,
             IsExpected = _ => parts.Topics.IsStopped(messages.Id),
             Finish = Job.Step(() =>

@@ -57,7 +57,6 @@ internal sealed partial class Responder(
                 "Find out what they wait for, and pass the cancellation token to those calls.")
             {
                 Subject = $"{name}/{handler.RequestType}",
-                Area = ProblemArea.Consumer,
             };
         }
     }
@@ -66,7 +65,6 @@ internal sealed partial class Responder(
         new("responder", $"The responder of '{name}' cannot handle requests", RunHandlersAsync)
         {
             Owner = name,
-            Area = ProblemArea.Consumer,
         });
 
     public void Attach(RequestChannel channel)

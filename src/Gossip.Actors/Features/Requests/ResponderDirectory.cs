@@ -117,7 +117,7 @@ internal sealed class ResponderDirectory(
 
     public void AddOffer(
         RequestKind kind, ResponderId id, TimeSpan probedAt, ClockOffer offer,
-        IDirectRoute? via = null, int? capacity = null)
+        IDirectRoute? via = null, int capacity = int.MaxValue)
     {
         lock (_gate)
         {
@@ -300,8 +300,8 @@ internal sealed class ResponderDirectory(
 
         public int OpenRequests { get; set; }
 
-        /// <summary>How many requests it runs at once; null if it has not said so.</summary>
-        public int? Capacity { get; set; }
+        /// <summary>How many requests it runs at once.</summary>
+        public int Capacity { get; set; }
 
         /// <summary>Whether another request would wait behind those of this caller.</summary>
         public bool IsFull => OpenRequests >= Capacity;

@@ -288,7 +288,6 @@ internal sealed class TopicActors(TopicActorParts parts) : IDisposable
             {
                 Topic = topic.Value,
                 Subject = name,
-                Area = ProblemArea.Consumer,
                 StartLevel = LogLevel.None,
             };
     }

@@ -434,8 +434,9 @@ internal sealed class TopicSync(
     }
 
     /// <summary>
-    /// The slot of a header to send for a log without a proof. A peer may ask for one while
-    /// rights differ, and counts an empty answer as a broken promise.
+    /// The slot of a header to send for a log without a proof. A peer excuses an empty answer only
+    /// if it asked for nothing but proofs, and it may also ask for entries that a revocation has
+    /// cut off here since they were offered.
     /// </summary>
     private long[] InPlaceOfProof(WantedEntries want, LogState state) =>
         want.WantsProof && !topic.Name.IsPublic && state is { Closure: null, Held.IsEmpty: false }

@@ -59,8 +59,6 @@ public sealed class VectorClock : IEquatable<VectorClock>
         return new(seq == 0 ? _components.Remove(log) : _components.SetItem(log, seq));
     }
 
-    internal VectorClock Increment(LogId log) => With(log, Get(log) + 1);
-
     /// <summary>The larger of the two in every component.</summary>
     internal VectorClock Merge(VectorClock other)
     {
@@ -89,8 +87,6 @@ public sealed class VectorClock : IEquatable<VectorClock>
             (false, false) => ClockOrder.Concurrent,
         };
     }
-
-    public bool HappensBefore(VectorClock other) => CompareTo(other) == ClockOrder.Before;
 
     public bool Equals(VectorClock? other) =>
         other is not null && CompareTo(other) == ClockOrder.Equal;

@@ -77,7 +77,8 @@ internal sealed class GossipMeter : IDisposable
         Gauge("ready", "Whether the node is ready: 1 or 0.",
             status => status.NotReady.IsEmpty ? 1 : 0);
         Gauge("topic.warnings", "Causes for which topics need attention.",
-            status => status.TopicWarnings.Length);
+            status => ProblemText.Summarize(
+                status.Problems.Where(problem => problem.Area == ProblemArea.Topic)).Count());
         var readStatus = _status.Reader();
         _meter.CreateObservableGauge(
             "gossip.problems", () => CountProblems(readStatus().Problems), null,

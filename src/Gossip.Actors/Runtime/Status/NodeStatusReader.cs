@@ -22,8 +22,6 @@ internal sealed class NodeStatusReader(
     public NodeStatus Read()
     {
         var (shown, notReady) = (readModel, readiness.Known);
-        var problems = nodeProblems.Read();
-        var consumerFault = string.Join(' ', Describe(problems, ProblemArea.Consumer));
         return new(
             node.Self.Did,
             node.Options.Network,
@@ -52,16 +50,11 @@ internal sealed class NodeStatusReader(
                 .. peerProblems.Current(shown.Peers).Where(problem => problem.IsFault)
                     .Take(PeerWarningsMax).Select(problem => $"{problem}"),
             ],
-            Problems = problems,
+            Problems = nodeProblems.Read(),
             Unsent = unsent.Current,
-            TopicWarnings = [.. Describe(problems, ProblemArea.Topic)],
             NotListening = (listener as LateListener)?.Fault,
-            ConsumerFault = consumerFault.Length > 0 ? consumerFault : null,
             AbsentActors = [.. actors.Stored.Absent],
             StartStages = stages.Durations,
         };
     }
-
-    private static IEnumerable<string> Describe(IEnumerable<NodeProblem> all, ProblemArea area) =>
-        ProblemText.Summarize(all.Where(problem => problem.Area == area)).Select(line => line.Text);
 }

@@ -111,7 +111,7 @@ internal static class ActorRows
         await node.AttachAsync(Cluster.Topic, "actor", () => new Actor(life), default);
         await Cluster.UntilAsync(
             () => Task.FromResult(isReady(node.Actors()[0])
-                || (parts.AwaitsFault && node.Status().ConsumerFault is not null)),
+                || (parts.AwaitsFault && node.ConsumerFault() is not null)),
             () => $"{node.Actors()[0]}");
         return observe(node.Actors()[0]);
     }

@@ -38,7 +38,6 @@ internal sealed class SideEffects<TCommand, TEvent, TState>(
         {
             Topic = host.Topic.Value,
             Owner = host.Type,
-            Area = ProblemArea.Consumer,
             RetryDelay = host.Node.Options.Times.ActorRetry,
             HasRecovered = () => Position >= Volatile.Read(ref _failedAt),
             Finish = Job.Step(progress.Dispose),

@@ -40,7 +40,6 @@ internal sealed class MatchingTopics(
             MatchInterval, "pattern", $"{title} cannot look for new topics", UpdateReaders) with
         {
             Owner = name,
-            Area = ProblemArea.Consumer,
             FirstDelay = TimeSpan.Zero,
             NextChange = () => topics.NextJoin,
             Finish = () => Task.WhenAll(readers.Values.Select(reader => reader.Ended)),
@@ -73,7 +72,6 @@ internal sealed class MatchingTopics(
             {
                 Topic = topic.Name.Value,
                 Owner = name,
-                Area = ProblemArea.Consumer,
             };
             return jobs.Start(reader, stop, topic.Left);
         }

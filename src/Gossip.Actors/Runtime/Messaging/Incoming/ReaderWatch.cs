@@ -142,7 +142,6 @@ internal sealed class ReaderWatch(DeliveryWatermarks watermarks, TimeProvider ti
 
                 // Only subscriptions, actors and outboxes have names that are unique in a topic.
                 Subject = $"{progress.Kind.Noun}/{(progress.Kind.IsUnnamed ? $"#{number}" : Name)}",
-                Area = ProblemArea.Consumer,
                 StartLevel = level,
             };
     }
