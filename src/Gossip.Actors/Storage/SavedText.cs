@@ -34,14 +34,14 @@ internal static class SavedText
 
     /// <summary>
     /// Refuses what the reader lets through. After the mark of another encoding, it turns invalid
-    /// bytes into U+FFFD, and UTF-16 without a mark can be valid UTF-8.
+    /// bytes into U+FFFD, and UTF-16 without a mark can be valid UTF-8 or Windows-1252.
     /// </summary>
     /// <exception cref="DecoderFallbackException">The text was not decoded correctly.</exception>
     public static void Check(StreamReader reader, ReadOnlySpan<char> text)
     {
         if (reader.CurrentEncoding.DecoderFallback is DecoderReplacementFallback
             ? text.Contains('\uFFFD')
-            : ReferenceEquals(reader.CurrentEncoding, Default) && text.Contains('\0'))
+            : RefusesNul(reader) && text.Contains('\0'))
         {
             throw new DecoderFallbackException();
         }
@@ -49,7 +49,7 @@ internal static class SavedText
 
     /// <summary>Names the cause, as words that follow a subject such as "The input".</summary>
     public static string Describe(StreamReader reader, DecoderFallbackException error) =>
-        error.BytesUnknown is null && ReferenceEquals(reader.CurrentEncoding, Default)
+        error.BytesUnknown is null && RefusesNul(reader)
             ? "has a NUL character, like UTF-16 without a byte order mark"
             : $"is not valid {reader.CurrentEncoding.WebName.ToUpperInvariant()}";
 
@@ -81,6 +81,9 @@ internal static class SavedText
         using var reader = new StreamReader(new MemoryStream(bytes));
         return WithLineFeeds(reader.ReadToEnd());
     }
+
+    private static bool RefusesNul(StreamReader reader) =>
+        reader.CurrentEncoding.IsSingleByte || ReferenceEquals(reader.CurrentEncoding, Default);
 
     private static string WithLineFeeds(string text) =>
         text.Contains('\n', StringComparison.Ordinal) ? text : text.Replace('\r', '\n');

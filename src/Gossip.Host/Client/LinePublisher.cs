@@ -99,8 +99,7 @@ internal sealed class LinePublisher(
         return new(line is [.. var text, '\r'] ? text : line);
     }
 
-    private static async Task<int> ReadAsync(
-        StreamReader reader, char[] chunk, CancellationToken stop)
+    private async Task<int> ReadAsync(StreamReader reader, char[] chunk, CancellationToken stop)
     {
         try
         {
@@ -111,9 +110,16 @@ internal sealed class LinePublisher(
         }
         catch (DecoderFallbackException e)
         {
-            throw CommandException.Failed("input-encoding",
-                $"The input {SavedText.Describe(reader, e)}. Name its encoding, as in --encoding "
-                + "windows-1252 or --encoding utf-16, or publish binary data with --whole.");
+            var remedy = Encoding is not null && reader.CurrentEncoding is UTF8Encoding
+                && Encoding is not UTF8Encoding
+                    ? "Its byte order mark overrides --encoding, so save all of it as UTF-8."
+                    : "Name its encoding, as in --encoding windows-1252 or --encoding utf-16, or "
+                        + "publish binary data with --whole.";
+            var rest = _line == 0 || terms.IsOneRequest
+                ? ""
+                : $" Then continue with line {_line + 1}, because the earlier ones are published.";
+            throw CommandException.Failed(
+                "input-encoding", $"The input {SavedText.Describe(reader, e)}. {remedy}{rest}");
         }
     }
 

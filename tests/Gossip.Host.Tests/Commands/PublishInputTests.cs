@@ -73,6 +73,35 @@ public sealed class PublishInputTests : IAsyncLifetime
     }
 
     [Theory]
+    [InlineData("5A00EB000A00", "has a NUL character")]
+    [InlineData("EFBBBF5A6FEB0A", "Its byte order mark overrides --encoding")]
+    public async Task A_named_encoding_that_does_not_fit_is_refused(string hex, string cause)
+    {
+        await File.WriteAllBytesAsync(_file, Convert.FromHexString(hex));
+
+        var (code, _, error) = await RunAsync([_file, "--encoding", "windows-1252"]);
+
+        Assert.Equal(ExitCode.Failed, code);
+        Assert.Contains(cause, error, StringComparison.Ordinal);
+        Assert.Empty(await NewPayloadsAsync());
+    }
+
+    [Fact]
+    public async Task A_refusal_in_a_long_input_names_the_first_line_that_is_not_published()
+    {
+        var lines = Enumerable.Repeat(new string('x', 9_999) + "\n", 200);
+        await File.WriteAllBytesAsync(
+            _file, [.. Encoding.UTF8.GetBytes(string.Concat(lines)), 0xEB, 0x0A]);
+
+        var (code, _, error) = await RunAsync([_file]);
+
+        Assert.Equal(ExitCode.Failed, code);
+        var published = (await NewPayloadsAsync()).Length;
+        Assert.InRange(published, 1, 200);
+        Assert.Contains($"continue with line {published + 1},", error, StringComparison.Ordinal);
+    }
+
+    [Theory]
     [InlineData("FFFE5A00EB000A00", "utf-16", "Zë")]
     [InlineData("5A00EB000A00", "utf-16", "Zë")]
     [InlineData("FFFE5A00FDFF", "utf-16", "Z\uFFFD")]

@@ -12,7 +12,8 @@ namespace Gossip.Host.Tests.Upgrade;
 public sealed class VersionRefusalTests : IAsyncLifetime, IDisposable
 {
     private const string Advice =
-        "Stop all nodes and upgrade them together, or first upgrade them to 0.6.0 one at a time.";
+        "Upgrade the older node. To upgrade a cluster, stop all its nodes, or first upgrade them "
+        + "to 0.6.0 one at a time.";
 
     private readonly CapturedLog _log = new();
     private readonly RecordedPeer _peer = new();

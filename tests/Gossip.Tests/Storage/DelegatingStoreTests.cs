@@ -69,6 +69,20 @@ public sealed class DelegatingStoreTests
     }
 
     [Fact]
+    public async Task The_store_of_a_running_node_cannot_be_opened_to_wrap_it()
+    {
+        await using var cluster = new Cluster();
+        var node = await cluster.StartAsync("a", null);
+
+        var refusal = await Assert.ThrowsAsync<StoreException>(
+            () => SqliteStore.OpenAsync(cluster.DirectoryOf("a"), default));
+
+        Assert.Equal(StoreFault.Locked, refusal.Fault);
+        await node.PublishAsync("jobs", "still writable");
+        Assert.Null(node.FileFault);
+    }
+
+    [Fact]
     public async Task The_features_that_a_custom_store_lacks_are_logged_once()
     {
         using var warnings = new LoggedWarnings();

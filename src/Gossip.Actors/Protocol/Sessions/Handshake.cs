@@ -7,7 +7,8 @@ namespace Gossip.Actors.Protocol;
 internal static class Handshake
 {
     public const string UpgradeAdvice =
-        "Stop all nodes and upgrade them together, or first upgrade them to 0.6.0 one at a time.";
+        "Upgrade the older node. To upgrade a cluster, stop all its nodes, or first upgrade them "
+        + "to 0.6.0 one at a time.";
 
     public static GossipMessage.Hello Own(
         LocalNode self, Nonce nonce, GossipOptions options) => new(

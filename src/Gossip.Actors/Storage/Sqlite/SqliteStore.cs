@@ -20,13 +20,20 @@ public sealed class SqliteStore : SqlStore
 
     public override string Description => $"{_file}, {SqliteSession.Library}";
 
-    /// <summary>Opens or creates the store; <see cref="DataDirectory"/> must be held.</summary>
+    /// <summary>Opens or creates the store in a directory that exists.</summary>
     /// <exception cref="StoreException">Says what is wrong and what to do.</exception>
-    public static Task<SqliteStore> OpenAsync(
-        string dataDirectory, CancellationToken stop) =>
-        OpenAsync(dataDirectory, hasRunBefore: false, RealTime.Clock, stop);
+    public static Task<SqliteStore> OpenAsync(string dataDirectory, CancellationToken stop) =>
+        DataDirectory.IsInUse(dataDirectory)
+            ? Task.FromException<SqliteStore>(new StoreException(
+                StoreFault.Locked,
+                $"Another node is running in '{dataDirectory}'. Stop it, or give this node its own "
+                + "data directory."))
+            : OpenAsync(dataDirectory, hasRunBefore: false, RealTime.Clock, stop);
 
-    /// <summary>As above. For a node that has run before, a new store is a lost one.</summary>
+    /// <summary>
+    /// Opens the store for a caller that holds the <see cref="DataDirectory"/>. For a node that has
+    /// run before, a new store is a lost one.
+    /// </summary>
     internal static Task<SqliteStore> OpenAsync(
         string dataDirectory, bool hasRunBefore, TimeProvider time, CancellationToken stop)
     {

@@ -110,7 +110,8 @@ internal static class StoreCommand
     {
         var file = new FileInfo(GossipStoreFile.In(data));
         using var held = DataDirectory.Open(data);
-        await using (var store = await SqliteStore.OpenAsync(data, stop))
+        await using (var store = await SqliteStore.OpenAsync(
+            data, hasRunBefore: false, TimeProvider.System, stop))
         {
             await store.CompactAsync(stop);
         }

@@ -27,7 +27,8 @@ internal sealed class AgeingHistory(IEntryStore store, int size)
     public static async Task WriteAsync(string directory, int messages, int size, bool isAged)
     {
         using var data = DataDirectory.Open(directory);
-        await using var store = await SqliteStore.OpenAsync(data.Path, CancellationToken.None);
+        await using var store = await SqliteStore.OpenAsync(
+            data.Path, hasRunBefore: false, TimeProvider.System, CancellationToken.None);
         await store.JoinAsync(NodeWorker.Topic, null, CancellationToken.None);
         await new AgeingHistory(store, size).WriteAsync(messages, isAged ? 1 : messages);
     }
