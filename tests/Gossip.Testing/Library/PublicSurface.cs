@@ -39,6 +39,7 @@ internal static class PublicSurface
     {
         var inherited = type.BaseType?.GetInterfaces() ?? [];
         var bases = type.GetInterfaces().Except(inherited)
+            .Where(implemented => implemented.IsVisible)
             .Select(NameOf)
             .Order(StringComparer.Ordinal)
             .ToList();

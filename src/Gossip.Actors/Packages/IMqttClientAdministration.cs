@@ -1,4 +1,4 @@
-namespace Gossip.Actors;
+namespace Gossip.Actors.Packages;
 
 /// <summary>
 /// Lists and manages the MQTT clients of all nodes. <c>MqttListener</c> implements it. It is in
