@@ -5,9 +5,10 @@ from collections.abc import Callable, Iterable
 from dataclasses import dataclass, replace
 
 # The budgets are CPU seconds. Two cores provide 3,000 in 25 minutes, and the gate plans for less
-# because they are not busy all the time. The fixed part must leave room for changed classes.
-GATE_BUDGET = 2750
-FIXED_BUDGET = 2200
+# because they are not busy all the time, and a fresh clone builds and downloads more than a
+# recorded run. The fixed part must leave room for changed classes.
+GATE_BUDGET = 2100
+FIXED_BUDGET = 1700
 REST_BUDGET = 3300
 
 # The CPU seconds that a test host needs to start and to discover its tests.
