@@ -12,7 +12,7 @@ namespace Gossip.Tests.Accidents;
 public sealed class CursorRollbackTests : IAsyncLifetime
 {
     private const string Topic = "news";
-    private const byte ReleasedKind = 1;
+    private const byte KindWithoutAnchors = 1;
 
     private readonly Cluster _cluster = new();
 
@@ -82,7 +82,7 @@ public sealed class CursorRollbackTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Cursors_keep_the_released_layout_until_an_absent_member_is_upgraded()
+    public async Task Cursors_have_anchors_even_if_the_history_remembers_a_member_without_them()
     {
         var a = await _cluster.StartAsync("a", null);
         var b = await _cluster.StartAsync("b", null, a);
@@ -90,21 +90,18 @@ public sealed class CursorRollbackTests : IAsyncLifetime
         await _cluster.StopAsync(b);
         await _cluster.StopAsync(a);
         a = await _cluster.StartAsync("a", null);
-        Assert.NotEqual(ReleasedKind, await KindOfCursorAsync(a));
+        Assert.NotEqual(KindWithoutAnchors, await KindOfCursorAsync(a));
         await _cluster.StopAsync(a);
 
-        // This is what a node records of a member of release 0.4.0.
+        // Earlier releases stored this for a member that could not read anchors.
         var path = Path.Combine(_cluster.DirectoryOf("a"), PeerHistoryUpkeep.FileName);
         var history = await File.ReadAllTextAsync(path);
         await File.WriteAllTextAsync(
             path, history.Replace(" member anchors", " member known", StringComparison.Ordinal));
         a = await _cluster.StartAsync("a", null);
-        Assert.Equal(ReleasedKind, await KindOfCursorAsync(a));
 
-        await _cluster.StartAsync("b", null, a);
-        await Cluster.UntilAsync(
-            async () => await KindOfCursorAsync(a) != ReleasedKind,
-            () => "the cursors have no anchors");
+        Assert.Contains(" member anchors", history, StringComparison.Ordinal);
+        Assert.NotEqual(KindWithoutAnchors, await KindOfCursorAsync(a));
     }
 
     private static async Task<byte> KindOfCursorAsync(GossipNode node) =>

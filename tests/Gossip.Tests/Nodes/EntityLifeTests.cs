@@ -71,7 +71,13 @@ public sealed class EntityLifeTests
         var owner = await nodes.StartAsync("owner", Sweeping(Moment));
         var topic = await owner.Policies.CreateAsync("notes", new() { KeepBytes = 1 }, default);
         await FillAsync(owner, topic);
-        await TrimmedAsync(owner, topic);
+
+        // The owner runs no entities, so it deletes single entries. Only the floor of a whole
+        // segment tells entities that events may be missing.
+        await Cluster.UntilAsync(
+            async () => (await owner.TopicsAsync()).SelectMany(status => status.Rows)
+                .Any(row => row.Holdings.Floor == Header.FullClockEvery),
+            () => $"{topic.Name} is not trimmed to its last entry");
         var shop = await nodes.StartAsync("shop", Waiting, owner);
         await owner.Policies.InviteAsync(topic.Name, shop.Did, new(), default);
         Assert.True(await shop.WaitForCatchUpAsync($"{topic}").WaitAsync(Deadline));
