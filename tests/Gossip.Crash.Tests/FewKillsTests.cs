@@ -25,7 +25,10 @@ public sealed class FewKillsTests : IDisposable
         Assert.True(report.IsFaultless, story);
         Assert.True(report is { Kills: 4, Nodes: 3, Void: false, Roots.Length: 3 }, story);
         Assert.True(report is { UnknownOutcomes: 0, Retried: > 0, Delivered: > 0 }, story);
-        Assert.All(report.LogLines.Keys, kind => Assert.StartsWith("Information", kind));
+        Assert.True(
+            report.LogLines.Keys.All(
+                kind => kind.StartsWith("Information", StringComparison.Ordinal)),
+            story);
 
         // These publishes have keys and are never pushed early. So a restarted node continues its
         // log, unless no peer has confirmed it in time, which the node counts. Only the count of a

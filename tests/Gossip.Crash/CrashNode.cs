@@ -146,6 +146,8 @@ internal sealed class CrashNode(
             gossip.push = {(settings.Push ? "on" : "off")}
             # A restart takes as long as the machine needs, and is no partition.
             gossip.times.partition-threshold = 1 h
+            # The first node would otherwise report that it is alone while the others still start.
+            gossip.times.catch-up-timeout = 5 m
             """);
         return file;
     }

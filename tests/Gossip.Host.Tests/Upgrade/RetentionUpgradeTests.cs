@@ -1,3 +1,4 @@
+using Gossip.Actors.Storage;
 using Gossip.Tests;
 
 namespace Gossip.Host.Tests.Upgrade;
@@ -73,17 +74,31 @@ public sealed class RetentionUpgradeTests : IDisposable
     [WithRelease(Builds.LastRelease)]
     public async Task What_an_old_member_sends_is_deleted_in_the_order_of_its_age(string release)
     {
-        using var old = await RunningBuild.StartAsync(release, DataOf("old"));
-        foreach (var message in "123456")
+        using (var writer = await RunningBuild.StartAsync(release, DataOf("old")))
         {
-            await PublishAsync(old, News, $"{message}");
-            await old.PostAsync($"{RunningBuild.PathOf(News)}/end");
+            foreach (var message in "123456")
+            {
+                await PublishAsync(writer, News, $"{message}");
+                await writer.PostAsync($"{RunningBuild.PathOf(News)}/end");
+            }
+
+            await writer.StopAsync();
         }
 
+        // An age is exact only to the time that its answer takes, so the logs are set an hour
+        // apart. The last becomes the oldest, which the authors' times would not tell.
+        using (var store = SqliteSession.OpenWriter(
+            Path.Combine(DataOf("old"), SqliteStore.FileName)))
+        {
+            store.Execute(
+                $"UPDATE entries SET arrival = arrival - log * {TimeSpan.MillisecondsPerHour}");
+        }
+
+        using var old = await RunningBuild.StartAsync(release, DataOf("old"));
         using var current =
             await RunningBuild.StartAsync(Builds.Current, DataOf("new"), old, Quota);
 
-        await ExpectAsync(current, News, "456");
+        await ExpectAsync(current, News, "123");
     }
 
     private static async Task PublishAsync(RunningBuild node, string topic, string messages)
