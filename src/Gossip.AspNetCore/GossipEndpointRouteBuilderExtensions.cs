@@ -11,8 +11,9 @@ public static class GossipEndpointRouteBuilderExtensions
 {
     /// <summary>
     /// Serves the node's HTTP API, dashboard and metrics below a path. Call
-    /// <c>RequireAuthorization</c> on the result to say who may use them. Without that call, only
-    /// direct requests from this machine are answered; a fallback policy is not enough.
+    /// <c>RequireAuthorization</c> on the result with a policy, a role or a scheme that says who
+    /// may use them; being signed in is enough only in Development. Without that call, only the
+    /// application's own user and root are answered, on loopback. A fallback policy is not enough.
     /// </summary>
     /// <remarks>
     /// An admitted caller can read and publish in every topic, and administer the node. Requests
@@ -39,7 +40,7 @@ public static class GossipEndpointRouteBuilderExtensions
         }
 
         var api = new EmbeddedApi(endpoints.ServiceProvider);
-        var endpoint = endpoints
+        return endpoints
             .Map($"/{path}/{{**{EmbeddedApi.PathParameter}}}", api.AnswerAsync)
             .WithDisplayName("Gossip")
             .ExcludeFromDescription()
@@ -48,7 +49,5 @@ public static class GossipEndpointRouteBuilderExtensions
                 new RequestSizeLimitAttribute(RequestBody.BytesMaxDefault),
                 // The output cache ignores Cache-Control, and answers before the access checks.
                 new OutputCacheAttribute { NoStore = true });
-        endpoint.Finally(built => api.WarnIfUnprotected(built.Metadata, $"/{path}"));
-        return endpoint;
     }
 }

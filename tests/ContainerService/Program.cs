@@ -15,6 +15,6 @@ var app = builder.Build();
 app.MapHealthChecks("/ready");
 app.MapHealthChecks("/alive", new() { Predicate = _ => false });
 
-// Without authorization, only callers inside the pod are admitted.
+// Without authorization, only the application's user and root are admitted, inside the pod.
 app.MapGossip("/gossip");
 await app.RunAsync();

@@ -11,13 +11,18 @@ internal static class OtherUser
 {
     private const int Nobody = 65534;
 
-    /// <summary>Linux gives a socket to the file system user of the creating thread.</summary>
-    public static Socket CreateSocket(AddressFamily family, SocketType type = SocketType.Stream)
+    public static Socket CreateSocket(AddressFamily family, SocketType type = SocketType.Stream) =>
+        Run(() => new Socket(family, type, ProtocolType.Unspecified));
+
+    /// <summary>
+    /// Linux gives a socket to the file system user of the thread that creates or accepts it.
+    /// </summary>
+    public static Socket Run(Func<Socket> open)
     {
         var own = SetFileSystemUser(Nobody);
         try
         {
-            return new(family, type, ProtocolType.Unspecified);
+            return open();
         }
         finally
         {

@@ -5,13 +5,19 @@ using Microsoft.AspNetCore.Authorization;
 namespace Gossip.AspNetCore.Embedding;
 
 /// <summary>
-/// Decides who may use the API inside an application: callers that the endpoint's authorization
-/// policy has admitted or, if it has none, direct callers on this machine.
+/// Admits the requests to the API inside an application that come from its
+/// <see cref="ApiAudience"/>.
 /// </summary>
-internal sealed class EmbeddedAccess(RouteOptions routing, ApiRefusals refusals)
+internal sealed class EmbeddedAccess(RouteOptions routing, bool isDevelopment, ApiRefusals refusals)
 {
     /// <summary>The item that ASP.NET Core's authorization middleware adds to a request.</summary>
     private const string AuthorizationRan = "__AuthorizationMiddlewareWithEndpointInvoked";
+
+    private const string Remedy =
+        "Choose its callers with a policy that admits only administrators: call "
+        + "AddAuthorizationBuilder().AddPolicy(\"operators\", policy => "
+        + "policy.RequireRole(\"operator\")) on the services, and "
+        + "RequireAuthorization(\"operators\") on the result of MapGossip.";
 
     /// <summary>
     /// Prefixes of the headers that proxies add. UseForwardedHeaders renames those that it has
@@ -20,25 +26,29 @@ internal sealed class EmbeddedAccess(RouteOptions routing, ApiRefusals refusals)
     private static readonly string[] ProxyHeaders =
         ["Forwarded", "Via", "X-Forwarded-", "X-Original-", "X-Real-IP", "X-Envoy-"];
 
-    /// <summary>
-    /// Whether the endpoint or its group names a policy. A fallback policy does not count: it is
-    /// written for all users of the application, and was not chosen for administrators.
-    /// </summary>
-    public static bool RequiresAuthorization(IEnumerable<object> metadata) =>
-        metadata.Any(item => item is IAuthorizeData)
-        && !metadata.Any(item => item is IAllowAnonymous);
-
     /// <summary>Gives the request an <see cref="ApiCaller"/> with all scopes.</summary>
-    /// <exception cref="Contracts.ApiException">loopback-only, origin-refused.</exception>
-    public void Admit(HttpContext context)
+    /// <exception cref="Contracts.ApiException">
+    /// authorization-too-broad, loopback-only, origin-refused.
+    /// </exception>
+    public async Task AdmitAsync(HttpContext context)
     {
         var request = context.Request;
-        if (!IsAuthorized(context) && !IsDirectAndLocal(context))
+        var audience = AudienceRule.Decide(
+            context.GetEndpoint()!.Metadata, await FindDefaultPolicyAsync(context), isDevelopment);
+        if (audience == ApiAudience.Nobody)
+        {
+            throw refusals.Refuse(ApiLimit.Scope,
+                StatusCodes.Status403Forbidden, "authorization-too-broad",
+                "The authorization of this API admits every user who is signed in, so it answers "
+                + $"nobody outside the environment Development. {Remedy}");
+        }
+
+        if (audience == ApiAudience.OwnUser
+            && !(IsDirectAndLocal(context) && RequestOrigin.IsOwnUser(context)))
         {
             throw refusals.Refuse(ApiLimit.Host, StatusCodes.Status403Forbidden, "loopback-only",
                 "This API has no authorization, so it answers only direct requests to localhost "
-                + "from its own machine. To allow others, call RequireAuthorization on the result "
-                + "of MapGossip.");
+                + $"from the application's own user or root. {Remedy}");
         }
 
         // A link or a sign-in redirect may lead to the dashboard's page, which changes nothing.
@@ -58,10 +68,12 @@ internal sealed class EmbeddedAccess(RouteOptions routing, ApiRefusals refusals)
     /// Routing refuses to run an endpoint whose policy was not evaluated, unless the application
     /// has turned that check off.
     /// </summary>
-    private bool IsAuthorized(HttpContext context) =>
-        RequiresAuthorization(context.GetEndpoint()!.Metadata)
-        && (!routing.SuppressCheckForUnhandledSecurityMetadata
-            || context.Items.ContainsKey(AuthorizationRan));
+    private async Task<AuthorizationPolicy?> FindDefaultPolicyAsync(HttpContext context) =>
+        (!routing.SuppressCheckForUnhandledSecurityMetadata
+            || context.Items.ContainsKey(AuthorizationRan))
+        && context.RequestServices.GetService<IAuthorizationPolicyProvider>() is { } policies
+            ? await policies.GetDefaultPolicyAsync()
+            : null;
 
     /// <summary>
     /// Middleware can replace the remote address with one from a header, so the local address is

@@ -20,7 +20,6 @@ internal sealed class EmbeddedApi
     private readonly EmbeddedAccess _access;
     private readonly NodeApi _api;
     private volatile GossipException? _failure;
-    private int _hasWarned;
 
     /// <exception cref="InvalidOperationException">The application has no node.</exception>
     public EmbeddedApi(IServiceProvider services)
@@ -28,7 +27,9 @@ internal sealed class EmbeddedApi
         var find = ApplicationNode.FinderOf(services);
         var refusals = new ApiRefusals();
         _logger = services.GetRequiredService<ILoggerFactory>().CreateLogger("Gossip.AspNetCore");
-        _access = new(services.GetRequiredService<IOptions<RouteOptions>>().Value, refusals);
+        _access = new(
+            services.GetRequiredService<IOptions<RouteOptions>>().Value,
+            services.GetRequiredService<IHostEnvironment>().IsDevelopment(), refusals);
         _api = new(refusals, _logger, AdmitAsync);
 
         // Not before the application has started: it attaches its own actors and entities first.
@@ -65,19 +66,9 @@ internal sealed class EmbeddedApi
         }
     }
 
-    /// <summary>Warns once. Routing may build an endpoint several times.</summary>
-    public void WarnIfUnprotected(IEnumerable<object> metadata, string prefix)
+    private async Task AdmitAsync(HttpContext context, RequestDelegate routes)
     {
-        if (!EmbeddedAccess.RequiresAuthorization(metadata)
-            && Interlocked.Exchange(ref _hasWarned, 1) == 0)
-        {
-            EmbeddingLog.Unprotected(_logger, prefix);
-        }
-    }
-
-    private Task AdmitAsync(HttpContext context, RequestDelegate routes)
-    {
-        _access.Admit(context);
+        await _access.AdmitAsync(context);
         if (_failure is { } failure)
         {
             throw new GossipException(failure.Code, failure.Message);
@@ -86,7 +77,7 @@ internal sealed class EmbeddedApi
         // The API's router skips a request that already has an endpoint.
         context.SetEndpoint(null);
         context.Request.RouteValues = [];
-        return routes(context);
+        await routes(context);
     }
 
     private async Task ServeAsync(

@@ -12,7 +12,7 @@ internal sealed record ApiSettings
     /// <summary>PEM file: the certificate's private key, readable by its owner only.</summary>
     public string? CertificateKey { get; init; }
 
-    /// <summary>Token file. Null: no token is needed, and the API is on loopback only.</summary>
+    /// <summary>Token file. Null: only the node's own user and root are admitted.</summary>
     public string? Tokens { get; init; }
 
     /// <summary>Accepted host names, beside the certificate's and the node's address.</summary>

@@ -19,8 +19,8 @@ internal sealed record MqttSettings : ListenerSettings
     public AddressAccess AccessAt(ListenAddress address) => AddressAccess.Of(address, ToOptions());
 
     /// <summary>
-    /// Unless the settings decide it, a node without tokens admits the clients on its own machine
-    /// and those with a certificate.
+    /// Unless the settings decide it, a node without tokens admits its own user and root on
+    /// loopback, and clients with a certificate.
     /// </summary>
     public bool AdmitsAnonymousAt(ListenAddress address, bool hasTokens)
     {

@@ -11,8 +11,8 @@ using Microsoft.AspNetCore.Hosting.Server.Features;
 namespace Gossip.Host.Server;
 
 /// <summary>
-/// The node's HTTP API, for programs that publish, read, stream or administer. On loopback it may
-/// be open; on any other address it requires tokens and TLS.
+/// The node's HTTP API, for programs that publish, read, stream or administer. On loopback it needs
+/// no tokens; on any other address it requires tokens and TLS.
 /// </summary>
 internal sealed class ApiServer : IAsyncDisposable
 {

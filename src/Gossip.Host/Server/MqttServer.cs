@@ -47,6 +47,7 @@ internal sealed class MqttServer(MqttListener listener, MqttAuthentication authe
         {
             Tls = tls,
             Listen = [.. mqtt.Listen.Select(at => DecideAnonymous(at, mqtt, api.Tokens != null))],
+            IgnoresCredentials = api.Tokens is null,
             IsToken = authentication.IsToken,
             HasTokens = authentication.HasTokens,
             Authenticate = (client, _) => new(authentication.Authenticate(client.Password.Span)),
@@ -92,11 +93,12 @@ internal sealed class MqttServer(MqttListener listener, MqttAuthentication authe
         await StopAsync();
     }
 
-    /// <summary>The callback does not know a client's address, so each address gets the answer.
+    /// <summary>
+    /// The callback does not know a client's address, so an address that admits no anonymous client
+    /// says so itself.
     /// </summary>
     private static string DecideAnonymous(ListenAddress address, MqttSettings mqtt, bool hasTokens)
-    {
-        var isAdmitted = mqtt.AdmitsAnonymousAt(address, hasTokens);
-        return $"{address with { Query = address.Query with { AllowAnonymous = isAdmitted } }}";
-    }
+        => mqtt.AdmitsAnonymousAt(address, hasTokens)
+            ? $"{address}"
+            : $"{address with { Query = address.Query with { AllowAnonymous = false } }}";
 }

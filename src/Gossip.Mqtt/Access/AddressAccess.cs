@@ -8,8 +8,8 @@ internal sealed record AddressAccess(
     string? Revocations)
 {
     /// <summary>
-    /// If this is null, <see cref="MqttOptions.Authenticate"/> decides, and without it everybody is
-    /// admitted.
+    /// If this is null, <see cref="MqttOptions.Authenticate"/> decides. Without it, the clients
+    /// with a certificate are admitted, or else the node's own user and root.
     /// </summary>
     public bool? AllowsAnonymous { get; private init; }
 

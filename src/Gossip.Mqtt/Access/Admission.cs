@@ -1,6 +1,8 @@
 using System.Formats.Asn1;
+using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Gossip.Actors.Packages;
 using Gossip.Mqtt.Telemetry;
 using Gossip.Mqtt.Topics;
 using Gossip.Mqtt.Transport;
@@ -39,13 +41,17 @@ internal sealed class Admission(AccessControl control, AddressRules rules, Clien
     /// <summary>What a reload has taken from the client, or null.</summary>
     public string? Loss => _loss;
 
+    private bool CallbackChecksCredentials =>
+        control.Options is { Authenticate: not null, IgnoresCredentials: false };
+
     private bool ChecksPasswords => rules.Passwords is not null
-        || (control.Options.Authenticate is not null
+        || (CallbackChecksCredentials
             && rules.Options is { AllowsAnonymous: not true, CertificateNamesUser: false });
 
     /// <exception cref="MqttRefusalException">The client is refused.</exception>
     public async Task<MqttAccess> AdmitAsync(MqttCredentials client, CancellationToken stop)
     {
+        CheckUser();
         CheckOrigin(hasPassword: ChecksPasswords && !client.Password.IsEmpty);
         var access = CheckCertificate() is { } user
             ? ApplyAcl(new(user), user, client)
@@ -92,6 +98,16 @@ internal sealed class Admission(AccessControl control, AddressRules rules, Clien
         control.Forget(this);
         _callbackRevocation.Dispose();
     }
+
+    /// <summary>Where no option says who may connect, loopback is open to every user.</summary>
+    private void CheckUser() => MqttRefusalException.ThrowIf(
+        rules.Options is { AllowsAnonymous: null, NeedsCertificate: false }
+            && !CallbackChecksCredentials && link.Certificate is null
+            && link is { LocalEndPoint: IPEndPoint local, RemoteEndPoint: IPEndPoint remote }
+            && !NodeUser.HasConnected(local, remote),
+        Reason.NotAuthorized,
+        "The listener checks no credentials, so it admits only the node's own user and root. To "
+        + "admit others, set mqtt.password-file, or mqtt.allow-anonymous for everybody.");
 
     /// <summary>
     /// Any web page can open a WebSocket to loopback or to a private network, and the browser adds

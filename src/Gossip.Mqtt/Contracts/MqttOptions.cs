@@ -25,7 +25,7 @@ public sealed record MqttOptions
     /// <summary>
     /// Returns a client's name and rights, or null to refuse it. It is not called for the users of
     /// <see cref="PasswordFile"/> or for clients that a certificate names. Without this callback,
-    /// files or certificates, every client may do everything.
+    /// files or certificates, the node's own user and root may do everything, and others nothing.
     /// </summary>
     public Func<MqttCredentials, CancellationToken, ValueTask<MqttAccess?>>? Authenticate
     {
@@ -61,7 +61,7 @@ public sealed record MqttOptions
     public string? ClientRevocations { get; init; }
 
     /// <summary>
-    /// Allows an address beyond loopback at which nobody is authenticated. With
+    /// Admits clients without credentials also from other users and other machines. With
     /// <see cref="PasswordFile"/> or <see cref="AclFile"/>, it admits clients without a user.
     /// </summary>
     public bool AllowAnonymous { get; init; }
@@ -223,6 +223,12 @@ public sealed record MqttOptions
     /// that callback even without tokens. If it is null, any callback can.
     /// </summary>
     internal Func<bool>? HasTokens { get; init; }
+
+    /// <summary>
+    /// Whether <see cref="Authenticate"/> checks nothing, and only gives anonymous clients their
+    /// rights, as in a command without a token file.
+    /// </summary>
+    internal bool IgnoresCredentials { get; init; }
 
     /// <summary>Replaces Kestrel. It is given the function that serves a connection.</summary>
     internal Func<Func<ClientLink, Task>, IEndpoints>? CreateEndpoints { get; init; }

@@ -7,6 +7,8 @@ namespace Gossip.Mqtt.Transport;
 /// <summary>The bytes of a client, whether they travel over TCP, TLS or a WebSocket.</summary>
 internal sealed record ClientLink(PipeReader Input, PipeWriter Output)
 {
+    public EndPoint? LocalEndPoint { get; init; }
+
     public EndPoint? RemoteEndPoint { get; init; }
 
     public X509Certificate2? Certificate { get; init; }

@@ -102,6 +102,7 @@ internal sealed class KestrelEndpoints(
         {
             socket.Run(client => ServeAsync(new(client.Transport.Input, client.Transport.Output)
             {
+                LocalEndPoint = client.LocalEndPoint,
                 RemoteEndPoint = client.RemoteEndPoint,
                 Certificate = client.Features.Get<ITlsConnectionFeature>()?.ClientCertificate,
                 Presented = client.Features.Get<PresentedCertificates>(),

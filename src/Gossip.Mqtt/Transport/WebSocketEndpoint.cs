@@ -38,6 +38,7 @@ internal sealed class WebSocketEndpoint(Func<ClientLink, Task> serve, TimeProvid
         var client = http.Connection;
         await serve(new(input.Reader, output.Writer)
         {
+            LocalEndPoint = new IPEndPoint(client.LocalIpAddress!, client.LocalPort),
             RemoteEndPoint = new IPEndPoint(client.RemoteIpAddress!, client.RemotePort),
             Certificate = client.ClientCertificate,
             Presented = http.Features.Get<PresentedCertificates>(),

@@ -27,9 +27,10 @@ internal sealed class Application : IAsyncDisposable
     private readonly HttpClient _http =
         new(new SocketsHttpHandler { AllowAutoRedirect = false, UseCookies = false });
 
-    public Application(Action<IServiceCollection> services, Action<WebApplication> map)
+    public Application(
+        Action<IServiceCollection> services, Action<WebApplication> map, string? environment = null)
     {
-        var builder = WebApplication.CreateEmptyBuilder(new());
+        var builder = WebApplication.CreateEmptyBuilder(new() { EnvironmentName = environment });
         builder.WebHost.UseKestrelCore().UseUrls("http://127.0.0.1:0");
         builder.Services.AddRoutingCore();
         services(builder.Services);
@@ -45,9 +46,9 @@ internal sealed class Application : IAsyncDisposable
     public string Address => App.Urls.Single();
 
     public static async Task<Application> StartAsync(
-        Action<IServiceCollection> services, Action<WebApplication> map)
+        Action<IServiceCollection> services, Action<WebApplication> map, string? environment = null)
     {
-        var application = new Application(services, map);
+        var application = new Application(services, map, environment);
         await application.App.StartAsync();
         return application;
     }

@@ -1,11 +1,10 @@
-using System.Collections.Concurrent;
 using System.Net;
 using Gossip.Tests;
+using Microsoft.AspNetCore.Authorization;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.HttpOverrides;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Logging;
 
 namespace Gossip.AspNetCore.Tests.Embedded;
 
@@ -56,6 +55,9 @@ public sealed class EmbeddedAccessTests(SharedNode shared) : IClassFixture<Share
             {
                 context.Connection.RemoteIpAddress = Parse(remote);
                 context.Connection.LocalIpAddress = Parse(local);
+
+                // As in ASP.NET Core's TestServer, no socket has these addresses.
+                context.Connection.LocalPort = 0;
                 return next(context);
             });
             a.MapGossip();
@@ -96,6 +98,90 @@ public sealed class EmbeddedAccessTests(SharedNode shared) : IClassFixture<Share
         }
     }
 
+    [OtherUserFact]
+    [Row("G53")]
+    public async Task Another_user_of_the_machine_needs_a_policy_that_admits_it()
+    {
+        await using var app = await Application.StartAsync(shared.AddTo, a =>
+        {
+            a.MapGossip();
+            a.MapGossip("/chosen").RequireAuthorization(Application.Operators);
+        });
+        using var other = new HttpClient(OtherUser.CreateHandler());
+        other.DefaultRequestHeaders.Authorization = new("Bearer", "operator");
+
+        using var refused = await other.GetAsync($"{app.Address}/gossip/status");
+        Assert.Equal((403, "loopback-only"), await ApiAnswer.ReadAsync(refused));
+        using var admitted = await other.GetAsync($"{app.Address}/chosen/status");
+        Assert.Equal(HttpStatusCode.OK, admitted.StatusCode);
+    }
+
+    [Fact]
+    [Row("G53")]
+    public async Task Being_signed_in_is_not_enough_and_the_application_keeps_running()
+    {
+        await using var app = await Application.StartAsync(shared.AddTo, a =>
+        {
+            Application.MapSignIn(a);
+            a.MapGossip().RequireAuthorization();
+            a.MapGroup("/group").RequireAuthorization().MapGossip();
+            a.MapGossip("/inline").RequireAuthorization(all => all.RequireAuthenticatedUser());
+        });
+        foreach (var request in new[]
+        {
+            Status, Join, "GET /gossip/topics/news/stream", "GET /group/gossip/status",
+            "GET /inline/status",
+        })
+        {
+            Assert.Equal("403 authorization-too-broad", await app.AskAsync(request, Customer));
+        }
+
+        using var refusal = await app.SendAsync(Status, await app.SignInAsync("customer"));
+        Assert.Matches(
+            @"RequireAuthorization\(.+operators.+\) on the result of MapGossip",
+            await refusal.Content.ReadAsStringAsync());
+    }
+
+    [Fact]
+    [Row("G53")]
+    public async Task Being_signed_in_is_enough_in_Development()
+    {
+        await using var app = await Application.StartAsync(
+            shared.AddTo, a => a.MapGossip().RequireAuthorization(), "Development");
+        Assert.Equal("200", await app.AskAsync(Status, Customer, Proxied));
+    }
+
+    [Fact]
+    [Row("G53")]
+    public async Task A_role_a_scheme_or_a_stricter_default_policy_chooses_the_callers()
+    {
+        await using var app = await Application.StartAsync(shared.AddTo, a =>
+        {
+            Application.MapSignIn(a);
+            a.MapGossip("/role")
+                .RequireAuthorization(new AuthorizeAttribute { Roles = "operator" });
+            a.MapGossip("/inline").RequireAuthorization(all => all.RequireRole("operator"));
+            a.MapGossip("/scheme")
+                .RequireAuthorization(new AuthorizeAttribute { AuthenticationSchemes = "Cookies" });
+        });
+        await using var strict = await Application.StartAsync(
+            services => shared.AddTo(services.AddAuthorization(all => all.DefaultPolicy =
+                new AuthorizationPolicyBuilder().RequireRole("operator").Build())),
+            a => a.MapGossip().RequireAuthorization());
+        foreach (var (host, request) in new[]
+        {
+            (app, "GET /role/status"), (app, "GET /inline/status"), (strict, Status),
+        })
+        {
+            Assert.Equal("200", await host.AskAsync(request, Operator, Proxied));
+            Assert.Equal("403", await host.AskAsync(request, Customer));
+        }
+
+        var cookie = await app.SignInAsync("anybody");
+        Assert.Equal("200", await app.AskAsync("GET /scheme/status", cookie, Proxied));
+        Assert.Equal("302", await app.AskAsync("GET /scheme/status"));
+    }
+
     [Fact]
     public async Task A_fallback_policy_does_not_make_every_user_an_operator()
     {
@@ -112,24 +198,18 @@ public sealed class EmbeddedAccessTests(SharedNode shared) : IClassFixture<Share
     }
 
     [Fact]
-    public async Task AllowAnonymous_leaves_only_loopback_and_is_warned_about()
+    public async Task AllowAnonymous_leaves_only_loopback()
     {
-        var warnings = new Warnings();
         await using var app = await Application.StartAsync(
-            services => shared.AddTo(services.AddSingleton<ILoggerProvider>(warnings)),
+            shared.AddTo,
             a =>
             {
                 a.MapGossip().RequireAuthorization(Application.Operators).AllowAnonymous();
                 a.MapGroup("/open").AllowAnonymous().MapGossip("/node").RequireAuthorization();
-                a.MapGossip("/protected").RequireAuthorization();
             });
         Assert.Equal(Refused, await app.AskAsync(Status, Proxied));
         Assert.Equal(Refused, await app.AskAsync("GET /open/node/status", Proxied));
         Assert.Equal("200", await app.AskAsync(Status));
-        Assert.Collection(
-            warnings.Lines.Order(StringComparer.Ordinal),
-            line => Assert.StartsWith("The Gossip API at /gossip has no authorization", line),
-            line => Assert.StartsWith("The Gossip API at /node has no authorization", line));
     }
 
     [Theory]
@@ -242,30 +322,4 @@ public sealed class EmbeddedAccessTests(SharedNode shared) : IClassFixture<Share
                 gossip.RequireAuthorization(Application.Operators);
             }
         });
-
-    private sealed class Warnings : ILoggerProvider, ILogger
-    {
-        public ConcurrentQueue<string> Lines { get; } = new();
-
-        public ILogger CreateLogger(string categoryName) => this;
-
-        public IDisposable? BeginScope<TState>(TState state)
-            where TState : notnull => null;
-
-        public bool IsEnabled(LogLevel logLevel) => logLevel == LogLevel.Warning;
-
-        public void Log<TState>(
-            LogLevel logLevel, EventId eventId, TState state, Exception? exception,
-            Func<TState, Exception?, string> formatter)
-        {
-            if (eventId.Name == "Unprotected")
-            {
-                Lines.Enqueue(formatter(state, exception));
-            }
-        }
-
-        public void Dispose()
-        {
-        }
-    }
 }

@@ -1,4 +1,6 @@
 using System.Net;
+using System.Net.Sockets;
+using Gossip.Actors.Platform;
 using Gossip.AspNetCore.Contracts;
 
 namespace Gossip.AspNetCore.Api;
@@ -45,6 +47,16 @@ internal static class RequestOrigin
     public static bool IsSameOrigin(HttpRequest request, Uri page) =>
         (page.Scheme == Uri.UriSchemeHttps || !request.IsHttps)
         && page.Equals(WebOrigin.Parse($"{page.Scheme}://{request.Host}"));
+
+    /// <summary>
+    /// Whether the node's own user or root has connected on loopback. A test can give the requests
+    /// of ASP.NET Core's TestServer addresses, but they have no socket, and so no local port.
+    /// </summary>
+    public static bool IsOwnUser(HttpContext context) =>
+        context.Connection is { LocalIpAddress: { } local, RemoteIpAddress: { } remote } ends
+        && (ends.LocalPort == 0 || LoopbackUsers.IsTrusted(
+            new(local, ends.LocalPort), new(remote, ends.RemotePort),
+            HttpProtocol.IsHttp3(context.Request.Protocol) ? ProtocolType.Udp : ProtocolType.Tcp));
 
     /// <summary>Loopback address that a host name stands for; null when it is another.</summary>
     public static IPAddress? Loopback(string host) =>

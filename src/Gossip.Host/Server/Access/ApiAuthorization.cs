@@ -1,17 +1,22 @@
 using Gossip.Actors;
 using Gossip.AspNetCore.Api;
 using Gossip.AspNetCore.Contracts;
+using Microsoft.AspNetCore.Connections.Features;
+using Microsoft.AspNetCore.Http.Features;
 
 namespace Gossip.Host.Server;
 
 /// <summary>
 /// Authorizes requests. With tokens, every route but the open ones needs a token with the route's
-/// scope, on loopback too; without tokens, every local caller may do everything.
+/// scope, on loopback too; without tokens, they need the node's own user or root.
 /// </summary>
 internal sealed class ApiAuthorization(
     TokenRegistry? tokens, RequestRate rate, ApiRefusals refusals)
 {
     private const string Scheme = "Bearer ";
+
+    /// <summary>The item that marks a connection of the node's own user or root.</summary>
+    private static readonly object OwnUser = new();
 
     private TopicAccess? _topics;
     private ViewAccess? _view;
@@ -43,7 +48,9 @@ internal sealed class ApiAuthorization(
                 context.Features.Get<IEvictableConnection>()?.Trust();
             }
         }
-        else if (tokens is null || (token is { Topics: null } && token.Scopes.Admit(Scope.Read)))
+        else if (tokens is null
+            ? IsOwnUser(context)
+            : token is { Topics: null } && token.Scopes.Admit(Scope.Read))
         {
             // The details of the probes name any topic.
             context.Features.Set(CallerOf(given, token));
@@ -62,6 +69,7 @@ internal sealed class ApiAuthorization(
     {
         if (tokens is null)
         {
+            CheckUser(context);
             return;
         }
 
@@ -91,6 +99,26 @@ internal sealed class ApiAuthorization(
                 + $"{context.Request.Method} {context.Request.Path} requires the scope "
                 + $"{Scopes.Show(scope)}.");
         }
+    }
+
+    private void CheckUser(HttpContext context)
+    {
+        if (!IsOwnUser(context))
+        {
+            throw refusals.Refuse(ApiLimit.Token, StatusCodes.Status403Forbidden, "user-refused",
+                "This node has no tokens, so it answers only its own user and root. Call it as one "
+                + "of them, for example with sudo. To admit others, create a token with gossip "
+                + "token create --scope read,publish --tokens FILE, start the node with --tokens "
+                + "FILE, and send the token with each request.");
+        }
+    }
+
+    /// <summary>Asks the system only once for a connection that it admits.</summary>
+    private static bool IsOwnUser(HttpContext context)
+    {
+        var items = context.Features.GetRequiredFeature<IConnectionItemsFeature>().Items;
+        return items.ContainsKey(OwnUser)
+            || (RequestOrigin.IsOwnUser(context) && items.TryAdd(OwnUser, null));
     }
 
     private static string? Given(HttpContext context) =>

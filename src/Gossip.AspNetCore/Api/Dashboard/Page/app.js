@@ -117,15 +117,21 @@ function lost() {
 function refused({ error, message }) {
   document.body.className = 'refused';
   for (const dialog of document.querySelectorAll('dialog')) dialog.close();
-  const isSignedOut = error === 'signed-out';
-  $('#access').hidden = isSignedOut;
+  // No token helps against these.
+  const denial = {
+    'signed-out': 'You are signed out.',
+    'user-refused': 'This node does not admit your user.',
+    'loopback-only': 'This application does not admit you.',
+    'authorization-too-broad': 'This application has not chosen its operators.',
+  }[error];
+  $('#access').hidden = Boolean(denial);
   const asks = {
     'token-needed': 'This node requires a token.',
     'token-unknown': 'This token is not valid for this node.',
   }[error];
   headline({
     state: 'away',
-    title: asks ?? (isSignedOut ? 'You are signed out.' : 'This token cannot view the dashboard.'),
+    title: asks ?? denial ?? 'This token cannot view the dashboard.',
     detail: asks ? 'The operator can create one with: gossip token create --scope view' : message,
   });
 }
