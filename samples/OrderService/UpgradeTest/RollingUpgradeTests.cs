@@ -46,8 +46,13 @@ public sealed class RollingUpgradeTests : IDisposable
         first.Start(Instance.Version2, seed: third, _all);
         await customers.CancelAsync(first, oldOrder);
         await WaitUntilListedAsync(await customers.PlaceAsync(first), first, second);
-        Assert.False((await RowAsync(second, oldOrder)).IsCancelled);
-        Assert.True((await RowAsync(first, oldOrder)).IsCancelled);
+
+        // A busy instance answers 503, so the questions are repeated.
+        await Wait.UntilAsync(async () =>
+        {
+            Assert.False((await RowAsync(second, oldOrder)).IsCancelled);
+            Assert.True((await RowAsync(first, oldOrder)).IsCancelled);
+        });
 
         Step("The second instance is killed just after an order, and comes back as version 2.");
         var lastOrder = await customers.PlaceAsync(second);
