@@ -152,7 +152,7 @@ public sealed class GossipSetup : Setup, IAsyncDisposable
             options = options with { NodeName = Environment.MachineName };
         }
 
-        var refusals = options.Refusals();
+        var refusals = options.Refusals(hasPeerSources: parts.PeerSources.Count > 0);
         if (refusals.Count > 0)
         {
             throw new GossipException("options-invalid", string.Join("; ", refusals));

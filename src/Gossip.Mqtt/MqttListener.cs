@@ -200,8 +200,8 @@ public sealed class MqttListener : IMqttClientAdministration, IAsyncDisposable
         {
             problems.Add(
                 $"Any node that can reach this one could read and write the topic '{open}', "
-                + "whatever the rights of MQTT clients are. Set member-secret-file and "
-                + "members-only on every node, or use topics with an owner.");
+                + "whatever the rights of MQTT clients are. Give all nodes a member secret and "
+                + "remove members-only = off, or use topics with an owner.");
         }
 
         if (problems.Count > 0)

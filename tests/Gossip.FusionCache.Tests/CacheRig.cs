@@ -84,6 +84,7 @@ internal sealed class CacheRig : IAsyncDisposable
             Listen = $"{name}:1",
             Bootstrap = name == "a" ? [] : ["a:1"],
             Members = [.. members.Select(member => member.Self)],
+            MembersOnly = false,
             Cluster = false,
             Retention = new() { MemoryKeep = Keep },
             Times = new()

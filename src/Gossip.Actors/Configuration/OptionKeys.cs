@@ -67,7 +67,7 @@ internal static class OptionKeys
         new("member-secret-file", FileName.OrNull("there is no secret")),
         new("member-secret", Secret.OrNull("there is no secret")),
         new("members-only", Switch),
-        new("admit-invited", Switch),
+        new("admit-invited", Switch.OrNull("guests are accepted beside cluster members")),
         new("join-offers-from", ListOf<Did>(Identity)),
         new("groups-members-only", Switch),
         new("trust.enabled", TrustSwitch),

@@ -86,6 +86,9 @@ internal static class NodeProblemCodes
     /// <summary>This node's worker of a consumer group makes no progress.</summary>
     public const string GroupStuck = "group-stuck";
 
+    /// <summary>In an open network, no peer of a consumer group is a cluster member.</summary>
+    public const string GroupNoMembers = "group-no-members";
+
     /// <summary>Handlers of a responder are still running long after their requests timed out.
     /// </summary>
     public const string ResponderStuck = "responder-stuck";

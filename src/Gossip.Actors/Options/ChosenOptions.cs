@@ -4,7 +4,7 @@ namespace Gossip.Actors;
 /// Records which options were set, among those whose default differs with a shared database. It is
 /// equal to every other, because options that have the same values are the same.
 /// </summary>
-internal readonly record struct ChosenOptions(bool Listen, bool Cluster, bool MembersOnly)
+internal readonly record struct ChosenOptions(bool Listen, bool Cluster)
 {
     public bool Equals(ChosenOptions other) => true;
 

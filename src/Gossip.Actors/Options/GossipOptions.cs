@@ -88,10 +88,9 @@ public sealed record GossipOptions
     /// The connection string of a PostgreSQL database that identical instances share, so that they
     /// need no disks. Each instance takes a seat in it: a node's key and store. It may contain a
     /// password. Unless they are set, <see cref="Listen"/> is then <c>0.0.0.0:7700</c> or a free
-    /// port, <see cref="MembersOnly"/> is true and <see cref="Cluster"/> is false. To turn
-    /// <see cref="MembersOnly"/> off, set it after this option.
+    /// port, and <see cref="Cluster"/> is false.
     /// </summary>
-    // It precedes those three, because the binder of .NET reads each option and sets it again.
+    // It precedes those two, because the binder of .NET reads each option and sets it again.
     public string? SharedDatabase { get; init; }
 
     /// <summary>
@@ -200,9 +199,9 @@ public sealed record GossipOptions
     } = true;
 
     /// <summary>
-    /// Keys of the cluster members. Without keys and secret, every peer is a member if
-    /// <see cref="Listen"/> is on loopback with TCP, and none is otherwise. In the node's own actor
-    /// system, members can reach Akka.Cluster and other actors; in an application's, no peer can.
+    /// Keys of the cluster members. Without keys and secret, a node that stays on loopback counts
+    /// the peers that its own user or root runs. In the node's own actor system, members can reach
+    /// Akka.Cluster and other actors; in an application's, no peer can.
     /// </summary>
     public IReadOnlyList<Did> Members { get; init; } = [];
 
@@ -224,22 +223,19 @@ public sealed record GossipOptions
     }
 
     /// <summary>
-    /// Whether the node connects only to cluster members. Other nodes are disconnected before they
-    /// learn anything about its topics, peers or entries. Set it on every member.
+    /// Whether the node connects only to cluster members and guests. Other nodes are disconnected
+    /// before they learn anything about its topics, peers or entries. Turn it off only for an open
+    /// network, in which anybody can read and write the public topics.
     /// </summary>
-    public bool MembersOnly
-    {
-        // Options that were bound without a database must not become open when they get one.
-        get => field || (HasSeat && !_chosen.MembersOnly);
-        init => (field, _chosen) = (value, _chosen with { MembersOnly = HasSeat });
-    }
+    public bool MembersOnly { get; init; } = true;
 
     /// <summary>
     /// Whether a node with <see cref="MembersOnly"/> also accepts guests: the keys that the policy
-    /// of one of its owned topics names, and those in <see cref="JoinOffersFrom"/>. Guests are not
-    /// cluster members, and get neither public topics nor the addresses of peers.
+    /// of one of its owned topics names, and those in <see cref="JoinOffersFrom"/>. They get
+    /// neither public topics nor the addresses of peers. Null accepts them too. With true, the node
+    /// also starts without cluster members, and peers on loopback are not members by default.
     /// </summary>
-    public bool AdmitInvited { get; init; }
+    public bool? AdmitInvited { get; init; }
 
     /// <summary>
     /// The node joins an owned topic by itself if one of these keys offers it and one of them has
@@ -348,7 +344,7 @@ public sealed record GossipOptions
     }
 
     /// <summary>Lists every value that is out of range; empty when the node can start.</summary>
-    internal IReadOnlyList<string> Refusals()
+    internal IReadOnlyList<string> Refusals(bool hasPeerSources = false)
     {
         var refusals = OptionKeys.RefusalsOf(this).ToList();
         foreach (var address in Bootstrap.Append(Listen).Append(Advertise).OfType<string>())
@@ -389,11 +385,7 @@ public sealed record GossipOptions
         Check(MemberSecret is null || MemberSecretFile is null,
             "member-secret: cannot be combined with member-secret-file");
         Check(Enum.IsDefined(Preset), "preset: must be none, hub or site");
-        Check(!MembersOnly || HasMembers || AdmitInvited, $"members-only: {NoMembers}");
-        Check(!MembersOnly || !TrustsLoopback || Advertise is null
-                || Address.TryParse(Advertise) is not { IsOnLoopback: false },
-            $"members-only: every peer that is forwarded from {Advertise} to loopback would be a "
-            + "cluster member; set gossip.members or gossip.member-secret-file");
+        refusals.AddRange(AccessSettings.RefusalsOf(this, hasPeerSources));
         Check(Enum.IsDefined(Transport), "transport: must be tcp, websocket or quic");
         Check(Enum.IsDefined(TlsVersion), "tls-version: must be 1.3, 1.2 or any");
         Check(Transport != TransportKind.Quic || TlsVersion != TlsVersion.Tls12,
@@ -435,16 +427,22 @@ public sealed record GossipOptions
     }
 
     /// <summary>
-    /// Whether every peer on this machine is a member. Not by WebSocket: a reverse proxy brings the
-    /// whole world to loopback. Nor with guests, which must stay guests on one machine too.
+    /// Whether the peers that this user or root runs on this machine are members. Not by WebSocket:
+    /// a reverse proxy brings the whole world to loopback. Nor with guests, which must stay guests
+    /// on one machine too.
     /// </summary>
-    internal bool TrustsLoopback => Members.Count == 0 && !HasMemberSecret && !HasSeat
-        && Transport != TransportKind.WebSocket && !AdmitInvited
-        && Listen is not null && Address.TryParse(Listen) is { IsOnLoopback: true };
+    internal bool TrustsLoopback => !RecognizesMembers
+        && Transport != TransportKind.WebSocket && AdmitInvited != true
+        && (Listen is null ? MembersOnly : Address.TryParse(Listen) is { IsOnLoopback: true });
 
-    /// <summary>Whether peers that are not cluster members can connect by invitation only.
-    /// </summary>
-    internal bool HasGuests => MembersOnly && AdmitInvited;
+    /// <summary>Whether a peer can prove from anywhere that it is a cluster member.</summary>
+    internal bool RecognizesMembers => Members.Count > 0 || HasMemberSecret || HasSeat;
+
+    /// <summary>Whether peers that are not cluster members can connect by invitation.</summary>
+    internal bool AdmitsGuests => MembersOnly && AdmitInvited != false && !HasSeat;
+
+    /// <summary>Whether the node is meant to have such peers, as a hub or a site is.</summary>
+    internal bool HasGuests => MembersOnly && AdmitInvited == true;
 
     /// <summary>Whether this node gets its topics from a hub, and is not a node of that hub.
     /// </summary>
@@ -459,7 +457,8 @@ public sealed record GossipOptions
     internal bool HasSeatlessMembers =>
         !HasSeat || Bootstrap.Count > 0 || Members.Count > 0 || HasMemberSecret;
 
-    internal bool HasMembers => Members.Count > 0 || HasMemberSecret || TrustsLoopback || HasSeat;
+    internal bool HasMembers =>
+        RecognizesMembers || (TrustsLoopback && (Listen is not null || Bootstrap.Count > 0));
 
     /// <summary>Whether the settings give a secret, unlike the one that a database stores.
     /// </summary>

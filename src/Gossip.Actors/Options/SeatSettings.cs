@@ -24,7 +24,7 @@ internal static class SeatSettings
                 + "because a seat contains everything that its node stores";
         }
 
-        if (options.Preset != GossipPreset.None || options.AdmitInvited
+        if (options.Preset != GossipPreset.None || options.AdmitInvited == true
             || options.JoinOffersFrom.Count > 0)
         {
             yield return "shared-database: cannot be used by a hub or a site, because their owned "

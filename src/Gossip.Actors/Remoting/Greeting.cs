@@ -12,7 +12,7 @@ namespace Gossip.Actors.Remoting;
 /// to send to, whatever name it dialled.
 /// </summary>
 /// <param name="Address">The peer's address in Akka.Remote.</param>
-/// <param name="IsMember">See <see cref="Membership"/>.</param>
+/// <param name="IsMember">See <see cref="Admission"/>.</param>
 internal sealed record Greeting(AkkaAddress Address, bool IsMember)
 {
     private const int NonceBytes = 16;
@@ -79,13 +79,16 @@ internal sealed record Greeting(AkkaAddress Address, bool IsMember)
     public static string Show(ByteString text) =>
         new([.. text.ToStringUtf8().Where(c => !char.IsControl(c))]);
 
-    /// <summary>Exchanges the proofs, and decides whether the peer is a member.</summary>
+    /// <summary>Exchanges the proofs, and carries out the <see cref="Admission"/>.</summary>
     private static async Task<Greeting> ProveAsync(
         IConnection connection, LocalGreeting self, Membership members, SeatHandshake seats,
         (Membership.Party Own, Membership.Party Peer) parties,
         (AkkaAddress Remote, string Shown) address, bool isAccepted, CancellationToken stop)
     {
         var (own, peer) = parties;
+
+        // Until the peer has this node's proof, it keeps its socket open, which tells its user.
+        var origin = members.Rules.TrustsLoopback ? OriginOf(connection) : PeerOrigin.Remote;
         var proof = new Wire.Proto.MembershipProof
         {
             Proof = ByteString.CopyFrom(members.Prove(own, peer)),
@@ -104,31 +107,38 @@ internal sealed record Greeting(AkkaAddress Address, bool IsMember)
 
         var received = await ReceiveAsync(connection, Wire.Proto.MembershipProof.Parser, stop)
             .ConfigureAwait(false);
-        var isInvited = members.IsInvited?.Invoke(peer.Did);
         var evidence = received.ExplainsRefusal ? self.Evidence : null;
-
-        // A node without a secret may be a site of this peer, and must not be told to copy one.
-        var mayBeGuest = received.ExplainsRefusal && !members.HasSecret;
         var seat = await seats.ConfirmAsync(received, stop).ConfigureAwait(false);
+        var network = received.Network.ToStringUtf8();
+        var (standing, cause) = Admission.Decide(members.Rules, new(peer.Did)
+        {
+            IsSelf = peer.Did == own.Did,
+
+            // A refusal has no proof, and only says whether its sender lacks a secret.
+            Secret = !received.Refused ? members.Verify(peer, own, received.Proof.Span)
+                : received.LacksSecret ? SecretProof.None
+                : SecretProof.Wrong,
+            Origin = origin,
+            HasSeat = seat is not null,
+            IsInvited = members.IsInvited?.Invoke(peer.Did) == true,
+            UsesOtherDatabase = members.IsForOtherDatabase,
+            IsOfOtherNetwork = network is not "" && self.Network is not ""
+                && network != self.Network,
+            ExpectsGuests = received.ExplainsRefusal,
+            HasRefused = received.Refused,
+        });
+        var isRefused = standing == PeerStanding.Refused;
+        var isMember = standing == PeerStanding.Member;
+        var problem = cause is { } kind ? ProblemOf(kind) : null;
         if (received.Refused)
         {
             await ExchangeEvidenceAsync(isRefusedHere: false).ConfigureAwait(false);
-            var why = ProblemOf(
-                members.IsForOtherDatabase ? FindMissingSecret(members, received)
-                : isInvited is not null || mayBeGuest ? PeerProblemKind.NotInvitedByPeer
-                : members.HasSecret ? PeerProblemKind.NotAccepted
-                : PeerProblemKind.SecretRequired);
-            throw new TransportException($"{connection.RemoteAddress} {why.Advice}")
+            throw new TransportException($"{connection.RemoteAddress} {problem?.Advice}")
             {
-                Problem = why,
+                Problem = problem,
             };
         }
 
-        // A connection to the node's own address must get far enough to be recognized as such.
-        var isMember = seat is not null
-            || members.Includes(peer, own, connection.RemoteAddress, received.Proof.Span);
-        var isKnown = isMember || isInvited == true;
-        var isRefused = members.IsRequired && !isKnown && !peer.Did.Equals(own.Did);
         if (seats.Answers)
         {
             var answer = isRefused
@@ -146,17 +156,10 @@ internal sealed record Greeting(AkkaAddress Address, bool IsMember)
             }
         }
 
-        var mismatch = isRefused && isInvited == false ? PeerProblemKind.NotInvited
-            : mayBeGuest ? null
-            : members.MismatchWith(received.Proof.Span);
-        var problem = !isKnown && mismatch is { } kind
-            ? ProblemOf(kind) with { IsRefusal = isRefused }
-            : null;
         if (isRefused)
         {
             throw new TransportException(
-                $"{connection.RemoteAddress} is not a cluster member"
-                + (members.IsForOtherDatabase ? "." : ", and members-only is set.")
+                $"{connection.RemoteAddress} is not a cluster member."
                 + (problem is null ? "" : $" It {problem.Advice}"))
             {
                 IsStranger = true,
@@ -164,10 +167,6 @@ internal sealed record Greeting(AkkaAddress Address, bool IsMember)
             };
         }
 
-        // The sessions refuse another network. Without this check it could join the Akka cluster.
-        var network = received.Network.ToStringUtf8();
-        var isForeign = network.Length > 0 && self.Network.Length > 0 && network != self.Network;
-        isMember &= !isForeign;
         return new(address.Remote, isMember)
         {
             Seat = seat,
@@ -176,8 +175,7 @@ internal sealed record Greeting(AkkaAddress Address, bool IsMember)
                 ? await ExchangeMembersAsync(connection, isMember, known, stop)
                     .ConfigureAwait(false)
                 : null,
-            Problem = !isForeign ? problem : ProblemOf(
-                PeerProblemKind.WrongNetwork, Handshake.NetworkMismatch(network, self.Network)),
+            Problem = problem,
             ClockOffset = received.TimeMs is > 0 and <= ProtocolLimits.TimeMax
                 ? (long)received.TimeMs - self.Now()
                 : null,
@@ -187,19 +185,22 @@ internal sealed record Greeting(AkkaAddress Address, bool IsMember)
             ? Task.CompletedTask
             : RefusalExchange.RunAsync(connection, evidence, isRefusedHere, stop);
 
-        PeerProblem ProblemOf(PeerProblemKind cause, string detail = "") =>
-            new(peer.Did, address.Shown, cause, detail)
-            {
-                IsIncoming = isAccepted,
-                IsOtherDatabase = members.IsForOtherDatabase,
-            };
+        PeerProblem ProblemOf(PeerProblemKind found) => new(peer.Did, address.Shown, found)
+        {
+            Detail = found == PeerProblemKind.WrongNetwork
+                ? Handshake.NetworkMismatch(network, self.Network)
+                : "",
+            IsRefusal = isRefused || found == PeerProblemKind.WrongNetwork,
+            IsIncoming = isAccepted,
+            IsOtherDatabase = members.IsForOtherDatabase,
+        };
     }
 
-    private static PeerProblemKind FindMissingSecret(
-        Membership members, Wire.Proto.MembershipProof refusal) =>
-        !members.HasSecret ? PeerProblemKind.NoOwnSecret
-        : refusal.LacksSecret ? PeerProblemKind.PeerHasNoSecret
-        : PeerProblemKind.DifferentSecret;
+    private static PeerOrigin OriginOf(IConnection connection) =>
+        Transport.Address.TryParse(connection.RemoteAddress) is not { IsOnLoopback: true }
+            ? PeerOrigin.Remote
+        : connection is FramedConnection framed && !framed.HasTrustedUser() ? PeerOrigin.OtherUser
+        : PeerOrigin.OwnUser;
 
     /// <summary>A stranger gets an empty list, and its own list is ignored.</summary>
     private static async Task<List<KeyValuePair<Did, long>>> ExchangeMembersAsync(

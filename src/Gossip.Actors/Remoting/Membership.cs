@@ -1,20 +1,16 @@
 using System.Security.Cryptography;
 using Gossip.Actors.Protocol;
-using Gossip.Actors.Transport;
 
 namespace Gossip.Actors.Remoting;
 
 /// <summary>
-/// Decides which peers are cluster members. A member's key is listed, or the peer proves the secret
-/// that the operator gave to all members. The secret never travels: each side shows a keyed hash
-/// over both keys and both nonces.
+/// Holds the settings for an <see cref="Admission"/>, and proves the secret that the operator gave
+/// to all members. The secret never travels: each side shows a keyed hash over both keys and both
+/// nonces.
 /// </summary>
 /// <param name="keys">The listed keys.</param>
 /// <param name="configured">The secret from the settings; null if there is none.</param>
-/// <param name="isOpen">
-/// Every peer on this machine is a member: for a node that listens on loopback alone, and has
-/// neither of the above.
-/// </param>
+/// <param name="isOpen">See <see cref="GossipOptions.TrustsLoopback"/>.</param>
 internal sealed class Membership(IReadOnlyCollection<Did> keys, byte[]? configured, bool isOpen)
 {
     private const int DatabaseIdBytes = 16;
@@ -24,7 +20,10 @@ internal sealed class Membership(IReadOnlyCollection<Did> keys, byte[]? configur
     /// <summary>Whether connections with all other peers are refused.</summary>
     public bool IsRequired { get; init; }
 
-    /// <summary>Finds the peers that are accepted as guests; null without admit-invited.</summary>
+    /// <inheritdoc cref="GossipOptions.HasGuests"/>
+    public bool ExpectsGuests { get; init; }
+
+    /// <summary>Finds the peers that are accepted as guests; null if none are.</summary>
     public Func<Did, bool>? IsInvited { get; set; }
 
     /// <summary>Null unless this node has a seat in a shared database.</summary>
@@ -46,6 +45,15 @@ internal sealed class Membership(IReadOnlyCollection<Did> keys, byte[]? configur
     /// <summary>Whether this node has just created the secret, so that no peer has it.</summary>
     public bool IsSecretNew { get; private init; }
 
+    public AdmissionRules Rules => new()
+    {
+        MembersOnly = IsRequired,
+        Members = keys,
+        HasSecret = HasSecret,
+        TrustsLoopback = isOpen,
+        ExpectsGuests = ExpectsGuests,
+    };
+
     private byte[]? Secret => configured ?? (IsForOtherDatabase ? null : Seats?.Secret);
 
     /// <exception cref="GossipException">member-secret: it cannot be used.</exception>
@@ -56,31 +64,19 @@ internal sealed class Membership(IReadOnlyCollection<Did> keys, byte[]? configur
         {
             Seats = seats,
             IsRequired = options.MembersOnly,
+            ExpectsGuests = options.HasGuests,
             IsSecretNew = isNew,
         };
     }
 
     /// <summary>
     /// Returns the rules for a peer that has presented a database's id, or none. A dump contains
-    /// the keys and the stored secret, so only a configured secret admits another database.
+    /// the stored secret, so only a configured one counts with another database.
     /// </summary>
     public Membership ForDatabase(ReadOnlySpan<byte> id) =>
         Seats is null || id.IsEmpty || id.SequenceEqual(DatabaseId)
             ? this
-            : new([], configured, isOpen: false)
-            {
-                Seats = Seats,
-                IsRequired = true,
-                IsForOtherDatabase = true,
-            };
-
-    /// <summary>Explains why a proof was not accepted; null if neither side needs a secret.
-    /// </summary>
-    public PeerProblemKind? MismatchWith(ReadOnlySpan<byte> proof) =>
-        HasSecret && proof.IsEmpty ? PeerProblemKind.PeerHasNoSecret
-        : HasSecret ? PeerProblemKind.DifferentSecret
-        : proof.IsEmpty && !IsForOtherDatabase ? null
-        : PeerProblemKind.NoOwnSecret;
+            : new(keys, configured, isOpen) { Seats = Seats, IsForOtherDatabase = true };
 
     /// <summary>Computes what a prover shows to a verifier; empty without a secret.</summary>
     public byte[] Prove(Party prover, Party verifier) => Secret is not { } secret
@@ -88,22 +84,11 @@ internal sealed class Membership(IReadOnlyCollection<Did> keys, byte[]? configur
         : HMACSHA256.HashData(secret, (byte[])
             [.. Tag, .. prover.Did.Key, .. verifier.Did.Key, .. prover.Nonce, .. verifier.Nonce]);
 
-    /// <param name="peer">The other side of a connection.</param>
-    /// <param name="self">This side.</param>
-    /// <param name="remoteAddress">Where its socket is, or which address was dialled.</param>
-    /// <param name="proof">The proof that the peer sent.</param>
-    public bool Includes(
-        Party peer, Party self, string remoteAddress, ReadOnlySpan<byte> proof) =>
-        (isOpen && IsOnLoopback(remoteAddress))
-        || keys.Contains(peer.Did)
-        || (HasSecret && CryptographicOperations.FixedTimeEquals(Prove(peer, self), proof));
-
-    /// <summary>
-    /// Whether an address is on loopback. No other machine can connect to such a listener; of an
-    /// accepted connection it proves nothing alone, since it may be forwarded.
-    /// </summary>
-    private static bool IsOnLoopback(string? address) =>
-        address is not null && Address.Parse(address).IsOnLoopback;
+    public SecretProof Verify(Party prover, Party verifier, ReadOnlySpan<byte> proof) =>
+        proof.IsEmpty ? SecretProof.None
+        : CryptographicOperations.FixedTimeEquals(Prove(prover, verifier), proof)
+            ? SecretProof.Valid
+        : SecretProof.Wrong;
 
     /// <summary>One side of a connection: its proven key, and random bytes that it drew.</summary>
     public readonly record struct Party(Did Did, byte[] Nonce);

@@ -15,6 +15,9 @@ internal sealed record DuplexStream(
 {
     /// <summary>The stream below the encryption; null if there is none.</summary>
     public CountingStream? Counted { get; init; }
+
+    /// <summary>Asks <see cref="Platform.LoopbackUsers"/>; null without a socket.</summary>
+    public Func<bool>? HasTrustedUser { get; init; }
 }
 
 /// <summary>
@@ -48,6 +51,9 @@ internal sealed class FramedConnection(
     public string RemoteAddress => duplexStream.RemoteAddress;
 
     public Action<int>? PartReceived { get; set; }
+
+    /// <summary>Whether no other user is known to own the other end on loopback.</summary>
+    public bool HasTrustedUser() => duplexStream.HasTrustedUser?.Invoke() != false;
 
     public void ExtendWriteDeadline() => _stall.Extend();
 

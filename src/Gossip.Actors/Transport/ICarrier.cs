@@ -1,3 +1,4 @@
+using System.Net;
 using System.Net.Sockets;
 
 namespace Gossip.Actors.Transport;
@@ -23,4 +24,9 @@ internal interface ICarrier
 }
 
 /// <summary>Bytes both ways, and how to tell the peer that no more are written.</summary>
-internal sealed record CarriedStream(Stream Stream, Func<CancellationToken, Task> EndWritingAsync);
+internal sealed record CarriedStream(Stream Stream, Func<CancellationToken, Task> EndWritingAsync)
+{
+    /// <summary>The ends of the TCP connection; null if a proxy may stand between the nodes.
+    /// </summary>
+    public (IPEndPoint Local, IPEndPoint Remote)? Ends { get; init; }
+}

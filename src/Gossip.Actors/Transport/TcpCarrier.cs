@@ -1,3 +1,4 @@
+using System.Net;
 using System.Net.Sockets;
 
 namespace Gossip.Actors.Transport;
@@ -21,5 +22,8 @@ internal sealed class TcpCarrier(TimeProvider time) : ICarrier
         {
             socket.Shutdown(SocketShutdown.Send);
             return Task.CompletedTask;
-        });
+        })
+    {
+        Ends = ((IPEndPoint)socket.LocalEndPoint!, (IPEndPoint)socket.RemoteEndPoint!),
+    };
 }

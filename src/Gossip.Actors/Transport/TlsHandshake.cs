@@ -3,6 +3,7 @@ using System.Net.Security;
 using System.Net.WebSockets;
 using System.Security.Authentication;
 using System.Security.Cryptography;
+using Gossip.Actors.Platform;
 
 namespace Gossip.Actors.Transport;
 
@@ -39,6 +40,9 @@ internal static class TlsHandshake
             return new(peer, remote, tls, tls, () => CloseAsync(carried, tls, time))
             {
                 Counted = counted,
+                HasTrustedUser = carried.Ends is var (near, far)
+                    ? () => LoopbackUsers.IsTrusted(near, far)
+                    : null,
             };
         }
         catch (Exception e)

@@ -38,7 +38,6 @@ internal sealed class SettingsBinder(Action<HoconException> report)
     /// <summary>A shared database has its own defaults, and makes a seed unnecessary.</summary>
     private static bool IsReplacedBySeat(SettingKey key, HoconValue.Field field) =>
         key.Path is "gossip.listen" or "gossip.bootstrap" or "gossip.cluster"
-            or "gossip.members-only"
         && (field.Location.Source.Name == ReferenceFile
             || NodeRole.IsLayer(field.Location.Source.Name));
 

@@ -29,11 +29,11 @@ internal static class MqttCheck
             yield return finding;
         }
 
-        if (AccessSettings.Exposure(settings.Options) is not null)
+        if (AccessSettings.IsOpen(settings.Options))
         {
             yield return new(Name, FindingLevel.Warning,
                 $"The listener does not start if unknown nodes can replicate '{mqtt.Topic}' or "
-                + $"'{mqtt.ClientsTopic}'. Set member-secret-file and members-only on every node.");
+                + $"'{mqtt.ClientsTopic}'. Remove members-only = off on every node.");
         }
 
         foreach (var address in mqtt.Listen.Where(address => !address.IsLoopback))

@@ -52,10 +52,9 @@ internal sealed class ConfigurationMapping
         var limits = new LimitMapping(_source.Broker, _notes);
         ImportedSetting[] settings =
         [
-            new("members-only", true,
+            new("member-secret-file", "./gossip-data/members.secret",
                 "Only nodes with this secret can replicate the messages. The first node creates "
                 + "the file; copy it to the others."),
-            new("member-secret-file", "./gossip-data/members.secret"),
             .. MapTokens(),
             new("mqtt.listen", _listeners.Select(MapAddress).ToArray()),
             .. from key in AccessKeys

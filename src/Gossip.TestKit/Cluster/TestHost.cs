@@ -37,7 +37,7 @@ internal sealed class TestHost(HostNetwork network, int number, Task<GossipNode>
             ActorDatabase = null,
             DataDirectory = null,
             KeyPassphraseFile = null,
-            AdmitInvited = false,
+            AdmitInvited = null,
             Members = [],
             MemberSecret = null,
             MemberSecretFile = null,

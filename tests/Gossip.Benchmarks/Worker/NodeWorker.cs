@@ -81,6 +81,9 @@ internal sealed class NodeWorker : WorkerLoop
             Listen = question["listen"]!.GetValue<string>() is not "" and var at ? at : null,
             Transport = Enum.Parse<TransportKind>((string)question["transport"]!, ignoreCase: true),
             Bootstrap = others,
+
+            // The cases with WebSockets and with separate hosts have no secret.
+            MembersOnly = false,
             Topics = [.. _topics],
         };
         if (question["overlay"]!.GetValue<bool>())

@@ -97,7 +97,7 @@ public sealed class ConfigCommandTests : IDisposable
     [Fact]
     public async Task What_is_shown_can_be_used_as_a_file()
     {
-        string[] flags = ["--listen", "none", "--bootstrap", "a:1", "--bootstrap", "b:2",
+        string[] flags = ["--listen", "none", "--bootstrap", "[::1]:1", "--bootstrap", "[::1]:2",
             "--data", "some \"where\"", "--topic", "a/b", "--role", "member"];
         var (code, shown, _) = await InProcess.RunAsync(["config", "show", .. flags]);
         Assert.Equal(ExitCode.Done, code);

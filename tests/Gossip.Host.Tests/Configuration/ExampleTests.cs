@@ -27,11 +27,7 @@ public sealed class ExampleTests : IDisposable
             var result = Read(NodeRole.Member, Path.Combine(SourceTree.Root, file));
             Assert.Empty(result.Errors);
             Assert.Empty(result.Notes);
-
-            // The reference has the built-in defaults, and a preset only tunes another file.
-            var isPart = Path.GetFileNameWithoutExtension(file)
-                is "reference" or "high-throughput" or "low-resource";
-            Assert.Equal(!isPart, result.Settings.Options.MembersOnly);
+            Assert.True(result.Settings.Options.MembersOnly);
         });
     }
 

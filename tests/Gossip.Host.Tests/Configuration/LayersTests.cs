@@ -63,7 +63,7 @@ public sealed class LayersTests : IDisposable
     {
         var result = Read(
             """
-            gossip.bootstrap += "more:1"
+            gossip.bootstrap += "localhost:1"
             gossip.data-directory = ${gossip.data-directory}/deeper
             gossip.network = ${?THERE}-${?NOT_THERE}x
             gossip.times { pull-timeout = ${gossip.times.idle-timeout}, ping-interval = 3 }
@@ -71,7 +71,7 @@ public sealed class LayersTests : IDisposable
             [("THERE", "there"), ("GOSSIP_TIMES_IDLE_TIMEOUT", "0.5 minutes")]);
 
         Assert.Empty(result.Errors);
-        Assert.Equal(["127.0.0.1:7700", "more:1"], result.Settings.Options.Bootstrap);
+        Assert.Equal(["127.0.0.1:7700", "localhost:1"], result.Settings.Options.Bootstrap);
         AssertIs(
             result, "gossip.data-directory", "\"./gossip-data/member/deeper\"", $"{_file}:2");
         AssertIs(result, "gossip.network", "\"there-x\"", $"{_file}:3");
@@ -314,6 +314,7 @@ public sealed class LayersTests : IDisposable
         _ when key.LastWord == "memory-topic" => ("memory:x", "\"memory:x\""),
         _ when key.LastWord is "topic" or "clients-topic" => ("x", "\"x\""),
         _ when key.IsList => ("x:1,y:2", "[\"x:1\", \"y:2\"]"),
+        _ when key.LastWord == "admit-invited" => ("off", "false"),
         "true or false" when key.LastWord == "loopback-limited" => ("on", "true"),
         "true or false" or "auto, true or false" => ("off", "false"),
         "a score, 0 to 1" => ("0.3", "0.3"),

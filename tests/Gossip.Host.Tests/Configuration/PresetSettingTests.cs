@@ -22,6 +22,6 @@ public sealed class PresetSettingTests
         var expected = new Settings(
             NodeRole.Seed.Options with { Preset = preset, Cluster = true }, NodeRole.Seed.Api);
         Assert.All(Schema.Keys, key => Assert.Equal(key.Show(expected), key.Show(result.Settings)));
-        Assert.Equal(result.Origins["gossip.preset"], result.Origins["gossip.members-only"]);
+        Assert.Equal(result.Origins["gossip.preset"], result.Origins["gossip.admit-invited"]);
     }
 }

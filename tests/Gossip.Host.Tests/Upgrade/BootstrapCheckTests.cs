@@ -85,6 +85,7 @@ public sealed class BootstrapCheckTests
             Network = RigDefaults.Network,
             Times = RigDefaults.Times,
             Transport = transport,
+            MembersOnly = transport != TransportKind.WebSocket,
         };
         return await PeerCheck.RunAsync(address, options, null, TimeProvider.System, default);
     }

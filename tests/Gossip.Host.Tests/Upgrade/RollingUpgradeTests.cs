@@ -108,6 +108,31 @@ public sealed class RollingUpgradeTests : IDisposable
         Assert.Equal(0, (long)counters["refused.message-unexpected"]!);
     }
 
+    /// <summary>The guides of 0.6.0 set both, or the secret first and members-only later.</summary>
+    [Theory]
+    [Row("G53")]
+    [WithRelease(Builds.LastRelease)]
+    public async Task A_cluster_with_a_secret_upgrades_and_rolls_back_without_a_change(
+        string release)
+    {
+        const string Secret = "gossip.member-secret = \"c2VydmljZXMgc2hhcmUgdGhpcyBzZWNyZXQ=\"";
+
+        await RollBeyondLoopbackAsync(release, Secret, $"{Secret}\ngossip.members-only = on", "");
+    }
+
+    [Theory]
+    [Row("G53")]
+    [WithRelease(Builds.LastRelease)]
+    public async Task An_open_network_upgrades_with_the_setting_that_the_refusal_names(
+        string release)
+    {
+        var refusal = await Assert.ThrowsAsync<InvalidOperationException>(
+            () => StartBeyondLoopbackAsync(Builds.Current, "refused", "", null));
+        Assert.Contains("members-only = off", refusal.Message, StringComparison.Ordinal);
+
+        await RollBeyondLoopbackAsync(release, "", "", "gossip.members-only = off");
+    }
+
     /// <summary>Publishes a payload and erases it, so that the rounds cover erasures.</summary>
     private static async Task EraseAsync(RunningBuild author, RunningBuild reader)
     {
@@ -141,6 +166,41 @@ public sealed class RollingUpgradeTests : IDisposable
         Assert.All(await RefusalsAsync(node), refusal => Assert.True(
             _isDisputed && refusal.Contains("the topic's policy", StringComparison.Ordinal),
             refusal));
+    }
+
+    private Task<RunningBuild> StartBeyondLoopbackAsync(
+        string build, string name, string settings, RunningBuild? peer) => RunningBuild.StartAsync(
+        build, DataOf(name), peer, $"gossip.discovery.multicast = off\n{settings}", "0.0.0.0:0");
+
+    /// <summary>Upgrades two nodes in turn, each with the step, and rolls the first one back.
+    /// </summary>
+    private async Task RollBeyondLoopbackAsync(string release, string one, string two, string step)
+    {
+        using var first = await StartBeyondLoopbackAsync(release, "one", one, null);
+        using var second = await StartBeyondLoopbackAsync(release, "two", two, first);
+        await ExchangeAsync(first, second);
+
+        using var newFirst = await ReplaceAsync(first, Builds.Current, "one", one, second);
+        using var newSecond = await ReplaceAsync(second, Builds.Current, "two", two, newFirst);
+        using var reverted = await ReplaceAsync(newFirst, release, "one", one, newSecond);
+
+        async Task<RunningBuild> ReplaceAsync(
+            RunningBuild node, string build, string name, string settings, RunningBuild peer)
+        {
+            await node.StopAsync();
+            await PublishAsync(peer);
+            var next = await StartBeyondLoopbackAsync(build, name, $"{settings}\n{step}", peer);
+            try
+            {
+                await ExchangeAsync(next, peer);
+                return next;
+            }
+            catch (Exception)
+            {
+                next.Dispose();
+                throw;
+            }
+        }
     }
 
     private string DataOf(string build) => Path.Combine(_directory.FullName, build);

@@ -77,7 +77,8 @@ public sealed class AccessTests
     [Fact]
     public async Task A_listener_does_not_start_if_strangers_can_replicate_its_topics()
     {
-        await using var cluster = await TestCluster.StartAsync(1);
+        await using var cluster = await TestCluster.StartAsync(
+            1, null, new() { ConfigureNode = (_, node) => node with { MembersOnly = false } });
 
         var error = await Assert.ThrowsAsync<GossipException>(
             () => MqttListener.StartAsync(cluster[0].Node, Brokers.Defaults));

@@ -40,7 +40,6 @@ internal sealed class Brokers(TestCluster cluster, MqttOptions options, ILoggerF
             LoggerFactory = logs,
             ConfigureNode = (_, node) => node with
             {
-                MembersOnly = true,
                 Retention = retention ?? node.Retention,
                 Sizes = sizes ?? node.Sizes,
             },

@@ -244,7 +244,8 @@ internal sealed partial class SimulatedNode
             ? new RejectedSession(end.Link, proven, dialed, reason)
             : new PeerSession(
                 end.Link, proven, dialed, nonce, _self!, Options,
-                isMember: Options.Members.Contains(proven));
+                isMember: Options.Members.Contains(proven),
+                isGuest: Options.HasGuests && !Options.Members.Contains(proven));
         Begin(new MachineId.Session(end.Link), session);
         Drain();
     }

@@ -61,6 +61,7 @@ internal sealed class Cluster(MemoryNetwork? memory = null, bool onDisk = true) 
             Bootstrap = [.. bootstrap.Select(n => n.Address!)],
             Topics = [Topic],
             Cluster = false,
+            MembersOnly = RigDefaults.MembersOnly,
             Discovery = new() { Exchange = false }, // A test says who is connected with whom.
             Times = RigDefaults.Times with
             {

@@ -9,6 +9,12 @@ namespace Gossip.Tests.Nodes;
 /// </summary>
 internal static class RigDefaults
 {
+    /// <summary>
+    /// The nodes of a rig form an open network, so that a test needs no secret for addresses in
+    /// memory, and can add strangers. A test of the default turns it on.
+    /// </summary>
+    public const bool MembersOnly = false;
+
     private static readonly AsyncLocal<string?> CurrentNetwork = new();
 
     /// <summary>

@@ -59,7 +59,7 @@ public sealed class ConfigurationSectionTests
     public void Environment_variables_override_the_file()
     {
         var (options, warnings) = Bind(
-            """ "Listen": "a:1", "Bootstrap": ["a:1"], "Topics": [] """,
+            """ "Listen": "a:1", "Bootstrap": ["a:1"], "Topics": [], "MembersOnly": false """,
             ("GOSSIP:LISTEN", "none"),
             ("Gossip:Bootstrap", "b:1, c:1"),
             ("Gossip:Topics:0", "orders"),

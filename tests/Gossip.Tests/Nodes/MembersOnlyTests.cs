@@ -1,4 +1,5 @@
 using System.Reflection;
+using System.Security.Cryptography;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Remote.Transport;
@@ -7,6 +8,7 @@ using Gossip.Actors.Keys;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Remoting;
 using Gossip.Actors.Transport;
+using Gossip.Tests.Groups;
 using Gossip.Tests.Hostile;
 
 namespace Gossip.Tests.Nodes;
@@ -41,7 +43,7 @@ public sealed class MembersOnlyTests : IAsyncLifetime
     [Fact]
     public async Task A_node_replicates_with_those_who_have_its_secret_and_with_nobody_else()
     {
-        var node = await StartAsync(new() { MemberSecretFile = Secret, MembersOnly = true });
+        var node = await StartAsync(new() { MemberSecretFile = Secret });
         await Cluster.PublishAsync(node, "for members");
         var member = await _cluster.StartAsync(
             "member", o => o with { MemberSecretFile = Secret, MembersOnly = true }, node);
@@ -113,6 +115,7 @@ public sealed class MembersOnlyTests : IAsyncLifetime
         var node = await StartAsync(new()
         {
             MemberSecretFile = Secret,
+            MembersOnly = false,
             TopicScopes = [new("news", TopicScope.Cluster)],
         });
         await Cluster.PublishAsync(node, "for members");
@@ -145,13 +148,94 @@ public sealed class MembersOnlyTests : IAsyncLifetime
     }
 
     [Fact]
-    public void The_setting_is_refused_where_no_peer_could_be_a_member()
+    [Row("G53")]
+    public async Task A_node_that_only_dials_loopback_needs_no_secret()
     {
-        Assert.StartsWith(
-            "members-only:",
-            Assert.Single(new GossipOptions { Listen = null, MembersOnly = true }.Refusals()),
-            StringComparison.Ordinal);
-        Assert.Empty(new GossipOptions { MembersOnly = true }.Refusals());
+        var node = await StartAsync(new());
+        await Cluster.PublishAsync(node, "for members");
+
+        var dialing = await _cluster.StartAsync(
+            "dialing", o => o with { Listen = null, MembersOnly = true }, node);
+
+        await Cluster.ConvergeAsync(1, node, dialing);
+    }
+
+    /// <summary>The addresses of a network in memory are beyond loopback.</summary>
+    [Theory]
+    [Row("G53")]
+    [InlineData(null)]
+    [InlineData(true)]
+    public async Task An_invited_node_is_a_guest_in_that_topic_only(bool? hasOnlyGuests)
+    {
+        await using var cluster = new Cluster(new MemoryNetwork(), onDisk: false);
+        var owner = await cluster.StartAsync(
+            "owner", o => o with { MembersOnly = true, MemberSecret = NewSecret() });
+        var guest = await cluster.StartAsync(
+            "guest",
+            o => o with
+            {
+                MembersOnly = true,
+                AdmitInvited = hasOnlyGuests,
+                MemberSecret = hasOnlyGuests is null ? NewSecret() : null,
+            },
+            owner);
+        await Cluster.PublishAsync(owner, "for members");
+        await RefusedAsync(owner, 1);
+
+        var topic = await owner.Policies.CreateAsync("payroll", new(), default);
+        await owner.PublishAsync($"{topic}", "for the guest");
+        await owner.Policies.InviteAsync(topic.Name, guest.Did, new(), default);
+
+        Assert.Equal(["for the guest"], await guest.ReadTextsAsync($"{topic}", 1));
+        await Cluster.CompareAsync(guest, 1);
+        Assert.Empty(await Cluster.ReadAllAsync(guest));
+    }
+
+    [Fact]
+    [Row("G53")]
+    public async Task Nodes_beyond_loopback_need_a_secret_and_then_handle_each_order_once()
+    {
+        await using var cluster = new Cluster(new MemoryNetwork(), onDisk: false);
+        var refusal = await Assert.ThrowsAsync<GossipException>(
+            () => cluster.StartAsync("a", o => o with { MembersOnly = true }));
+        Assert.Contains("the same member-secret", refusal.Message, StringComparison.Ordinal);
+
+        var (secret, rig) = (NewSecret(), new GroupRig());
+        GossipOptions Closed(GossipOptions o) =>
+            o with { MembersOnly = true, MemberSecret = secret };
+        var a = await cluster.StartAsync("a", Closed);
+        var b = await cluster.StartAsync("b", Closed, a);
+        await rig.JoinAsync(a, "a");
+        await rig.JoinAsync(b, "b");
+        await rig.DividedAsync(a, 2);
+        await rig.DividedAsync(b, 2);
+        await rig.PublishAsync(a, GroupRig.Numbers(0, 20));
+
+        await rig.FinishedAsync(20, a, b);
+        Assert.Equal(GroupRig.Numbers(0, 20), rig.Messages.Order(StringComparer.Ordinal));
+    }
+
+    [Fact]
+    [Row("G53")]
+    public async Task In_an_open_network_a_group_among_strangers_has_a_problem()
+    {
+        await using var cluster = new Cluster(new MemoryNetwork(), onDisk: false);
+        var (secret, rig) = (NewSecret(), new GroupRig());
+        var node = await cluster.StartAsync("node", o => o with { MemberSecret = secret });
+        var alone = await cluster.StartAsync(
+            "alone", o => o with { GroupsMembersOnly = true }, node);
+        await rig.JoinAsync(node, "node");
+        await rig.JoinAsync(alone, "alone");
+
+        await GroupRig.UntilAsync(() => HasProblem(node), () => "There is no problem.");
+        await Cluster.CompareAsync(alone, 1);
+        Assert.False(HasProblem(alone));
+
+        await cluster.StartAsync("member", o => o with { MemberSecret = secret }, node);
+        await GroupRig.UntilAsync(() => !HasProblem(node), () => "The problem remains.");
+
+        static bool HasProblem(GossipNode node) => node.Status().Problems.Any(problem =>
+            problem is { Code: NodeProblemCodes.GroupNoMembers, Subject: "invoicing" });
     }
 
     [Fact]
@@ -159,7 +243,7 @@ public sealed class MembersOnlyTests : IAsyncLifetime
     {
         var options = new GossipOptions { Advertise = "shop.example:7700", MembersOnly = true };
 
-        Assert.Contains("forwarded", Assert.Single(options.Refusals()), StringComparison.Ordinal);
+        Assert.Contains("reached at", Assert.Single(options.Refusals()), StringComparison.Ordinal);
         Assert.Empty((options with { MemberSecretFile = Secret }).Refusals());
         Assert.Empty((options with { Advertise = "localhost:7701" }).Refusals());
     }
@@ -187,6 +271,8 @@ public sealed class MembersOnlyTests : IAsyncLifetime
             .GetField("Info", BindingFlags.Instance | BindingFlags.NonPublic)!.GetValue(end);
         Assert.Equal(DisassociateInfo.Shutdown, info);
     }
+
+    private static string NewSecret() => Convert.ToBase64String(RandomNumberGenerator.GetBytes(32));
 
     private static Task RefusedAsync(GossipNode node, int times) => Cluster.UntilAsync(
         () => Task.FromResult(node.Status().Counters[Refusals] >= times),

@@ -104,7 +104,7 @@ public sealed class MisconfiguredPeerTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task An_open_node_and_an_invalid_topic_scope_are_reported_at_the_start()
+    public async Task An_invalid_topic_scope_is_reported_at_the_start()
     {
         await _cluster.StartAsync("open", o => o with
         {
@@ -112,7 +112,6 @@ public sealed class MisconfiguredPeerTests : IAsyncLifetime
             TopicScopes = [new("*", TopicScope.Cluster), new("news", TopicScope.Cluster)],
         });
 
-        Assert.Single(_log.With("This node is open"));
         Assert.Contains(
             "'*=cluster'", Assert.Single(_log.With("topic-scopes")), StringComparison.Ordinal);
     }
@@ -120,18 +119,18 @@ public sealed class MisconfiguredPeerTests : IAsyncLifetime
     [Fact]
     public void A_node_is_open_only_if_a_stranger_can_reach_a_public_topic()
     {
-        var open = new GossipOptions { Listen = "0.0.0.0:7700" };
+        var open = new GossipOptions { Listen = "0.0.0.0:7700", MembersOnly = false };
         var scoped = open with { DefaultTopicScope = TopicScope.Cluster };
         GossipOptions[] closed =
             [new(), open with { Listen = null }, open with { MembersOnly = true }, scoped];
         GossipOptions[] exposed =
         [
-            open, new() { Advertise = "proxy.example:443" },
+            open, new() { Advertise = "proxy.example:443", MembersOnly = false },
             scoped with { TopicScopes = [new("news", TopicScope.Global)] },
         ];
 
-        Assert.All(closed, options => Assert.Null(AccessSettings.Exposure(options)));
-        Assert.All(exposed, options => Assert.NotNull(AccessSettings.Exposure(options)));
+        Assert.All(closed, options => Assert.False(AccessSettings.IsOpen(options)));
+        Assert.All(exposed, options => Assert.True(AccessSettings.IsOpen(options)));
     }
 
     [Fact]

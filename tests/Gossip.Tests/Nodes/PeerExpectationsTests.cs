@@ -37,6 +37,7 @@ public sealed class PeerExpectationsTests : IDisposable
     private static readonly GossipOptions Lone = new()
     {
         Listen = null,
+        MembersOnly = false,
         Topics = [Cluster.Topic],
         Cluster = false,
         Discovery = new() { Exchange = false, Multicast = MulticastMode.Off },

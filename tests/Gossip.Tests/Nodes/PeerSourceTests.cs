@@ -16,7 +16,13 @@ public sealed class PeerSourceTests
         var other = await cluster.StartAsync("other", null);
         var (one, another) = (new NameService(other.Address!), new NameService(other.Address!));
         await using var node = await GossipNode.StartAsync(
-            new() { Network = RigDefaults.Network, Listen = null, Cluster = false },
+            new()
+            {
+                Network = RigDefaults.Network,
+                Listen = null,
+                Cluster = false,
+                MembersOnly = false,
+            },
             new() { PeerSources = [one, another], Signer = P256Signer.Generate() },
             NullLoggerFactory.Instance, TimeProvider.System, CancellationToken.None);
 

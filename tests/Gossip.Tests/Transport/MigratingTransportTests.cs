@@ -41,6 +41,7 @@ public sealed class MigratingTransportTests : TransportTestBase
                 Bootstrap = others,
                 Topics = [Cluster.Topic],
                 Cluster = false,
+                MembersOnly = false,
             },
             new() { Signer = keys, Transport = Over(keys, new(), new()) },
             NullLoggerFactory.Instance, TimeProvider.System, default);

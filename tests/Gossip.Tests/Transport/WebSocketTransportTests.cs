@@ -32,7 +32,7 @@ public sealed class WebSocketTransportTests : TransportTestBase
     public void Loopback_makes_nobody_a_member_since_a_proxy_may_stand_there()
     {
         var members = Membership.Of(new() { Transport = TransportKind.WebSocket });
-        Assert.False(members.Includes(new(One.Self, []), new(Other.Self, []), "127.0.0.1:1", []));
+        Assert.False(members.Rules.TrustsLoopback);
     }
 
     [Theory]

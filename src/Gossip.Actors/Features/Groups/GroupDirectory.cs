@@ -54,6 +54,13 @@ internal sealed class GroupDirectory(
         where !view.Stalls.IsEmpty
         select GroupProblemText.ProblemOf(view, topics.NameOf(view.Id.Topic));
 
+    /// <summary>Lists the groups of an open network whose work no peer can share.</summary>
+    public IEnumerable<NodeProblem> FindIsolated() =>
+        from known in _groups
+        let view = known.Value.View
+        where !node.Options.MembersOnly && view.Problems.HasFlag(GroupProblems.Isolated)
+        select GroupProblemText.IsolationOf(view.Id, topics.NameOf(view.Id.Topic));
+
     /// <inheritdoc cref="RollbackGuard.IsHandledBeyond"/>
     public bool IsHandledBeyond(TopicId topic, LastSlot head) => _groups
         .Where(known => known.Key.Topic == topic)

@@ -59,6 +59,7 @@ internal sealed class GroupParts
         };
         var (directory, lifecycle) = (groups.Directory, frame.Lifecycle);
         frame.Problems.AddSource(directory.FindProblems);
+        frame.Problems.AddSource(directory.FindIsolated);
         frame.Rollbacks.IsHandledBeyond = directory.IsHandledBeyond;
         lifecycle.OnStop(StopStage.Handlers, stop => directory.LeaveAllAsync(stop.Plan));
 

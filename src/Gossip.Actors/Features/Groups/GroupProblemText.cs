@@ -1,5 +1,6 @@
 using System.Numerics;
 using Gossip.Actors.Protocol;
+using Microsoft.Extensions.Logging;
 
 namespace Gossip.Actors.Runtime;
 
@@ -42,6 +43,20 @@ internal static class GroupProblemText
             Subject = view.Id.Name,
         };
     }
+
+    public static NodeProblem IsolationOf(GroupId id, TopicName topic) => new(
+        NodeProblemCodes.GroupNoMembers,
+        $"Consumer group '{id.Name}' of '{topic}': No connected peer of the topic is a cluster "
+        + "member, so each node with a worker handles every message.",
+        "Give the nodes that share the work the same member secret. If this node is meant to work "
+        + "alone, set groups-members-only = on.")
+    {
+        Topic = topic.Value,
+        Subject = id.Name,
+
+        // The directory logs it with the other problems of a group.
+        StartLevel = LogLevel.None,
+    };
 
     public static string Describe(GroupStall stall)
     {

@@ -34,6 +34,9 @@ internal enum PeerProblemKind
 
     /// <summary>The two databases have the same id or keys, but not the same seats.</summary>
     DatabaseCopy,
+
+    /// <summary>The peer is on loopback without a secret, and another user runs it.</summary>
+    OtherUser,
 }
 
 /// <summary>A problem that was seen on a connection with a peer.</summary>
@@ -68,7 +71,7 @@ internal sealed record PeerProblem(
         or PeerProblemKind.PeerHasNoSecret or PeerProblemKind.NoOwnSecret
         or PeerProblemKind.SecretRequired or PeerProblemKind.NotAccepted
         or PeerProblemKind.NotInvited or PeerProblemKind.NotInvitedByPeer
-        or PeerProblemKind.DatabaseCopy;
+        or PeerProblemKind.DatabaseCopy or PeerProblemKind.OtherUser;
 
     /// <summary>Whether it cannot be intended. An open network has nodes without a secret.
     /// </summary>
@@ -88,6 +91,9 @@ internal sealed record PeerProblem(
             + "has just lost its seat, one database is a copy of the other. A copy for testing "
             + "must stay apart. Only to start a new service from a copy, stop that service, and "
             + "run this in the copy: DROP SCHEMA gossip_seats CASCADE",
+        PeerProblemKind.OtherUser =>
+            "is run by another user of this machine. If it should be a cluster member, give both "
+            + "nodes the same member secret, or run both as one user.",
         PeerProblemKind.Outdated => $"{OutdatedCause} {Handshake.UpgradeAdvice}",
         PeerProblemKind.WrongNetwork =>
             $"uses another network name ({Shown}). Set the same gossip.network on both nodes.",

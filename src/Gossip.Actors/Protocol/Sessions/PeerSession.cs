@@ -14,7 +14,8 @@ internal sealed class PeerSession(
     LocalNode self,
     GossipOptions options,
     IPeerRateLimiter? peerRateLimiter = null,
-    bool isMember = false) : IStateMachine
+    bool isMember = false,
+    bool isGuest = false) : IStateMachine
 {
     /// <summary>A session that lasted this many idle timeouts has worked, and not stalled.
     /// </summary>
@@ -31,8 +32,7 @@ internal sealed class PeerSession(
     private readonly OutboundEncoder _encoder = new(link, options);
     private readonly PeerClock _clock = new();
     private readonly CatchUpProbe _probe = new();
-    private readonly Guest? _guest =
-        options.HasGuests && !isMember && proven != self.Did ? new(proven, options) : null;
+    private readonly Guest? _guest = isGuest && proven != self.Did ? new(proven, options) : null;
 
     private State _state = new State.Greeting();
     private ulong _pings;

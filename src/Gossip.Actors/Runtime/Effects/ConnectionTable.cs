@@ -121,7 +121,7 @@ internal sealed class ConnectionTable(NodeContext node, NodeFacts facts)
             BitConverter.ToUInt128(RandomSource.NextBytes(16)));
         return new(link, new PeerSession(
             id, peer, dialedAddress, nonce, node.Self, node.Options, connection.Allowance,
-            connection.IsMember)
+            connection.IsMember, isGuest: node.Options.MembersOnly && !connection.IsMember)
         {
             AnswersHello = dialedAddress is null,
             HasSeatHere = connection.Seat is not null,

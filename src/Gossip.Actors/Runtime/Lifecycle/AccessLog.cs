@@ -8,11 +8,6 @@ internal static partial class AccessLog
 {
     public static void Report(ILogger logger, GossipOptions options, bool isSecretNew)
     {
-        if (AccessSettings.Exposure(options) is { } exposure)
-        {
-            Open(logger, exposure);
-        }
-
         foreach (var warning in AccessSettings.InvalidScopes(options))
         {
             InvalidScope(logger, warning);
@@ -31,9 +26,6 @@ internal static partial class AccessLog
             SecretCreated(logger, level, options.MemberSecretFile);
         }
     }
-
-    [LoggerMessage(482, LogLevel.Warning, "{warning}")]
-    private static partial void Open(ILogger logger, string warning);
 
     [LoggerMessage(560, LogLevel.Warning, "{warning}")]
     private static partial void NoTls13(ILogger logger, string warning);

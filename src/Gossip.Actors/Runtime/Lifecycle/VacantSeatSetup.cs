@@ -32,7 +32,7 @@ internal static class VacantSeatSetup
         TlsVersion = reader.TlsVersion,
         Cluster = false,
         Members = [readerKey],
-        MembersOnly = true,
+        AdmitInvited = false,
         Region = reader.Region,
         TopicScopes = reader.TopicScopes,
         DefaultTopicScope = reader.DefaultTopicScope,

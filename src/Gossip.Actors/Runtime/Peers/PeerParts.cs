@@ -78,7 +78,7 @@ internal sealed class PeerParts
         dialer.RefusedStranger = reports.RefuseStranger;
         dialer.Greeted = reports.Greeted;
         dialer.KnownMembers = () => frame.Facts.Members.All;
-        if (options.HasGuests)
+        if (options.AdmitsGuests)
         {
             dialer.AdmitGuests(
                 peer => options.JoinOffersFrom.Contains(peer) || frame.Topics.Invites(peer));

@@ -33,7 +33,7 @@ internal sealed class NodeStatusReader(
             shown.Unreachable,
             [.. shown.Latest<StatusView.Twins>()?.All ?? [], .. foreignWrites.Seen],
             shown.Counters.AddRange(otherCounters()),
-            shown.Refusals.Describe(peer => node.Options.HasGuests && topics.Invites(peer)))
+            shown.Refusals.Describe(peer => node.Options.AdmitsGuests && topics.Invites(peer)))
         {
             ForgettingSuspended = shown.Latest<StatusView.Stored>()?.Suspended,
             Cluster = isClusterMember() ? shown.Latest<StatusView.Cluster>()?.Own ?? "none" : "off",

@@ -1,6 +1,8 @@
 using System.Diagnostics;
 using System.Net.Quic;
+using System.Net.Sockets;
 using System.Runtime.Versioning;
+using Gossip.Actors.Platform;
 
 namespace Gossip.Actors.Transport.Quic;
 
@@ -66,7 +68,11 @@ internal sealed class QuicChannel(QuicConnection connection, QuicStream stream, 
     public DuplexStream AsDuplexStream(string remoteAddress) => new(
         Certificates.DidOf(connection.RemoteCertificate)
             ?? throw new UnreachableException("A handshake succeeded without a certificate."),
-        remoteAddress, this, stream, CloseAsync);
+        remoteAddress, this, stream, CloseAsync)
+    {
+        HasTrustedUser = () => LoopbackUsers.IsTrusted(
+            connection.LocalEndPoint, connection.RemoteEndPoint, ProtocolType.Udp),
+    };
 
     /// <summary>
     /// Leaves a cancelled read running. Cancelling it in QUIC would make the peer's writes fail,

@@ -70,6 +70,7 @@ internal sealed class BootstrapCheck(
         var members = new Membership(
             [self, .. options.Members], MembershipCheck.Secret(options), options.TrustsLoopback)
         {
+            ExpectsGuests = IsGuest,
             IsInvited = IsGuest ? options.IsHubOfSite : null,
             Seats = Seats,
         };
@@ -108,6 +109,9 @@ internal sealed class BootstrapCheck(
     private Finding Judge(string address, Greeting greeting) =>
         greeting switch
         {
+            // The user who runs this check need not be the one who runs the node.
+            { Problem: { Kind: PeerProblemKind.OtherUser } problem } =>
+                new(Name, FindingLevel.Warning, $"{address} {problem.Advice}"),
             { Problem: { } problem } => new(
                 Name,
                 problem.IsFault || options.MembersOnly

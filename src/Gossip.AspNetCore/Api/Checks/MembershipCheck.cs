@@ -12,12 +12,10 @@ internal static class MembershipCheck
 
     public static IEnumerable<Finding> Run(GossipOptions options) =>
     [
-        AccessSettings.Exposure(options) is { } exposure
-            ? new(Name, FindingLevel.Warning, exposure)
-            : new(Name, FindingLevel.Ok, options.MembersOnly
-                ? $"Only cluster members{(options.AdmitInvited ? " and invited nodes" : "")} can "
-                    + "connect."
-                : "Unknown nodes on other machines cannot connect and use public topics."),
+        new(Name, FindingLevel.Ok, options.MembersOnly
+            ? $"Only cluster members{(options.AdmitsGuests ? " and invited nodes" : "")} can "
+                + "connect."
+            : "The network is open, because members-only is off."),
         .. AccessSettings.InvalidScopes(options)
             .Select(warning => new Finding(Name, FindingLevel.Warning, warning)),
         .. options.MemberSecretFile is { } path

@@ -32,7 +32,7 @@ internal static class DiscoveryRows
         new("discovery.interval", "2 s", "2 s", s => Exchange(s, [])
             .Ask(Now.Elapsed, [.. Enumerable.Repeat(new Signal.PeerExchangeDue(), 9)])
             .Timer<Signal.PeerExchangeDue>()),
-        new("discovery.multicast", "true", "on the LAN", s =>
+        new("discovery.multicast", $"true, {KeyRow.Open}", "on the LAN", s =>
             LanPeers.WantedBy(LanDiscovery.Decide(s.Options), TimeProvider.System).Any()
                 ? "on the LAN"
                 : "nowhere"),

@@ -1,4 +1,5 @@
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Remoting;
 using Gossip.Host.Configuration;
 
 namespace Gossip.Host.Tests.Configuration.Keys;
@@ -8,9 +9,8 @@ internal static class GuestRows
 {
     public static readonly KeyRow[] All =
     [
-        new("preset", "hub", "ends", SessionWithUninvitedPeer),
-        new("admit-invited", "on", "ends", s =>
-            SessionWithUninvitedPeer(s with { Options = s.Options with { MembersOnly = true } })),
+        new("preset", "hub", "Guest", StandingOfInvitedNeighbor),
+        new("admit-invited", "on", "Guest", StandingOfInvitedNeighbor),
         new("join-offers-from", $"[\"{Bench.Theirs.Self}\"]", "joins", AnswerToOffer),
         new("groups-members-only", "on", "no groups", s =>
             new PeerSession(Bench.Link, Bench.Theirs.Self, null, new(1), Bench.Self, s.Options)
@@ -24,9 +24,10 @@ internal static class GuestRows
     private static (TopicRef Topic, TopicCommit First) Found() => TopicCreation.Of(
         new(Bench.Theirs.Self, 1, "test", ""), Bench.Theirs, 1, new("plans", new(), 0), 1);
 
-    private static string SessionWithUninvitedPeer(Settings s) => MachineRows.Greeting(s)
-        .Ask(TimeSpan.Zero, Bench.Frame(Bench.Hello()))
-        .OfType<Effect.Hangup>().Any() ? "ends" : "goes on";
+    private static string StandingOfInvitedNeighbor(Settings s) => Admission.Decide(
+        Membership.Of(s.Options).Rules,
+        new(Bench.Theirs.Self) { Origin = PeerOrigin.OwnUser, IsInvited = true })
+        .Standing.ToString();
 
     private static string AnswerToOffer(Settings s)
     {

@@ -11,6 +11,9 @@ namespace Gossip.Host.Tests.Configuration.Keys;
 internal sealed record KeyRow(
     string Key, string Value, string Expected, Func<Settings, Task<string>> ObserveAsync)
 {
+    /// <summary>Follows a value with which a node reaches beyond loopback.</summary>
+    public const string Open = "gossip.members-only = off";
+
     public KeyRow(string key, string value, string expected, Func<Settings, string> observe)
         : this(key, value, expected, settings => Task.FromResult(observe(settings)))
     {

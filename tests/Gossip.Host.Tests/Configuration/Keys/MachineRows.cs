@@ -17,7 +17,7 @@ internal static class MachineRows
 
     public static readonly KeyRow[] All =
     [
-        new("bootstrap", "[\"a.example:1\", \"b.example:2\"]", "a.example:1 b.example:2", s =>
+        new("bootstrap", "[\"127.0.0.2:1\", \"127.0.0.3:2\"]", "127.0.0.2:1 127.0.0.3:2", s =>
             string.Join(' ', Book(s).Ask(Now, new Signal.Started())
                 .OfType<Effect.Dial>().Select(dial => dial.Address))),
         new("push", "off", "nothing", s => Ledger(s)

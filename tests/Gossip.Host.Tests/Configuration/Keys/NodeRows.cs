@@ -35,7 +35,7 @@ internal static class NodeRows
             (await HelloAsync(node)).Region)),
         new("advertise", "\"localhost:9\"", "localhost:9", s => NodeAsync(s, node =>
             Task.FromResult(node.Address ?? "nowhere"))),
-        new("transport", "websocket", "answers HTTP", s => NodeAsync(s, async node =>
+        new("transport", $"websocket, {KeyRow.Open}", "answers HTTP", s => NodeAsync(s, async node =>
         {
             using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
             var fault = await Record.ExceptionAsync(() => http.GetAsync($"http://{node.Address}"));
@@ -117,13 +117,10 @@ internal static class NodeRows
         }),
         new("members", $"[\"{Bench.Theirs.Self}\"]", "one member", s =>
         {
-            var (self, peer, other) = (
-                new Membership.Party(Bench.Own.Self, []),
-                new Membership.Party(Bench.Theirs.Self, []),
-                new Membership.Party(P256Signer.Generate().Self, []));
-            var members = Membership.Of(s.Options);
-            return members.Includes(peer, self, "a:1", [])
-                && !members.Includes(other, self, "a:1", [])
+            var rules = Membership.Of(s.Options).Rules;
+            Did[] peers = [Bench.Theirs.Self, Bench.Own.Self];
+            return peers.Select(peer => Admission.Decide(rules, new(peer)).Standing).ToArray()
+                is [PeerStanding.Member, PeerStanding.Refused]
                 ? "one member"
                 : "others";
         }),
@@ -135,7 +132,8 @@ internal static class NodeRows
                     new Membership.Party(Bench.Own.Self, [1]),
                     new Membership.Party(Bench.Theirs.Self, [2]));
                 var proof = Membership.Of(s.Options).Prove(peer, self);
-                var isKept = Membership.Of(s.Options).Includes(peer, self, "a:1", proof);
+                var isKept = Membership.Of(s.Options).Verify(peer, self, proof)
+                    == SecretProof.Valid;
                 return proof.Length > 0 && isKept ? "made and kept" : "none";
             }
             finally
@@ -145,7 +143,7 @@ internal static class NodeRows
         }),
         new("member-secret", "\"c2VydmljZXMgc2hhcmUgdGhpcyBzZWNyZXQ=\"", "has a secret", s =>
             Membership.Of(s.Options).HasSecret ? "has a secret" : "none"),
-        new("members-only", "on", "refuses", async s =>
+        new("members-only", "off", "greets", async s =>
         {
             var options = s.Options with { Members = [Bench.Theirs.Self] };
             var refusal = await Record.ExceptionAsync(() => NodeAsync(

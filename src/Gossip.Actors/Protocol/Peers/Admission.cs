@@ -1,0 +1,136 @@
+namespace Gossip.Actors.Protocol;
+
+/// <summary>The decision about a peer that has greeted this node.</summary>
+/// <param name="Standing">What the peer may do.</param>
+/// <param name="Problem">What an operator should know about it; null if there is nothing.</param>
+internal readonly record struct Admission(PeerStanding Standing, PeerProblemKind? Problem = null)
+{
+    public static Admission Decide(AdmissionRules rules, PeerCredentials peer)
+    {
+        // A node without a secret may be a site of this peer, and must not be told to copy one.
+        var mayBeSite = peer.ExpectsGuests && !rules.HasSecret;
+        if (peer.HasRefused)
+        {
+            return new(PeerStanding.Refused, peer.UsesOtherDatabase ? FindMismatch(rules, peer)
+                : rules.ExpectsGuests || mayBeSite ? PeerProblemKind.NotInvitedByPeer
+                : rules.HasSecret ? PeerProblemKind.NotAccepted
+                : PeerProblemKind.SecretRequired);
+        }
+
+        // A dump contains the keys of its seats, so only the secret admits another database.
+        var isNamed = rules.Members.Contains(peer.Key)
+            || (rules.TrustsLoopback && peer.Origin == PeerOrigin.OwnUser);
+        var standing =
+            peer.HasSeat || peer.Secret == SecretProof.Valid ? PeerStanding.Member
+            : peer.UsesOtherDatabase ? PeerStanding.Refused
+            : isNamed ? PeerStanding.Member
+            : !rules.MembersOnly ? PeerStanding.Stranger
+            : peer.IsInvited ? PeerStanding.Guest
+            : PeerStanding.Refused;
+
+        // Where guests are not expected, one with a wrong secret may be meant to be a member.
+        var problem = standing switch
+        {
+            PeerStanding.Member => null,
+            PeerStanding.Guest when rules.ExpectsGuests => null,
+            PeerStanding.Refused when rules.ExpectsGuests => PeerProblemKind.NotInvited,
+            _ when rules.TrustsLoopback && peer.Origin == PeerOrigin.OtherUser =>
+                PeerProblemKind.OtherUser,
+            _ => mayBeSite ? null : FindMismatch(rules, peer),
+        };
+
+        // A connection to the node's own address must get far enough to be recognized as such, and
+        // the session tells another network why it ends. Neither may join the Akka cluster.
+        return standing == PeerStanding.Refused
+            ? new(peer.IsSelf ? PeerStanding.Stranger : standing, problem)
+            : peer.IsOfOtherNetwork ? new(PeerStanding.Stranger, PeerProblemKind.WrongNetwork)
+            : new(standing, problem);
+    }
+
+    /// <summary>Returns null if neither side has or needs a secret.</summary>
+    private static PeerProblemKind? FindMismatch(AdmissionRules rules, PeerCredentials peer) =>
+        (rules.HasSecret, peer.Secret) switch
+        {
+            (true, SecretProof.None) => PeerProblemKind.PeerHasNoSecret,
+            (true, _) => PeerProblemKind.DifferentSecret,
+            (false, SecretProof.None) when !peer.UsesOtherDatabase => null,
+            _ => PeerProblemKind.NoOwnSecret,
+        };
+}
+
+internal enum PeerStanding
+{
+    /// <summary>The connection ends.</summary>
+    Refused,
+
+    /// <summary>An unknown peer, which only an open network replicates with.</summary>
+    Stranger,
+
+    /// <summary>It gets only the owned topics that it is invited to.</summary>
+    Guest,
+
+    Member,
+}
+
+/// <summary>The settings on which an <see cref="Admission"/> depends.</summary>
+internal sealed record AdmissionRules
+{
+    public bool MembersOnly { get; init; }
+
+    public IReadOnlyCollection<Did> Members { get; init; } = [];
+
+    public bool HasSecret { get; init; }
+
+    /// <inheritdoc cref="GossipOptions.TrustsLoopback"/>
+    public bool TrustsLoopback { get; init; }
+
+    /// <inheritdoc cref="GossipOptions.HasGuests"/>
+    public bool ExpectsGuests { get; init; }
+}
+
+/// <summary>What a peer has proved or said in its greeting, and what is known about it.</summary>
+/// <param name="Key">The key that its connection has proved.</param>
+internal sealed record PeerCredentials(Did Key)
+{
+    public bool IsSelf { get; init; }
+
+    public SecretProof Secret { get; init; }
+
+    public PeerOrigin Origin { get; init; }
+
+    /// <summary>Whether this node's database has confirmed its seat.</summary>
+    public bool HasSeat { get; init; }
+
+    /// <summary>Whether this node accepts guests, and a policy or a setting names it.</summary>
+    public bool IsInvited { get; init; }
+
+    public bool UsesOtherDatabase { get; init; }
+
+    public bool IsOfOtherNetwork { get; init; }
+
+    /// <summary>Whether it says that it is a hub or a site.</summary>
+    public bool ExpectsGuests { get; init; }
+
+    /// <summary>Whether it has refused this node.</summary>
+    public bool HasRefused { get; init; }
+}
+
+/// <summary>What a peer has shown of a member secret.</summary>
+internal enum SecretProof
+{
+    None,
+    Wrong,
+    Valid,
+}
+
+/// <summary>Where the other end of a connection is.</summary>
+internal enum PeerOrigin
+{
+    Remote,
+
+    /// <summary>On loopback, and run by neither this node's user nor root.</summary>
+    OtherUser,
+
+    /// <summary>On loopback, and not known to be run by another user.</summary>
+    OwnUser,
+}
