@@ -4,7 +4,7 @@
     python3 samples/peer.py 127.0.0.1:7700 news 'hello from Python'
 
 It needs Python 3.9 and the openssl command, and keeps nothing: each run is a new author with a new
-key.
+key. It has no member secret, so it needs your own node on loopback, or one of an open network.
 docs/internals/protocol.md explains the steps.
 """
 import argparse, base64, hashlib, os, secrets, socket, ssl, struct, subprocess, tempfile, time

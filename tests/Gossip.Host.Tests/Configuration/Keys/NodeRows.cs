@@ -35,10 +35,10 @@ internal static class NodeRows
             (await HelloAsync(node)).Region)),
         new("advertise", "\"localhost:9\"", "localhost:9", s => NodeAsync(s, node =>
             Task.FromResult(node.Address ?? "nowhere"))),
-        new("transport", $"websocket, {KeyRow.Open}", "answers HTTP", s => NodeAsync(s, async node =>
+        new("transport", $"websocket, {KeyRow.Open}", "answers HTTP", s => NodeAsync(s, async n =>
         {
             using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
-            var fault = await Record.ExceptionAsync(() => http.GetAsync($"http://{node.Address}"));
+            var fault = await Record.ExceptionAsync(() => http.GetAsync($"http://{n.Address}"));
             return fault is null ? "answers HTTP" : "hangs up";
         })),
         new("tls-version", "1.2", "refuses TLS 1.3", s => NodeAsync(s, async node =>
