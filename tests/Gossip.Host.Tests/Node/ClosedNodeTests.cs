@@ -1,4 +1,3 @@
-using System.Net.Quic;
 using Gossip.Actors;
 using Gossip.Host.Contracts;
 using Gossip.Host.Tests.Upgrade;
@@ -62,7 +61,7 @@ public sealed class ClosedNodeTests : IAsyncLifetime
     public async Task Another_user_on_loopback_is_refused_in_both_directions()
     {
         TransportKind[] transports =
-            QuicListener.IsSupported ? [TransportKind.Tcp, TransportKind.Quic] : [default];
+            QuicSupport.IsAvailable ? [TransportKind.Tcp, TransportKind.Quic] : [default];
         foreach (var transport in transports)
         {
             var listening = await StartClosedAsync(o => o with { Transport = transport });
