@@ -106,8 +106,9 @@ internal sealed class Admission(AccessControl control, AddressRules rules, Clien
             && link is { LocalEndPoint: IPEndPoint local, RemoteEndPoint: IPEndPoint remote }
             && !NodeUser.HasConnected(local, remote),
         Reason.NotAuthorized,
-        "The listener checks no credentials, so it admits only the node's own user and root. To "
-        + "admit others, set mqtt.password-file, or mqtt.allow-anonymous for everybody.");
+        "The listener checks no credentials, so it admits only the node's own user and root, and "
+        + "only if they wait for CONNACK. To admit others, set mqtt.password-file, or "
+        + "mqtt.allow-anonymous for everybody.");
 
     /// <summary>
     /// Any web page can open a WebSocket to loopback or to a private network, and the browser adds

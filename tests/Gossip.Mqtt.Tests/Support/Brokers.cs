@@ -1,6 +1,8 @@
 using System.Runtime.CompilerServices;
 using Gossip.Actors;
 using Gossip.Actors.Packages;
+using Gossip.Mqtt.Access;
+using Gossip.Mqtt.Transport;
 using Gossip.TestKit;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -80,7 +82,14 @@ internal sealed class Brokers(TestCluster cluster, MqttOptions options, ILoggerF
             own = own with { FindLastPause = () => null };
         }
 
+        // Many clients close before CONNACK, after which the system no longer knows their user.
+        own = own with { AllowAnonymous = own.AllowAnonymous || AdmitsOnlyOwnUser(own) };
         _listeners[node] = await MqttListener.StartAsync(cluster[node].Node, own, logs, time);
+
+        static bool AdmitsOnlyOwnUser(MqttOptions mqtt) => mqtt.Authenticate is null
+            && mqtt.Listen.All(text => ListenAddress.TryParse(text) is { IsLoopback: true } at
+                && AddressAccess.Of(at, mqtt)
+                    is { AllowsAnonymous: null, NeedsCertificate: false });
     }
 
     /// <summary>Makes a node without a listener look like one that never answers, or ends that.
