@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using Gossip.Actors.Configuration;
 using Gossip.Host.Configuration.Hocon;
 using Gossip.Host.Output;
+using Gossip.Mqtt.Transport;
 
 namespace Gossip.Host.Configuration;
 
@@ -13,6 +14,7 @@ namespace Gossip.Host.Configuration;
 internal static class ConfigurationLayers
 {
     private const string ReferenceFile = "reference.conf";
+    private const string MqttListen = "gossip.mqtt.listen";
 
     private static readonly HoconSource ReferenceSource = new(ReferenceFile, false);
 
@@ -38,11 +40,14 @@ internal static class ConfigurationLayers
         // What a file with syntax errors seems to set, or to lack, would mislead.
         var notes = own is null || reader.Errors.Count > 0 ? [] : Notes(own, file!).ToArray();
         root.AssignAll(own ?? new(new(ReferenceSource, 1, 1)));
+        var addresses = MqttAddressesIn(root, environment);
         root.AssignAll(EnvironmentAndFlags.OfEnvironment(environment, reader.Add));
+        addresses.AddRange(MqttAddressesIn(root, environment));
         root.AssignAll(EnvironmentAndFlags.OfFlags(flags));
         var result = Effective(root, reader, environment);
         return result with
         {
+            Errors = result.Errors.Count > 0 ? result.Errors : FindDroppedRules(result, addresses),
             Notes = [.. notes, .. result.Notes],
             Missing = reader.Missing,
         };
@@ -61,6 +66,34 @@ internal static class ConfigurationLayers
             settings with { Akka = AkkaOf(root, reader, environment) },
             applied.Origins, InOrder(reader.Errors), applied.Notes);
     }
+
+    /// <summary>Errors are left to the binding of the value that counts.</summary>
+    private static List<ListenAddress> MqttAddressesIn(
+        HoconNode.Object root, IReadOnlyDictionary<string, string> environment)
+    {
+        var field = Resolver.Resolve(
+            root, MqttListen.Split('.'), name => environment.GetValueOrDefault(name), _ => { });
+        try
+        {
+            return field is null
+                ? []
+                : [.. Schema.ByPath[MqttListen].Set(new(new(), ""), field.Value).Mqtt.Listen];
+        }
+        catch (HoconException)
+        {
+            return [];
+        }
+    }
+
+    private static HoconException[] FindDroppedRules(
+        ConfigurationResult result, List<ListenAddress> replaced) =>
+        result.Settings.Mqtt.FindDropped(replaced, result.Settings.Http.Tokens is not null)
+            is { } dropped
+            ? [new(result.Origins[MqttListen],
+                $"{MqttListen}: this replaces the address {dropped.Location}, and would drop its "
+                + $"rules for access. Append its query '{dropped.Query}' to the new address, or "
+                + "change mqtt.listen in the configuration file instead.")]
+            : [];
 
     /// <summary>The akka section as JSON. Akka.NET ignores keys that it does not know.</summary>
     private static string AkkaOf(

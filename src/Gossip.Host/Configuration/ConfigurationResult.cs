@@ -17,6 +17,12 @@ internal sealed record ConfigurationResult(
     /// <summary>Includes that found no file. A node starts without mentioning them.</summary>
     public IReadOnlyList<string> Missing { get; init; } = [];
 
+    /// <summary>Also reads the ACL files, which a node does when its MQTT listener starts.
+    /// </summary>
+    public ConfigurationResult WithAclErrors() => Settings.Mqtt.FindAclRefusal() is { } refusal
+        ? this with { Errors = [.. Errors, new(new(new("settings", false), 1, 1), refusal)] }
+        : this;
+
     /// <exception cref="CommandException">usage, with every error at once.</exception>
     public ConfigurationResult Checked() => Errors.Count == 0
         ? this

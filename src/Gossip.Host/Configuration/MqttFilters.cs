@@ -10,6 +10,8 @@ internal sealed record MqttFilters(
     IReadOnlyList<string> Publish, IReadOnlyList<string> Subscribe,
     IReadOnlyList<string> DenyPublish, IReadOnlyList<string> DenySubscribe)
 {
+    public const string OptionsForEverything = "--mqtt-publish \"#\" --mqtt-subscribe \"#\"";
+
     public static readonly MqttFilters Everything = new(["#"], ["#"], [], []);
 
     /// <summary>The names of the four lists in the token file and on the command line.</summary>

@@ -1,4 +1,5 @@
 using Gossip.Actors;
+using Gossip.Actors.Packages;
 using Gossip.Mqtt.Access;
 using Gossip.Mqtt.Hosting;
 using Gossip.Mqtt.Transport;
@@ -50,11 +51,54 @@ internal sealed record MqttSettings : ListenerSettings
         }
     }
 
+    /// <summary>
+    /// Returns why the listener would refuse an ACL file. A file that cannot be read does not
+    /// count, because a configuration is often checked on another machine, or by another user.
+    /// </summary>
+    public string? FindAclRefusal()
+    {
+        foreach (var path in Listen.Select(at => AccessAt(at).AclFile).OfType<string>().Distinct())
+        {
+            try
+            {
+                AccessFiles.ParseAcl(FileSet.Of(path).ReadAll()[0], ToOptions());
+            }
+            catch (AccessFileException e)
+            {
+                return e.Message;
+            }
+            catch (Exception e) when (e is IOException or UnauthorizedAccessException
+                or ArgumentException)
+            {
+                // The next file may be readable.
+            }
+        }
+
+        return null;
+    }
+
+    /// <summary>
+    /// Returns the first address whose own rules for access are lost, because a variable or a flag
+    /// has replaced it with <see cref="ListenerSettings.Listen"/>.
+    /// </summary>
+    public ListenAddress? FindDropped(IEnumerable<ListenAddress> replaced, bool hasTokens) =>
+        replaced.FirstOrDefault(old =>
+            !Listen.Any(address => address.Query.SetsAllAccessOf(old.Query))
+            && !Listen.All(address => IsHarmless(address, old, hasTokens)));
+
+    /// <summary>
+    /// A trial on loopback locks no device out, and admits nobody with more rights if it accepts
+    /// only tokens, or has the same files.
+    /// </summary>
+    private bool IsHarmless(ListenAddress address, ListenAddress old, bool hasTokens) =>
+        address.IsLoopback && !AdmitsAnonymousAt(address, hasTokens)
+        && (AccessAt(address) is { PasswordFile: null, NeedsCertificate: false }
+            || address.Query.SetsAllAccessOf(old.Query with { AllowAnonymous = null }));
+
     private static string NameOf(string key) => key switch
     {
         "tls" => "gossip.mqtt.certificate and gossip.mqtt.certificate-key",
-        "authenticate" =>
-            "gossip.http.tokens (create a token with gossip token create --scope mqtt)",
+        "authenticate" => "gossip.http.tokens (see gossip token create --help)",
         _ => $"gossip.mqtt.{key}",
     };
 }

@@ -55,13 +55,6 @@ internal static class MqttCheck
                     + "mqtt.allow-plaintext is set.");
             }
         }
-
-        foreach (var address in mqtt.Listen.Where(at => mqtt.AccessAt(at).TrustsUserNames))
-        {
-            yield return new(Name, FindingLevel.Warning,
-                $"Nothing verifies user names at {address.Location}, so a client gets the rights "
-                + "of any user in the ACL file by sending that name. Set mqtt.password-file.");
-        }
     }
 
     /// <summary>Checks the files of passwords, rights, authorities and revocations.</summary>
@@ -70,12 +63,8 @@ internal static class MqttCheck
         try
         {
             var files = new AccessFiles(mqtt.ToOptions());
-            Finding[] unused = files.HasUnusedAuthority
-                ? [new(Name, FindingLevel.Warning, AdmissionLog.AuthorityUnusedText)]
-                : [];
             return
             [
-                .. unused,
                 .. files.All.SelectMany(AccessFiles.WarningsOf)
                     .Concat(mqtt.Listen.SelectMany(address => address.DescribeRisks()))
                     .Select(warning => new Finding(Name, FindingLevel.Warning, warning)),
@@ -119,7 +108,7 @@ internal static class MqttCheck
                 ? new(Name, FindingLevel.Ok, $"The number of MQTT tokens in {path} is {count}.")
                 : new(Name, FindingLevel.Warning,
                     $"No MQTT client can connect, because {path} has no token for it. Create one "
-                    + "with: gossip token create --scope mqtt"
+                    + $"with: gossip token create --scope mqtt {MqttFilters.OptionsForEverything}"
                     + ShellCommand.Option("--tokens", path));
         }
         catch (CommandException e)

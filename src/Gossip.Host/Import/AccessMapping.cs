@@ -1,4 +1,7 @@
+using System.Text;
+using Gossip.Host.Contracts;
 using Gossip.Mqtt.Access;
+
 namespace Gossip.Host.Import;
 
 /// <summary>Finds out whom a Mosquitto listener admits, and with which rights.</summary>
@@ -128,12 +131,16 @@ internal sealed class AccessMapping(
         }
 
         if (AdmitsAnonymous && _security["password_file"] is null
-            && _security["acl_file"] is { } acl)
+            && _security["acl_file"] is { } acl && PathOf(acl) is { } path && HasUsers(path))
         {
-            notes.Remark(acl,
-                "Without password_file, anybody can claim to be a user of this file.");
+            notes.Add(acl, new(ImportNoteKind.UnusableFile, AccessFiles.DescribeUnverifiedUsers(
+                path, $"port {AddressMapping.PortOf(listener)}")));
         }
     }
+
+    private bool HasUsers(string acl) => machine.ReadText(acl) is { } text
+        && FileInspection.OrNull(() => AclFile.Parse(new(acl, Encoding.UTF8.GetBytes(text))))
+            is { HasUsers: true };
 
     private void RemarkOnCertificates()
     {

@@ -96,9 +96,8 @@ internal static class FileInspection
                 return AsWarnings(AclFile.Parse(Read(path)).Warnings);
             case "crlfile":
                 var trust = ClientTrust.Parse(partner!, ReadAuthorityFiles(partner!), Read(path));
-                return trust.FindOutdatedLists(now).Select(list => new FileFinding(
-                    list.RefusesAll ? ImportNoteKind.StopsWorking : ImportNoteKind.Warning,
-                    list.Problem));
+                return trust.FindOutdatedLists(now)
+                    .Select(list => new FileFinding(ImportNoteKind.StopsWorking, list.Problem));
             default:
                 ClientTrust.Parse(path, ReadAuthorityFiles(path), null);
                 return FindWeakAuthorities(path);

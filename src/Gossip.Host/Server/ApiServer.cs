@@ -23,6 +23,7 @@ internal sealed class ApiServer : IAsyncDisposable
     private readonly NodeApi _api;
     private readonly IDisposable _watch;
     private readonly CancellationTokenSource _stopping = new();
+    private SharedRevocations? _revocations;
 
     /// <summary>Builds a server that does not listen yet.</summary>
     /// <exception cref="CommandException">Tokens or TLS cannot be used.</exception>
@@ -46,7 +47,7 @@ internal sealed class ApiServer : IAsyncDisposable
         _app = Build(settings, Certificate, logs, time);
         _watch = RejectedRequestCounter.Watch(_app.Services, _refusals);
         var hosts = new HostHeaderFilter(http, Certificate, _refusals);
-        _api = new(_refusals, logger, hosts.Guard, _authorization.Guard, bodies.Guard);
+        _api = new(_refusals, logger, hosts.Guard, AuthorizeAsync, bodies.Guard);
         if (settings.Mqtt.Listen.Count > 0)
         {
             _api.ServiceNotReady = "The MQTT listener is starting.";
@@ -116,6 +117,7 @@ internal sealed class ApiServer : IAsyncDisposable
             // A token may have been revoked while the node was starting.
             Tokens.Reload(skipsWait: true);
             ReloadJob.Start(node, "api-tokens", Tokens.Reload, time);
+            _revocations = new(node, Tokens, _stopping.Token);
         }
 
         if (Certificate is not null)
@@ -130,6 +132,20 @@ internal sealed class ApiServer : IAsyncDisposable
     /// <summary>Ends the wait for the MQTT listener, which reports its problems to the node.
     /// </summary>
     public void NoteMqttStarted() => _api.ServiceNotReady = null;
+
+    /// <inheritdoc cref="SharedRevocations.WaitAsync"/>
+    public Task WaitForRevocationsAsync(CancellationToken abort) =>
+        _revocations?.WaitAsync(abort) ?? Task.CompletedTask;
+
+    private async Task AuthorizeAsync(HttpContext context, RequestDelegate next)
+    {
+        if (context.Request.Headers.Authorization.Count > 0)
+        {
+            await WaitForRevocationsAsync(context.RequestAborted);
+        }
+
+        await _authorization.Guard(context, next);
+    }
 
     private WebApplication Build(
         Settings settings, ApiCertificate? certificate, ILoggerFactory logs, TimeProvider time)

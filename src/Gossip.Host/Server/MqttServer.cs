@@ -50,7 +50,15 @@ internal sealed class MqttServer(MqttListener listener, MqttAuthentication authe
             IgnoresCredentials = api.Tokens is null,
             IsToken = authentication.IsToken,
             HasTokens = authentication.HasTokens,
-            Authenticate = (client, _) => new(authentication.Authenticate(client.Password.Span)),
+            Authenticate = async (client, abort) =>
+            {
+                if (!client.Password.IsEmpty)
+                {
+                    await api.WaitForRevocationsAsync(abort);
+                }
+
+                return authentication.Authenticate(client.Password.Span);
+            },
         };
         try
         {

@@ -26,16 +26,12 @@ internal sealed class AccessControl
         Hashes = new(options);
         _logger = logger;
         _files = new(options);
-        foreach (var (address, rules) in _files.Addresses)
+        foreach (var address in _files.Addresses.Keys)
         {
-            WarnOfRisks(address, rules.Options);
+            WarnOfRisks(address);
         }
 
         WarnOfLines(_files.All);
-        if (_files.HasUnusedAuthority)
-        {
-            _logger.AuthorityUnused();
-        }
     }
 
     public MqttOptions Options { get; }
@@ -101,7 +97,7 @@ internal sealed class AccessControl
         }
     }
 
-    private void WarnOfRisks(ListenAddress address, AddressAccess access)
+    private void WarnOfRisks(ListenAddress address)
     {
         foreach (var risk in address.DescribeRisks())
         {
@@ -111,11 +107,6 @@ internal sealed class AccessControl
         if (!address.HasTls && !address.IsLoopback)
         {
             _logger.PasswordsUnencrypted(address.Location);
-        }
-
-        if (access.TrustsUserNames)
-        {
-            _logger.UserNamesUnverified(address.Location);
         }
     }
 }

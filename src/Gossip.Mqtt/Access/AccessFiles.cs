@@ -17,7 +17,7 @@ internal sealed class AccessFiles
         {
             foreach (var address in options.Listen.Select(text => ListenAddress.TryParse(text)!))
             {
-                _addresses[address] = Open(AddressAccess.Of(address, options));
+                _addresses[address] = Open(AddressAccess.Of(address, options), options);
             }
         }
         catch (AccessFileException e)
@@ -32,9 +32,26 @@ internal sealed class AccessFiles
 
     public IReadOnlyDictionary<ListenAddress, AddressRules> Addresses => _addresses;
 
-    /// <summary>Whether an authority is set although no address asks for certificates.</summary>
-    public bool HasUnusedAuthority => _addresses.Values.All(rules => rules.Trust is null)
-        && _addresses.Values.Any(rules => rules.Options.Authority is not null);
+    /// <summary>Reads an ACL file for the addresses that use it.</summary>
+    /// <exception cref="AccessFileException">It is invalid, or one of them cannot use it.
+    /// </exception>
+    public static AclFile ParseAcl(FileContent content, MqttOptions options)
+    {
+        var file = AclFile.Parse(content);
+
+        // An empty password-file in a query says that the address is meant to have no passwords.
+        var open = options.Listen.Select(ListenAddress.TryParse).FirstOrDefault(address =>
+            address is { Query.PasswordFile: not "" }
+            && AddressAccess.Of(address, options) is { TrustsUserNames: true } access
+            && access.AclFile == content.Path);
+        return open is null || !file.HasUsers ? file : throw new AccessFileException(
+            DescribeUnverifiedUsers(content.Path, open.Location));
+    }
+
+    public static string DescribeUnverifiedUsers(string acl, string address) =>
+        $"{acl} gives rights to users, but nothing verifies user names at {address}, so any client "
+        + "could claim them. Set mqtt.password-file. To trust the names that clients send, add "
+        + "password-file= without a value to the query of the address.";
 
     /// <summary>Describes the lines that probably do not mean what their author wanted.</summary>
     public static IReadOnlyList<string> WarningsOf(WatchedFiles files) => files switch
@@ -61,13 +78,13 @@ internal sealed class AccessFiles
            from list in trust.Current.FindOutdatedLists(now)
            select new NodeProblem(
                MqttProblemCodes.AccessFile, list.Problem,
-               "Write a new list to the file in mqtt.client-revocations.")
+               "Write a new full list to the file in mqtt.client-revocations.")
            {
                Subject = list.Issuer,
            },
     ];
 
-    private AddressRules Open(AddressAccess access) => new(access)
+    private AddressRules Open(AddressAccess access, MqttOptions options) => new(access)
     {
         Passwords = access is { PasswordFile: { } passwords, CertificateNamesUser: false }
             ? Watch<PasswordFile>(
@@ -75,7 +92,7 @@ internal sealed class AccessFiles
                 (files, previous) => PasswordFile.Parse(files[0], previous))
             : null,
         Acl = access.AclFile is { } acl
-            ? Watch<AclFile>(acl, null, () => [acl], (files, _) => AclFile.Parse(files[0]))
+            ? Watch<AclFile>(acl, null, () => [acl], (files, _) => ParseAcl(files[0], options))
             : null,
         Trust = access is { NeedsCertificate: true, Authority: { } authority }
             ? WatchTrust(authority, access.Revocations)

@@ -38,9 +38,7 @@ internal sealed class AccessText
     public IEnumerable<string> ReadLinesFrom(int offset) =>
         Split(offset).Select(line => line.Text).Where(HasContent);
 
-    private static bool HasContent(string line) => line is not ("" or ['#', ..]);
-
-    private static string? FindWrongEncoding(string line) => line switch
+    public static string? FindWrongEncoding(string line) => line switch
     {
         _ when line.Contains('\0', StringComparison.Ordinal) =>
             "The line has a NUL character, like UTF-16 without a byte order mark. Save the file as "
@@ -53,11 +51,13 @@ internal sealed class AccessText
         _ => null,
     };
 
+    private static bool HasContent(string line) => line is not ("" or ['#', ..]);
+
     private IEnumerable<(int Hash, int Offset)> FindUsers(LineCheck check, FileWarnings warnings)
     {
         foreach (var (index, (offset, line)) in Split(0).Index())
         {
-            var (user, warning) = HasContent(line) ? Check(check, line, index + 1) : default;
+            var (user, warning) = Check(check, line, index + 1);
             warnings.AddIfAny(index + 1, FindWrongEncoding(line) ?? warning);
             if (user is not null)
             {
@@ -70,7 +70,9 @@ internal sealed class AccessText
     {
         try
         {
-            return check(line);
+            return LikelyMistakes.HidesRestriction(line) ? throw new FormatException()
+                : HasContent(line) ? check(line)
+                : default;
         }
         catch (FormatException e)
         {

@@ -23,10 +23,18 @@ internal sealed class AclFile
     /// </summary>
     private readonly Lazy<AclRule[][]> _readers;
 
+    /// <summary>The mistake in the last user line that the constructor has checked.</summary>
+    private string? _userMistake;
+
     private AclFile(FileContent file)
     {
         _text = new(file);
         (_users, Warnings) = _text.Index(CheckAndCollect);
+        if (_patterns.Exists(IsOverridden))
+        {
+            _text.Index(RefuseIfOverridden);
+        }
+
         _anonymous = ToOwn([.. ReadTopics(_text.ReadLinesFrom(0))]);
         _readers = new(ListReaders);
     }
@@ -45,7 +53,8 @@ internal sealed class AclFile
     public bool HasUsers => !_users.IsEmpty
         || _patterns.Exists(line => AclPattern.HasUser(line.Filter));
 
-    /// <exception cref="AccessFileException">A line is invalid.</exception>
+    /// <exception cref="AccessFileException">A line is invalid, or a denial has no effect.
+    /// </exception>
     public static AclFile Parse(FileContent file) => new(file);
 
     /// <summary>
@@ -116,6 +125,21 @@ internal sealed class AclFile
                 + "must be the last one.");
     }
 
+    /// <summary>Returns a warning. A denial with a mistake would expose what it should protect.
+    /// </summary>
+    private static string? CheckRule(string rule, bool isPattern)
+    {
+        var (filter, permission) = ReadRule(rule);
+        var mistake = AccessText.FindWrongEncoding(filter)
+            ?? LikelyMistakes.FindInFilter(filter, isPattern);
+        return mistake is not null
+            && (permission == Permission.Deny || LikelyMistakes.IsMisreadDenial(rule))
+                ? throw new FormatException(
+                    $"This denial has no effect. {mistake} If the topic really is written that "
+                    + "way, replace that level with +.")
+                : mistake;
+    }
+
     /// <summary>Returns the topic lines before the next user.</summary>
     private static IEnumerable<Line> ReadTopics(IEnumerable<string> lines) => lines
         .Select(SplitWord)
@@ -155,17 +179,46 @@ internal sealed class AclFile
             case ("user", ""):
                 throw new FormatException("The user name is missing.");
             case ("user", var name):
-                return (name, LikelyMistakes.FindInUser(name));
+                _userMistake =
+                    AccessText.FindWrongEncoding(name) ?? LikelyMistakes.FindInUser(name);
+                return (name, _userMistake);
             case ("topic", var rule):
-                return (null, LikelyMistakes.FindInFilter(ReadRule(rule).Filter, isPattern: false));
+                return ReadRule(rule).Permission == Permission.Deny && _userMistake is not null
+                    ? throw new FormatException(
+                        $"This denial has no effect, because of its user's line. {_userMistake}")
+                    : (null, CheckRule(rule, isPattern: false));
             case ("pattern", var rule):
                 _patterns.Add(ReadRule(rule));
-                return (null, LikelyMistakes.FindInFilter(_patterns[^1].Filter, isPattern: true));
+                return (null, CheckRule(rule, isPattern: true));
             default:
                 throw new FormatException(
                     "The line must begin with user, topic or pattern, followed by a space.");
         }
     }
+
+    /// <summary>
+    /// Whether a pattern forbids a part of what a topic line allows, and nothing that a pattern
+    /// allows. Topic lines decide first, so it then forbids nothing.
+    /// </summary>
+    private bool IsOverridden(Line pattern)
+    {
+        var denied = AclPattern.Widen(pattern.Filter);
+        return pattern.Permission == Permission.Deny
+            && !_patterns.Exists(other => other.Permission != Permission.Deny
+                && TopicFilter.Overlaps(AclPattern.Widen(other.Filter), denied))
+            && _text.ReadLinesFrom(0).Select(SplitWord).Where(line => line.Word is "topic")
+                .Select(line => ReadRule(line.Remainder))
+                .Any(line => line.Permission != Permission.Deny && line.Filter != denied
+                    && TopicFilter.Matches(line.Filter, denied));
+    }
+
+    private (string? User, string? Warning) RefuseIfOverridden(string text) =>
+        SplitWord(text) is ("pattern", var rule) && IsOverridden(ReadRule(rule))
+            ? throw new FormatException(
+                "This denial has no effect, because topic lines allow its names, and they decide "
+                + "before patterns. Replace it with a topic deny line for each user whom it should "
+                + "restrict.")
+            : default;
 
     private sealed record Line(string Filter, Permission Permission);
 

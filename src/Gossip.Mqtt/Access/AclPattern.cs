@@ -9,6 +9,10 @@ internal static class AclPattern
     public static bool Varies(string pattern) =>
         HasUser(pattern) || pattern.Contains("%c", StringComparison.Ordinal);
 
+    /// <summary>Returns the filter in which each level with a placeholder is a wildcard.</summary>
+    public static string Widen(string pattern) =>
+        string.Join('/', pattern.Split('/').Select(level => Varies(level) ? "+" : level));
+
     /// <summary>A value that looks like a placeholder is not replaced again.</summary>
     public static string Fill(string pattern, string? user, string clientId) => string.Join(
         user,

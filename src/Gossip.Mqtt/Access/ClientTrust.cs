@@ -67,8 +67,7 @@ internal sealed class ClientTrust
 
     /// <summary>Describes the issuers whose lists do not say which clients are revoked now.
     /// </summary>
-    public IEnumerable<(string Issuer, string Problem, bool RefusesAll)> FindOutdatedLists(
-        DateTimeOffset now)
+    public IEnumerable<(string Issuer, string Problem)> FindOutdatedLists(DateTimeOffset now)
     {
         // A root whose intermediates issue the clients needs only a list for authorities.
         var all = _lists ?? [];
@@ -76,21 +75,15 @@ internal sealed class ClientTrust
         foreach (var lists in (needed is [] ? all : needed).GroupBy(list => list.Issuer))
         {
             var usable = lists.Where(list => list.Scope.IsForClients).ToList();
-            var current = usable.FindAll(list => list.ExpiresAt >= now);
-            if (current is [])
+            if (!usable.Exists(list => IsFullAndCurrent(list, now)))
             {
-                var cause = usable is not [] ? "has expired"
+                var cause = usable.Exists(list => !list.Scope.IsDelta) ? "has expired"
+                    : usable is not [] ? "is only a delta list"
                     : "is only for authorities or for some reasons, or has an unknown critical "
                         + "extension";
                 yield return (lists.Key,
                     $"The revocation list of {lists.Key} {cause}, so the MQTT listener refuses the "
-                    + "certificates of that authority.", true);
-            }
-            else if (current.TrueForAll(list => list.Scope.IsDelta))
-            {
-                yield return (lists.Key,
-                    $"The full revocation list of {lists.Key} is missing or has expired. Only a "
-                    + "delta list is current, so revoked clients may be admitted.", false);
+                    + "certificates of that authority.");
             }
         }
     }
@@ -125,6 +118,10 @@ internal sealed class ClientTrust
     public static bool HasHashedName(string path) =>
         Path.GetFileName(path).Split('.') is [{ Length: 8 } hash, { Length: > 0 } number]
         && hash.All(char.IsAsciiHexDigitLower) && number.All(char.IsAsciiDigit);
+
+    /// <summary>A delta list lacks the certificates that were revoked earlier.</summary>
+    private static bool IsFullAndCurrent(RevocationList list, DateTimeOffset now) =>
+        !list.Scope.IsDelta && list.ExpiresAt >= now;
 
     private static bool HasPemExtension(string path) =>
         Path.GetExtension(path).ToUpperInvariant() is ".PEM" or ".CRT" or ".CER";
@@ -223,8 +220,8 @@ internal sealed class ClientTrust
     }
 
     private string? FindExpiredList(CertificatePath path, DateTimeOffset now) =>
-        _lists is not null && ListsFor(path).All(list => list.ExpiresAt < now)
-            ? "The revocation list of its certificate's issuer has expired."
+        _lists is not null && !ListsFor(path).Any(list => IsFullAndCurrent(list, now))
+            ? "The revocation list of its certificate's issuer has expired, or is a delta list."
             : null;
 
     private bool IsRevoked((byte[] Serial, CertificateIssuer Issuer) link) =>

@@ -42,6 +42,9 @@ internal sealed class OptionRules(Func<string, string> nameOf, bool hasTls, bool
             (RequestRoutes.AreDistinct(o.RequestTopics, o.Topic), "request-topics",
                 $"must differ from each other and from {nameOf("topic")}, also without their "
                 + "owners"),
+            (!HasUnusedAuthority(o), "client-authority",
+                "is used by no address, so it checks no client. Set "
+                + $"{nameOf("client-certificate")} and use mqtts:// or wss://, or remove it"),
         }.Concat(
             from address in o.Listen.Select(ListenAddress.TryParse).OfType<ListenAddress>()
             from rule in RulesOf(address, AddressAccess.Of(address, o), o.AllowPlaintext)
@@ -56,6 +59,12 @@ internal sealed class OptionRules(Func<string, string> nameOf, bool hasTls, bool
 
     private static bool IsInMemory(string? topic) =>
         topic.AsSpan().TrimStart().StartsWith(TopicName.MemoryPrefix);
+
+    private static bool HasUnusedAuthority(MqttOptions o) => o.ClientAuthority is not null
+        && o.Listen.Select(ListenAddress.TryParse).OfType<ListenAddress>()
+            .Select(address => AddressAccess.Of(address, o))
+            .Where(access => access.Authority == o.ClientAuthority).ToList() is [_, ..] users
+        && !users.Exists(access => access.NeedsCertificate);
 
     private (bool IsMet, string Reason)[] RulesOf(
         ListenAddress address, AddressAccess access, bool allowsPlaintext) =>
@@ -73,5 +82,8 @@ internal sealed class OptionRules(Func<string, string> nameOf, bool hasTls, bool
             "has no TLS, so it cannot ask for client certificates. Use mqtts:// or wss://"),
         (!access.NeedsCertificate || access.Authority is not null,
             $"asks for client certificates. Set {nameOf("client-authority")}"),
+        (access.NeedsCertificate || string.IsNullOrEmpty(address.Query.ClientAuthority),
+            "has its own client-authority, but checks no client. Add client-certificate=required "
+            + "to its query and use mqtts:// or wss://, or remove the authority"),
     ];
 }

@@ -47,17 +47,16 @@ internal sealed record AddressQuery
         return query;
     }
 
+    /// <summary>Whether it has a value for each setting for access that another one has.</summary>
+    public bool SetsAllAccessOf(AddressQuery other) => ListAccess().Zip(other.ListAccess())
+        .All(pair => pair.First.Value is not null || pair.Second.Value is null);
+
     /// <summary>Returns the query with its question mark, or nothing if it is empty.</summary>
     public override string ToString()
     {
         (string Name, string? Value)[] pairs =
         [
-            ("password-file", PasswordFile),
-            ("acl-file", AclFile),
-            ("client-certificate", ClientCertificate?.ToString().ToLowerInvariant()),
-            ("client-authority", ClientAuthority),
-            ("client-revocations", ClientRevocations),
-            ("allow-anonymous", AllowAnonymous?.ToString().ToLowerInvariant()),
+            .. ListAccess(),
             ("check-origin", CheckOrigin?.ToString().ToLowerInvariant()),
             ("extra-ciphers", ExtraCiphers),
         ];
@@ -69,6 +68,16 @@ internal sealed record AddressQuery
     private static string Escape(string value) =>
         Uri.EscapeDataString(value).Replace("%2F", "/", StringComparison.Ordinal)
             .Replace("%3A", ":", StringComparison.Ordinal);
+
+    private (string Name, string? Value)[] ListAccess() =>
+    [
+        ("password-file", PasswordFile),
+        ("acl-file", AclFile),
+        ("client-certificate", ClientCertificate?.ToString().ToLowerInvariant()),
+        ("client-authority", ClientAuthority),
+        ("client-revocations", ClientRevocations),
+        ("allow-anonymous", AllowAnonymous?.ToString().ToLowerInvariant()),
+    ];
 
     private AddressQuery? With(string name, string value) => (name, value) switch
     {

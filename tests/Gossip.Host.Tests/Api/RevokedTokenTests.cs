@@ -34,7 +34,7 @@ public sealed class RevokedTokenTests : IDisposable
         var file = new TokenFile(path);
         var token = file.Read().Single(known => known.Name == "read");
 
-        file.Remove(token.Name);
+        file.Discard([token.Name]);
         if (isNarrowed)
         {
             file.Add(token with { Topics = ["other"] });

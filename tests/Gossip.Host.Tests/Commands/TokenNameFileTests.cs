@@ -61,7 +61,10 @@ public sealed class TokenNameFileTests : IDisposable
     }
 
     private string[] Create(string scope, params string[] more) =>
-        ["token", "create", "--tokens", Tokens, "--scope", scope, .. more];
+    [
+        "token", "create", "--tokens", Tokens, "--scope", scope, .. more,
+        .. scope is "mqtt" ? ["--mqtt-publish", "#"] : Array.Empty<string>(),
+    ];
 
     private async Task<(int Code, string Output, string Error)> RunAsync(
         string scope, params string[] names)

@@ -28,9 +28,9 @@ public sealed class MqttAccessTests : IDisposable
     {
         (string? Token, string Result)[] cases =
         [
-            (await CreateAsync("--scope mqtt"), "Success"),
-            (await CreateAsync("--scope read,mqtt --topic mqtt"), "Success"),
-            (await CreateAsync("--scope read,mqtt --topic news"), Refused),
+            (await CreateAsync("--scope mqtt --mqtt-publish #"), "Success"),
+            (await CreateAsync("--scope read,mqtt --mqtt-publish # --topic mqtt"), "Success"),
+            (await CreateAsync("--scope read,mqtt --mqtt-publish # --topic news"), Refused),
             (await CreateAsync("--scope read,publish,admin"), Refused),
             (AccessToken.Draw(), Refused),
             (null, withoutPassword),
@@ -44,9 +44,27 @@ public sealed class MqttAccessTests : IDisposable
     }
 
     [Fact]
+    [Row("G53")]
+    public async Task The_options_that_the_refusal_of_a_token_without_a_filter_names_allow_all()
+    {
+        var refusal =
+            await InProcess.RunAsync("token", "create", "--tokens", Tokens, "--scope", "mqtt");
+        var options = refusal.Error.Split("add: ")[1].Split('\n')[0];
+
+        var token = await CreateAsync(
+            $"--scope mqtt {options.Replace("\"", "", StringComparison.Ordinal)}");
+
+        await using var rig = await StartAsync();
+        var client = await rig.ConnectAsync(token);
+        Assert.Equal("GrantedQoS1", await client.SubscribeAsync("#"));
+        Assert.Equal("Success", await client.PublishAsync("any/name"));
+        Assert.Equal("any/name", await client.NextAsync());
+    }
+
+    [Fact]
     public async Task The_scope_permits_nothing_over_HTTP_and_refusals_are_in_the_metrics()
     {
-        var device = await CreateAsync("--scope mqtt");
+        var device = await CreateAsync("--scope mqtt --mqtt-publish #");
         var viewer = await CreateAsync("--scope view");
         await using var rig = await StartAsync();
         await rig.ConnectAsync(device, "pump", sessionSeconds: 600);
@@ -69,7 +87,8 @@ public sealed class MqttAccessTests : IDisposable
         var pumpToken = await CreateAsync("--scope mqtt --name pump "
             + "--mqtt-publish sensors/{name}/# --mqtt-publish status/{client-id} "
             + "--mqtt-deny-publish +/+/firmware");
-        var wallToken = await CreateAsync("--scope mqtt --mqtt-deny-subscribe sensors/#");
+        var wallToken =
+            await CreateAsync("--scope mqtt --mqtt-subscribe # --mqtt-deny-subscribe sensors/#");
         await using var rig = await StartAsync();
         var wall = await rig.ConnectAsync(wallToken, "one");
         var pump = await rig.ConnectAsync(pumpToken, "one");
@@ -158,8 +177,10 @@ public sealed class MqttAccessTests : IDisposable
     [Theory]
     [InlineData("--scope read --mqtt-publish a", "only with --scope mqtt")]
     [InlineData("--scope mqtt --mqtt-deny-subscribe a#", "'a#' is not a valid MQTT filter")]
-    [InlineData("--scope mqtt --names x --name y", "cannot be used with --name")]
-    [InlineData("--scope mqtt --names no-such-file", "cannot be read")]
+    [InlineData("--scope mqtt --mqtt-publish a --names x --name y", "cannot be used with --name")]
+    [InlineData("--scope mqtt --mqtt-publish a --names no-such-file", "cannot be read")]
+    [InlineData("--scope read,mqtt", "needs --mqtt-publish or --mqtt-subscribe")]
+    [InlineData("--scope mqtt --mqtt-deny-publish a", "needs --mqtt-publish or --mqtt-subscribe")]
     public async Task A_wrong_option_creates_no_token(string options, string reason)
     {
         var (code, _, error) = await InProcess.RunAsync(

@@ -128,7 +128,7 @@ public sealed class MqttClientsTests : IDisposable
         [
             (await CreateTokenAsync("--scope", "view"), 200, 403),
             (await CreateTokenAsync("--scope", "admin"), 403, 404),
-            (await CreateTokenAsync("--scope", "mqtt"), 403, 403),
+            (await CreateTokenAsync("--scope", "mqtt", "--mqtt-publish", "#"), 403, 403),
             (await CreateTokenAsync("--scope", "read,admin", "--topic", "mqtt"), 403, 403),
         ];
         await using var rig =

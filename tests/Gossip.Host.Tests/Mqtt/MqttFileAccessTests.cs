@@ -25,8 +25,8 @@ public sealed class MqttFileAccessTests : IDisposable
     public async Task Tokens_work_beside_the_files_and_a_change_is_noticed()
     {
         var tokens = Path.Combine(_folder, "tokens");
-        var created =
-            await InProcess.RunAsync("token", "create", "--tokens", tokens, "--scope", "mqtt");
+        var created = await InProcess.RunAsync(
+            "token", "create", "--tokens", tokens, "--scope", "mqtt", "--mqtt-publish", "#");
         await using var rig = await MqttRig.StartAsync(Load($"""
             http.tokens = {JsonSerializer.Serialize(tokens)}
             mqtt.password-file = {Write("passwords", User)}
@@ -88,9 +88,10 @@ public sealed class MqttFileAccessTests : IDisposable
     [InlineData("0.0.0.0:0", "acl-file = a", "requires tokens")]
     [InlineData("0.0.0.0:0?password-file=", "password-file = a", "requires tokens")]
     [InlineData("0.0.0.0:0?allow-anonymous=false", "allow-anonymous = on", "requires tokens")]
-    [InlineData("0.0.0.0:0", "client-certificate = name, client-authority = a", "requires tokens")]
+    [InlineData("0.0.0.0:0", "client-certificate = name", "requires tokens")]
     [InlineData("0.0.0.0:0?client-certificate=name", "client-authority = a", "has no TLS")]
     [InlineData("wss://0.0.0.0:0", "client-certificate = name", "client-authority")]
+    [InlineData("mqtts://127.0.0.1:0?client-authority=a", "", "checks no client")]
     [InlineData("0.0.0.0:0?passwords=a", "", "a query such as")]
     public void The_check_knows_who_can_connect_at_each_address(
         string address, string settings, string refusal)
@@ -113,8 +114,7 @@ public sealed class MqttFileAccessTests : IDisposable
     [InlineData("password-file", "", "^Warning The number of MQTT users in .* is 0")]
     [InlineData("password-file", "\nann:secret", "^Failure .*file, line 2: ")]
     [InlineData("acl-file", "", "^Warning No MQTT client can connect")]
-    [InlineData("allow-anonymous = on, acl-file", "", "^Warning Nothing verifies user names")]
-    [InlineData("client-authority", "", "^Warning No client certificate is checked")]
+    [InlineData("allow-anonymous = on, acl-file", "user a", "^Failure .*nothing verifies user")]
     public void The_doctor_reads_the_files(string setting, string text, string finding)
     {
         var settings =

@@ -15,7 +15,7 @@ namespace Gossip.Host.Tests.Mqtt;
 /// <summary>A node in memory, with the command's API and MQTT listener on free ports.</summary>
 internal sealed class MqttRig(ApiRig api, MqttServer server) : IAsyncDisposable
 {
-    private readonly List<IMqttClient> _clients = [];
+    private readonly List<Client> _clients = [];
 
     public ApiRig Api => api;
 
@@ -52,10 +52,18 @@ internal sealed class MqttRig(ApiRig api, MqttServer server) : IAsyncDisposable
     public async Task<Client> ConnectAsync(
         string? token = null, string id = "", uint sessionSeconds = 0)
     {
+        var client = await ConnectAsync(Address, token, id, sessionSeconds);
+        _clients.Add(client);
+        return client;
+    }
+
+    /// <summary>Connects to any listener. The caller disposes of the client.</summary>
+    public static async Task<Client> ConnectAsync(
+        Uri address, string? token, string id = "", uint sessionSeconds = 0)
+    {
         var inner = new MqttClientFactory().CreateMqttClient();
-        _clients.Add(inner);
         var options = new MqttClientOptionsBuilder()
-            .WithTcpServer(Address.Host, Address.Port).WithClientId(id)
+            .WithTcpServer(address.Host, address.Port).WithClientId(id)
             .WithCredentials("any", token).WithSessionExpiryInterval(sessionSeconds)
             .WithKeepAlivePeriod(TimeSpan.FromHours(1));
         return new(inner) { Answer = await inner.ConnectAsync(options.Build()) };
@@ -69,7 +77,7 @@ internal sealed class MqttRig(ApiRig api, MqttServer server) : IAsyncDisposable
     }
 
     /// <summary>Returns reason codes by their names.</summary>
-    internal sealed class Client
+    internal sealed class Client : IDisposable
     {
         private const MqttQualityOfServiceLevel Qos = MqttQualityOfServiceLevel.AtLeastOnce;
 
@@ -87,6 +95,8 @@ internal sealed class MqttRig(ApiRig api, MqttServer server) : IAsyncDisposable
         public required MqttClientConnectResult Answer { get; init; }
 
         public string Result => $"{Answer.ResultCode}";
+
+        public void Dispose() => _inner.Dispose();
 
         public async Task<string> PublishAsync(
             string name, string payload = "", string? responseTopic = null)

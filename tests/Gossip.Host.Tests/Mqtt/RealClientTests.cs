@@ -87,7 +87,10 @@ public sealed class RealClientTests
 
         var lines = await shell.RunAsync($"""
             {Command(release)} token create --name old --scope read --out old
-            {Command(Builds.Current)} token create --name new --scope read,mqtt --out new
+            {Command(Builds.Current)} token create --name new --scope read,mqtt --out new \
+                --mqtt-publish a
+            {Command(Builds.Current)} token create --name gone --scope read --out gone
+            {Command(Builds.Current)} token revoke gone
             {Command(release)} token list
             """);
 
@@ -103,7 +106,8 @@ public sealed class RealClientTests
     {
         MqttRig.WriteCertificate(shell.Folder);
         shell.Enter($"""
-            {Command(Builds.Current)} token create --scope mqtt --tokens tokens --out token
+            {Command(Builds.Current)} token create --scope mqtt --tokens tokens --out token \
+                --mqtt-publish '#' --mqtt-subscribe '#'
             export GOSSIP_MQTT_CERTIFICATE=mqtt.crt GOSSIP_MQTT_CERTIFICATE_KEY=mqtt.key
             export GOSSIP_TIMES_STOP_TIMEOUT='1 m'
             {Command(Builds.Current)} seed --listen none --api 127.0.0.1:0 --tokens tokens \

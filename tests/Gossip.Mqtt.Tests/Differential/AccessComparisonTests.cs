@@ -104,7 +104,7 @@ public sealed class AccessComparisonTests
         {
             AllowAnonymous = true,
             AclFile = acl,
-            PasswordFile = hasPasswords ? passwords : null,
+            Listen = [$"127.0.0.1:0?password-file={(hasPasswords ? passwords : "")}"],
         });
 
         var expected = await ObserveAllAsync(mosquitto.Address);

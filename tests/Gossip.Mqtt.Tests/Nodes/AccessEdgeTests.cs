@@ -81,6 +81,7 @@ public sealed class AccessEdgeTests
         await using var rig = new AccessRig();
         await rig.StartAsync(Brokers.Defaults with
         {
+            Listen = ["127.0.0.1:0?password-file="],
             AllowAnonymous = true,
             AclFile = rig.Write("acl", "topic write #\ntopic read jobs/a\nuser admin\ntopic #"),
         });
@@ -191,11 +192,10 @@ public sealed class AccessEdgeTests
 
         await ann.ExpectDisconnectAsync(0x87);
         Assert.Matches("cannot be parsed", Assert.Single(rig.Listener.Status().Problems));
-        Assert.Empty(rig.Logs.With("No client certificate is checked"));
     }
 
     [Fact]
-    public async Task An_unused_authority_and_plaintext_beside_anonymous_clients_cause_warnings()
+    public async Task Plaintext_beside_anonymous_clients_causes_a_warning()
     {
         await using var rig = new AccessRig();
         var options = new MqttOptions
@@ -204,12 +204,34 @@ public sealed class AccessEdgeTests
             AllowPlaintext = true,
             AllowAnonymous = true,
             Authenticate = (_, _) => new(new MqttAccess("")),
-            ClientAuthority = "unused.pem",
         };
 
         _ = new AccessControl(options, TimeProvider.System, rig.Logs);
 
         Assert.Single(rig.Logs.With("travel unencrypted"));
-        Assert.Single(rig.Logs.With("No client certificate is checked"));
+    }
+
+    [Fact]
+    [Row("G53")]
+    public async Task An_unused_authority_is_refused_until_an_address_asks_for_certificates()
+    {
+        await using var rig = new AccessRig();
+        var root = TestAuthority.CreateRoot("CN=Root");
+        var options = Brokers.Defaults with
+        {
+            ClientAuthority = rig.Write("authority", root.ExportCertificatePem()),
+        };
+
+        Assert.Matches(
+            "^ClientAuthority is used by no address.*Set ClientCertificate and use mqtts://",
+            Assert.Single(options.Validate()));
+
+        await rig.StartAsync(options with
+        {
+            Listen = ["mqtts://127.0.0.1:0"],
+            Tls = () => new SslServerAuthenticationOptions { ServerCertificate = _server },
+            ClientCertificate = MqttClientCertificate.Required,
+        });
+        Assert.Empty(rig.Listener.Status().Problems);
     }
 }

@@ -113,6 +113,7 @@ public sealed class AccessFileTests
         await using var rig = new AccessRig();
         await rig.StartAsync(Brokers.Defaults with
         {
+            Listen = ["127.0.0.1:0?password-file="],
             AllowAnonymous = true,
             AclFile = rig.Write("acl", "topic open/#\nuser root\ntopic #"),
         });
@@ -163,7 +164,6 @@ public sealed class AccessFileTests
 
         Assert.Equal(0, await other.PublishAsync("ann", ""));
         Assert.Equal(0, await verified.PublishAsync("ann", ""));
-        Assert.Single(rig.Logs.With("Nothing verifies user names"));
     }
 
     [Fact]

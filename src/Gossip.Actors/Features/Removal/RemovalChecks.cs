@@ -160,6 +160,7 @@ internal sealed class RemovalChecks(
         var reason = storage.Features.TopicRemoval is null
                 ? "the application's own store does not support that"
             : topic == SystemTopic.Trust ? "the node computes trust from it"
+            : topic == SystemTopic.RevokedTokens ? "the node would forget its revoked tokens"
             : node.Options.Retention.Protects(topic) ? "gossip.retention.protected names it"
             : null;
         if (reason is not null)

@@ -9,6 +9,9 @@ internal static class SystemTopic
     /// <summary>Attestations: who trusts whom, and how much.</summary>
     public static readonly TopicName Trust = new("gossip.trust");
 
+    /// <summary>The hashes of the command's revoked tokens, which only members share.</summary>
+    public static readonly TopicName RevokedTokens = new("gossip.revoked-tokens");
+
     /// <summary>
     /// Entries of one log of <see cref="Trust"/>. Anyone may attest, so the room of each author is
     /// limited by seq, never by a score: all nodes admit alike.

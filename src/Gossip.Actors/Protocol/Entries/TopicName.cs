@@ -62,18 +62,19 @@ public readonly record struct TopicName
     public bool IsInMemory => Value.AsSpan().StartsWith(MemoryPrefix);
 
     /// <inheritdoc cref="ClusterPrefix"/>
-    internal bool IsClusterOnly => IsPublic && Value.AsSpan().StartsWith(ClusterPrefix);
+    internal bool IsClusterOnly => this == SystemTopic.RevokedTokens
+        || (IsPublic && Value.AsSpan().StartsWith(ClusterPrefix));
 
     /// <summary>Whether it serves the backplane for SignalR or that for caches.</summary>
     internal bool IsOfBackplane =>
         Value == OfCacheBackplane || (IsPublic && Value.AsSpan().StartsWith(SignalRPrefix));
 
-    /// <summary>Whether it serves a backplane or requests, whose history nobody reads.
+    /// <summary>Whether it serves a backplane, revocations or requests, which no consumer reads.
     /// </summary>
     internal bool IsSignaling =>
         IsClusterOnly || CompanionTopics.SourceOfRequests(this) is not null;
 
-    /// <summary>Whether it serves a backplane or another topic, and so was not named by a user.
+    /// <summary>Whether it serves the cluster or another topic, and so was not named by a user.
     /// </summary>
     internal bool IsInternal => IsClusterOnly || CompanionTopics.SourceOf(this) is not null;
 

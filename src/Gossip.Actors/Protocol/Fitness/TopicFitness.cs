@@ -35,10 +35,10 @@ internal sealed class TopicFitness(bool hasCaughtUp, TimeSpan timeout, TimeSpan 
     private bool _hasGivenUp;
 
     /// <summary>
-    /// Whether it is a memory topic. What such a topic lacks soon expires, so a first catch-up that
-    /// times out ends, and is no lasting problem.
+    /// Whether a first catch-up that times out ends, and is no lasting problem. That suits a topic
+    /// whose missing messages soon expire, or which no consumer reads.
     /// </summary>
-    public bool IsInMemory { get; init; }
+    public bool EndsAtTimeout { get; init; }
 
     /// <summary>Whether the first catch-up has ended, now or in an earlier run.</summary>
     public bool HasCaughtUp { get; private set; } = hasCaughtUp;
@@ -87,7 +87,7 @@ internal sealed class TopicFitness(bool hasCaughtUp, TimeSpan timeout, TimeSpan 
         var hasTimedOut =
             awaited is FitnessCause.NoAnswer or FitnessCause.Interrupted
                 or FitnessCause.GapRemains;
-        _hasGivenUp |= IsInMemory && hasTimedOut && !HasCaughtUp;
+        _hasGivenUp |= EndsAtTimeout && hasTimedOut && !HasCaughtUp;
         HasCaughtUp |= _catchUp.IsDone || _hasGivenUp;
         if (!HasCaughtUp)
         {

@@ -370,7 +370,7 @@ internal sealed class TopicConditions(
             hasCaughtUp && !repeatsCatchUp, node.Options.Times.CatchUpTimeout,
             quietSince: _memberSeenAt)
         {
-            IsInMemory = topic.Name.IsInMemory,
+            EndsAtTimeout = topic.Name.IsInMemory || topic.Name.IsSignaling,
         };
         if (origin == TopicOrigin.Created)
         {

@@ -27,7 +27,7 @@ internal static class ConfigCommand
         }.Does((result, terminal, _) => Task.FromResult(Report(
             ConfigurationLayers.Read(
                 RoleOption.Read(result, role), $"{result.GetValue(file)}",
-                ConfigurationLayers.Environment, []),
+                ConfigurationLayers.Environment, []).WithAclErrors(),
             $"{result.GetValue(file)}", true, terminal)));
     }
 

@@ -12,8 +12,8 @@ internal sealed class MqttFilterOptions
     [
         "Allow publishing to these MQTT names. In all filters, {name} stands for the token's name "
             + "and {client-id} for the client's id.",
-        "Allow receiving these MQTT names. A token with neither this option nor --mqtt-publish "
-            + "can publish and receive all names.",
+        "Allow receiving these MQTT names. The scope mqtt needs this option or --mqtt-publish. "
+            + "The filter '#' allows all names.",
         "Forbid publishing to these MQTT names, even if another filter allows it.",
         "Forbid receiving these MQTT names, even if another filter allows it.",
     ];
@@ -46,7 +46,10 @@ internal sealed class MqttFilterOptions
         }
 
         return filters is { Publish: [], Subscribe: [] }
-            ? filters with { Publish = ["#"], Subscribe = ["#"] }
+            ? throw CommandException.Usage(
+                "A token with the scope mqtt needs --mqtt-publish or --mqtt-subscribe, with a "
+                + "filter such as 'sensors/{name}/#'. To allow all names, add: "
+                + MqttFilters.OptionsForEverything)
             : filters;
     }
 }

@@ -135,7 +135,7 @@ internal static class TokenCommand
         }
         catch (CommandException e) when (e.Code == Terminal.Unwritable)
         {
-            file.RemoveAll(names);
+            file.Discard(names);
             throw CommandException.Failed(
                 e.Code, $"{e.Message} No token was created, and any that was printed is invalid.");
         }
@@ -171,7 +171,9 @@ internal static class TokenCommand
         var tokens = Tokens();
         var name = Argument("NAME", "The token's name.");
         return new Command("revoke", CommandHelp.Of(
-            "Revokes a token. Nodes notice this within two seconds.",
+            "Revokes a token at all cluster members.",
+            "A node that uses the token file notices this within two seconds, or at its next "
+            + "start, and tells its members. A revocation cannot be undone.",
             "gossip token revoke billing"))
         {
             name, tokens,

@@ -33,6 +33,11 @@ internal sealed record AccessToken(string Name, Scope Scopes, byte[] Hash)
 
     public static byte[] HashOf(string token) => SHA256.HashData(Encoding.UTF8.GetBytes(token));
 
+    public static byte[]? ParseHash(string hex) =>
+        hex.Length == 2 * SHA256.HashSizeInBytes && hex.All(char.IsAsciiHexDigit)
+            ? Convert.FromHexString(hex)
+            : null;
+
     /// <summary>Checks a name: letters, digits, <c>.</c>, <c>_</c> and <c>-</c>.</summary>
     public static bool IsName(string name) => name.Length is >= 1 and <= NameCharactersMax
         && name.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' or '-');
@@ -53,7 +58,7 @@ internal sealed record AccessToken(string Name, Scope Scopes, byte[] Hash)
         var words = line.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries);
         if (words is not [var name, var scopeNames, var hex, .. var rest]
             || !IsName(name)
-            || hex.Length != 2 * SHA256.HashSizeInBytes || !hex.All(char.IsAsciiHexDigit)
+            || ParseHash(hex) is not { } hash
             || ScopeNames.Parse(scopeNames) is not { } scopes
             || ParseLists(rest) is not { } lists)
         {
@@ -65,7 +70,7 @@ internal sealed record AccessToken(string Name, Scope Scopes, byte[] Hash)
         return lists.Count == 0
             && topics?.Any(topic => TopicName.Refusal(topic) is not null) != true
             && mqtt?.FindInvalid() is null
-                ? new(name, scopes, Convert.FromHexString(hex)) { Topics = topics, Mqtt = mqtt }
+                ? new(name, scopes, hash) { Topics = topics, Mqtt = mqtt }
                 : null;
 
         string[] RemoveFilters(string list) => lists.Remove(list, out var filters)

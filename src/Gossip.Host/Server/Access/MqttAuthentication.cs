@@ -6,7 +6,7 @@ namespace Gossip.Host.Server;
 
 /// <summary>
 /// Admits MQTT clients whose password is a token with the scope mqtt, and closes their connections
-/// when the token's line in the file is removed or changed. Thread-safe.
+/// when the token is revoked, or its line in the file is removed or changed. Thread-safe.
 /// </summary>
 internal sealed class MqttAuthentication : IDisposable
 {

@@ -20,9 +20,20 @@ internal sealed class TokenFile(string path)
     private const string Head =
         "# Who may use the API: name scope[,scope] sha256-of-the-token. See: gossip token --help\n";
 
+    /// <summary>A comment, so that releases which share no revocations can read the file.</summary>
+    private const string RevokedMark = "# revoked ";
+
     public string Path => path;
 
     private string Option => ShellCommand.Option("--tokens", path);
+
+    /// <summary>Returns the hashes that <see cref="Remove"/> has left in a file's text.</summary>
+    public static IEnumerable<byte[]> FindRevoked(string text) =>
+        from line in text.Split('\n')
+        where line.StartsWith(RevokedMark, StringComparison.Ordinal)
+        let hash = AccessToken.ParseHash(line.TrimEnd().Split(' ')[^1])
+        where hash is not null
+        select hash;
 
     /// <exception cref="CommandException">tokens-unusable: with what to do.</exception>
     public ImmutableArray<AccessToken> Read() => Parse(ReadText());
@@ -69,23 +80,18 @@ internal sealed class TokenFile(string path)
         Write(isNew ? Head + lines : $"{string.Join('\n', Lines()).TrimEnd()}\n{lines}");
     }
 
-    /// <summary>Removes a token; false when the file has none of this name.</summary>
+    /// <summary>
+    /// Replaces a token with a record of its revocation, which nodes pass on to their members. A
+    /// missing line would not do, because a copy can be incomplete, and members' files can differ.
+    /// </summary>
+    /// <returns>False if the file has no token of this name.</returns>
     /// <exception cref="CommandException">tokens-unusable.</exception>
-    public bool Remove(string name) => RemoveAll([name]);
+    public bool Remove(string name) =>
+        Replace([name], token => [$"{RevokedMark}{name} {Convert.ToHexStringLower(token.Hash)}"]);
 
-    /// <summary>Removes tokens; false when the file has none of these names.</summary>
+    /// <summary>Removes tokens from this file only, without revoking them elsewhere.</summary>
     /// <exception cref="CommandException">tokens-unusable.</exception>
-    public bool RemoveAll(HashSet<string> names)
-    {
-        var isThere = Read().Any(token => names.Contains(token.Name));
-        if (isThere)
-        {
-            Write(string.Join('\n', Lines().Where(line =>
-                !IsToken(line) || !names.Contains(AccessToken.Parse(line)!.Name))).TrimEnd());
-        }
-
-        return isThere;
-    }
+    public void Discard(HashSet<string> names) => Replace(names, _ => []);
 
     public CommandException Unusable(string why) => CommandException.Failed("tokens-unusable",
         $"The token file {path} cannot be used: {why}"
@@ -93,6 +99,20 @@ internal sealed class TokenFile(string path)
 
     private static bool IsToken(string line) => line.Trim() is { Length: > 0 } text
         && text[0] != '#';
+
+    private bool Replace(HashSet<string> names, Func<AccessToken, string[]> replacement)
+    {
+        var isThere = Read().Any(token => names.Contains(token.Name));
+        if (isThere)
+        {
+            Write(string.Join('\n', Lines().SelectMany(line =>
+                IsToken(line) && AccessToken.Parse(line) is { } token && names.Contains(token.Name)
+                    ? replacement(token)
+                    : [line])).TrimEnd());
+        }
+
+        return isThere;
+    }
 
     private string ReadText() => Try(() => PrivateFile.Read(path, BytesMax));
 

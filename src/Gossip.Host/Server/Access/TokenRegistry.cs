@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Gossip.Actors.Packages;
 using Gossip.Host.Output;
 
@@ -15,6 +16,7 @@ internal sealed partial class TokenRegistry
     private readonly ILogger _logger;
     private readonly WatchedFiles<Dictionary<string, AccessToken>> _watched;
     private volatile Dictionary<string, AccessToken> _tokens;
+    private volatile ImmutableHashSet<string> _revoked = [];
     private string? _refusal;
     private long _peekedAt;
 
@@ -44,10 +46,13 @@ internal sealed partial class TokenRegistry
         _tokens = _watched.Current;
     }
 
-    /// <summary>Occurs after a reload has changed the accepted tokens.</summary>
+    /// <summary>Occurs after a reload or a revocation has changed the accepted tokens.</summary>
     public event Action? Changed;
 
     public bool IsEmpty => _tokens.Count == 0;
+
+    /// <summary>The keys that the file or a member has revoked. The set only grows.</summary>
+    public ImmutableHashSet<string> Revoked => _revoked;
 
     /// <summary>
     /// Returns the key of a token for <see cref="FindByKey"/>. The duration of a lookup can reveal
@@ -63,7 +68,20 @@ internal sealed partial class TokenRegistry
         return FindByKey(key);
     }
 
-    public AccessToken? FindByKey(string key) => _tokens.GetValueOrDefault(key);
+    public AccessToken? FindByKey(string key) =>
+        _revoked.Contains(key) ? null : _tokens.GetValueOrDefault(key);
+
+    /// <summary>Refuses the tokens with these keys from now on, whatever the file says.</summary>
+    public void Revoke(IEnumerable<string> keys)
+    {
+        using var scope = _gate.EnterScope();
+        var before = _revoked;
+        _revoked = before.Union(keys);
+        if (_revoked.Count > before.Count)
+        {
+            Changed?.Invoke();
+        }
+    }
 
     /// <summary>Also counts the tokens that are refused only while their file is unusable.
     /// </summary>
@@ -134,6 +152,7 @@ internal sealed partial class TokenRegistry
                 tokens[Convert.ToHexString(token.Hash)] = token;
             }
 
+            Revoke(TokenFile.FindRevoked(text).Select(Convert.ToHexString));
             return tokens;
         }
         catch (CommandException e)

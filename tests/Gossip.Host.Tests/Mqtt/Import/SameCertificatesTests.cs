@@ -92,15 +92,16 @@ public sealed class SameCertificatesTests : IDisposable
             for kind in authorities unknown part delta; do
                 authority plain -gencrl -crlexts $kind > $kind.crl
             done
+            authority plain -gencrl | cat - delta.crl > both.crl
             """);
         string[] files =
         [
             "bundle.crt", "pss.crt;crlfile pss.crl", "plain.crt;crlfile authorities.crl",
             "plain.crt;crlfile unknown.crl", "plain.crt;crlfile part.crl",
-            "plain.crt;crlfile delta.crl",
+            "plain.crt;crlfile both.crl", "plain.crt;crlfile delta.crl",
         ];
 
-        // Two of these lists admit nobody.
+        // Three of these lists admit nobody at the node.
         _both.ExitCode = 1;
         await _both.StartAsync(
             [.. files.Select(file => $"{Server}require_certificate true;cafile {file}")]);
@@ -118,7 +119,13 @@ public sealed class SameCertificatesTests : IDisposable
             """);
 
         Assert.Equal(["of-plain of-trusted", "of-pss", "", "", "part-1", "of-plain"], admitted);
-        Assert.Matches("(?s)only for authorities.*Only a delta list", _both.Notes);
+        Assert.Matches("(?s)only for authorities.*only a delta list", _both.Notes);
+
+        // Mosquitto admits the client, although a delta list may lack its revocation.
+        Assert.Equal(["refused"], await _both.Shell.RunAsync($"""
+            publish {_both.Sides[1][6]} server --cert of-plain.crt --key of-plain.key \
+                2> /dev/null || echo refused
+            """));
     }
 
     public void Dispose() => _both.Dispose();

@@ -70,7 +70,7 @@ public sealed class SameDevicesTests : IDisposable
     {
         await _both.Shell.RunAsync("""
             mosquitto_passwd -c -b users low secret
-            printf 'topic open\nuser low\ntopic own/#\ntopic deny\town/secret\n' > acl
+            printf 'topic open\nuser low\ntopic own/#\ntopic read\town/odd\n' > acl
             printf 'user admin\ntopic #\n' >> acl
             """);
         await _both.StartAsync($"{Open};password_file users;acl_file acl");
@@ -81,12 +81,12 @@ public sealed class SameDevicesTests : IDisposable
         var results = await _both.CompareAsync("""
             count_granted() { mosquitto_sub -p $p0 -P secret -c -q 1 -k 600 -E -d "$@" |
                 sed -n 's/^Subscribed.*: //p' | grep -ow 1 | wc -l; }
-            until mosquitto_pub -p $p0 -u admin -P secret -t own/secret -q 1 -r -m readable; do
+            until mosquitto_pub -p $p0 -u admin -P secret -t own/note -q 1 -r -m readable; do
                 sleep 0.1
             done
             count_granted -u low -i low $(printf -- '-t $share/g/own/%d ' $(seq 70))
             count_granted -u admin -i admin -t '$share/backend/orders/#'
-            mosquitto_sub -p $p0 -u low -P secret -t own/secret -C 1
+            mosquitto_sub -p $p0 -u low -P secret -t own/note -C 1
             mosquitto_pub -p $p0 -u '' -P ignored -t open -q 1 -r -m anonymous
             mosquitto_sub -p $p0 -t open -C 1
             """);
