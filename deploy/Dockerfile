@@ -8,10 +8,9 @@ RUN apt-get update \
 COPY gossip /usr/local/bin/
 COPY notices /usr/local/share/doc/gossip/
 
-# Only nodes that have the member secret can connect. The first node creates it. These settings are
-# in a file, because variables would override the file that a user passes with --config.
+# Only nodes that have the member secret can connect. Mount it, unless this is a first node, which
+# creates it. The setting is in a file, because a variable would override a user's --config.
 RUN printf '%s\n' \
-    'gossip.members-only = on' \
     'gossip.member-secret-file = "/var/lib/gossip/secrets/member.secret"' \
     > /usr/local/etc/gossip.conf
 

@@ -66,9 +66,7 @@ spec:
             - { name: GOSSIP_NETWORK, value: production }
             - { name: GOSSIP_TOPICS, value: news }
             - { name: GOSSIP_NODE_NAME, value: "$(POD_NAME)" }
-            - { name: GOSSIP_MEMBERS_ONLY, value: "true" }
             - { name: GOSSIP_MEMBER_SECRET_FILE, value: /etc/gossip/member/member.secret }
-            - { name: GOSSIP_DISCOVERY_MULTICAST, value: "false" }
             # Replication does not need the Akka cluster. See docs/reference/networking.md.
             - { name: GOSSIP_CLUSTER, value: "false" }
           ports:

@@ -95,6 +95,9 @@ public sealed record GossipDependencies
     /// </summary>
     internal ILogger StartLogger { get; init; } = NullLogger.Instance;
 
+    /// <summary>Whether the command has just created the secret, so that no peer has it.</summary>
+    internal bool IsSecretNew { get; init; }
+
     /// <summary>Is set if the node only lets another one read a vacant seat.</summary>
     internal SeatClaim? VacantSeat { get; init; }
 

@@ -26,7 +26,7 @@ internal static class PeerApplication
     public static readonly TimeSpan Never = TimeSpan.FromHours(1);
 
     /// <param name="name">The subject of the requests that this instance answers.</param>
-    /// <param name="secretFile">The member secret, which the first instance creates.</param>
+    /// <param name="secretFile">The file with the member secret.</param>
     /// <param name="bootstrap">The nodes to dial.</param>
     public static async Task<WebApplication> StartAsync(
         string name, string secretFile, params string[] bootstrap)

@@ -46,6 +46,9 @@ internal static class NodeProblemCodes
     /// <summary>A consumer or a call waits for a topic that the hub has not sent.</summary>
     public const string TopicAwaited = "topic-awaited";
 
+    /// <summary>This site has the member secret of its hub, and so does not connect.</summary>
+    public const string SiteHasHubSecret = "site-has-hub-secret";
+
     /// <summary>This site has not received its own topic.</summary>
     public const string SiteNotAdded = "site-not-added";
 

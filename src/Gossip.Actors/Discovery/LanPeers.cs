@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Net;
+using System.Net.NetworkInformation;
 using System.Net.Sockets;
 using Gossip.Actors.Protocol;
 
@@ -13,9 +14,11 @@ namespace Gossip.Actors.Discovery;
 /// .NET has no multicast DNS, and the usual package for it was last released in 2019 and needs
 /// newer versions of its dependencies than it declares.
 /// </remarks>
-/// <param name="isOnAll">Whether this node can be dialled at each address of its machine.</param>
+/// <param name="options">The node's settings.</param>
+/// <param name="screen">Selects the nodes to dial.</param>
 /// <param name="time">Times questions, announcements and their ends.</param>
-internal sealed class LanPeers(bool isOnAll, TimeProvider time) : IPeerSource
+internal sealed class LanPeers(GossipOptions options, ILanScreen screen, TimeProvider time)
+    : IPeerSource
 {
     /// <summary>Time between two looks at the schedules, which count in seconds.</summary>
     private static readonly TimeSpan Tick = TimeSpan.FromSeconds(1);
@@ -30,15 +33,15 @@ internal sealed class LanPeers(bool isOnAll, TimeProvider time) : IPeerSource
 
     private TimeSpan Now => time.GetElapsedTime(_started);
 
-    /// <summary>The source, where the options ask for it; otherwise none.</summary>
-    public static IEnumerable<IPeerSource> WantedBy(GossipOptions options, TimeProvider time)
-    {
-        var isOnAll = options.Advertise is null
-            && options.Listen?.StartsWith(LanSegment.All, StringComparison.Ordinal) is true;
-        return options.Discovery.Multicast == MulticastMode.On
-            ? [new LanPeers(isOnAll, time)]
-            : [];
-    }
+    /// <summary>Whether this node can be dialled at each address of its machine.</summary>
+    private bool IsOnAll => options.Advertise is null
+        && options.Listen?.StartsWith(LanSegment.All, StringComparison.Ordinal) is true;
+
+    /// <summary>
+    /// Many hosts have no multicast. That is no problem for a node that has not asked for it, and
+    /// that has addresses to dial.
+    /// </summary>
+    private bool IsOptional => options.Discovery.IsAutomatic && options.Bootstrap.Count > 0;
 
     /// <exception cref="IOException">No network takes multicast.</exception>
     public async Task RunAsync(LocalNode node, IPeerAddresses peers, CancellationToken stop)
@@ -57,13 +60,17 @@ internal sealed class LanPeers(bool isOnAll, TimeProvider time) : IPeerSource
 
                 var isReminderDue = found.Review(Now);
                 Close(open, link => link.Listening.IsCompleted || !TrySpeak(link, isReminderDue));
-                if (open.Count == 0)
+                if (open.Count == 0 && !IsOptional)
                 {
                     throw new IOException(
                         "Nodes on the LAN cannot be discovered: no network interface supports "
                         + "multicast, or another program has exclusive use of port 5353.");
                 }
             }
+        }
+        catch (NetworkInformationException) when (IsOptional)
+        {
+            // The system does not let this process list its interfaces.
         }
         finally
         {
@@ -101,7 +108,8 @@ internal sealed class LanPeers(bool isOnAll, TimeProvider time) : IPeerSource
         // On each network the node is where its packet comes from.
         var port = node.ListenAddress[(node.ListenAddress.LastIndexOf(':') + 1)..];
         return node.ListenAddress.Length == 0 ? [] : LanService.RecordsOf(
-            isOnAll ? node with { ListenAddress = $"{own}:{port}" } : node, own);
+            IsOnAll ? node with { ListenAddress = $"{own}:{port}" } : node, own,
+            screen.TagOf(node.Did));
     }
 
     /// <summary>Sends what is due on a link. Returns false if its network is gone.</summary>
@@ -125,7 +133,8 @@ internal sealed class LanPeers(bool isOnAll, TimeProvider time) : IPeerSource
                 var (packet, client) = await segment.ReceiveAsync(stop).ConfigureAwait(false);
                 foreach (var other in LanService.NodesIn(packet).Where(
                     n => n.Network == node.Network && n.Name != LanService.NameOf(node)
-                        && PeerRecord.IsReachable(n.Address, node.ListenAddress)))
+                        && PeerRecord.IsReachable(n.Address, node.ListenAddress)
+                        && screen.IsWanted(n)))
                 {
                     found.Hear(other, Now);
                 }

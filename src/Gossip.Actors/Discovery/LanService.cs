@@ -12,7 +12,14 @@ namespace Gossip.Actors.Discovery;
 /// <param name="Address">HOST:PORT where it can be dialled.</param>
 /// <param name="Lifetime">How long this counts; zero: the node has stopped.</param>
 internal sealed record AnnouncedNode(
-    string Name, string Network, string Address, TimeSpan Lifetime);
+    string Name, string Network, string Address, TimeSpan Lifetime)
+{
+    /// <summary>The key that it claims; null for a node of 0.6.0.</summary>
+    public Did? Key { get; init; }
+
+    /// <inheritdoc cref="ILanScreen.TagOf"/>
+    public string Tag { get; init; } = "";
+}
 
 /// <summary>
 /// Describes nodes as instances of a DNS service, which other tools can read too
@@ -38,7 +45,8 @@ internal static class LanService
     /// <summary>The records of a node. Each one names the following ones.</summary>
     /// <param name="node">This node, which listens.</param>
     /// <param name="own">Its address on the link.</param>
-    public static ImmutableArray<DnsRecord> RecordsOf(LocalNode node, IPAddress own)
+    /// <param name="tag">See <see cref="ILanScreen.TagOf"/>.</param>
+    public static ImmutableArray<DnsRecord> RecordsOf(LocalNode node, IPAddress own, string tag)
     {
         var (name, host) = ($"{NameOf(node)}.{Name}", $"{NameOf(node)}.local");
         var port = ushort.Parse(
@@ -48,7 +56,8 @@ internal static class LanService
         // The two zeros are the priority and the weight.
         var server = new DnsWriter().Number(0).Number(0).Number(port).Name(host);
         var texts = new DnsWriter()
-            .Text($"network={node.Network}").Text($"address={node.ListenAddress}");
+            .Text($"network={node.Network}").Text($"address={node.ListenAddress}")
+            .Text($"did={node.Did}").Text($"tag={tag}");
         return
         [
             Pointer(Name, name),
@@ -68,7 +77,11 @@ internal static class LanService
         where texts.ContainsKey("network")
             && texts.TryGetValue("address", out var address) && PeerRecord.IsAddress(address)
         select new AnnouncedNode(
-            record.Name[..dot], texts["network"], texts["address"], record.Lifetime);
+            record.Name[..dot], texts["network"], texts["address"], record.Lifetime)
+        {
+            Key = Did.TrySpell(texts.GetValueOrDefault("did", ""), out var key, out _) ? key : null,
+            Tag = texts.GetValueOrDefault("tag", ""),
+        };
 
     private static DnsRecord Pointer(string name, string target) =>
         new(name, DnsType.Pointer, Lifetime, new DnsWriter().Name(target).ToArray());

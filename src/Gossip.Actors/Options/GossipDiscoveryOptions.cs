@@ -5,7 +5,8 @@ public enum MulticastMode
 {
     /// <summary>
     /// In a process of its own (<c>gossip seed</c>, <c>gossip member</c>) that listens on more than
-    /// loopback, in a network with a name of its own. An application has to ask for it.
+    /// loopback, in a network with a name of its own, and that accepts only those with its secret
+    /// or in its list of members. An application or an open network has to ask for it.
     /// </summary>
     Auto,
 
@@ -57,4 +58,7 @@ public sealed record GossipDiscoveryOptions
     /// address then. IPv4 only.
     /// </summary>
     public MulticastMode Multicast { get; init; } = MulticastMode.Auto;
+
+    /// <summary>Whether the command has turned <see cref="Multicast"/> on unasked.</summary>
+    internal bool IsAutomatic { get; init; }
 }

@@ -206,8 +206,8 @@ public sealed record GossipOptions
     public IReadOnlyList<Did> Members { get; init; } = [];
 
     /// <summary>
-    /// File with a secret that makes each node that has it a member. The first node creates it;
-    /// copy it to the others. It is never sent. Null: none.
+    /// File with a secret that makes each node that has it a member. Create it before the first
+    /// start, and give the same file to every node. It is never sent. Null: none.
     /// </summary>
     public string? MemberSecretFile { get; init; }
 
@@ -384,6 +384,11 @@ public sealed record GossipOptions
             $"member-secret: must be {SecretText.Form}. {SecretText.HowToCreate}");
         Check(MemberSecret is null || MemberSecretFile is null,
             "member-secret: cannot be combined with member-secret-file");
+        Check(Preset != GossipPreset.Hub || HasMembers
+                || (Fleet.SecondHub is null && JoinOffersFrom.Count == 0),
+            $"{(Fleet.SecondHub is null ? "join-offers-from" : "second-hub")}: the two nodes of a "
+            + "hub would each handle every message, because they are not cluster members; give "
+            + "both the same gossip.member-secret-file");
         Check(Enum.IsDefined(Preset), "preset: must be none, hub or site");
         refusals.AddRange(AccessSettings.RefusalsOf(this, hasPeerSources));
         Check(Enum.IsDefined(Transport), "transport: must be tcp, websocket or quic");
@@ -447,6 +452,12 @@ public sealed record GossipOptions
     /// <summary>Whether this node gets its topics from a hub, and is not a node of that hub.
     /// </summary>
     internal bool IsSite => Preset != GossipPreset.Hub && JoinOffersFrom.Count > 0;
+
+    /// <summary>
+    /// The listed nodes of this site's hub. It is null without the preset, because the members of
+    /// an ordinary cluster may also accept each other's offers.
+    /// </summary>
+    internal IReadOnlyList<Did>? HubsOfSite => Preset == GossipPreset.Site ? JoinOffersFrom : null;
 
     internal bool HasSeat => SharedDatabase is not null;
 

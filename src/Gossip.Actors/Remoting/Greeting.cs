@@ -96,6 +96,7 @@ internal sealed record Greeting(AkkaAddress Address, bool IsMember)
             TimeMs = (ulong)(self.Now() ?? 0),
             ListsMembers = self.KnownMembers is not null,
             ExplainsRefusal = self.Evidence is not null,
+            IsHub = self.IsHub,
             SeatNumber = (ulong)(self.Seat?.Number ?? 0),
             SeatInstance = self.Seat?.Instance ?? 0,
             Application = seats.OwnApplication,
@@ -125,6 +126,7 @@ internal sealed record Greeting(AkkaAddress Address, bool IsMember)
             IsOfOtherNetwork = network is not "" && self.Network is not ""
                 && network != self.Network,
             ExpectsGuests = received.ExplainsRefusal,
+            IsHub = received.IsHub,
             HasRefused = received.Refused,
         });
         var isRefused = standing == PeerStanding.Refused;
@@ -284,6 +286,8 @@ internal sealed record LocalGreeting(Did Did, string ListenAddress, int Process)
 
     /// <summary>Null unless the node is part of a fleet.</summary>
     public IRefusalEvidence? Evidence { get; init; }
+
+    public bool IsHub { get; init; }
 
     /// <summary>Null unless the node runs in a seat of a shared database.</summary>
     public SeatClaim? Seat { get; init; }

@@ -1,11 +1,12 @@
 using System.Security.Cryptography;
+using Gossip.Actors.Diagnostics;
 using Gossip.Actors.Storage;
 
 namespace Gossip.Actors.Remoting;
 
 /// <summary>
 /// The secret that an operator gives to all members of a cluster, in a file that only its owner may
-/// read. It is generated: the first node makes the file, and the operator copies it to the others.
+/// read. The library only reads it, because instances that each made one would stay apart.
 /// </summary>
 internal static class MemberSecret
 {
@@ -61,14 +62,26 @@ internal static class MemberSecret
             return SecretText.TryDecode(SavedText.Decode(PrivateFile.ReadBytes(path, FileBytesMax)))
                 ?? throw new FormatException($"It must be {SecretText.Form}.");
         }
+        catch (IOException e) when (e is FileNotFoundException or DirectoryNotFoundException)
+        {
+            var file = Path.GetFullPath(path);
+            throw new GossipException(
+                "member-secret",
+                $"The member secret {path} does not exist. Get the file from another cluster "
+                + "member. A hub and its sites never share a secret. For a new cluster, create one "
+                + "file for all its nodes, as the user that runs them: (umask 077; "
+                + $"{ShellCommand.Format("mkdir -p", [Path.GetDirectoryName(file)!])}; "
+                + $"{ShellCommand.Format("openssl rand -base64 32 >", [file])})",
+                e);
+        }
         catch (Exception e) when (e is FormatException or IOException
             or UnauthorizedAccessException)
         {
             throw new GossipException(
                 "member-secret",
                 $"The cluster secret in {path} cannot be used: {e.Message} Copy the file from "
-                + "another cluster member, or specify a file that does not exist to have a new "
-                + "secret created. A hub and its sites never share a secret.",
+                + "another cluster member. A hub and its sites never share a secret. "
+                + SecretText.HowToCreate,
                 e);
         }
     }

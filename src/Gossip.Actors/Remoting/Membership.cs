@@ -23,6 +23,9 @@ internal sealed class Membership(IReadOnlyCollection<Did> keys, byte[]? configur
     /// <inheritdoc cref="GossipOptions.HasGuests"/>
     public bool ExpectsGuests { get; init; }
 
+    /// <inheritdoc cref="GossipOptions.HubsOfSite"/>
+    public IReadOnlyCollection<Did>? Hubs { get; init; }
+
     /// <summary>Finds the peers that are accepted as guests; null if none are.</summary>
     public Func<Did, bool>? IsInvited { get; set; }
 
@@ -42,9 +45,6 @@ internal sealed class Membership(IReadOnlyCollection<Did> keys, byte[]? configur
 
     public bool HasSecret => Secret is not null;
 
-    /// <summary>Whether this node has just created the secret, so that no peer has it.</summary>
-    public bool IsSecretNew { get; private init; }
-
     public AdmissionRules Rules => new()
     {
         MembersOnly = IsRequired,
@@ -52,22 +52,20 @@ internal sealed class Membership(IReadOnlyCollection<Did> keys, byte[]? configur
         HasSecret = HasSecret,
         TrustsLoopback = isOpen,
         ExpectsGuests = ExpectsGuests,
+        Hubs = Hubs,
     };
 
     private byte[]? Secret => configured ?? (IsForOtherDatabase ? null : Seats?.Secret);
 
     /// <exception cref="GossipException">member-secret: it cannot be used.</exception>
-    public static Membership Of(GossipOptions options, ISeatAdmission? seats = null)
-    {
-        var isNew = MemberSecret.CreateIfMissing(options.MemberSecretFile);
-        return new(options.Members, MemberSecret.Of(options), options.TrustsLoopback)
+    public static Membership Of(GossipOptions options, ISeatAdmission? seats = null) =>
+        new(options.Members, MemberSecret.Of(options), options.TrustsLoopback)
         {
             Seats = seats,
             IsRequired = options.MembersOnly,
             ExpectsGuests = options.HasGuests,
-            IsSecretNew = isNew,
+            Hubs = options.HubsOfSite,
         };
-    }
 
     /// <summary>
     /// Returns the rules for a peer that has presented a database's id, or none. A dump contains

@@ -44,6 +44,8 @@ internal sealed class PeerConnections(
 
     public IListener? Listener => listener;
 
+    public Membership Membership => members;
+
     /// <summary>
     /// Completes when the actors that handle peers run: an application may take long to start.
     /// </summary>
@@ -72,9 +74,6 @@ internal sealed class PeerConnections(
 
     /// <inheritdoc cref="LocalGreeting.Evidence"/>
     public IRefusalEvidence? Evidence { get; set; }
-
-    /// <inheritdoc cref="Membership.IsSecretNew"/>
-    public bool IsSecretNew => members.IsSecretNew;
 
     /// <summary>
     /// Whether members can reach actors other than the sessions. They cannot in an application's

@@ -153,6 +153,7 @@ internal static class NodeProcess
                 LanDiscovery.Decide(settings.Options),
                 new()
                 {
+                    IsSecretNew = SecretFile.Prepare(settings.Options, logs),
                     KeyPassphrase = settings.KeyPassphrase,
                     Akka = settings.Akka,
                     ActorTopics = [.. actors.Select(actor => actor.Topic.Value)],

@@ -29,7 +29,7 @@ internal sealed class HubWorker : WorkerLoop
             Listen = question["listen"]!.GetValue<string>(),
             Bootstrap = others,
             Members = _hubs.Length > 1 ? _hubs : [],
-            JoinOffersFrom = _hubs,
+            JoinOffersFrom = _hubs.Length > 1 ? _hubs : [],
             Fleet = new() { SecondHub = _hubs.ElementAtOrDefault(1) },
         };
         _node = await GossipNode.StartAsync(

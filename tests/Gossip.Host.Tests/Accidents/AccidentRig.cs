@@ -65,6 +65,7 @@ internal sealed class AccidentRig : IDisposable
         IEnumerable<string>? variables = null)
     {
         var dials = bootstrap is null ? "" : $"\"{bootstrap}\"";
+        Actors.Remoting.MemberSecret.CreateIfMissing(PathOf("member.secret"));
         var secret = $"member-secret-file = \"{PathOf("member.secret")}\"";
         return StartAsync(
             PathOf(name), $"{secret}, bootstrap = [{dials}], {settings}", listen, variables);

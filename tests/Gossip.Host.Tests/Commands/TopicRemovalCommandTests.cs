@@ -71,6 +71,7 @@ public sealed class TopicRemovalCommandTests : IDisposable
         using var logs = new LoggedWarnings();
         await using var peers = new Cluster();
         var secret = peers.DirectoryOf("secret");
+        Actors.Remoting.MemberSecret.CreateIfMissing(secret);
         await using var rig = await ApiRig.StartAsync(
             new(), listen: "127.0.0.1:0", logs: logs,
             with: o => o with { DataDirectory = _data.FullName, MemberSecretFile = secret });

@@ -14,7 +14,7 @@ public sealed partial class ImageSettingsTests : IDisposable
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Fact]
-    public async Task The_image_is_closed_unless_the_user_passes_a_file()
+    public async Task The_image_is_closed_unless_the_file_of_the_user_opens_it()
     {
         var text = SourceTree.Read("deploy/Dockerfile");
         var variables =
@@ -24,7 +24,7 @@ public sealed partial class ImageSettingsTests : IDisposable
         var own = Path.Combine(_folder, "own.conf");
         await File.WriteAllLinesAsync(
             image, Setting().Matches(text).Select(m => m.Groups[1].Value));
-        await File.WriteAllTextAsync(own, "gossip.network = mine");
+        await File.WriteAllTextAsync(own, "gossip.members-only = off");
 
         var (closed, open) = (await ShowAsync(), await ShowAsync("--config", own));
 

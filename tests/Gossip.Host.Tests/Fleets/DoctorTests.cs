@@ -53,8 +53,8 @@ public sealed class DoctorTests : IAsyncLifetime
     [Theory]
     [InlineData(GossipPreset.Site, "site.secret", "^ok +bootstrap .* admits this site")]
     [InlineData(GossipPreset.None, "site.secret", "^ok +bootstrap .* admits this site")]
-    [InlineData(GossipPreset.Site, "hub.secret", "^failure +bootstrap .* must not have the hub's")]
-    public async Task A_site_may_have_any_secret_but_that_of_its_hub(
+    [InlineData(GossipPreset.None, "hub.secret", "^ok +bootstrap .* is a cluster member")]
+    public async Task A_site_may_have_its_own_secret_and_the_hub_names_one_that_is_a_member(
         GossipPreset preset, string secret, string verdict)
     {
         var node = await StartHubWithSecretAsync();
@@ -101,7 +101,7 @@ public sealed class DoctorTests : IAsyncLifetime
     [Theory]
     [InlineData(GossipPreset.None, false, "fleet add")]
     [InlineData(GossipPreset.Site, false, "temporary key")]
-    [InlineData(GossipPreset.Site, true, "never use that of the hub")]
+    [InlineData(GossipPreset.Site, true, "starts a new cluster")]
     public async Task A_site_without_a_key_is_not_told_to_copy_a_secret(
         GossipPreset preset, bool hasOwnSecret, string advice)
     {

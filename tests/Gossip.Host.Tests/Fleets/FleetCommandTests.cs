@@ -172,7 +172,6 @@ public sealed class FleetCommandTests : IAsyncLifetime
             (hub with { Mesh = new() }, "mesh.degree-max"),
             (hub with { GroupsMembersOnly = false }, "groups-members-only"),
             (hub with { AdmitInvited = false }, "admit-invited"),
-            (hub with { Fleet = new() { SecondHub = node.Did } }, "member-secret-file"),
             (hub with { JoinOffersFrom = [node.Did], Members = [node.Did] }, "fleet.second-hub"),
             (site with { JoinOffersFrom = [] }, "join-offers-from"),
             (site with { Bootstrap = [] }, "bootstrap"),

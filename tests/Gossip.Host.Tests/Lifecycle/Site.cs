@@ -60,7 +60,7 @@ internal sealed class Site(string? database) : IDisposable
     private GossipOptions CommonOptions => new()
     {
         SharedDatabase = database,
-        MemberSecretFile = database is null ? PathOf("member.secret") : null,
+        MemberSecretFile = database is null ? EnsureSecret() : null,
         Network = RigDefaults.Network,
         Discovery = new() { Multicast = MulticastMode.Off },
         Times = RigDefaults.Times with { StopTimeout = Never },
@@ -82,4 +82,11 @@ internal sealed class Site(string? database) : IDisposable
         Assert.All([Listen, MqttListen], address => Occupy(address).Dispose());
 
     public void Dispose() => _directory.Delete(recursive: true);
+
+    private string EnsureSecret()
+    {
+        var path = PathOf("member.secret");
+        Actors.Remoting.MemberSecret.CreateIfMissing(path);
+        return path;
+    }
 }

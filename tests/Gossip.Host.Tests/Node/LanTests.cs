@@ -60,7 +60,7 @@ public sealed class LanTests : IDisposable
 
     private const string Config = """
         gossip { network = lan-test, listen = "0.0.0.0:0", bootstrap = [], cluster = false }
-        gossip { members-only = off, discovery.multicast = on }
+        gossip.member-secret = "c2VjcmV0IG9mIHRoZSB0ZXN0"
         """;
 
     private static readonly string Program = Path.Combine(AppContext.BaseDirectory, "gossip.dll");

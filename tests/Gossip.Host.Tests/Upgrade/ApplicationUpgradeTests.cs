@@ -164,6 +164,7 @@ public sealed class ApplicationUpgradeTests : IDisposable
         string release, Func<HubClient, HubClient, GossipNode, Task> test)
     {
         var secret = Path.Combine(_directory.FullName, "member.secret");
+        Actors.Remoting.MemberSecret.CreateIfMissing(secret);
         await using var app = await PeerApplication.StartAsync(PeerApplication.Current, secret);
         var node = app.Services.GetRequiredService<GossipNode>();
         using var peer = new ReleasePeerProcess(release, secret, $"{node.Address}");

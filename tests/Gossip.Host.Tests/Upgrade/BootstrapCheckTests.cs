@@ -46,7 +46,9 @@ public sealed class BootstrapCheckTests
             right with { Network = "prod" }, FindingLevel.Failure, $"network '{right.Network}'");
         await ExpectAsync(right, FindingLevel.Warning, "by -3d", new AheadClock());
         await ExpectAsync(wrong, FindingLevel.Failure, "this node has no member secret");
-        Assert.Contains(MembershipCheck.Run(wrong), f => f.Level == FindingLevel.Warning);
+        Assert.Contains(
+            MembershipCheck.Run(wrong with { Bootstrap = [node.Address!] }),
+            f => f.Level == FindingLevel.Failure);
         Assert.True(Actors.Remoting.MemberSecret.CreateIfMissing(wrong.MemberSecretFile));
         await ExpectAsync(wrong, FindingLevel.Failure, "refused this node's member secret");
         Assert.All(MembershipCheck.Run(wrong), f => Assert.Equal(FindingLevel.Ok, f.Level));

@@ -4,6 +4,7 @@ using System.Text;
 using Gossip.Actors;
 using Gossip.Actors.Keys;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Remoting;
 using Gossip.Actors.Storage;
 using Gossip.Actors.Transport;
 using Microsoft.Extensions.Logging;
@@ -70,7 +71,13 @@ internal sealed class Cluster(MemoryNetwork? memory = null, bool onDisk = true) 
             },
         };
         options = Tune(name, with is null ? options : with(options));
-        var parts = new GossipDependencies { Akka = Akka, Messages = Messages, Store = store };
+        var parts = new GossipDependencies
+        {
+            Akka = Akka,
+            Messages = Messages,
+            Store = store,
+            IsSecretNew = MemberSecret.CreateIfMissing(options.MemberSecretFile),
+        };
         if (memory is not null)
         {
             var keys = _keys[name] = _keys.GetValueOrDefault(name) ?? P256Signer.Generate();

@@ -8,7 +8,11 @@ internal static class FleetNodes
 {
     public static Task<GossipNode> StartHubAsync(
         this Cluster cluster, GossipFleetOptions? fleet = null) =>
-        cluster.StartHubAsync("hub", options => options with { Fleet = fleet ?? new() });
+        cluster.StartHubAsync("hub", options => options with
+        {
+            Fleet = fleet ?? new(),
+            Members = fleet?.SecondHub is { } second ? [second] : [],
+        });
 
     public static Task<GossipNode> StartHubAsync(
         this Cluster cluster, string name, Func<GossipOptions, GossipOptions> with) =>

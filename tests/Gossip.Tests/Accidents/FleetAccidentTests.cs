@@ -250,6 +250,7 @@ public sealed class FleetAccidentTests : IAsyncLifetime
         second = await _cluster.StartHubAsync("second", options => options with
         {
             JoinOffersFrom = [first.Did],
+            Members = [first.Did],
             Times = options.Times with { CatchUpTimeout = TimeSpan.FromMilliseconds(100) },
         });
 

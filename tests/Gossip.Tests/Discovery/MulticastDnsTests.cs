@@ -16,13 +16,13 @@ public sealed class MulticastDnsTests
     private static readonly string Name = LanService.NameOf(Node);
 
     private static readonly ImmutableArray<DnsRecord> Records =
-        LanService.RecordsOf(Node, IPAddress.Parse("10.0.0.7"));
+        LanService.RecordsOf(Node, IPAddress.Parse("10.0.0.7"), "5f1c");
 
     private readonly LanResponder _responder = new(Records);
 
     [Fact]
     public void An_announcement_is_read_as_it_was_meant() => Assert.Equal(
-        new AnnouncedNode(Name, "shop", "10.0.0.7:7700", Lifetime),
+        new AnnouncedNode(Name, "shop", "10.0.0.7:7700", Lifetime) { Key = Node.Did, Tag = "5f1c" },
         Assert.Single(LanService.NodesIn(Sent(_responder.Announce(At(0))))));
 
     [Fact]

@@ -158,11 +158,12 @@ public sealed class GuestTests
     }
 
     [Fact]
-    public async Task A_second_hub_node_without_the_secret_is_reported()
+    public async Task A_second_hub_node_with_another_secret_is_reported()
     {
         await using var fleet = new HubAndSites();
         await fleet.StartHubAsync();
-        var second = await fleet.StartHubAsync(o => o with { MemberSecretFile = null });
+        var other = fleet.Cluster.DirectoryOf("other.secret");
+        var second = await fleet.StartHubAsync(o => o with { MemberSecretFile = other });
 
         await JoinedAsync(second, await fleet.CreateAsync("fleet"));
 

@@ -291,6 +291,7 @@ public sealed class MembersOnlyTests : IAsyncLifetime
             Topics = [Cluster.Topic],
             Times = RigDefaults.Times,
         };
+        MemberSecret.CreateIfMissing(options.MemberSecretFile);
         var setup = await GossipSetup.PrepareAsync(options, new(), TimeProvider.System, default);
         var config = ConfigurationFactory
             .ParseString("akka { loglevel = OFF, stdout-loglevel = OFF }")

@@ -69,7 +69,6 @@ public sealed class MisconfiguredPeerTests : IAsyncLifetime
         }
 
         await LoggedAsync(words);
-        Assert.Equal(code == "P6" ? 1 : 0, _log.With("created a new one").Length);
         Assert.Empty(await Cluster.ReadAllAsync(broken));
         Assert.True(code != "P5" || !PeerConnections.Of(healthy.System)!.Members.Any());
     }

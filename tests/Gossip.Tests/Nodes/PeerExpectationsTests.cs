@@ -168,6 +168,7 @@ public sealed class PeerExpectationsTests : IDisposable
         var parts = new GossipDependencies
         {
             Signer = key,
+            IsSecretNew = MemberSecret.CreateIfMissing(options.MemberSecretFile),
             PeerSources = [.. sources],
             Transport = new MemoryTransport(
                 _network, name, key.Self, options.Times, options.Sizes, TimeProvider.System),

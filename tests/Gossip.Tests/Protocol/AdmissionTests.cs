@@ -48,6 +48,12 @@ public sealed class AdmissionTests
     [InlineData("hub", "own-user", "Refused NotInvited")]
     [InlineData("hub secret", "invited wrong", "Guest")]
     [InlineData("hub secret", "invited valid", "Member")]
+    [InlineData("site secret", "invited listed valid", "Refused HubSecret")]
+    [InlineData("site secret", "hub valid", "Refused HubSecret")]
+    [InlineData("site secret", "hub invited listed wrong", "Guest")]
+    [InlineData("site secret", "fleet valid", "Member")]
+    [InlineData("offers secret", "invited listed valid", "Member")]
+    [InlineData("hub secret", "hub valid", "Member")]
     [InlineData("secret", "seat", "Member")]
     [InlineData("secret", "other-database valid", "Member")]
     [InlineData("open list", "other-database listed", "Refused NoOwnSecret")]
@@ -106,6 +112,8 @@ public sealed class AdmissionTests
         "database" => options with { SharedDatabase = "Host=db" },
         "guests" => options with { AdmitInvited = true },
         "hub" => options with { Preset = GossipPreset.Hub },
+        "site" => options with { Preset = GossipPreset.Site, JoinOffersFrom = [Listed] },
+        "offers" => options with { JoinOffersFrom = [Listed] },
         "open" => options with { MembersOnly = false },
         "exposed" => options with { Listen = "0.0.0.0:7700" },
         "forwarded" => options with { Advertise = "proxy.example:443" },
@@ -129,6 +137,7 @@ public sealed class AdmissionTests
         "seat" => peer with { HasSeat = true },
         "self" => peer with { IsSelf = true },
         "fleet" => peer with { ExpectsGuests = true },
+        "hub" => peer with { ExpectsGuests = true, IsHub = true },
         "refuses" => peer with { HasRefused = true },
         "other-database" => peer with { UsesOtherDatabase = true },
         "other-network" => peer with { IsOfOtherNetwork = true },

@@ -4,7 +4,7 @@ namespace Gossip.Actors.Runtime;
 
 /// <summary>
 /// Finds the sites of a hub that are offline for too long, the topics that the hub has not sent to
-/// this node, and its refusal of this node.
+/// this node, and the reasons why this site and its hub do not connect.
 /// </summary>
 internal sealed class FleetProblems(
     NodeContext node, CarriedTopics topics, HubTopics hub, SiteRoster roster, NodeFacts facts,
@@ -18,9 +18,14 @@ internal sealed class FleetProblems(
 
     private bool IsEnrolled => node.Options.Preset != GossipPreset.Site || hub.Sites.Any();
 
+    private static NodeProblem HubSecret => new(
+        NodeProblemCodes.SiteHasHubSecret,
+        "This site stays disconnected from its hub, because it has the hub's member secret.",
+        PeerProblem.HubSecretRemedy);
+
     public IEnumerable<NodeProblem> FindProblems() =>
-        (IsEnrolled
-            ? FindAwaitedTopics().Concat(FindOverdueSites()).Concat(FindRefusal())
+        (peerProblems.Current([]).Any(seen => seen.Kind == PeerProblemKind.HubSecret) ? [HubSecret]
+            : IsEnrolled ? FindAwaitedTopics().Concat(FindOverdueSites()).Concat(FindRefusal())
             : FindMissingEnrolment())
         .Select(problem => problem with { Area = ProblemArea.Topic });
 

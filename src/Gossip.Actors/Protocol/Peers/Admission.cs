@@ -17,6 +17,13 @@ internal readonly record struct Admission(PeerStanding Standing, PeerProblemKind
                 : PeerProblemKind.SecretRequired);
         }
 
+        // As a cluster member of its hub, a site would read and write the hub's own topics.
+        if (rules.Hubs is { } hubs && (peer.IsHub || hubs.Contains(peer.Key))
+            && peer is { Secret: SecretProof.Valid, IsSelf: false })
+        {
+            return new(PeerStanding.Refused, PeerProblemKind.HubSecret);
+        }
+
         // A dump contains the keys of its seats, so only the secret admits another database.
         var isNamed = rules.Members.Contains(peer.Key)
             || (rules.TrustsLoopback && peer.Origin == PeerOrigin.OwnUser);
@@ -86,6 +93,9 @@ internal sealed record AdmissionRules
 
     /// <inheritdoc cref="GossipOptions.HasGuests"/>
     public bool ExpectsGuests { get; init; }
+
+    /// <inheritdoc cref="GossipOptions.HubsOfSite"/>
+    public IReadOnlyCollection<Did>? Hubs { get; init; }
 }
 
 /// <summary>What a peer has proved or said in its greeting, and what is known about it.</summary>
@@ -110,6 +120,9 @@ internal sealed record PeerCredentials(Did Key)
 
     /// <summary>Whether it says that it is a hub or a site.</summary>
     public bool ExpectsGuests { get; init; }
+
+    /// <summary>Whether it says that it is a hub, which 0.6.0 never does.</summary>
+    public bool IsHub { get; init; }
 
     /// <summary>Whether it has refused this node.</summary>
     public bool HasRefused { get; init; }

@@ -37,6 +37,9 @@ internal enum PeerProblemKind
 
     /// <summary>The peer is on loopback without a secret, and another user runs it.</summary>
     OtherUser,
+
+    /// <summary>This node is a site, and has the member secret of its hub.</summary>
+    HubSecret,
 }
 
 /// <summary>A problem that was seen on a connection with a peer.</summary>
@@ -71,7 +74,7 @@ internal sealed record PeerProblem(
         or PeerProblemKind.PeerHasNoSecret or PeerProblemKind.NoOwnSecret
         or PeerProblemKind.SecretRequired or PeerProblemKind.NotAccepted
         or PeerProblemKind.NotInvited or PeerProblemKind.NotInvitedByPeer
-        or PeerProblemKind.DatabaseCopy or PeerProblemKind.OtherUser;
+        or PeerProblemKind.DatabaseCopy or PeerProblemKind.OtherUser or PeerProblemKind.HubSecret;
 
     /// <summary>Whether it cannot be intended. An open network has nodes without a secret.
     /// </summary>
@@ -94,6 +97,8 @@ internal sealed record PeerProblem(
         PeerProblemKind.OtherUser =>
             "is run by another user of this machine. If it should be a cluster member, give both "
             + "nodes the same member secret, or run both as one user.",
+        PeerProblemKind.HubSecret =>
+            $"is this site's hub, and a site must not have the hub's secret. {HubSecretRemedy}",
         PeerProblemKind.Outdated => $"{OutdatedCause} {Handshake.UpgradeAdvice}",
         PeerProblemKind.WrongNetwork =>
             $"uses another network name ({Shown}). Set the same gossip.network on both nodes.",
@@ -124,6 +129,10 @@ internal sealed record PeerProblem(
 
     public static string OutdatedCause =>
         "runs Gossip 0.5.0 or earlier, which cannot replicate with this version.";
+
+    public static string HubSecretRemedy =>
+        "Remove member-secret and member-secret-file from this site, or give its nodes a secret of "
+        + "their own, and restart them. Also replace the secret at the hub.";
 
     private static string GiveBoth =>
         "If the two services should exchange messages, give both the same member-secret "

@@ -34,7 +34,7 @@ internal sealed class NodeCore : IVacantSeatNode
         HandlerTimeLimits = new(frame.Node, plan);
 
         // Peers, and whether the topics have caught up with them.
-        Peers = new(frame, given.PeerSources, resolvesNames: given.Transport is null, akka.Remove);
+        Peers = new(frame, given, akka.Remove);
         var (peers, expected) = (Peers.Administration, Peers.Expectations);
         akka.AddCluster(frame, peers);
         Conditions =

@@ -42,7 +42,7 @@ internal sealed class ResourceSteps(NodeFrame frame, GossipSetup setup, DamagedE
         var options = setup.Options;
         (setup.Parts.StartLogger as DeferredLogger)?.Attach(Logger);
         setup.Resources.Report(Logger, frame.Node.Time);
-        AccessLog.Report(Logger, options, frame.Dialer.IsSecretNew);
+        AccessLog.Report(Logger, options);
         FleetSetupLog.ReportOptions(Logger, options);
         PostgresLog.ReportTls(Logger, options);
         if (options.DataDirectory is { } directory

@@ -74,7 +74,7 @@ internal sealed class PeerAdministration(
     /// <summary>Runs the sources of addresses until the node stops.</summary>
     public void FindPeers(IEnumerable<IPeerSource> sources, NodeJobs jobs)
     {
-        foreach (var source in sources.Concat(LanPeers.WantedBy(node.Options, node.Time)))
+        foreach (var source in sources)
         {
             jobs.Start(new PeerSourceRun(node, this, source).Job);
         }

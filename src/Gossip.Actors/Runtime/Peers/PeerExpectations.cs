@@ -16,7 +16,7 @@ internal sealed class PeerExpectations(
 
     // No other node can have a secret that this one has just created.
     public bool CanHaveOlderMembers =>
-        CanHaveMembers && (!isSecretNew || _options.Members.Count > 0);
+        CanHaveMembers && (!isSecretNew || _options.Members.Count > 0 || _options.HasSeat);
 
     // Another service may be scaled to zero, so no instance waits to be dialed by one.
     public bool AwaitsMembers =>

@@ -7,13 +7,11 @@ namespace Gossip.Actors.Runtime;
 internal sealed class PeerParts
 {
     /// <param name="frame">The node's frame.</param>
-    /// <param name="sources">The application's sources of addresses.</param>
-    /// <param name="resolvesNames">Whether bootstrap addresses are those of a network.</param>
+    /// <param name="given">The components that the application has supplied.</param>
     /// <param name="removeMember">Removes a member from the Akka cluster.</param>
-    public PeerParts(
-        NodeFrame frame, IReadOnlyList<IPeerSource> sources, bool resolvesNames,
-        Action<string> removeMember)
+    public PeerParts(NodeFrame frame, GossipDependencies given, Action<string> removeMember)
     {
+        var sources = given.PeerSources;
         var (node, outputs, lifecycle) = (frame.Node, frame.Outputs, frame.Lifecycle);
         Known = new(node.Options.DataDirectory);
         Administration = new(
@@ -24,7 +22,7 @@ internal sealed class PeerParts
         };
         Expectations = new(
             node, Administration, frame.Facts, outputs.PeerHistory, Known, sources.Count > 0,
-            frame.Dialer.IsSecretNew);
+            given.IsSecretNew);
         var history = new PeerHistoryUpkeep(node, outputs.PeerHistory, Administration.FindInvited);
         var clock = new ClockUpkeep(
             node, new(frame.Storage.Features.Database, node.Options.DataDirectory));
@@ -56,8 +54,16 @@ internal sealed class PeerParts
             AwaitClockWitness();
             frame.Facts.Contact.Start(node.Now.Elapsed);
             frame.Dialer.Accept();
-            var names = resolvesNames ? BootstrapNames.WantedBy(node) : [];
+
+            // The addresses of another transport need not be those of a network.
+            var names = given.Transport is null ? BootstrapNames.WantedBy(node) : [];
             Administration.FindPeers(sources.Concat(names), frame.Jobs);
+            if (node.Options.Discovery.Multicast == MulticastMode.On)
+            {
+                var screen = new LanScreen(node.Options, frame.Dialer.Membership, node.Logger);
+                Administration.FindPeers(
+                    [new LanPeers(node.Options, screen, node.Time)], frame.Jobs);
+            }
         }
     }
 

@@ -45,6 +45,10 @@ internal sealed class BootstrapCheck(
             // It refuses a check that has no seat.
             return new(Name, FindingLevel.Ok, $"{address} is reachable, and uses this database.");
         }
+        catch (TransportException e) when (e.Problem is { Kind: PeerProblemKind.HubSecret } shared)
+        {
+            return new(Name, FindingLevel.Failure, $"{address} {shared.Advice}");
+        }
         catch (TransportException e)
         {
             return e.Problem is null
@@ -71,6 +75,7 @@ internal sealed class BootstrapCheck(
             [self, .. options.Members], MembershipCheck.Secret(options), options.TrustsLoopback)
         {
             ExpectsGuests = IsGuest,
+            Hubs = options.HubsOfSite,
             IsInvited = IsGuest ? options.IsHubOfSite : null,
             Seats = Seats,
         };
@@ -98,9 +103,6 @@ internal sealed class BootstrapCheck(
         {
             (IsMember: false, IsHub: false) => new(Name, FindingLevel.Failure,
                 $"{address} has the key {peer}, which is not in join-offers-from."),
-            (IsMember: true, IsHub: true) => new(Name, FindingLevel.Failure,
-                $"This site is in one cluster with the hub at {address}. A site must not have the "
-                + "hub's member secret."),
             _ when ClockOffsets.Warning(address, greeting.ClockOffset) is { } warning =>
                 new(Name, FindingLevel.Warning, warning),
             _ => new(Name, FindingLevel.Ok, $"{address} is reachable, and admits this site."),

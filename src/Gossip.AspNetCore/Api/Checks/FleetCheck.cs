@@ -32,11 +32,6 @@ internal static class FleetCheck
     private static Finding?[] CheckHub(GossipOptions options) =>
     [
         FailIf(options.Listen is null, "Sites cannot connect to this hub. Set listen."),
-        FailIf(
-            (options.Fleet.SecondHub is not null || options.JoinOffersFrom.Count > 0)
-            && !options.HasMembers,
-            "The two nodes of a hub must be cluster members to share the work of consumer groups. "
-            + "Give both the same member-secret-file."),
         WarnIf(options is { JoinOffersFrom: not [], Fleet.SecondHub: null },
             "A second hub node gets no topics unless the first one names it. Set fleet.second-hub "
             + "on both."),

@@ -1,5 +1,6 @@
 using Gossip.Actors;
 using Gossip.Actors.Remoting;
+using Gossip.Actors.Runtime;
 using Gossip.AspNetCore.Contracts;
 
 namespace Gossip.AspNetCore.Api;
@@ -19,7 +20,7 @@ internal static class MembershipCheck
         .. AccessSettings.InvalidScopes(options)
             .Select(warning => new Finding(Name, FindingLevel.Warning, warning)),
         .. options.MemberSecretFile is { } path
-            ? [CheckSecret(path, options.Preset)]
+            ? [CheckSecret(path, options)]
             : Array.Empty<Finding>(),
     ];
 
@@ -37,17 +38,13 @@ internal static class MembershipCheck
         }
     }
 
-    private static Finding CheckSecret(string path, GossipPreset preset)
+    private static Finding CheckSecret(string path, GossipOptions options)
     {
         const string Check = "member secret";
-        if (!File.Exists(path))
+        if (FirstNode.AwaitsSecret(options))
         {
-            return new(Check, FindingLevel.Warning,
-                $"{path} does not exist, so the node will create a new secret. "
-                + (preset == GossipPreset.Site
-                    ? "Share it only among the nodes of this site, and never use that of the hub."
-                    : "Unless this is the first node of a cluster, copy the file from a cluster "
-                        + "member."));
+            return new(Check, FindingLevel.Ok,
+                $"{path} does not exist. The gossip command creates it, and starts a new cluster.");
         }
 
         try

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Gossip.Host.Configuration;
 using Gossip.Host.Contracts;
+using Gossip.Host.Node;
 using Gossip.Host.Output;
 using static Gossip.Host.Commands.Inputs;
 
@@ -25,9 +26,9 @@ internal static class ConfigCommand
         {
             file, role,
         }.Does((result, terminal, _) => Task.FromResult(Report(
-            ConfigurationLayers.Read(
+            SecretFile.Check(ConfigurationLayers.Read(
                 RoleOption.Read(result, role), $"{result.GetValue(file)}",
-                ConfigurationLayers.Environment, []).WithAclErrors(),
+                ConfigurationLayers.Environment, []).WithAclErrors()),
             $"{result.GetValue(file)}", true, terminal)));
     }
 

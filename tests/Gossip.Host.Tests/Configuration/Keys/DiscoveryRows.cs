@@ -1,4 +1,4 @@
-using Gossip.Actors.Discovery;
+using Gossip.Actors;
 using Gossip.Actors.Keys;
 using Gossip.Actors.Protocol;
 using Gossip.Host.Configuration;
@@ -33,7 +33,7 @@ internal static class DiscoveryRows
             .Ask(Now.Elapsed, [.. Enumerable.Repeat(new Signal.PeerExchangeDue(), 9)])
             .Timer<Signal.PeerExchangeDue>()),
         new("discovery.multicast", $"true, {KeyRow.Open}", "on the LAN", s =>
-            LanPeers.WantedBy(LanDiscovery.Decide(s.Options), TimeProvider.System).Any()
+            LanDiscovery.Decide(s.Options).Discovery.Multicast == MulticastMode.On
                 ? "on the LAN"
                 : "nowhere"),
     ];

@@ -131,6 +131,7 @@ internal static class NodeRows
                 var (self, peer) = (
                     new Membership.Party(Bench.Own.Self, [1]),
                     new Membership.Party(Bench.Theirs.Self, [2]));
+                MemberSecret.CreateIfMissing(s.Options.MemberSecretFile);
                 var proof = Membership.Of(s.Options).Prove(peer, self);
                 var isKept = Membership.Of(s.Options).Verify(peer, self, proof)
                     == SecretProof.Valid;

@@ -1,0 +1,42 @@
+using Gossip.Actors.Discovery;
+using Gossip.Actors.Protocol;
+using Gossip.Actors.Remoting;
+using Microsoft.Extensions.Logging;
+
+namespace Gossip.Actors.Runtime;
+
+/// <summary>
+/// Keeps a node from dialing the nodes on its LAN that it would refuse. Two installations with one
+/// network name would otherwise warn of each other forever. It admits nobody: anyone can repeat an
+/// announcement, so the greeting still decides.
+/// </summary>
+internal sealed partial class LanScreen(GossipOptions options, Membership members, ILogger logger)
+    : ILanScreen
+{
+    /// <summary>A real proof is longer, so a tag can never serve as one.</summary>
+    private const int TagBytes = 8;
+
+    private int _hasLogged;
+
+    public string TagOf(Did node) =>
+        Convert.ToHexStringLower([.. members.Prove(new(node, []), new(node, [])).Take(TagBytes)]);
+
+    public bool IsWanted(AnnouncedNode node)
+    {
+        // A node of 0.6.0 announces no key, and may be a member.
+        var isWanted = !options.MembersOnly || node.Key is not { } key
+            || (node.Tag.Length > 0 && node.Tag == TagOf(key))
+            || options.Members.Contains(key) || members.IsInvited?.Invoke(key) == true;
+        if (!isWanted && Interlocked.Exchange(ref _hasLogged, 1) == 0)
+        {
+            Ignored(logger, node.Address);
+        }
+
+        return isWanted;
+    }
+
+    [LoggerMessage(1485, LogLevel.Information,
+        "This node ignores the nodes on its LAN that are not cluster members, such as the one at "
+        + "{address}. If that one should be a member, give it this cluster's member secret.")]
+    private static partial void Ignored(ILogger logger, string address);
+}
