@@ -79,6 +79,13 @@ public sealed record GossipDependencies
     /// </summary>
     internal string? HostName { get; init; }
 
+    /// <summary>Null unless a host gives the application an environment.</summary>
+    internal CopyGuard? Copies { get; init; }
+
+    /// <summary>The node neither dials nor handles anything before this task has succeeded.
+    /// </summary>
+    internal Task StartGate { get; init; } = Task.CompletedTask;
+
     /// <summary>Replaces the connection to the shared database, in a test.</summary>
     internal Func<SeatUser, ISeatRegistry>? CreateSeatRegistry { get; init; }
 

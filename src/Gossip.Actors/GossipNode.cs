@@ -126,6 +126,7 @@ public sealed partial class GossipNode : IAsyncDisposable
         {
             var tcp = setup.Resources.Transport as Transport.TcpTransport;
             await (tcp?.Ready ?? Task.CompletedTask).ConfigureAwait(false);
+            await setup.Parts.StartGate.WaitAsync(stop).ConfigureAwait(false);
             var node = await NodeCore
                 .StartAsync(system, logs.CreateLogger(LogName), core => new GossipNode(core), stop)
                 .ConfigureAwait(false);

@@ -3,6 +3,7 @@ using Gossip.Actors.Packages;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
 namespace Gossip.EntityFrameworkCore;
@@ -28,6 +29,7 @@ internal sealed class DbOutbox
         Monitor = new(this);
         Clock = new(this);
         Tokens = new(this);
+        Copies = new(this, services.GetService<HostBuilderContext>());
     }
 
     public string Name { get; }
@@ -54,6 +56,8 @@ internal sealed class DbOutbox
     public OutboxClock Clock { get; }
 
     public TokenAges Tokens { get; }
+
+    public CopyCheck Copies { get; }
 
     public DatabaseWatch Databases { get; } = new();
 
@@ -91,11 +95,15 @@ internal sealed class DbOutbox
         _nodeless.Value?.Serialize(topic, message) ?? Node.Serialize(topic, message);
 
     /// <summary>
-    /// Builds the model and translates a query, without connecting to the database. The first time,
-    /// that takes about as long as the start of the node, and the relay needs both.
+    /// Builds the model and translates a query. The first time, that takes about as long as the
+    /// start of the node, and the relay needs both. The node waits only for the check for a copy.
     /// </summary>
-    public void BeginPreparation() => Preparation = Task.Run(() => UseContextAsync(
-        db => Task.FromResult(OutboxBacklog.SelectTopics(db, now: 0).ToQueryString())));
+    public Task BeginPreparation()
+    {
+        Preparation = Task.Run(() => UseContextAsync(
+            db => Task.FromResult(OutboxBacklog.SelectTopics(db, now: 0).ToQueryString())));
+        return Copies.ThrowIfRefusedAsync();
+    }
 
     /// <summary>Runs background work with a context of its own.</summary>
     public async Task<T> UseContextAsync<T>(Func<DbContext, Task<T>> work)

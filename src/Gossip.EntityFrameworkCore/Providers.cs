@@ -1,6 +1,10 @@
+using System.Data.Common;
+using Gossip.Actors.Packages;
 using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Metadata;
 using Microsoft.EntityFrameworkCore.Metadata.Internal;
+using Microsoft.EntityFrameworkCore.Storage;
 
 namespace Gossip.EntityFrameworkCore;
 
@@ -22,6 +26,43 @@ internal static class Providers
             "SELECT TIMESTAMPDIFF(MICROSECOND, '1970-01-01', UTC_TIMESTAMP(3)) DIV 1000 AS Value",
         _ => null,
     };
+
+    /// <summary>Reads what a dump changes, a bar, and what names the server. Null if unknown.
+    /// </summary>
+    public static async Task<string?> IdentifyAsync(DbContext db)
+    {
+        var table = db.Model.FindEntityType(typeof(OutboxTopic))!;
+        var name = table.GetTableName()!;
+        var query = db.Database.ProviderName switch
+        {
+            Postgres => db.Database.SqlQueryRaw<string>(
+                DatabaseCopies.IdentifyInPostgres("{0}"),
+                db.GetService<ISqlGenerationHelper>().DelimitIdentifier(name, table.GetSchema())),
+            SqlServer => db.Database.SqlQueryRaw<string>(
+                "SELECT CONCAT(name, CONVERT(varchar(30), create_date, 126), '|', @@SERVERNAME) "
+                + "AS [Value] FROM sys.databases WHERE name = DB_NAME()"),
+            { } other when other.Contains("MySql", StringComparison.Ordinal) =>
+                db.Database.SqlQueryRaw<string>(
+                    "SELECT CONCAT_WS(' ', table_schema, UNIX_TIMESTAMP(create_time), '|', "
+                    + "@@hostname, @@port) AS Value FROM information_schema.tables "
+                    + "WHERE table_schema = DATABASE() AND table_name = {0}",
+                    name),
+            _ => null,
+        };
+        try
+        {
+            var found = query is null ? [] : await query.ToListAsync().ConfigureAwait(false);
+            return found is [] && db.Database.ProviderName == Postgres
+                ? throw new InvalidOperationException(
+                    $"The table {name} or its primary key is missing, as during a restore.")
+                : found.FirstOrDefault();
+        }
+        catch (DbException e) when (!e.IsTransient)
+        {
+            // A server that only imitates one of these may lack its catalog.
+            return null;
+        }
+    }
 
     /// <summary>Whether a list can be one parameter, which is faster than one for each item.
     /// </summary>

@@ -115,6 +115,7 @@ public static class GossipErrorCodes
     public const string SkipRefused = "skip-refused";
     public const string Stopped = "stopped";
     public const string StoreClosed = "store-closed";
+    public const string StoreCopied = "store-copied";
     public const string StoreCorrupt = "store-corrupt";
     public const string StoreFull = "store-full";
     public const string StoreIo = "store-io";

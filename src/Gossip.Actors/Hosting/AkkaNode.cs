@@ -1,9 +1,12 @@
+using System.Reflection;
 using Akka.Actor;
 using Akka.Actor.Setup;
 using Akka.DependencyInjection;
 using Akka.Hosting;
 using Gossip.Actors.Packages;
+using Gossip.Actors.Storage;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
 namespace Gossip.Actors.Hosting;
@@ -37,8 +40,14 @@ internal sealed class AkkaNode(
         configure?.Invoke(builder);
         var source = sourceOf(builder);
         var registered = NodeStartup.RegistrationsOf(akka);
-        var parts =
-            builder.PartsOf(new NoServices()) with { ConsumerStarts = registered.ConsumerStarts };
+        var services = RegistrationsIn(akka);
+        var parts = builder.PartsOf(new NoServices()) with
+        {
+            ConsumerStarts = registered.ConsumerStarts,
+            Copies = CopyGuard.Of(services.Where(each => !each.IsKeyedService)
+                .Select(each => each.ImplementationInstance).OfType<HostBuilderContext>()
+                .LastOrDefault()),
+        };
 
         // Akka.Hosting passes no services, so a registered clock is out of reach.
         var setup = await GossipSetup
@@ -48,6 +57,8 @@ internal sealed class AkkaNode(
         akka.AddSetup(setup)
             .AddSetup(starter)
             .AddHocon(setup.Config, HoconAddMode.Append)
+            .WithActors((system, _) =>
+                StartPreparations.BeginAll(services, ServicesOf(system), akka.GetType()))
             .WithActors(async (system, registry) => registry.Register<GossipNode>(
                 (await starter.StartOnceAsync(system).ConfigureAwait(false)).Supervisor))
             .AddToNode(builder);
@@ -59,6 +70,12 @@ internal sealed class AkkaNode(
         system.Settings.Setup.Get<AkkaNode>() is { HasValue: true, Value: var starter }
             ? starter.StartOnceAsync(system)
             : null;
+
+    /// <summary>The store is opened before Akka.Hosting offers any way to the host.</summary>
+    private static IServiceCollection RegistrationsIn(AkkaConfigurationBuilder akka) =>
+        typeof(AkkaConfigurationBuilder).GetFields(BindingFlags.Instance | BindingFlags.NonPublic)
+            .Select(field => field.GetValue(akka)).OfType<IServiceCollection>().FirstOrDefault()
+        ?? new ServiceCollection();
 
     private static IServiceProvider ServicesOf(ActorSystem system) =>
         DependencyResolver.For(system).Resolver.GetService<IServiceProvider>();

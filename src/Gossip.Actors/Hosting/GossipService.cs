@@ -1,6 +1,8 @@
 using Akka.Actor;
 using Akka.Hosting;
 using Gossip.Actors.Packages;
+using Gossip.Actors.Storage;
+using Gossip.Actors.Threading;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -21,7 +23,12 @@ internal sealed class GossipService : IHostedService, IHostedPart, IAsyncDisposa
     private readonly TaskCompletionSource<GossipNode> _started =
         new(TaskCreationOptions.RunContinuationsAsynchronously);
 
+    /// <summary>A preparation can itself need the node, which then must not wait for it.</summary>
+    private readonly TaskCompletionSource _needed =
+        new(TaskCreationOptions.RunContinuationsAsynchronously);
+
     private volatile Lazy<Task<GossipNode>> _node;
+    private volatile Task _prepared = Task.CompletedTask;
     private bool _stopsLast;
 
     public GossipService(
@@ -43,7 +50,11 @@ internal sealed class GossipService : IHostedService, IHostedPart, IAsyncDisposa
         : throw HostedGossip.NotStarted;
 
     /// <summary>Starts the node if it has not started yet. Actors wait for the host.</summary>
-    public Task<GossipNode> StartNodeAsync() => _node.Value;
+    public Task<GossipNode> StartNodeAsync()
+    {
+        _needed.TrySetResult();
+        return _node.Value;
+    }
 
     /// <summary>
     /// Starts the node although the application has not asked for it, and blocks. After a failure,
@@ -53,7 +64,7 @@ internal sealed class GossipService : IHostedService, IHostedPart, IAsyncDisposa
     {
         try
         {
-            return _node.Value.GetAwaiter().GetResult();
+            return StartNodeAsync().GetAwaiter().GetResult();
         }
         catch
         {
@@ -67,9 +78,10 @@ internal sealed class GossipService : IHostedService, IHostedPart, IAsyncDisposa
         try
         {
             using var aborting = cancellationToken.Register(_abort.Cancel);
-            var starting = _node.Value;
-            StartPreparations.BeginAll(_builder.Services!, _services);
-            var node = await starting.ConfigureAwait(false);
+            _prepared = StartPreparations.BeginAll(_builder.Services!, _services, GetType())
+                .ObserveFailure();
+            var node = await _node.Value.ConfigureAwait(false);
+            await _prepared.WaitAsync(cancellationToken).ConfigureAwait(false);
             await _builder.AttachAsync(node, _services, cancellationToken).ConfigureAwait(false);
             _started.TrySetResult(node);
         }
@@ -134,6 +146,8 @@ internal sealed class GossipService : IHostedService, IHostedPart, IAsyncDisposa
         var parts = _builder.PartsOf(_services) with
         {
             HostName = _services.GetService<IHostEnvironment>()?.ApplicationName,
+            Copies = CopyGuard.Of(_services.GetService<HostBuilderContext>()),
+            StartGate = Task.WhenAny(_prepared, _needed.Task).Unwrap().ObserveFailure(),
             ConsumerStarts = [Started],
         };
         var logs = _services.GetService<ILoggerFactory>() ?? NullLoggerFactory.Instance;

@@ -13,21 +13,25 @@ internal static class StartPreparations
     /// Begins all preparations, unless the application has a hosted service that has not started
     /// yet. That service may provide what they need, such as a connection string.
     /// </summary>
-    public static void BeginAll(IServiceCollection registrations, IServiceProvider services)
+    /// <param name="registrations">The application's services, in their order.</param>
+    /// <param name="services">The same services, after they were built.</param>
+    /// <param name="starter">A type from the module whose hosted service is starting.</param>
+    public static Task BeginAll(
+        IServiceCollection registrations, IServiceProvider services, Type starter)
     {
         var plain = registrations.Where(each => !each.IsKeyedService).ToList();
         var preparations =
             plain.Select(each => each.ImplementationInstance).OfType<StartPreparation>().ToList();
         var library = typeof(StartPreparation).Module;
-        Module[] own = [library, .. preparations.Select(each => each.Begin.Method.Module)];
+        Module[] own =
+            [library, starter.Module, .. preparations.Select(each => each.Begin.Method.Module)];
         var isConcurrent = HostSettings.StartsServicesConcurrently(services);
         var unstarted = plain.Where(each => each.ServiceType == typeof(IHostedService))
             .Select(FindOrigin)
-            .SkipWhile(type => !isConcurrent && type.Module != library);
-        if (unstarted.All(type => own.Contains(type.Module) || ProvidesNothing(type)))
-        {
-            preparations.ForEach(preparation => preparation.Begin(services));
-        }
+            .SkipWhile(type => !isConcurrent && type.Module != starter.Module);
+        return unstarted.All(type => own.Contains(type.Module) || ProvidesNothing(type))
+            ? Task.WhenAll(preparations.Select(preparation => preparation.Begin(services)))
+            : Task.CompletedTask;
     }
 
     /// <summary>Returns the class of a service, or else the class that has its factory.</summary>

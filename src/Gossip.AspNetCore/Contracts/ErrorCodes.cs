@@ -46,7 +46,7 @@ internal static class ErrorCodes
                 + "directory-not-empty directory-unusable file-exists key-exposed key-invalid "
                 + "key-locked key-passphrase-wrong key-plain key-uncertified key-unreadable "
                 + "key-unwritable member-secret passphrase-exposed "
-                + "passphrase-invalid passphrase-unreadable store-corrupt store-io "
+                + "passphrase-invalid passphrase-unreadable store-copied store-corrupt store-io "
                 + "store-missing store-newer store-read-only system-unfit"),
             (StatusCodes.Status502BadGateway, "responder-failed responder-stopped"),
             (StatusCodes.Status503ServiceUnavailable,

@@ -75,4 +75,8 @@ internal static partial class OutboxLog
         "The SQLite database of {context} has no write-ahead log, so SaveChanges can fail with "
         + "'database is locked' while the outbox reads. Run 'PRAGMA journal_mode=WAL' on it once.")]
     public static partial void WriteAheadLogMissing(this ILogger logger, string context);
+
+    [LoggerMessage(919, LogLevel.Information,
+        "The outbox of {context} was a copy, and was cleared of {count} unpublished row(s).")]
+    public static partial void CopyCleared(this ILogger logger, string context, int count);
 }

@@ -12,7 +12,8 @@ namespace Gossip.EntityFrameworkCore;
 /// rows for it.
 /// </summary>
 internal sealed class RelayService(
-    DbOutbox outbox, HostedGossip hosted, IGossipPublisher publisher) : BackgroundService
+    DbOutbox outbox, HostedGossip hosted, IGossipPublisher publisher)
+    : BackgroundService, IHostedLifecycleService
 {
     /// <summary>Stays well below the size of a typical pool of database connections.</summary>
     private const int ConcurrentBatchesMax = 8;
@@ -28,8 +29,23 @@ internal sealed class RelayService(
     private readonly Lock _gate = new();
     private readonly Dictionary<string, TopicRelay> _relays = [];
     private readonly List<Task> _running = [];
+    private int _checks;
     private int _refusedChecks;
     private bool _isDatabaseUsable;
+
+    /// <summary>Whether a read has failed since the last successful poll.</summary>
+    private bool _hasFailed;
+
+    public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    /// <summary>Covers a context that a later service configures, which has no preparation.
+    /// </summary>
+    public Task StartedAsync(CancellationToken cancellationToken) =>
+        outbox.Copies.ThrowIfRefusedAsync().WaitAsync(cancellationToken);
+
+    public Task StoppingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     public override void Dispose()
     {
@@ -119,6 +135,7 @@ internal sealed class RelayService(
     /// <summary>Fails until the tables can be read, which may take a migration.</summary>
     private async Task CheckDatabaseAsync(CancellationToken stop)
     {
+        _hasFailed = ++_checks > 1;
         var check = new DatabaseCheck(outbox);
         var refusal = await check.CheckConnectionAsync().ConfigureAwait(false)
             ?? await CheckTablesAsync(check, stop).ConfigureAwait(false);
@@ -138,6 +155,11 @@ internal sealed class RelayService(
         DatabaseCheck check, CancellationToken stop)
     {
         await outbox.UseContextAsync(db => ReadBacklogAsync(db, stop)).ConfigureAwait(false);
+        if (await outbox.Copies.FindRefusalAsync().WaitAsync(stop).ConfigureAwait(false) is { } why)
+        {
+            return new($"does not use its tables. {why}");
+        }
+
         await outbox.UseContextAsync(db => outbox.Tokens.NoteAllAsync(db, stop))
             .ConfigureAwait(false);
         try
@@ -163,8 +185,17 @@ internal sealed class RelayService(
 
     private async Task PollAsync(Action<string> wake, CancellationToken stop)
     {
+        // After a restart of its server, the original must not look like a copy.
+        var check = outbox.Copies.FindRefusalAsync(repeats: _hasFailed);
+        _hasFailed = true;
+        if (await check.WaitAsync(stop).ConfigureAwait(false) is { } refusal)
+        {
+            throw new GossipException(GossipErrorCodes.StoreCopied, refusal);
+        }
+
         var backlog = await outbox.UseContextAsync(db => ReviewBacklogAsync(db, stop))
             .ConfigureAwait(false);
+        _hasFailed = false;
         outbox.Monitor.ReportBacklog(backlog);
         foreach (var topic in backlog.Topics.Where(topic => topic.Waiting > 0))
         {

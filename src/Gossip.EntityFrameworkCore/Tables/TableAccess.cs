@@ -29,13 +29,16 @@ internal static class TableAccess
         ids.Count == 0 ? Task.FromResult(0)
         : Providers.TranslatesDeletions(db) ? db.MessagesWithIds(ids).ExecuteDeleteAsync(stop)
         : DeleteAsync<OutboxMessage>(
-            db, nameof(OutboxMessage.Id), $"IN ({string.Join(',', ids)})", stop);
+            db, nameof(OutboxMessage.Id), $"IN ({string.Join(',', ids)})", [], stop);
 
     public static Task<int> DeleteRecordsUpToAsync(
         this DbContext db, long time, CancellationToken stop) => Providers.TranslatesDeletions(db)
         ? db.Rows<InboxRecord>().Where(record => record.HandledAt <= time).ExecuteDeleteAsync(stop)
         : DeleteAsync<InboxRecord>(
-            db, nameof(InboxRecord.HandledAt), FormattableString.Invariant($"<= {time}"), stop);
+            db, nameof(InboxRecord.HandledAt), FormattableString.Invariant($"<= {time}"), [], stop);
+
+    public static Task<int> DeleteOtherTopicsAsync<T>(this DbContext db, string topic) =>
+        DeleteAsync<T>(db, nameof(OutboxTopic.Topic), "<> {0}", [topic], default);
 
     /// <exception cref="DbException">The key exists, or the database has failed.</exception>
     public static async Task InsertAsync<T>(this DbContext db, T row, CancellationToken stop)
@@ -67,14 +70,14 @@ internal static class TableAccess
     }
 
     private static Task<int> DeleteAsync<T>(
-        DbContext db, string property, string condition, CancellationToken stop)
+        DbContext db, string property, string condition, object[] values, CancellationToken stop)
     {
         var table = db.Model.FindEntityType(typeof(T))!;
         var sql = db.GetService<ISqlGenerationHelper>();
         var statement =
             $"DELETE FROM {sql.DelimitIdentifier(table.GetTableName()!, table.GetSchema())} WHERE "
             + $"{sql.DelimitIdentifier(table.FindProperty(property)!.GetColumnName())} {condition}";
-        return db.Database.ExecuteSqlRawAsync(statement, stop);
+        return db.Database.ExecuteSqlRawAsync(statement, values, stop);
     }
 
     private static bool NeedsValue(IProperty column) => column.IsShadowProperty()

@@ -84,6 +84,29 @@ public sealed class OtherProviderTests(MariaDbServer server) : IClassFixture<Mar
         Assert.Empty(db.Outbox);
     }
 
+    [Theory, OnEach(HasSqlServer = false)]
+    [Row("G53")]
+    public async Task A_copy_from_another_environment_is_refused_until_cleared(string provider)
+    {
+        await using var original = await CreateShopAsync(provider);
+        await using var copy = await CreateShopAsync(provider);
+        await In("Production", original).LeaveWorkAsync();
+        await using var from = original.Open();
+        await using var to = copy.Open();
+        to.AddRange(await from.Rows<OutboxTopic>().ToListAsync());
+        to.AddRange(await from.Rows<OutboxMessage>().ToListAsync());
+        await to.SaveChangesAsync();
+        var staging = In("Staging", copy);
+
+        Assert.Equal(["new"], await staging.WorkAsync(await staging.FindRemedyAsync("Clear")));
+
+        Assert.NotNull(await Providers.IdentifyAsync(to));
+        Assert.Equal(["new", "row"], await In("Canary", original).WorkAsync());
+
+        static Deployment In(string environment, Shop shop) =>
+            new(environment, shop.Provider!) { Folder = shop.PathOf("nodes") };
+    }
+
     private async Task<Shop> CreateShopAsync(string provider)
     {
         var connection = provider is Microting or Oracle

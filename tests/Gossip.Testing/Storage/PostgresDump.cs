@@ -3,27 +3,30 @@ using Npgsql;
 
 namespace Gossip.Tests.Storage;
 
-/// <summary>Restores the output of pg_dump.</summary>
+/// <summary>Makes and restores the output of pg_dump.</summary>
 internal static class PostgresDump
 {
-    public static async Task LoadAsync(string connection, string dump)
+    public static Task SaveAsync(string connection, string dump, params string[] options) =>
+        RunAsync("pg_dump", connection, [.. options, "--no-sync", "-f", dump]);
+
+    public static Task LoadAsync(string connection, string dump) => RunAsync(
+        "psql", connection, ["-X", "-q", "-v", "ON_ERROR_STOP=1", "-o", $"{dump}.out", "-f", dump]);
+
+    private static async Task RunAsync(string program, string connection, string[] options)
     {
         var database = new NpgsqlConnectionStringBuilder(connection);
         string[] arguments =
-        [
-            "-X", "-q", "-v", "ON_ERROR_STOP=1", "-o", $"{dump}.out", "-f", dump,
-            "-h", database.Host!, "-U", database.Username!, database.Database!,
-        ];
-        using var psql = Process.Start(
-            new ProcessStartInfo(Path.Combine(PostgresServer.Programs!, "psql"), arguments)
+            [.. options, "-h", database.Host!, "-U", database.Username!, database.Database!];
+        using var run = Process.Start(
+            new ProcessStartInfo(Path.Combine(PostgresServer.Programs!, program), arguments)
             {
                 RedirectStandardError = true,
             })!;
-        var errors = await psql.StandardError.ReadToEndAsync();
-        await psql.WaitForExitAsync();
-        if (psql.ExitCode != 0)
+        var errors = await run.StandardError.ReadToEndAsync();
+        await run.WaitForExitAsync();
+        if (run.ExitCode != 0)
         {
-            throw new InvalidOperationException($"psql: {errors}");
+            throw new InvalidOperationException($"{program}: {errors}");
         }
     }
 }

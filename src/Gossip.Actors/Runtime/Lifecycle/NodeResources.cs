@@ -305,7 +305,8 @@ internal sealed class NodeResources : IAsyncDisposable
             return directory is null || !File.Exists(Path.Combine(directory, SqliteStore.FileName))
                 ? await PostgresStart.RetryAsync(
                         () => PostgresStore.OpenAsync(
-                            database, directory, hasRunBefore, time, parts.StartLogger, stop),
+                            database, directory, hasRunBefore, time, parts.StartLogger,
+                            parts.Copies, stop),
                         parts.DatabaseWait, parts.StartLogger, stop)
                     .ConfigureAwait(false)
                 : throw new GossipException(

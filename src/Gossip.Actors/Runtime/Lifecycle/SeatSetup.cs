@@ -20,7 +20,8 @@ internal static class SeatSetup
             ?? Assembly.GetEntryAssembly()?.GetName().Name
             ?? throw new GossipException(
                 "options-invalid", "The application has no name. Set application-name.");
-        var user = new SeatUser(options.Network, application, (long)RandomSource.NextNumber());
+        var user = new SeatUser(
+            options.Network, application, (long)RandomSource.NextNumber(), parts.Copies);
         SharedDatabase? database = null;
         return PostgresStart.RetryAsync(TryOpenAsync, parts.DatabaseWait, parts.StartLogger, stop);
 

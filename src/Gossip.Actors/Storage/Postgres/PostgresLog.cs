@@ -41,10 +41,10 @@ internal static partial class PostgresLog
         this ILogger logger, double seconds, string reason);
 
     [LoggerMessage(587, LogLevel.Warning,
-        "The shared database '{database}' has moved, or is a copy or a restore. If it is a copy, "
-        + "as in a staging system, this instance publishes the original's delayed and recurring "
-        + "messages, and handles its unfinished ones. To prevent that, stop the instances and run: "
-        + "DROP SCHEMA gossip_seats CASCADE. If it is the original, nothing needs to be done.")]
+        "The shared database '{database}' has moved, or is a copy or a restore. No environment "
+        + "name tells it from the original, so this instance continues its pending work. If it is "
+        + "a copy that must not do so, stop the instances and run: DROP SCHEMA gossip_seats "
+        + "CASCADE.")]
     public static partial void DatabaseMoved(this ILogger logger, string database);
 
     [LoggerMessage(588, LogLevel.Warning,
@@ -53,6 +53,11 @@ internal static partial class PostgresLog
         + "lacks them. Limit it to your own tables: {remedy}")]
     public static partial void SchemaPublished(
         this ILogger logger, string publication, string remedy);
+
+    [LoggerMessage(589, LogLevel.Information,
+        "The copy '{database}' was cleared. Its stored messages are deleted, including delayed and "
+        + "recurring ones, and so is the state of its consumers.")]
+    public static partial void CopyCleared(this ILogger logger, string database);
 
     private static void ReportTls(ILogger logger, string setting, string? database)
     {

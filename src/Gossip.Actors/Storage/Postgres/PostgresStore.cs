@@ -45,15 +45,15 @@ public sealed class PostgresStore : SqlStore
         string connectionString, string? dataDirectory, CancellationToken stop) =>
         OpenAsync(
             connectionString, dataDirectory, hasRunBefore: false, RealTime.Clock, logger: null,
-            stop);
+            copies: null, stop);
 
     /// <summary>As above. For a node that has run before, a new store is a lost one.</summary>
     internal static Task<PostgresStore> OpenAsync(
         string connectionString, string? dataDirectory, bool hasRunBefore, TimeProvider time,
-        ILogger? logger, CancellationToken stop) => PostgresThreads.RunAsync(
+        ILogger? logger, CopyGuard? copies, CancellationToken stop) => PostgresThreads.RunAsync(
         () => Open(
             new(new PostgresConnections(new(connectionString), logger)), dataDirectory,
-            hasRunBefore, time),
+            hasRunBefore, time, logger, copies),
         stop);
 
     private protected override Task ConfirmCommitsAsync(CancellationToken stop) =>
@@ -67,7 +67,8 @@ public sealed class PostgresStore : SqlStore
     });
 
     private static PostgresStore Open(
-        PostgresDatabase database, string? dataDirectory, bool hasRunBefore, TimeProvider time)
+        PostgresDatabase database, string? dataDirectory, bool hasRunBefore, TimeProvider time,
+        ILogger? logger, CopyGuard? copies)
     {
         var epochs = dataDirectory is null ? null : new EpochFile(dataDirectory, EpochFileName);
         var session = new PostgresWriterSession(database)
@@ -78,9 +79,17 @@ public sealed class PostgresStore : SqlStore
         {
             database.ThrowUnlessUtf8(session);
             var (upgrade, notice) = PostgresSchema.Migrate(session, database, epochs?.Fingerprint);
+            (string, string)? environment = copies is null
+                ? null
+                : PostgresEnvironments.Check(session, database.Name, copies, logger);
             var loss = FindLoss(session, epochs, hasRunBefore);
             var reason = loss ?? FindDoubt(session, epochs);
             var moved = Enter(session, epochs, database.Name, reason, time);
+            if (environment is var (key, value))
+            {
+                session.Transact(() => session.SetMeta(key, value));
+            }
+
             session.RunMark?.Write(session);
             return new(database, session, epochs, session.Scalar("SHOW server_version"), moved)
             {

@@ -73,7 +73,9 @@ internal enum SeatUse
 /// <param name="Network">Only the seats of this network are seen.</param>
 /// <param name="Application">The name under which the instance runs.</param>
 /// <param name="Instance">Its random id.</param>
-internal sealed record SeatUser(string Network, string Application, long Instance);
+/// <param name="Copies">Null if it has no environment.</param>
+internal sealed record SeatUser(
+    string Network, string Application, long Instance, CopyGuard? Copies = null);
 
 /// <param name="Own">The seat in which the instance runs.</param>
 /// <param name="Read">The seat that it is reading, if any.</param>

@@ -62,8 +62,12 @@ internal sealed class PostgresSeatRegistry(
         {
             database.ThrowIfSessionsAreShared();
             database.ThrowUnlessUtf8(Session);
-            (_list, _secret, var hasMoved) = SeatSchema.Open(Session, database, user);
-            if (hasMoved)
+            (_list, _secret, var hasMoved, var copy) = SeatSchema.Open(Session, database, user);
+            if (copy == CopyChoice.Clear)
+            {
+                logger.CopyCleared(database.Name);
+            }
+            else if (hasMoved && copy == CopyChoice.None)
             {
                 logger.DatabaseMoved(database.Name);
             }

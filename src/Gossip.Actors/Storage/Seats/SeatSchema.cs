@@ -91,22 +91,24 @@ internal static class SeatSchema
     /// Creates the list if nothing of it exists. Instances that start together take turns.
     /// </summary>
     /// <returns>
-    /// The object id of the list, the member secret of the network, and whether the database is not
-    /// where it was.
+    /// The object id of the list, the member secret of the network, whether the database is not
+    /// where it was, and what was done with a copy.
     /// </returns>
     /// <exception cref="StoreException">The schema cannot be used, or is incomplete.</exception>
-    public static (long List, byte[] Secret, bool HasMoved) Open(
+    /// <exception cref="GossipException">store-copied.</exception>
+    public static (long List, byte[] Secret, bool HasMoved, CopyChoice Copy) Open(
         SqlSession session, SharedDatabase database, SeatUser user)
     {
-        (long, byte[], bool) found = default;
+        (long, byte[], bool, CopyChoice) found = default;
         session.Transact(() =>
         {
             session.Scalar("SELECT 1 FROM pg_advisory_xact_lock(?1, 0)", LockClass);
             CreateOrCheck(session, database, user.Network);
             session.Execute(PostgresTables.AddReplicaIdentity($"{Name}.format"));
             var list = (long)session.Scalar($"SELECT '{Name}.seats'::regclass::oid::bigint")!;
+            var copy = SeatEnvironments.Record(session, user, database.Name);
             var secret = ReadOrCreateSecret(session, user.Network);
-            found = (list, secret, SeatPlaces.Record(session, user, database.Name));
+            found = (list, secret, SeatPlaces.Record(session, user, database.Name), copy);
         });
         return found;
     }
@@ -165,7 +167,7 @@ internal static class SeatSchema
     }
 
     /// <summary>Asks the catalog, because another release may have created the tables.</summary>
-    public static void DropTables(SqlSession session, string prefix)
+    public static void DropTables(SqlSession session, string prefix, string wait = "50ms")
     {
         var tables = session.Scalar(
             "SELECT string_agg(format('%I.%I', schemaname, tablename), ', ') FROM pg_tables "
@@ -175,7 +177,7 @@ internal static class SeatSchema
         {
             // A backup can lock the tables for hours. While this waits, no instance can catch up.
             session.Execute(
-                $"DO $$ BEGIN SET LOCAL lock_timeout = '50ms'; DROP TABLE {tables}; END $$");
+                $"DO $$ BEGIN SET LOCAL lock_timeout = '{wait}'; DROP TABLE {tables}; END $$");
         }
     }
 

@@ -14,8 +14,10 @@ internal class PostgresConnector(string connectionString)
     private readonly NpgsqlConnectionStringBuilder _settings = Unpool(connectionString);
 
     /// <summary>Where the database is. It contains no secret.</summary>
-    public string Name =>
-        $"{_settings.Host}:{_settings.Port}/{_settings.Database ?? _settings.Username}";
+    public string Name => NameOf(_settings);
+
+    public static string NameOf(NpgsqlConnectionStringBuilder settings) =>
+        $"{settings.Host}:{settings.Port}/{settings.Database ?? settings.Username}";
 
     /// <summary>Parses a setting, and adds what lets its connections follow a failover.</summary>
     public static NpgsqlConnectionStringBuilder ParseForWriting(string connectionString)
