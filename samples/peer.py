@@ -160,6 +160,8 @@ class Session:
                 self.send(message((2, message((1, 3)))))  # a heartbeat for a heartbeat
                 continue
             fields = parse(envelope[0])
+            if parse(fields[2][0])[2][0] != 7701:
+                continue  # on loopback this peer is a member, and gets messages for Akka.Cluster
             self.to = parse(fields[4][0])[1][0]
             name, body = parse(fields[2][0])[3][0], self.receive()
             if name == b'End':

@@ -37,7 +37,7 @@ public sealed class OptionsBindingTests
     [InlineData(""" "Retention": { "Protected": "a,b" }""", "protected", "index 0")]
     [InlineData(""" "Retention": { "Topics": ["a;keep=soon"] }""", "retention.topics", "soon")]
     [InlineData(""" "Topics": ["plans@me"]""", "topics", "index 0")]
-    [InlineData(""" "Bootstrap": ["a:1", { "Host": "b" }]""", "address", "index 1")]
+    [InlineData(""" "Bootstrap": ["[::1]:1", { "Host": "b" }]""", "address", "index 1")]
     [InlineData(""" "Members": ["did:key:zz"]""", "members", "DID")]
     [InlineData(""" "TopicScopes": ["orders=clustr"]""", "orders", "region or cluster")]
     [InlineData(""" "TopicScopes": ["orders"]""", "orders", "region or cluster")]
