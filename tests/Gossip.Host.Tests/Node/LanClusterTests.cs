@@ -84,9 +84,12 @@ public sealed partial class LanClusterTests : IDisposable
         // Two seeds would restart to merge their Akka clusters.
         var command = "export GOSSIP_CLUSTER=off\n"
             + $"gossip seed --config '{SourceTree.Root}/hocon/cluster.conf'";
-        await Task.WhenAll(hosts[0].StartAsync(command), hosts[2].StartAsync(command));
-        await hosts[1].StartAsync(
-            $"install -D -m 600 -t gossip-data ../10.9.0.1/gossip-data/members.secret\n{command}");
+        var closed = $"install -D -m 600 -t gossip-data ../members.secret\n{command}";
+        await hosts[0].RunAsync("openssl rand -base64 32 > ../members.secret");
+
+        // The third host creates a secret of its own.
+        await Task.WhenAll(
+            hosts[0].StartAsync(closed), hosts[1].StartAsync(closed), hosts[2].StartAsync(command));
 
         await Cluster.UntilAsync(
             () => Task.FromResult(hosts.All(host => host.Log.Contains(Ignores))),
@@ -97,7 +100,8 @@ public sealed partial class LanClusterTests : IDisposable
             var status = await host.WaitForPeersAsync(peers);
             AssertHealthy(status);
             Assert.Empty(status["recentRefusals"]!.AsArray());
-            Assert.DoesNotMatch("\"(Warning|Error)\"", host.Log);
+            string[] expected = peers == 0 ? ["1485"] : [];
+            Assert.Equal(expected, Warning().Matches(host.Log).Select(m => m.Groups[1].Value));
         }
     }
 
@@ -134,6 +138,9 @@ public sealed partial class LanClusterTests : IDisposable
 
     private static void AssertHealthy(JsonNode status) => Assert.Equal(
         "[] []", $"{status["problems"]!.ToJsonString()} {status["peerWarnings"]!.ToJsonString()}");
+
+    [GeneratedRegex(@"(\d+),""LogLevel"":""(?:Warning|Error)""")]
+    private static partial Regex Warning();
 
     [GeneratedRegex(@"name: (GOSSIP_\w+), value: ""?([^\s""}]+)")]
     private static partial Regex Variable();

@@ -10,8 +10,8 @@ namespace Gossip.Actors.Runtime;
 /// network name would otherwise warn of each other forever. It admits nobody: anyone can repeat an
 /// announcement, so the greeting still decides.
 /// </summary>
-internal sealed partial class LanScreen(GossipOptions options, Membership members, ILogger logger)
-    : ILanScreen
+internal sealed partial class LanScreen(
+    GossipOptions options, Membership members, bool isSecretNew, ILogger logger) : ILanScreen
 {
     /// <summary>A real proof is longer, so a tag can never serve as one.</summary>
     private const int TagBytes = 8;
@@ -29,14 +29,16 @@ internal sealed partial class LanScreen(GossipOptions options, Membership member
             || options.Members.Contains(key) || members.IsInvited?.Invoke(key) == true;
         if (!isWanted && Interlocked.Exchange(ref _hasLogged, 1) == 0)
         {
-            Ignored(logger, node.Address);
+            // Replicas that were started without a secret each take themselves for a first node.
+            Ignored(logger, isSecretNew ? LogLevel.Warning : LogLevel.Information, node.Address);
         }
 
         return isWanted;
     }
 
-    [LoggerMessage(1485, LogLevel.Information,
-        "This node ignores the nodes on its LAN that are not cluster members, such as the one at "
-        + "{address}. If that one should be a member, give it this cluster's member secret.")]
-    private static partial void Ignored(ILogger logger, string address);
+    [LoggerMessage(
+        EventId = 1485,
+        Message = "This node ignores the nodes on its LAN that are not cluster members, such as "
+            + "the one at {address}. If the two should form a cluster, give both the same secret.")]
+    private static partial void Ignored(ILogger logger, LogLevel level, string address);
 }

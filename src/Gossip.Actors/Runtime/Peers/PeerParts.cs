@@ -60,7 +60,8 @@ internal sealed class PeerParts
             Administration.FindPeers(sources.Concat(names), frame.Jobs);
             if (node.Options.Discovery.Multicast == MulticastMode.On)
             {
-                var screen = new LanScreen(node.Options, frame.Dialer.Membership, node.Logger);
+                var screen = new LanScreen(
+                    node.Options, frame.Dialer.Membership, given.IsSecretNew, node.Logger);
                 Administration.FindPeers(
                     [new LanPeers(node.Options, screen, node.Time)], frame.Jobs);
             }
