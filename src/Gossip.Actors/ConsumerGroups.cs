@@ -395,6 +395,7 @@ public sealed class ConsumerGroups
     private ConsumerGroupOptions ForThisNode(
         string topic, string group, ConsumerGroupOptions options)
     {
+        _node.Options.RequireStore("A consumer group of the topic", topic);
         var leaveTimeout = _node.Lifecycle.Plan.LeaveTime(options.LeaveTimeout);
         options = options with { LeaveTimeout = leaveTimeout };
 

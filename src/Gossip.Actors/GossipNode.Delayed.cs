@@ -43,6 +43,7 @@ public sealed partial class GossipNode
         ArgumentNullException.ThrowIfNull(messageId);
         PublishValidator.Check(new PublishOptions { MessageId = messageId });
         DurableFeature.Delays.ThrowIfInMemory(topic);
+        Options.RequireStore("Canceling a delayed message of the topic", topic);
         await HubTopics.WaitBrieflyAsync(topic, cancellationToken).ConfigureAwait(false);
         var name = await UseAsync(topic, cancellationToken).ConfigureAwait(false);
         return await DelayedMessages.CancelAsync(GetTopic(name), messageId, cancellationToken)

@@ -28,6 +28,7 @@ public sealed partial class GossipNode : IGossipPublisher
                 .ConfigureAwait(false))[0];
         }
 
+        Options.RequireStore(named.Name, batch.Options);
         await UseAsync(named, cancellationToken).ConfigureAwait(false);
         var receipt = await _node.Messaging.Outgoing
             .PublishAsync(GetTopic(named.Name), batch.Messages[0], cancellationToken)
@@ -134,6 +135,7 @@ public sealed partial class GossipNode : IGossipPublisher
         CancellationToken stop = default)
     {
         var batch = Writer.WriteEntry(topic, payloads, options);
+        Options.RequireStore(topic, options);
         return _node.Messaging.Outgoing.PublishAsync(GetTopic(topic), batch, stop);
     }
 
@@ -161,6 +163,7 @@ public sealed partial class GossipNode : IGossipPublisher
     private async Task<PublishReceipt[]> JoinAndPublishAsync(
         TopicText topic, OutgoingBatch batch, CancellationToken stop)
     {
+        Options.RequireStore(topic.Name, batch.Options);
         await UseAsync(topic, stop).ConfigureAwait(false);
         try
         {
@@ -186,6 +189,7 @@ public sealed partial class GossipNode : IGossipPublisher
         {
             PublishValidator.Check(topic);
             PublishValidator.Check([payload], _node.Context.Options.Sizes);
+            Options.RequireStore(topic, PublishOptions.Default);
             return _node.Messaging.Outgoing.PublishAsync(GetTopic(topic), payload, stop);
         }
         catch (GossipException e)

@@ -146,6 +146,12 @@ public sealed class GossipSetup : Setup, IAsyncDisposable
             options = options with { SharedDatabase = source.ConnectionString };
         }
 
+        if (parts.Store is not null)
+        {
+            // The application has chosen this store, and knows how long it lasts.
+            options = options with { AllowInMemory = true };
+        }
+
         // Instances with identical settings cannot name themselves.
         if (options is { HasSeat: true, NodeName: null }
             && NodeName.IsValid(Environment.MachineName))

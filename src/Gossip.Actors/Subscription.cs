@@ -244,6 +244,7 @@ public sealed class Subscription : IDurableSubscription
         ArgumentNullException.ThrowIfNull(name);
         CheckName(name);
         CheckName(reader);
+        node.Options.RequireStore("A named subscription of the topic", topic.Value);
         var opened = new Subscription(node, storage, leases, id, topic, name, reader);
         if (!await opened.LoadAsync(stop).ConfigureAwait(false))
         {

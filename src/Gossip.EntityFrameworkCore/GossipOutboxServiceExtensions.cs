@@ -49,7 +49,7 @@ public static class GossipOutboxServiceExtensions
     }
 
     private static IHostedService CreateRelay(IServiceProvider services, DbOutbox outbox) =>
-        outbox.IsNodeless
+        outbox.IsNodeless || HostInspection.IsActive
             ? new AbsentRelay(outbox)
             : ActivatorUtilities.CreateInstance<RelayService>(
                 services, outbox, outbox.RequireOfNode<HostedGossip>());

@@ -89,6 +89,7 @@ public sealed class MqttListener : IMqttClientAdministration, IAsyncDisposable
         options ??= new();
         time = Clocks.Of(node, time);
         ThrowIfUnsafe(node, options);
+        NodeStore.Require(node, "The MQTT listener");
         var logger = (logs ?? NullLoggerFactory.Instance).CreateLogger(MqttLog.Category);
         NodeLimits.WarnOfDefeated(options, NodeStore.PayloadLimit(node), logger);
         options = NodeLimits.Apply(options, NodeStore.PayloadLimit(node));

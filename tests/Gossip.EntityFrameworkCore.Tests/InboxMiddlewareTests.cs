@@ -81,7 +81,8 @@ public sealed class InboxMiddlewareTests(PostgresServer server) : DatabaseTests(
     {
         var builder = Host.CreateEmptyApplicationBuilder(new());
         builder.Services.AddDbContext<ShopContext>(db => db.UseSqlite("Data Source=:memory:"));
-        var gossip = builder.Services.AddGossip(new GossipOptions { Listen = null })
+        var gossip = builder.Services.AddGossip(
+            new GossipOptions { Listen = null, AllowInMemory = true })
             .UseInbox<ShopContext, Biller>()
             .WithConsumerGroup<Biller, string>("sales", "billing");
         using var host = builder.Build();
@@ -102,7 +103,7 @@ public sealed class InboxMiddlewareTests(PostgresServer server) : DatabaseTests(
         builder.Services.AddGossipOutbox<ShopContext>()
             .AddDbContext<ShopContext>(db => db.UseSqlite("Data Source=:memory:"), lifetime)
             .AddScoped<DbContext, ShopContext>();
-        builder.Services.AddGossip(new GossipOptions { Listen = null })
+        builder.Services.AddGossip(new GossipOptions { Listen = null, AllowInMemory = true })
             .UseInbox<ShopContext>()
             .WithConsumerGroup<Biller, string>("sales", "billing");
         using var host = builder.Build();

@@ -31,6 +31,7 @@ public sealed class NodelessTests
         Assert.NotNull((await db.Set<OutboxMessage>().SingleAsync()).KeyHash);
 
         var builder = Host.CreateEmptyApplicationBuilder(new());
+        builder.Configuration["Gossip:DataDirectory"] = "none";
         builder.Configuration["Gossip:Listen"] = "127.0.0.1:0";
         OutboxSample.Register(builder, connection);
         using var service = builder.Build();

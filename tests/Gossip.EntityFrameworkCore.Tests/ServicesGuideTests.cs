@@ -59,6 +59,7 @@ public sealed class ServicesGuideTests(PostgresServer server) : IClassFixture<Po
         builder.Configuration["Gossip:SharedDatabase"] = database;
         builder.Configuration["Gossip:MemberSecret"] = secret;
         builder.Configuration["Gossip:Network"] = RigDefaults.Network;
+        builder.Configuration["Gossip:DataDirectory"] = "none";
         builder.Configuration["Gossip:Listen"] = "127.0.0.1:0";
         return builder;
     }

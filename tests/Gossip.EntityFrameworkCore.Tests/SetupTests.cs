@@ -22,6 +22,7 @@ public sealed class SetupTests
     {
         await using var shop = await Shop.CreateAsync(null);
         var builder = Host.CreateEmptyApplicationBuilder(new());
+        builder.Configuration["Gossip:DataDirectory"] = "none";
         builder.Configuration["Gossip:Listen"] = "127.0.0.1:0";
         OutboxSample.Register(builder, $"Data Source={shop.PathOf("sales.db")};Pooling=false");
         using var host = builder.Build();
@@ -76,7 +77,7 @@ public sealed class SetupTests
         await using var shop = await Shop.CreateAsync(null);
         var secrets = new SecretLoader(shop.Connection);
         var builder = Host.CreateEmptyApplicationBuilder(new());
-        builder.Services.AddGossip(new GossipOptions { Listen = null });
+        builder.Services.AddGossip(new GossipOptions { Listen = null, AllowInMemory = true });
         builder.Services.AddHostedService(_ => secrets).AddGossipOutbox<ShopContext>()
             .AddDbContextPool<ShopContext>(db => db.UseSqlite(secrets.Connection));
         using var host = builder.Build();
@@ -97,7 +98,8 @@ public sealed class SetupTests
             .AddDbContextPool<ShopContext>(db => db.UseSqlite(shop.Connection))
             .AddDbContextFactory<AuditContext>(db => db.UseSqlite(shop.Connection))
             .AddGossipNode()
-            .AddAkka("app", akka => akka.WithGossip(new GossipOptions { Listen = "127.0.0.1:0" }));
+            .AddAkka("app", akka => akka.WithGossip(
+                new GossipOptions { Listen = "127.0.0.1:0", AllowInMemory = true }));
         using var host = builder.Build();
         await using var scope = host.Services.CreateAsyncScope();
         var orders = scope.ServiceProvider.GetRequiredService<ShopContext>();
@@ -172,15 +174,18 @@ public sealed class SetupTests
     }
 
     [Theory]
-    [InlineData(false, 1)]
-    [InlineData(true, 0)]
-    public async Task A_node_in_memory_causes_a_warning(bool onDisk, int warnings)
+    [InlineData(true, true, 1)]
+    [InlineData(true, false, 0)]
+    [InlineData(false, false, 0)]
+    public async Task Only_an_ephemeral_disk_causes_a_warning(
+        bool onDisk, bool isEphemeral, int warnings)
     {
         await using var shop = await Shop.CreateAsync(null);
-        var app = await shop.Add(onDisk: onDisk).StartAsync();
+        var app = await shop.Add(onDisk: onDisk, settings: new() { EphemeralDisk = isEphemeral })
+            .StartAsync();
         await app.SaveAsync("text");
         await shop.WaitForRowsAsync(0);
-        Assert.Equal(warnings, app.Log.With("only copy of its message is in memory").Length);
+        Assert.Equal(warnings, app.Log.With("the only copy of its message").Length);
     }
 
     /// <summary>Applications have migrations for these tables, so they must not change.</summary>

@@ -54,6 +54,7 @@ internal sealed class Shop(PostgresServer? server) : IAsyncDisposable
         var node = (settings ?? new()) with
         {
             DataDirectory = onDisk ? PathOf($"node{_instances.Count}") : null,
+            AllowInMemory = true,
             Listen = "127.0.0.1:0",
         };
         _instances.Add(new(Configure, node, outbox, services, parts));

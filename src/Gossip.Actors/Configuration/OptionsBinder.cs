@@ -39,7 +39,7 @@ internal sealed class OptionsBinder
     /// <param name="isHocon">Whether it is HOCON, and not a .NET configuration.</param>
     /// <param name="defaults">
     /// Options for what the section does not set. If null, the section must exist: a misspelled
-    /// name would otherwise start a node that keeps nothing on disk.
+    /// name would otherwise start a node without any of its settings.
     /// </param>
     /// <exception cref="GossipException">options-invalid.</exception>
     public static BoundOptions Bind(SettingNode root, bool isHocon, GossipOptions? defaults)
@@ -54,7 +54,14 @@ internal sealed class OptionsBinder
         }
 
         binder.BindSection(root with { Children = [.. root.Children.Where(n => !IsMqtt(n))] }, "");
-        return new(binder.ApplyTo(defaults ?? new()), binder._warnings);
+        var options = binder.ApplyTo(defaults ?? new());
+
+        // A null in JSON is a placeholder, or the result of a lookup that has found nothing.
+        var choosesMemory = root.Children.Any(node => (isHocon || node.Value is not null)
+            && Normalize(node.Key) == Normalize(nameof(GossipOptions.DataDirectory))
+            && binder.IsNull(node.Value));
+        return new(
+            choosesMemory ? options with { AllowInMemory = true } : options, binder._warnings);
     }
 
     /// <summary>Reads the settings of another package from its section.</summary>

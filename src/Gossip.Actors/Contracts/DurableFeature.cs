@@ -39,10 +39,14 @@ internal sealed class DurableFeature(string purpose, string reason, string advic
         "protection from retention", "its messages always expire",
         $"{UseDurable}, or raise its limits in retention.topics.");
 
+    /// <inheritdoc cref="RefusalOf" path="/param"/>
+    public static bool IsMemoryTopic(string? topic) =>
+        PastedText.TrimTopic(topic ?? "").AsSpan().StartsWith(TopicName.MemoryPrefix);
+
     /// <summary>Returns null unless the text names a memory topic.</summary>
     /// <param name="topic">Any text that names a topic. It is not validated.</param>
     public string? RefusalOf(string? topic) =>
-        PastedText.TrimTopic(topic ?? "").AsSpan().StartsWith(TopicName.MemoryPrefix)
+        IsMemoryTopic(topic)
             ? $"The memory topic '{topic}' cannot be used for {purpose}, because {reason}. {advice}"
             : null;
 

@@ -88,6 +88,7 @@ public static class GossipErrorCodes
     public const string MqttClientUnknown = "mqtt-client-unknown";
     public const string MqttNodeUnreachable = "mqtt-node-unreachable";
     public const string NoResponder = "no-responder";
+    public const string NoStore = "no-store";
     public const string NotCaughtUp = "not-caught-up";
     public const string NotStarted = "not-started";
     public const string OptionsInvalid = "options-invalid";

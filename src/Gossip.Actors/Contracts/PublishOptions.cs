@@ -82,7 +82,7 @@ public sealed record PublishOptions
 
     /// <summary>The only options with which a topic of schedules can be written.</summary>
     internal static PublishOptions ForSchedules { get; } =
-        new() { WritesSchedules = true, SkipsCatchUp = true };
+        new() { WritesSchedules = true, SkipsCatchUp = true, NeedsNoStore = true };
 
     internal bool WritesSchedules { get; private init; }
 
@@ -122,6 +122,9 @@ public sealed record PublishOptions
     /// <summary>Whether the caller has caught up with a shared database, or need not do so.
     /// </summary>
     internal bool SkipsCatchUp { get; init; }
+
+    /// <summary>Whether the write is the node's own, which it also makes without a store.</summary>
+    internal bool NeedsNoStore { get; init; }
 
     /// <summary>Returns the options for a batch whose messages have their own ids.</summary>
     /// <exception cref="ArgumentException">The options identify the whole call.</exception>

@@ -38,7 +38,7 @@ internal sealed class AkkaNode(
     {
         var builder = new GossipBuilder();
         configure?.Invoke(builder);
-        var source = sourceOf(builder);
+        var source = HostInspection.IsActive ? StandInNode.Source : sourceOf(builder);
         var registered = NodeStartup.RegistrationsOf(akka);
         var services = RegistrationsIn(akka);
         var parts = builder.PartsOf(new NoServices()) with

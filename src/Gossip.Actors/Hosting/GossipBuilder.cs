@@ -2,6 +2,7 @@ using Akka.Hosting;
 using Gossip.Actors.Delayed;
 using Gossip.Actors.Entities;
 using Gossip.Actors.Entities.Runtime;
+using Gossip.Actors.Packages;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Gossip.Actors.Hosting;
@@ -290,8 +291,14 @@ public sealed class GossipBuilder
     internal async Task AttachAsync(
         GossipNode node, IServiceProvider services, CancellationToken stop)
     {
+        if (HostInspection.IsActive)
+        {
+            return;
+        }
+
         using var measurement = node.Lifecycle.Watch.Begin(Runtime.StartStage.Intake);
         Middleware.ThrowIfHandlerIsUnknown();
+        OutboxBacklogs.RequireStore(node, services);
         foreach (var attach in _actors)
         {
             await attach(node, services, stop).ConfigureAwait(false);
@@ -304,7 +311,9 @@ public sealed class GossipBuilder
         var parts = _parts(services);
         _messages.ForEach(add => add(parts.Messages));
         _untyped.ForEach(accept => accept(parts.Messages));
-        return parts with { ActorTopics = _actorTopics };
+        return HostInspection.IsActive
+            ? StandInNode.PartsFor(parts)
+            : parts with { ActorTopics = _actorTopics };
     }
 
     private GossipBuilder Declare(Recurrence recurrence)

@@ -41,7 +41,8 @@ internal sealed class GossipService : IHostedService, IHostedPart, IAsyncDisposa
     }
 
     /// <summary>Completes when the node runs and its topic actors are attached.</summary>
-    public Task<GossipNode> Started => _started.Task;
+    /// <remarks>An inspected host starts nothing, so a caller would wait forever.</remarks>
+    public Task<GossipNode> Started => HostInspection.IsActive ? _node.Value : _started.Task;
 
     /// <summary>The node's system, which handlers may need while others are attached.</summary>
     /// <exception cref="GossipException">not-started, or why the node could not start.</exception>
@@ -75,6 +76,11 @@ internal sealed class GossipService : IHostedService, IHostedPart, IAsyncDisposa
 
     public async Task StartAsync(CancellationToken cancellationToken)
     {
+        if (HostInspection.IsActive)
+        {
+            return;
+        }
+
         try
         {
             using var aborting = cancellationToken.Register(_abort.Cancel);
@@ -142,13 +148,13 @@ internal sealed class GossipService : IHostedService, IHostedPart, IAsyncDisposa
             throw GossipSetup.NeverStarted();
         }
 
-        var source = sourceOf(_services);
+        var source = HostInspection.IsActive ? StandInNode.Source : sourceOf(_services);
         var parts = _builder.PartsOf(_services) with
         {
             HostName = _services.GetService<IHostEnvironment>()?.ApplicationName,
             Copies = CopyGuard.Of(_services.GetService<HostBuilderContext>()),
             StartGate = Task.WhenAny(_prepared, _needed.Task).Unwrap().ObserveFailure(),
-            ConsumerStarts = [Started],
+            ConsumerStarts = HostInspection.IsActive ? [] : [Started],
         };
         var logs = _services.GetService<ILoggerFactory>() ?? NullLoggerFactory.Instance;
         var time = Clocks.Of(_services);

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Gossip.Actors.Adapters;
+using Gossip.Actors.Packages;
 using Microsoft.Extensions.Hosting;
 
 namespace Gossip.Actors.Hosting;
@@ -84,6 +85,12 @@ internal sealed class HostedMessaging(
         catch (GossipException e) when (IsShutdown(e))
         {
             throw Canceled(e);
+        }
+        catch (GossipException e)
+            when (e.Code == GossipErrorCodes.NoStore && HostInspection.IsActive && host is not null)
+        {
+            await StandInNode.DelayRefusalAsync(host, stop).ConfigureAwait(false);
+            throw;
         }
     }
 

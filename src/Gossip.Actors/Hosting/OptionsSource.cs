@@ -49,6 +49,11 @@ internal sealed class OptionsSource
     /// </exception>
     public List<string> Review(IServiceProvider services, Config? hocon)
     {
+        if (Options.IsStandIn)
+        {
+            return [];
+        }
+
         List<string> warnings = [.. _bound.Warnings];
         var final = SettingNode.Of(hocon ?? Config.Empty);
         if (_isHocon && !final.Leaves().ToHashSet().SetEquals(_section!.Leaves()))

@@ -20,6 +20,16 @@ internal static class OutboxBacklogs
         }
     }
 
+    /// <exception cref="GossipException">no-store.</exception>
+    public static void RequireStore(GossipNode node, IServiceProvider services)
+    {
+        if (services.GetService<IServiceProviderIsService>()?.IsService(typeof(IOutboxBacklog))
+            == true)
+        {
+            node.Options.RequireStore("An outbox", topic: null);
+        }
+    }
+
     private static async Task<IEnumerable<PendingWork>> FindDueAsync(
         GossipNode node, IServiceProvider services, CancellationToken stop)
     {

@@ -19,6 +19,11 @@ internal static class StartPreparations
     public static Task BeginAll(
         IServiceCollection registrations, IServiceProvider services, Type starter)
     {
+        if (HostInspection.IsActive)
+        {
+            return Task.CompletedTask;
+        }
+
         var plain = registrations.Where(each => !each.IsKeyedService).ToList();
         var preparations =
             plain.Select(each => each.ImplementationInstance).OfType<StartPreparation>().ToList();

@@ -6,6 +6,8 @@ namespace Gossip.Actors;
 /// </summary>
 internal readonly record struct ChosenOptions(bool Listen, bool Cluster)
 {
+    public bool NullDatabase { get; init; }
+
     public bool Equals(ChosenOptions other) => true;
 
     public override int GetHashCode() => 0;

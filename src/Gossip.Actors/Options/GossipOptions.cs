@@ -91,7 +91,11 @@ public sealed record GossipOptions
     /// port, and <see cref="Cluster"/> is false.
     /// </summary>
     // It precedes those two, because the binder of .NET reads each option and sets it again.
-    public string? SharedDatabase { get; init; }
+    public string? SharedDatabase
+    {
+        get;
+        init => (field, _chosen) = (value, _chosen with { NullDatabase = value is null });
+    }
 
     /// <summary>
     /// The service to which this instance's seat belongs. Only instances with the same name take
@@ -118,9 +122,16 @@ public sealed record GossipOptions
     public string? NodeName { get; init; }
 
     /// <summary>
-    /// Directory for the key, the store and the lock. Null: all is in memory, and lost at the end.
+    /// Directory for the key, the store and the lock. A node with neither a directory nor a
+    /// database refuses what needs a store, unless it has <see cref="AllowInMemory"/>.
     /// </summary>
     public string? DataDirectory { get; init; }
+
+    /// <summary>
+    /// Whether a node with neither a directory nor a database keeps everything in memory, and loses
+    /// it when it stops. In a configuration, set <c>DataDirectory</c> to <c>none</c> instead.
+    /// </summary>
+    public bool AllowInMemory { get; init; }
 
     /// <summary>
     /// Whether the node's data is deleted when the node is replaced, as in a container without a
@@ -254,7 +265,11 @@ public sealed record GossipOptions
     /// actors' state. The password belongs in <c>Passfile=…</c> or <c>PGPASSWORD</c>. Null: SQLite
     /// in the data directory.
     /// </summary>
-    public string? Database { get; init; }
+    public string? Database
+    {
+        get;
+        init => (field, _chosen) = (value, _chosen with { NullDatabase = value is null });
+    }
 
     /// <summary>
     /// As <see cref="Database"/>, for the topic actors' snapshots and events alone; several nodes
@@ -460,6 +475,12 @@ public sealed record GossipOptions
     internal IReadOnlyList<Did>? HubsOfSite => Preset == GossipPreset.Site ? JoinOffersFrom : null;
 
     internal bool HasSeat => SharedDatabase is not null;
+
+    /// <summary>Whether a database was set to null, as by a missing connection string.</summary>
+    internal bool HasNullDatabase => _chosen.NullDatabase;
+
+    /// <summary>Whether the node only stands in for that of a host which a tool inspects.</summary>
+    internal bool IsStandIn { get; init; }
 
     /// <summary>Whether the node listens on any free port if its default one is taken.</summary>
     internal bool MayChangePort => HasSeat && !_chosen.Listen;

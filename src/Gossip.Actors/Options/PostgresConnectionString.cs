@@ -23,6 +23,8 @@ internal static partial class PostgresConnectionString
 
     private const string NoHost = "must specify the server with Host=…";
 
+    private const string Empty = "the connection string is empty, but " + NoHost;
+
     private const string HiddenError = "has an unknown key or an invalid value, which is not shown "
         + "because it may be part of the password; put quotes around a password with a semicolon";
 
@@ -54,7 +56,7 @@ internal static partial class PostgresConnectionString
                 : Parse(text) switch
                 {
                     { Password: not null } => HasPassword,
-                    { Host: null or "" } => NoHost,
+                    { Host: null or "" } => string.IsNullOrWhiteSpace(text) ? Empty : NoHost,
                     _ => null,
                 };
         }
@@ -69,7 +71,9 @@ internal static partial class PostgresConnectionString
     {
         try
         {
-            return Parse(text).Host is null or "" ? NoHost : null;
+            return string.IsNullOrWhiteSpace(text) ? Empty
+                : Parse(text).Host is null or "" ? NoHost
+                : null;
         }
         catch (ArgumentException e)
         {

@@ -27,7 +27,7 @@ internal class HostBridge(IHostedPart part) : IHostedLifecycleService
     public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     public Task StartedAsync(CancellationToken cancellationToken) =>
-        part.OpenAsync(cancellationToken);
+        HostInspection.IsActive ? Task.CompletedTask : part.OpenAsync(cancellationToken);
 
     public Task StoppingAsync(CancellationToken cancellationToken) =>
         part.FinishAsync(cancellationToken);

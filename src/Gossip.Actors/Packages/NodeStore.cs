@@ -5,6 +5,16 @@ namespace Gossip.Actors.Packages;
 /// <summary>Tells a package how its node stores messages, and within which limits.</summary>
 internal static class NodeStore
 {
+    /// <summary>Refuses a node that has no store, unless it is in memory on purpose.</summary>
+    /// <param name="node">The package's node.</param>
+    /// <param name="feature">What needs the store, as the subject of a sentence.</param>
+    /// <exception cref="GossipException">no-store.</exception>
+    public static void Require(GossipNode node, string feature) =>
+        node.Options.RequireStore(feature, topic: null);
+
+    /// <summary>Whether the store is on a disk that does not last.</summary>
+    public static bool HasEphemeralDisk(GossipNode node) => node.Options.EphemeralDisk;
+
     /// <summary>Whether the store is in memory, or on a disk that does not last.</summary>
     public static bool IsEphemeral(GossipNode node) =>
         node.StoreFeatures.IsInMemory || node.Options.EphemeralDisk;

@@ -11,11 +11,6 @@ internal static partial class Log
     public static partial void NodeStarted(
         this ILogger logger, string did, string address, string store);
 
-    [LoggerMessage(764, LogLevel.Warning,
-        "This node has no data directory, so its key and its copy of all messages are lost when "
-        + "the process ends. To keep them, set data-directory (DataDirectory).")]
-    public static partial void NothingIsKept(this ILogger logger);
-
     [LoggerMessage(101, LogLevel.Information,
         "The node is starting and has opened {carried} of {all} topics.")]
     public static partial void Starting(this ILogger logger, int carried, int all);

@@ -34,7 +34,7 @@ internal static class ErrorCodes
                 + "message-id-conflict mqtt-node-unreachable "
                 + "dead-letter-unavailable group-in-use "
                 + "latest-full latest-incomplete latest-topic-conflict "
-                + "force-required removal-refused topic-in-memory topic-in-use "
+                + "force-required no-store removal-refused topic-in-memory topic-in-use "
                 + "entity-newer entity-topic group-joined groups-too-many "
                 + "erase-refused key-conflict key-given log-full peer-alive peer-self "
                 + "position-ahead skip-refused store-named subscription-taken topic-exists "

@@ -13,10 +13,10 @@ internal static partial class OutboxLog
         : failure.GetBaseException().Message;
 
     [LoggerMessage(900, LogLevel.Warning,
-        "The outbox of {context} deletes a row when the only copy of its message is in memory, "
-        + "or on an ephemeral disk. Give the node a DataDirectory that lasts or a database, or set "
+        "The outbox of {context} deletes a row when the only copy of its message is on an "
+        + "ephemeral disk. Give the node a DataDirectory that lasts or a database, or set "
         + "DbOutboxOptions.Acks to wait for a peer.")]
-    public static partial void OnlyCopyInMemory(this ILogger logger, string context);
+    public static partial void OnlyCopyIsEphemeral(this ILogger logger, string context);
 
     [LoggerMessage(903, LogLevel.Warning,
         "The outbox of {context} will retry {count} row(s) for '{topic}', beginning with row "

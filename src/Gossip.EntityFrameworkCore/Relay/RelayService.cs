@@ -64,9 +64,9 @@ internal sealed class RelayService(
             return;
         }
 
-        if (outbox.Options.Acks == Acks.Local && NodeStore.IsEphemeral(node))
+        if (outbox.Options.Acks == Acks.Local && NodeStore.HasEphemeralDisk(node))
         {
-            outbox.Logger.OnlyCopyInMemory(outbox.Name);
+            outbox.Logger.OnlyCopyIsEphemeral(outbox.Name);
         }
 
         using var meter = outbox.Monitor.CreateMeter();

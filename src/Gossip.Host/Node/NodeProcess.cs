@@ -150,7 +150,8 @@ internal static class NodeProcess
         try
         {
             node = await GossipNode.StartAsync(
-                LanDiscovery.Decide(settings.Options),
+                // Every role has a default directory, so a node is in memory only on request.
+                LanDiscovery.Decide(settings.Options) with { AllowInMemory = true },
                 new()
                 {
                     IsSecretNew = SecretFile.Prepare(settings.Options, logs),

@@ -36,6 +36,7 @@ internal sealed class TestHost(HostNetwork network, int number, Task<GossipNode>
             Database = null,
             ActorDatabase = null,
             DataDirectory = null,
+            AllowInMemory = true,
             KeyPassphraseFile = null,
             AdmitInvited = null,
             Members = [],

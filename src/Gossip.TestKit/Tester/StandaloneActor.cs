@@ -23,7 +23,7 @@ internal sealed class StandaloneActor : IAsyncDisposable
 
     /// <summary>The first failure ends a delivery, so that a handler runs once for each.</summary>
     private static readonly GossipOptions NodeOptions =
-        new() { Sizes = new() { ActorFailuresMax = 1 } };
+        new() { AllowInMemory = true, Sizes = new() { ActorFailuresMax = 1 } };
 
     private static readonly StopPlan Plan = new(2 * Deadline.Default);
 

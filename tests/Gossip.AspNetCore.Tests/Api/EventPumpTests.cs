@@ -22,7 +22,7 @@ public sealed class EventPumpTests
         await using var node = await GossipNode.StartAsync(
             new()
             {
-                DataDirectory = null,
+                AllowInMemory = true,
                 Listen = null,
                 Topics = [new("news")],
                 Sizes = new() { EventsMax = 4 },

@@ -39,7 +39,13 @@ internal sealed class Application : IAsyncDisposable
     }
 
     public static GossipOptions Options =>
-        new() { Network = RigDefaults.Network, Listen = null, Topics = [new TopicName("news")] };
+        new()
+        {
+            Network = RigDefaults.Network,
+            Listen = null,
+            Topics = [new TopicName("news")],
+            AllowInMemory = true,
+        };
 
     public WebApplication App { get; }
 

@@ -24,7 +24,8 @@ internal sealed class IdleTopics : ICase
         foreach (var (kind, use) in Kinds)
         {
             await using var node = await GossipNode.StartAsync(
-                new() { Listen = null, Cluster = false }, NullLoggerFactory.Instance,
+                new() { Listen = null, Cluster = false, AllowInMemory = true },
+                NullLoggerFactory.Instance,
                 TimeProvider.System);
             var empty = GC.GetTotalMemory(forceFullCollection: true);
             foreach (var topic in Enumerable.Range(0, topics).Select(number => $"topic-{number}"))

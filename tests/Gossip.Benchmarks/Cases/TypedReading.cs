@@ -16,7 +16,7 @@ internal sealed class TypedReading : ICase
     public async Task RunAsync(Settings settings, Report report)
     {
         await using var node = await GossipNode.StartAsync(
-            new GossipOptions { Listen = null, Cluster = false },
+            new GossipOptions { Listen = null, Cluster = false, AllowInMemory = true },
             new GossipDependencies { Messages = new MessageTypes().Add<Order>("order") },
             NullLoggerFactory.Instance, TimeProvider.System, default);
         var count = settings.Count ?? Messages;

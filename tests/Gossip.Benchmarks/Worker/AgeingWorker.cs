@@ -26,7 +26,7 @@ internal sealed class AgeingWorker : WorkerLoop
     public static string[] Operations { get; } = ["round", "health", "metrics", "topics"];
 
     public static GossipOptions Options { get; } =
-        new() { Network = NodeWorker.Network, Topics = [NodeWorker.Topic] };
+        new() { Network = NodeWorker.Network, Topics = [NodeWorker.Topic], AllowInMemory = true };
 
     private static string Topic => NodeWorker.Topic.Value;
 

@@ -60,7 +60,8 @@ internal sealed class MqttConnectionTarget : Target
         public static async Task<Server> StartAsync()
         {
             var node = await GossipNode.StartAsync(
-                new() { Listen = null }, NullLoggerFactory.Instance, TimeProvider.System, default);
+                new() { Listen = null, AllowInMemory = true },
+                NullLoggerFactory.Instance, TimeProvider.System, default);
             var listener = await MqttListener.StartAsync(
                 node, new() { Listen = ["127.0.0.1:0"], KeepBytes = 16 << 20 });
             var echoes = Channel.CreateUnbounded<bool>();

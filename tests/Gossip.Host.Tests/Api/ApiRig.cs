@@ -42,6 +42,7 @@ internal sealed class ApiRig : IAsyncDisposable
         logs ??= NullLoggerFactory.Instance;
         var options = new GossipOptions
         {
+            AllowInMemory = true,
             Network = RigDefaults.Network,
             Listen = listen,
             Topics = [new TopicName("news")],

@@ -17,7 +17,8 @@ public sealed class ApiTls12Tests : IDisposable
     public async Task With_the_setting_the_API_takes_TLS_1_2_but_only_with_AEAD()
     {
         var http = GuardedNode.Settings(_folder);
-        var options = new GossipOptions { Listen = null, TlsVersion = TlsVersion.Any };
+        var options =
+            new GossipOptions { Listen = null, TlsVersion = TlsVersion.Any, AllowInMemory = true };
         await using var node = await GossipNode.StartAsync(
             options, NullLoggerFactory.Instance, TimeProvider.System, default);
         await using var server = await ApiServer.StartAsync(

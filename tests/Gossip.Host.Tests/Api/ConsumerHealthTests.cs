@@ -16,7 +16,7 @@ public sealed class ConsumerHealthTests
     {
         using var deadline = new CancellationTokenSource(GossipProcess.Deadline);
         var (logs, time, stop) = (NullLoggerFactory.Instance, TimeProvider.System, deadline.Token);
-        var options = new GossipOptions { Listen = null, Cluster = false };
+        var options = new GossipOptions { Listen = null, Cluster = false, AllowInMemory = true };
         await using var node = await GossipNode.StartAsync(options, logs, time, stop);
         await using var api = await ApiServer.StartAsync(
             node, new(options, "127.0.0.1:0"), logs, time, stop);

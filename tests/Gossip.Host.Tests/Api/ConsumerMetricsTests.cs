@@ -18,6 +18,7 @@ public sealed class ConsumerMetricsTests
     {
         var options = new GossipOptions
         {
+            AllowInMemory = true,
             Listen = "127.0.0.1:0",
             Topics = [new("empty"), new("small"), new("large")],
             Sizes = new() { MetricSeriesMax = 1 },

@@ -113,7 +113,7 @@ public sealed class ReloadedFileTests : IDisposable
     {
         var (old, renewed) = (PairFor("old.example"), PairFor("new.example"));
         UpdateSecret(("api.crt", old.Certificate), ("api.key", old.Key));
-        var options = new GossipOptions { Listen = null };
+        var options = new GossipOptions { Listen = null, AllowInMemory = true };
         var http = new ApiSettings
         {
             Certificate = Path.Combine(_folder, "api.crt"),
@@ -263,7 +263,7 @@ public sealed class ReloadedFileTests : IDisposable
     public async Task A_token_that_is_revoked_during_the_start_never_works()
     {
         PrivateFile.Write(Tokens, LineOf("one") + LineOf("two"), replaces: true);
-        var options = new GossipOptions { Listen = null };
+        var options = new GossipOptions { Listen = null, AllowInMemory = true };
         await using var server = new ApiServer(
             new(options, "127.0.0.1:0") { Http = new() { Tokens = Tokens } }, _log, _time);
         await using var node =

@@ -19,6 +19,7 @@ internal static partial class MetricSurface
     /// <summary>Some metrics exist only on a node with a listener, trust and a quota.</summary>
     private static readonly GossipOptions Options = new()
     {
+        AllowInMemory = true,
         Listen = "127.0.0.1:0",
         Cluster = false,
         Topics = [new("news")],

@@ -213,6 +213,7 @@ public sealed partial class ReferenceTests
     private static IEnumerable<string> Knobs(Type type, string prefix) =>
         type.GetProperties(BindingFlags.Public | BindingFlags.Instance)
             .Where(property => property.Name != nameof(GossipOptions.BootstrapSection))
+            .Where(property => property.Name != nameof(GossipOptions.AllowInMemory))
             .SelectMany(property =>
                 property.PropertyType.Name.EndsWith("Options", StringComparison.Ordinal)
                 || property.PropertyType == typeof(MqttFilters)

@@ -77,7 +77,7 @@ public sealed class ShardingTests
                 .WithClustering(new() { SplitBrainResolver = null }),
             new()
             {
-                DataDirectory = null,
+                AllowInMemory = true,
                 Listen = "127.0.0.1:0",
                 Bootstrap = seed is null ? [] : [NodeOf(seed).Address!],
             }));

@@ -17,7 +17,7 @@ public sealed class ServiceOrderTests
     public async Task A_listener_runs_after_the_services_before_it_and_before_those_after_it()
     {
         var builder = Microsoft.Extensions.Hosting.Host.CreateEmptyApplicationBuilder(null);
-        builder.Services.AddGossip(new GossipOptions { Listen = null });
+        builder.Services.AddGossip(new GossipOptions { Listen = null, AllowInMemory = true });
         builder.Services.AddSingleton<IHostedService, Witness>();
         builder.Services.AddGossipMqtt(new MqttOptions { Listen = ["127.0.0.1:0"] });
         builder.Services.AddSingleton<IHostedService, Witness>();

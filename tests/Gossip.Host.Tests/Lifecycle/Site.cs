@@ -44,6 +44,7 @@ internal sealed class Site(string? database) : IDisposable
     public GossipOptions PeerOptions => CommonOptions with
     {
         ApplicationName = "peer",
+        AllowInMemory = true,
         Listen = "127.0.0.1:0",
         Topics = [new(EventTopic)],
     };

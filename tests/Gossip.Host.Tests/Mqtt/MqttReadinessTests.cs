@@ -19,7 +19,13 @@ public sealed class MqttReadinessTests
     {
         var logs = NullLoggerFactory.Instance;
         var time = TimeProvider.System;
-        var options = new GossipOptions { Network = "test", Listen = null, Cluster = false };
+        var options = new GossipOptions
+        {
+            Network = "test",
+            Listen = null,
+            Cluster = false,
+            AllowInMemory = true,
+        };
         var settings = new Settings(options, "127.0.0.1:0")
         {
             Mqtt = new() { Listen = [new("mqtt", new(IPAddress.Loopback, 0))], Acks = acks },

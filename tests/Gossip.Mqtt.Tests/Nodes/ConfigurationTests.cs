@@ -143,6 +143,7 @@ public sealed class ConfigurationTests : IDisposable
         builder.Services.AddSingleton<ILoggerFactory>(logs);
         builder.Services.AddGossip(new GossipOptions
         {
+            AllowInMemory = true,
             Listen = null,
             Discovery = new() { Multicast = MulticastMode.Off },
         });
@@ -160,7 +161,7 @@ public sealed class ConfigurationTests : IDisposable
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Configuration.AddCommandLine(
         [
-            "Gossip:Listen=none", "Gossip:Discovery:Multicast=off",
+            "Gossip:Listen=none", "Gossip:DataDirectory=none", "Gossip:Discovery:Multicast=off",
             "Gossip:Mqtt:Listen=127.0.0.1:0", "Gossip:Mqtt:StartTimeout=100 ms",
             "Gossip:Mqtt:ConnectTimeout=5 m", .. mqtt.Select(setting => $"Gossip:Mqtt:{setting}"),
         ]);

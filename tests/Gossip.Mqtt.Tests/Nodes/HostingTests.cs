@@ -107,6 +107,7 @@ public sealed class HostingTests
         builder.Services.AddGossipMqtt(Brokers.Defaults);
         builder.Services.AddGossip(new GossipOptions
         {
+            AllowInMemory = true,
             Listen = null,
             Discovery = new() { Multicast = MulticastMode.Off },
         });

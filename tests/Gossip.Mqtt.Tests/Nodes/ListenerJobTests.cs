@@ -33,7 +33,7 @@ public sealed partial class ListenerJobTests
         using var log = new LoggedWarnings();
         var faults = new Faults();
         await using var node = await GossipNode.StartAsync(
-            new GossipOptions { Listen = null, DataDirectory = null, Cluster = false },
+            new GossipOptions { Listen = null, AllowInMemory = true, Cluster = false },
             new GossipDependencies { DecorateJob = faults.Decorate }, log, TimeProvider.System,
             CancellationToken.None);
         await using var files = new AccessRig();

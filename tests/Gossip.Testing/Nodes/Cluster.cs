@@ -70,7 +70,7 @@ internal sealed class Cluster(MemoryNetwork? memory = null, bool onDisk = true) 
                 AcksTimeout = Deadline,
             },
         };
-        options = Tune(name, with is null ? options : with(options));
+        options = Tune(name, with is null ? options : with(options)) with { AllowInMemory = true };
         var parts = new GossipDependencies
         {
             Akka = Akka,

@@ -44,6 +44,7 @@ internal static class FleetNodes
         Network = hubs is [var first, ..] ? first.Options.Network : RigDefaults.Network,
         Times = WithLongLinkLimits(GossipOptions.Site.Times),
         Listen = null,
+        AllowInMemory = true,
         Bootstrap = [.. hubs.Select(hub => hub.Address!)],
         JoinOffersFrom = [.. hubs.Select(hub => hub.Did)],
     };

@@ -128,7 +128,7 @@ public sealed class OutboxTests : IDisposable
     public async Task An_outbox_runs_in_the_own_system_of_AddGossip()
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
-        builder.Services.AddGossip(new GossipOptions { Listen = null })
+        builder.Services.AddGossip(new GossipOptions { Listen = null, AllowInMemory = true })
             .WithParts(_ => new() { Akka = Hocon("SQLite.MS", Connection) })
             .WithOutbox(Options(envelope => envelope.Event is "a2"
                 ? throw new InvalidOperationException("a2 cannot be mapped")

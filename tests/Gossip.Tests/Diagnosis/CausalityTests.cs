@@ -89,7 +89,8 @@ public sealed class CausalityTests
     public async Task The_injected_reader_orders_a_batch_and_explains_wrong_arguments()
     {
         var builder = Host.CreateEmptyApplicationBuilder(new());
-        builder.Services.AddGossip(new GossipOptions { Listen = "127.0.0.1:0" });
+        builder.Services.AddGossip(
+            new GossipOptions { Listen = "127.0.0.1:0", AllowInMemory = true });
         using var host = builder.Build();
         var reader = host.Services.GetRequiredService<ICausalityReader>();
         await host.StartAsync();

@@ -219,7 +219,7 @@ public sealed class SiteValuesTests : IAsyncLifetime
     public async Task Applications_inject_the_values_and_a_watch_ends_when_the_hub_begins_to_stop()
     {
         using var office = Build(
-            GossipOptions.Hub with { Listen = "127.0.0.1:0" },
+            GossipOptions.Hub with { Listen = "127.0.0.1:0", AllowInMemory = true },
             gossip => gossip.AddSiteValues<string>(Readings));
         await office.StartAsync();
         var hub = office.Services.GetRequiredService<GossipNode>();

@@ -370,7 +370,7 @@ public sealed class ConsumerGroupTests
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Services.AddGossipNode().AddSingleton(_rig).AddAkka("shop", akka => akka
-            .WithGossip(new GossipOptions { Listen = null }, gossip => gossip
+            .WithGossip(new GossipOptions { Listen = null, AllowInMemory = true }, gossip => gossip
                 .AddMessage<Placed>("placed")
                 .AddMessage<Canceled>("canceled")
                 .PartitionBy<Placed>(order => order.Customer))

@@ -153,7 +153,7 @@ public sealed class HandlerShutdownTests
     /// <summary>Starts a host with Akka.Hosting or, without HOCON, with AddGossip.</summary>
     private async Task<IHost> StartAsync(string? hocon, GossipTimeoutOptions times, int hostSeconds)
     {
-        var options = new GossipOptions { Listen = null, Times = times };
+        var options = new GossipOptions { Listen = null, Times = times, AllowInMemory = true };
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Services.AddSingleton<ILoggerFactory>(_warnings).Configure<HostOptions>(
             host => host.ShutdownTimeout = TimeSpan.FromSeconds(hostSeconds));

@@ -13,7 +13,7 @@ public sealed class MiddlewareTests
 {
     private const string Topic = "ordering/orders";
 
-    private static readonly GossipOptions Alone = new() { Listen = null };
+    private static readonly GossipOptions Alone = new() { Listen = null, AllowInMemory = true };
     private static readonly GossipRequestOptions Patient = new()
     {
         Timeout = TimeSpan.FromMinutes(5),

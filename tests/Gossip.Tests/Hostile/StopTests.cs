@@ -22,6 +22,7 @@ public sealed class StopTests
         var signer = new SlowSigner(keys, ready);
         var options = new GossipOptions
         {
+            AllowInMemory = true,
             Listen = null,
             Discovery = new() { Exchange = false },
             Topics = [Cluster.Topic],

@@ -169,7 +169,8 @@ public sealed class IdleTests
         var (clock, builder) = (new TestClock(), Host.CreateEmptyApplicationBuilder(new()));
         builder.Services.AddSingleton<TimeProvider>(clock).AddGossipNode().AddAkka(
             "shop",
-            akka => akka.WithGossip(new GossipOptions { Listen = null, Cluster = false })
+            akka => akka.WithGossip(
+                new GossipOptions { Listen = null, Cluster = false, AllowInMemory = true })
                 .WithRecurringMessage("job", "@yearly", "news", at => $"{at.Day}"));
         using var host = builder.Build();
         await host.StartAsync();

@@ -302,7 +302,8 @@ public sealed class LatestValuesTests
     public async Task The_values_can_be_injected_and_have_metrics()
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
-        builder.Services.AddGossip(new GossipOptions { Listen = null, Cluster = false })
+        builder.Services.AddGossip(
+            new GossipOptions { Listen = null, Cluster = false, AllowInMemory = true })
             .AddMessage<Price>("price").AddLatest<Price>("prices").AddLatest<Price>("offers");
         using var host = builder.Build();
         var prices = host.Services.GetRequiredService<ILatestValues<Price>>();

@@ -127,8 +127,8 @@ public sealed class GrowthCostTests
     }
 
     private static Task<GossipNode> StartAsync(GossipOptions options) => GossipNode.StartAsync(
-        options with { Listen = null, Cluster = false }, NullLoggerFactory.Instance,
-        TimeProvider.System);
+        options with { Listen = null, Cluster = false, AllowInMemory = true },
+        NullLoggerFactory.Instance, TimeProvider.System);
 
     /// <summary>Counts a second call, because the first also initializes things.</summary>
     private static long Allocated(Action action)

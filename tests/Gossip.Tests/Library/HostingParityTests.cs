@@ -13,7 +13,7 @@ namespace Gossip.Tests.Library;
 [Slow]
 public sealed class HostingParityTests
 {
-    private static readonly GossipOptions Options = new() { Listen = null };
+    private static readonly GossipOptions Options = new() { Listen = null, AllowInMemory = true };
 
     /// <summary>The reverse holds because <c>WithGossip</c> passes the builder itself.</summary>
     [Fact]

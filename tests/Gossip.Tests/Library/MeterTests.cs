@@ -54,6 +54,6 @@ public sealed class MeterTests
     }
 
     private static Task<GossipNode> StartAsync() => GossipNode.StartAsync(
-        new() { Network = "test", Listen = null, Topics = [Topic] },
+        new() { Network = "test", Listen = null, Topics = [Topic], AllowInMemory = true },
         NullLoggerFactory.Instance, TimeProvider.System, default);
 }

@@ -216,5 +216,6 @@ public sealed class SpanTests : IDisposable
 
     private static Task<GossipNode> StartAsync(LoggedWarnings? logs = null) =>
         GossipNode.StartAsync(
-            new() { Topics = [Topic], Listen = null }, logs ?? new(), TimeProvider.System, default);
+            new() { Topics = [Topic], Listen = null, AllowInMemory = true },
+            logs ?? new(), TimeProvider.System, default);
 }

@@ -58,6 +58,7 @@ public sealed class TracingTests
     private static Task<GossipNode> StartAsync(string[] bootstrap) => GossipNode.StartAsync(
         new()
         {
+            AllowInMemory = true,
             Network = RigDefaults.Network,
             Listen = "127.0.0.1:0",
             Bootstrap = bootstrap,

@@ -74,7 +74,8 @@ public sealed partial class LifecyclePageTests
         NodeLifecycle lifecycle);
 
     private static Task<GossipNode> StartAsync() => GossipNode.StartAsync(
-        new() { Listen = null }, NullLoggerFactory.Instance, TimeProvider.System);
+        new() { Listen = null, AllowInMemory = true },
+        NullLoggerFactory.Instance, TimeProvider.System);
 
     private static IEnumerable<(string Stage, string Last)> RowsOf(string heading)
     {

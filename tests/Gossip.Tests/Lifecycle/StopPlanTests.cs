@@ -33,7 +33,7 @@ public sealed partial class StopPlanTests
         Assert.Equal(handlers, times.StopPlan.Handlers.TotalSeconds);
         Assert.Equal(handlers, times.StopPlan.TopicActorHandlers.TotalSeconds);
         Assert.Equal(leave, times.StopPlan.LeaveTime(StopPlan.Default).TotalSeconds);
-        Assert.Empty(new GossipOptions { Times = times }.Refusals());
+        Assert.Empty(new GossipOptions { Times = times, AllowInMemory = true }.Refusals());
     }
 
     [Fact]

@@ -114,18 +114,17 @@ public sealed class AbsentPeerTests : IAsyncLifetime
         Assert.Matches(@"for \d+ s\.", await LoggedAsync($"Peer shop ({shop.Did}) has been"));
         await _cluster.StartAsync("shop", null, hub);
         Assert.Matches(@"for \d+ s\.", await LoggedAsync($"Peer shop ({shop.Did}) is in sync"));
-        Assert.Empty(_log.With("no data directory"));
     }
 
     [Fact]
-    public async Task The_start_logs_both_addresses_and_warns_without_a_data_directory()
+    public async Task The_start_logs_both_addresses_and_no_warning_of_memory_on_purpose()
     {
         await _cluster.StartAsync(
             "hub", o => o with { DataDirectory = null, Advertise = "hub.invalid:7" });
 
         Assert.Matches(
             @"127\.0\.0\.1:\d+ \(advertised as hub\.invalid:7\)", await LoggedAsync("listens on"));
-        Assert.Single(_log.With("no data directory"));
+        Assert.Empty(_log.With("no data directory"));
     }
 
     [Fact]

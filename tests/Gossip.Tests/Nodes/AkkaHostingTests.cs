@@ -115,6 +115,7 @@ public sealed class AkkaHostingTests
 
     private static GossipOptions OptionsOf(params string[] bootstrap) => new()
     {
+        AllowInMemory = true,
         Network = RigDefaults.Network,
         Listen = "127.0.0.1:0",
         Bootstrap = bootstrap,

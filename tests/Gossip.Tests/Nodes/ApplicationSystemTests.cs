@@ -109,7 +109,7 @@ public sealed class ApplicationSystemTests
     public async Task A_system_without_the_configuration_of_the_setup_is_refused()
     {
         await using var setup = await GossipSetup.PrepareAsync(
-            new() { Listen = null }, new(), TimeProvider.System, default);
+            new() { Listen = null, AllowInMemory = true }, new(), TimeProvider.System, default);
         using var system = ActorSystem.Create(
             "app", BootstrapSetup.Create().WithConfig(Quiet).And(setup));
         var refusal = await RefusedAsync(system);

@@ -79,7 +79,8 @@ public sealed class DeferredJoinTests : IAsyncLifetime
                 : job,
         };
         await using var node = await GossipNode.StartAsync(
-            new() { Listen = null }, parts, new LoggedWarnings(), TimeProvider.System);
+            new() { Listen = null, AllowInMemory = true },
+            parts, new LoggedWarnings(), TimeProvider.System);
         _store.Fail(hangs: false);
         await node.PublishAsync(Live, "ours");
         _store.Recover();

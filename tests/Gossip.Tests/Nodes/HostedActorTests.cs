@@ -17,7 +17,8 @@ namespace Gossip.Tests.Nodes;
 [Row("G9")]
 public sealed class HostedActorTests
 {
-    private static GossipOptions Alone => new() { Listen = null, Network = RigDefaults.Network };
+    private static GossipOptions Alone =>
+        new() { Listen = null, Network = RigDefaults.Network, AllowInMemory = true };
 
     [Fact]
     public async Task An_actor_can_be_injected_has_its_own_scope_and_shows_in_the_health_check()

@@ -22,6 +22,7 @@ public sealed class HostedServicesTests : IDisposable
     public HostedServicesTests()
     {
         _builder.Logging.SetMinimumLevel(LogLevel.Warning).AddProvider(new Provider(_log));
+        _builder.Configuration["Gossip:DataDirectory"] = "none";
         _builder.Configuration["Gossip:Listen"] = "none";
         _builder.Configuration["Gossip:Network"] = "shop";
     }
@@ -115,6 +116,7 @@ public sealed class HostedServicesTests : IDisposable
             .WithActors(async (system, _, resolver) => receipt = await system
                 .ActorOf(resolver.Props<Forwarder>()).Ask<PublishReceipt>("early", Deadline))
             .AddHocon("gossip { listen = null, network = hocon }", HoconAddMode.Prepend)
+            .AddHocon("gossip.data-directory = null", HoconAddMode.Prepend)
             .WithGossip(gossip => gossip.WithDefaults(GossipOptions.LowResource)));
         using var host = _builder.Build();
         await host.StartAsync();
@@ -168,7 +170,7 @@ public sealed class HostedServicesTests : IDisposable
     public async Task A_node_that_the_application_starts_itself_is_not_waited_for()
     {
         var setup = await GossipSetup.PrepareAsync(
-            new() { Listen = null }, new(), TimeProvider.System, default);
+            new() { Listen = null, AllowInMemory = true }, new(), TimeProvider.System, default);
         AddAkka(akka => akka.AddSetup(setup).AddHocon(setup.Config, HoconAddMode.Append));
         using var host = _builder.Build();
         await host.StartAsync();
@@ -193,7 +195,7 @@ public sealed class HostedServicesTests : IDisposable
         bool hasPublisher)
     {
         _builder.Services.AddHostedService<StopWitness>();
-        _builder.Services.AddGossip(new GossipOptions { Listen = null });
+        _builder.Services.AddGossip(new GossipOptions { Listen = null, AllowInMemory = true });
         using var host = _builder.Build();
         await host.StartAsync();
         _ = host.Services.GetRequiredService(
@@ -225,7 +227,7 @@ public sealed class HostedServicesTests : IDisposable
     {
         _builder.Configuration["GOSSIP_DATA_DIRECTORY"] = "data";
         _builder.Services.AddAkka("app", akka => (hasOptions
-                ? akka.WithGossip(new() { Listen = null }, new())
+                ? akka.WithGossip(new() { Listen = null, AllowInMemory = true }, new())
                 : akka.WithGossip(Section))
             .AddHocon("akka.loglevel = OFF\ngossip.topics = [orders]", HoconAddMode.Prepend));
         using var host = _builder.Build();

@@ -118,6 +118,7 @@ public sealed class LostPastTests
     private static Task<GossipNode> StartAsync(GossipDependencies parts) => GossipNode.StartAsync(
         new()
         {
+            AllowInMemory = true,
             Listen = null,
             Cluster = false,
             Topics = [Cluster.Topic],

@@ -54,6 +54,7 @@ public sealed class ManyTopicsTests
         await using var node = await GossipNode.StartAsync(
             new()
             {
+                AllowInMemory = true,
                 Network = "test",
                 Listen = null,
                 Cluster = false,
@@ -77,6 +78,7 @@ public sealed class ManyTopicsTests
         await using var node = await GossipNode.StartAsync(
             new()
             {
+                AllowInMemory = true,
                 Network = "test",
                 Listen = null,
                 Cluster = false,

@@ -287,6 +287,7 @@ public sealed class MembersOnlyTests : IAsyncLifetime
         options = options with
         {
             Network = RigDefaults.Network,
+            AllowInMemory = true,
             Listen = "127.0.0.1:0",
             Topics = [Cluster.Topic],
             Times = RigDefaults.Times,

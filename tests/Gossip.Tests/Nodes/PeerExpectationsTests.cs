@@ -36,6 +36,7 @@ public sealed class PeerExpectationsTests : IDisposable
 
     private static readonly GossipOptions Lone = new()
     {
+        AllowInMemory = true,
         Listen = null,
         MembersOnly = false,
         Topics = [Cluster.Topic],

@@ -61,6 +61,7 @@ public sealed class ShutdownHandoverTests : IAsyncLifetime
         var options = Passive(new()
         {
             Network = RigDefaults.Network,
+            AllowInMemory = true,
             Listen = "127.0.0.1:0",
             Bootstrap = [member.Address!],
             Topics = [Cluster.Topic],

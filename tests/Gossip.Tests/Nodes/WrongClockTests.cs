@@ -78,6 +78,7 @@ public sealed class WrongClockTests
         GossipNode.StartAsync(
             new()
             {
+                AllowInMemory = true,
                 Listen = null,
                 Topics = [Cluster.Topic],
                 Retention = new()

@@ -261,6 +261,7 @@ public sealed class HostLifecycleTests : IAsyncLifetime
 
     private GossipOptions OptionsFor(GossipNode? peer) => new()
     {
+        AllowInMemory = true,
         Network = RigDefaults.Network,
         Listen = peer is null ? null : "127.0.0.1:0",
         Bootstrap = peer is null ? [] : [peer.Address!],

@@ -234,7 +234,7 @@ public sealed class RequestTests : IAsyncLifetime
     {
         var builder = Host.CreateEmptyApplicationBuilder(new());
         builder.Services.AddScoped<Desk>()
-            .AddGossip(new GossipOptions { Listen = null, Cluster = false })
+            .AddGossip(new GossipOptions { Listen = null, Cluster = false, AllowInMemory = true })
             .AddMessage<Query>("query").AddMessage<Stock>("stock")
             .WithResponder<Desk, Query, Stock>(Topic);
         using var host = builder.Build();

@@ -122,7 +122,7 @@ public sealed class PostgresConnectionTests(PostgresServer server) : IClassFixtu
         {
             "shared-database" => common with { SharedDatabase = database, Listen = "127.0.0.1:0" },
             "database" => common with { Database = database },
-            _ => common with { ActorDatabase = database },
+            _ => common with { ActorDatabase = database, AllowInMemory = true },
         };
         return await GossipNode.StartAsync(options, parts, log ?? new(), TimeProvider.System);
     }

@@ -36,7 +36,7 @@ public sealed class MigratingTransportTests : TransportTestBase
         GossipNode.StartAsync(
             new()
             {
-                DataDirectory = null,
+                AllowInMemory = true,
                 Listen = listen,
                 Bootstrap = others,
                 Topics = [Cluster.Topic],

@@ -11,7 +11,8 @@ public static class ActorSystemSample
     public static async Task RunAsync(TextWriter output, CancellationToken stop)
     {
         var setup = await GossipSetup.PrepareAsync(
-            new GossipOptions { Listen = "127.0.0.1:0" }, new(), TimeProvider.System, stop);
+            new GossipOptions { Listen = "127.0.0.1:0", AllowInMemory = true },
+            new(), TimeProvider.System, stop);
         var own = ConfigurationFactory.ParseString("akka.loglevel = WARNING");
         var system = ActorSystem.Create("app", BootstrapSetup.Create()
             .WithConfig(own.WithFallback(setup.Config)).And(setup));

@@ -27,6 +27,7 @@ public static class AkkaHostingSample
             })
             .WithGossip(new GossipOptions
             {
+                AllowInMemory = true,
                 Listen = "127.0.0.1:0",
                 Bootstrap = [seed.Address!],
             })

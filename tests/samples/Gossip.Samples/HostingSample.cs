@@ -14,7 +14,7 @@ public static class HostingSample
         var builder = Host.CreateApplicationBuilder();
         builder.Logging.ClearProviders();
         builder.Services.AddSingleton<Words>();
-        builder.Services.AddGossip(new GossipOptions { Listen = null })
+        builder.Services.AddGossip(new GossipOptions { Listen = null, AllowInMemory = true })
             .WithTopicActor<WordCount>("news");
 
         using var host = builder.Build();

@@ -11,7 +11,7 @@ public static class MediatorSample
     public static async Task RunAsync(TextWriter output, CancellationToken stop)
     {
         await using var node = await GossipNode.StartAsync(
-            new GossipOptions { Listen = null },
+            new GossipOptions { Listen = null, AllowInMemory = true },
             new GossipDependencies { Messages = new MessageTypes().Add<Order>("order") },
             NullLoggerFactory.Instance, TimeProvider.System, stop);
         var system = node.System;

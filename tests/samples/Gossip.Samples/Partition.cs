@@ -21,7 +21,7 @@ public sealed class Partition : IPeerSource, IAsyncDisposable
     {
         var partition = new Partition(await Samples.StartAsync(stop));
         partition.Other = await GossipNode.StartAsync(
-            new GossipOptions { Listen = "127.0.0.1:0", MembersOnly = false },
+            new GossipOptions { Listen = "127.0.0.1:0", MembersOnly = false, AllowInMemory = true },
             new GossipDependencies { PeerSources = [partition] },
             NullLoggerFactory.Instance, TimeProvider.System, stop);
         return partition;

@@ -12,7 +12,7 @@ public sealed class PeerSourceSample(string found) : IPeerSource
     {
         await using var other = await Samples.StartAsync(stop);
         await using var node = await GossipNode.StartAsync(
-            new GossipOptions { Listen = "127.0.0.1:0", MembersOnly = false },
+            new GossipOptions { Listen = "127.0.0.1:0", MembersOnly = false, AllowInMemory = true },
             new GossipDependencies { PeerSources = [new PeerSourceSample(other.Address!)] },
             NullLoggerFactory.Instance, TimeProvider.System, stop);
         await node.JoinAsync(Samples.Topic, stop);

@@ -59,6 +59,7 @@ public static class Samples
         var node = await GossipNode.StartAsync(
             new GossipOptions
             {
+                AllowInMemory = true,
                 Listen = "127.0.0.1:0",
                 Bootstrap = [.. bootstrap.Select(other => other.Address!)],
             },

@@ -14,7 +14,7 @@ public static class TypedActorSample
     {
         var topic = new TopicName("orders");
         await using var node = await GossipNode.StartAsync(
-            new GossipOptions { Listen = null, Topics = [topic] },
+            new GossipOptions { Listen = null, Topics = [topic], AllowInMemory = true },
             new GossipDependencies { Messages = new MessageTypes().Add<Order>("order") },
             NullLoggerFactory.Instance, TimeProvider.System, stop);
 

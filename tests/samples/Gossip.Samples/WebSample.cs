@@ -18,7 +18,7 @@ public static class WebSample
         builder.Services.AddGossipNode();
         builder.Services.AddAkka("shop", akka => akka
             .ConfigureLoggers(logs => logs.ClearLoggers().AddLoggerFactory())
-            .WithGossip(new GossipOptions { Listen = "127.0.0.1:0" })
+            .WithGossip(new GossipOptions { Listen = "127.0.0.1:0", AllowInMemory = true })
             .WithReplicatedEntity<Cart>("carts"));
 
         await using var app = builder.Build();

@@ -44,6 +44,7 @@ public class JobTests
         var builder = Host.CreateEmptyApplicationBuilder(new());
         builder.Configuration
             .AddInMemoryCollection([new("Gossip:Bootstrap:0", "127.0.0.1:1")])
+            .AddInMemoryCollection([new("Gossip:DataDirectory", "none")])
             .AddInMemoryCollection([new("Gossip:Bootstrap", "none"), new("Gossip:Listen", "none")]);
         builder.Services.AddSingleton(closed).AddSingleton<TimeProvider>(clock);
         var gossip = builder.Services.AddGossip(builder.Configuration.GetSection("Gossip"));

@@ -41,6 +41,7 @@ public static class GossipOutbox
         IGossipPublisher publisher, OutboxOptions options, Action<string?> report)
     {
         DurableFeature.Outboxes.ThrowIfInMemory(options.Topic);
+        (publisher as GossipNode)?.Options.RequireStore("An outbox for the topic", options.Topic);
         if (RefusalOf(options) is { } refusal)
         {
             throw new ArgumentException(refusal, nameof(options));

@@ -13,6 +13,8 @@ internal sealed record ScheduleParts(
     GossipNode Node, NodeContext Context, NodeFacts Facts, ActionGates Gates,
     SchedulePermissions Permissions)
 {
+    private static readonly PublishOptions Alone = new() { NeedsNoStore = true };
+
     /// <summary>The wait is short, because it delays the next messages.</summary>
     private static readonly PublishOptions WithPeer =
         new() { Acks = Acks.Peers(1), AcksTimeout = TimeSpan.FromSeconds(1) };
@@ -39,5 +41,5 @@ internal sealed record ScheduleParts(
         && Facts.HasCountedPeer(CompanionTopics.SchedulesOf(topic).Id)
         && Facts.HasCountedPeer(topic)
             ? WithPeer
-            : PublishOptions.Default;
+            : Alone;
 }

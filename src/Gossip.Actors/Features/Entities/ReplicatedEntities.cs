@@ -105,6 +105,7 @@ public static class ReplicatedEntities
     private static void Check(GossipNode node, TopicName topic)
     {
         DurableFeature.Entities.ThrowIfInMemory(topic.Value);
+        node.Options.RequireStore("An entity, a kv key or a counter in the topic", topic.Value);
         if (topic.IsPublic && node.DeletesFrom(topic))
         {
             throw new GossipException(

@@ -76,6 +76,7 @@ internal sealed class TopicActors(TopicActorParts parts) : IDisposable
         var (topicName, name, _) = registration;
         TopicActorNames.Check(name);
         DurableFeature.TopicActors.ThrowIfInMemory(topicName.Value);
+        parts.Node.Options.RequireStore("An actor of the topic", topicName.Value);
         var topic = parts.Host.IdOf(topicName);
         if (await parts.Storage.AskAsync(store => LatestHolds.ExistsAsync(topic, store, stop))
             .ConfigureAwait(false))

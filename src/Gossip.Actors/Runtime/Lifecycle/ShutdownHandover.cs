@@ -53,13 +53,6 @@ internal sealed class ShutdownHandover(
         var handover = new ShutdownHandover(
             node, frame.Facts, frame.Topics, frame.Calls, tracer, copies, expectations, groups,
             frame.Lifecycle.Plan);
-        frame.Lifecycle.OnStart(StartStage.Intake, () =>
-        {
-            if (store == StoreLifetime.Process && !expectations.IsStandalone)
-            {
-                node.Logger.NothingIsKept();
-            }
-        });
         frame.Lifecycle.OnStop(StopStage.Handover, async stop =>
         {
             frame.Storage.BeginStop();

@@ -12,7 +12,7 @@ internal static class SetupChecks
     [
         .. MembershipCheck.Run(options),
         .. FleetCheck.Run(options),
-        .. options.HasSeat ? [StorageCheck.OfSeat] : StorageCheck.Run(options.DataDirectory),
+        .. options.HasSeat ? [StorageCheck.OfSeat] : StorageCheck.Run(options),
         .. ClockSyncCheck.Run(time),
     ];
 

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Gossip.Actors;
 using Gossip.Actors.Platform;
 using Gossip.Actors.Storage;
 using Gossip.AspNetCore.Contracts;
@@ -23,13 +24,14 @@ internal static class StorageCheck
         "The key and the messages are in the shared database, so the node needs no disk. This "
         + "check does not connect to the database; a running node is ready only if it can write.");
 
-    public static IEnumerable<Finding> Run(string? directory)
+    public static IEnumerable<Finding> Run(GossipOptions options)
     {
-        if (directory is null)
+        if (options.DataDirectory is not { } directory)
         {
-            return [new(Name, FindingLevel.Warning,
-                "There is no data directory, so the node key and all messages are lost when the "
-                + "node stops. Set data-directory.")];
+            return options.Database is null
+                ? [new(Name, FindingLevel.Ok, "The node has its key and its messages in memory.")]
+                : [new(Name, FindingLevel.Warning,
+                    "The node gets a new key at each start. Set data-directory.")];
         }
 
         var path = Path.GetFullPath(directory);

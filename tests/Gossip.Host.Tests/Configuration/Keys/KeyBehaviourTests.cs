@@ -91,8 +91,9 @@ public sealed class KeyBehaviourTests : IDisposable
     {
         var file = Path.Combine(folder, "node.conf");
         File.WriteAllText(file, Ground + line);
-        return ConfigurationLayers.Read(NodeRole.Seed, file, new Dictionary<string, string>(), [])
-            .Checked().Settings;
+        var settings = ConfigurationLayers
+            .Read(NodeRole.Seed, file, new Dictionary<string, string>(), []).Checked().Settings;
+        return settings with { Options = settings.Options with { AllowInMemory = true } };
     }
 
     private Settings Load(string line) => Load(_folder, line);

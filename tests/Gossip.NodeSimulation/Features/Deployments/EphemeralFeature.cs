@@ -13,5 +13,5 @@ internal sealed class EphemeralFeature : DeploymentFeature
 
     /// <summary>The node warns of an outbox without acks, and of the stop of all nodes.</summary>
     public override bool ExpectsWarning(string name, string text) =>
-        name == "OnlyCopyInMemory" || World.IsFinished;
+        name == "OnlyCopyIsEphemeral" || World.IsFinished;
 }

@@ -19,7 +19,7 @@ public sealed class TopicActorFeedTests()
     public async Task InitializeAsync()
     {
         _node = await GossipNode.StartAsync(
-            new GossipOptions { Topics = [News], Cluster = false, Listen = null },
+            new() { Topics = [News], Cluster = false, Listen = null, AllowInMemory = true },
             NullLoggerFactory.Instance, TimeProvider.System, default);
         await PublishAsync();
         await PublishAsync();

@@ -13,7 +13,7 @@ public static class FleetsPage
     {
         var builder = Host.CreateEmptyApplicationBuilder(new());
         var gossip = builder.Services.AddSingleton(output)
-            .AddGossip(GossipOptions.Hub with { Listen = "127.0.0.1:0" })
+            .AddGossip(GossipOptions.Hub with { Listen = "127.0.0.1:0", AllowInMemory = true })
             .AddMessage<Sale>("sale");
         gossip.WithConsumerGroup<Ledger, Sale>(FleetTopics.AllSites, "ledger");
         gossip.AddMessage<Reading>("reading").AddSiteValues<Reading>("readings");
@@ -24,6 +24,7 @@ public static class FleetsPage
         await using var site = await GossipNode.StartAsync(
             GossipOptions.Site with
             {
+                AllowInMemory = true,
                 Listen = null,
                 Bootstrap = [hub.Address!],
                 JoinOffersFrom = [hub.Did],

@@ -11,6 +11,7 @@ public static class LatestValuesPage
     public static async Task RunAsync(TextWriter output, CancellationToken token)
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Configuration["Gossip:DataDirectory"] = "none";
         builder.Configuration["Gossip:Listen"] = "127.0.0.1:0";
         builder.Services.AddGossip(builder.Configuration.GetSection("Gossip"))
             .AddMessage<Price>("price")

@@ -11,7 +11,7 @@ public static class ManualSample
         await using var peer = await Samples.StartAsync(stop);
         await peer.JoinAsync(new TopicName("ordering/orders"), stop);
         await HostingPage.WithoutHostAsync(
-            new() { Listen = null, Bootstrap = [peer.Address!] },
+            new() { Listen = null, Bootstrap = [peer.Address!], AllowInMemory = true },
             new() { Messages = new MessageTypes().Add<Order>("order") },
             node => EntitiesPage.SendAsync(node, output, stop),
             stop);

@@ -15,7 +15,7 @@ public static class OwnedTopicsPage
     public static async Task RunAsync(TextWriter output, CancellationToken token)
     {
         await using var owner = await GossipNode.StartAsync(
-            new GossipOptions { Listen = "127.0.0.1:0" },
+            new GossipOptions { Listen = "127.0.0.1:0", AllowInMemory = true },
             new GossipDependencies { Messages = new MessageTypes().Add<SalaryPaid>("salary-paid") },
             NullLoggerFactory.Instance, TimeProvider.System, token);
         var payroll = await CreatePayrollAsync(owner, []);
@@ -67,7 +67,12 @@ public static class OwnedTopicsPage
         builder.Configuration.AddInMemoryCollection([new("PayrollTopic", topic)]);
         builder.Services.AddSingleton(Channel.CreateBounded<SalaryPaid>(1));
         var gossip = builder.Services
-            .AddGossip(new GossipOptions { Listen = "127.0.0.1:0", Bootstrap = [ownerAddress] })
+            .AddGossip(new GossipOptions
+            {
+                Listen = "127.0.0.1:0",
+                Bootstrap = [ownerAddress],
+                AllowInMemory = true,
+            })
             .AddMessage<SalaryPaid>("salary-paid");
 
         // The setting is absent until the owner has created the topic.

@@ -14,7 +14,8 @@ public static class TopicActorsPage
     {
         var builder = Host.CreateEmptyApplicationBuilder(new());
         builder.Services.AddSingleton<IMailService>(new PrintedMail(output));
-        var gossip = builder.Services.AddGossip(new GossipOptions { Listen = null });
+        var gossip = builder.Services.AddGossip(
+            new GossipOptions { Listen = null, AllowInMemory = true });
         gossip.AddMessage<Sale>("sale")
             .AddMessage<RevenueChanged>("revenue-changed")
             .WithTopicActor<Sales>("sales", name: "totals");

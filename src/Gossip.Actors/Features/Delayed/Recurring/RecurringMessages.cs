@@ -40,6 +40,7 @@ internal sealed partial class RecurringMessages(ScheduleParts parts, ScheduleTop
     /// <exception cref="GossipException">options-invalid, or an error of a publish.</exception>
     public async Task DeclareAsync(Recurrence declared, CancellationToken stop)
     {
+        _node.Options.RequireStore("A recurring message of the topic", declared.Topic);
         var topic = await _node.UseAsync(declared.Topic, stop).ConfigureAwait(false);
         var runner = new RecurrenceRunner(parts, declared, topic);
         await schedules.OpenAsync(_node.GetTopic(topic)).ConfigureAwait(false);

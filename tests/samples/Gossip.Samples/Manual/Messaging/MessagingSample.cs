@@ -14,6 +14,7 @@ public static class MessagingSample
         var builder = Host.CreateEmptyApplicationBuilder(new());
         builder.Configuration.AddInMemoryCollection(
         [
+            new("Gossip:DataDirectory", "none"),
             new("Gossip:Listen", "127.0.0.1:0"),
             new("Gossip:Times:AcksTimeout", "00:00:00.010"), // This node has no peer to wait for.
         ]);
