@@ -448,11 +448,12 @@ public sealed record GossipOptions
 
     /// <summary>
     /// Whether the peers that this user or root runs on this machine are members. Not by WebSocket:
-    /// a reverse proxy brings the whole world to loopback. Nor with guests, which must stay guests
-    /// on one machine too.
+    /// a reverse proxy brings the whole world to loopback, as does a tunnel from an advertised
+    /// address. Nor with guests, which must stay guests on one machine too.
     /// </summary>
     internal bool TrustsLoopback => !RecognizesMembers
         && Transport != TransportKind.WebSocket && AdmitInvited != true
+        && (Advertise is null || Address.TryParse(Advertise) is { IsOnLoopback: true })
         && (Listen is null ? MembersOnly : Address.TryParse(Listen) is { IsOnLoopback: true });
 
     /// <summary>Whether a peer can prove from anywhere that it is a cluster member.</summary>

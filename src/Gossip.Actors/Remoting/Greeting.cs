@@ -24,6 +24,9 @@ internal sealed record Greeting(AkkaAddress Address, bool IsMember)
     /// </summary>
     public PeerProblem? Problem { get; init; }
 
+    /// <inheritdoc cref="PeerCredentials.ExpectsGuests"/>
+    public bool ExpectsGuests { get; init; }
+
     /// <summary>Milliseconds by which the peer's clock is ahead; null if it sent no time.</summary>
     public long? ClockOffset { get; init; }
 
@@ -172,6 +175,7 @@ internal sealed record Greeting(AkkaAddress Address, bool IsMember)
         return new(address.Remote, isMember)
         {
             Seat = seat,
+            ExpectsGuests = received.ExplainsRefusal,
             ServiceSeat = isMember && seat is null ? seats.FindServiceSeat(received) : null,
             KnownMembers = self.KnownMembers is { } known && received.ListsMembers
                 ? await ExchangeMembersAsync(connection, isMember, known, stop)
@@ -284,7 +288,7 @@ internal sealed record LocalGreeting(Did Did, string ListenAddress, int Process)
     /// <summary>See <see cref="KnownMemberList"/>; null if it exchanges no such list.</summary>
     public KeyValuePair<Did, long>[]? KnownMembers { get; init; }
 
-    /// <summary>Null unless the node is part of a fleet.</summary>
+    /// <summary>Null unless the node is part of a fleet, or the peer may be a guest.</summary>
     public IRefusalEvidence? Evidence { get; init; }
 
     public bool IsHub { get; init; }

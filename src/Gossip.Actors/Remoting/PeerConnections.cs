@@ -282,7 +282,8 @@ internal sealed class PeerConnections(
                 throw new TransportException(reason);
             }
 
-            var own = self with { KnownMembers = KnownMembers?.Invoke(), Evidence = Evidence };
+            var evidence = Evidence?.Concerns(connection.Peer) == true ? Evidence : null;
+            var own = self with { KnownMembers = KnownMembers?.Invoke(), Evidence = evidence };
             var greeting = await Greeting
                 .ExchangeAsync(connection, own, members, isAccepted, either.Token)
                 .ConfigureAwait(false);

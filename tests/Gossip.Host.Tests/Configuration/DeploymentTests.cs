@@ -19,6 +19,12 @@ public sealed partial class DeploymentTests
     {
         var variables = Variables(file);
         Assert.True(variables.Count >= countMin);
+        if (file == "Dockerfile")
+        {
+            // The image names its secret in a file, which ImageSettingsTests checks.
+            variables["GOSSIP_MEMBER_SECRET_FILE"] = "member.secret";
+        }
+
         Assert.Empty(Read(variables).Errors);
     }
 

@@ -20,7 +20,7 @@ public sealed class TypedSettingsTests : IDisposable
     [Theory]
     [InlineData("push", "False", "false")]
     [InlineData("push", "OFF", "false")]
-    [InlineData("transport", "WebSocket", "websocket")]
+    [InlineData("transport", "TCP", "tcp")]
     [InlineData("sizes.payload-bytes-max", "512KB", "500 KiB")]
     [InlineData("sizes.payload-bytes-max", "512 kib", "512 KiB")]
     [InlineData("retention.bytes-max", "1gb", "1000000000")]

@@ -165,7 +165,7 @@ public sealed class MembersOnlyTests : IAsyncLifetime
     [Row("G53")]
     [InlineData(null)]
     [InlineData(true)]
-    public async Task An_invited_node_is_a_guest_in_that_topic_only(bool? hasOnlyGuests)
+    public async Task An_invited_node_is_a_guest_until_it_is_revoked(bool? hasOnlyGuests)
     {
         await using var cluster = new Cluster(new MemoryNetwork(), onDisk: false);
         var owner = await cluster.StartAsync(
@@ -189,6 +189,13 @@ public sealed class MembersOnlyTests : IAsyncLifetime
         Assert.Equal(["for the guest"], await guest.ReadTextsAsync($"{topic}", 1));
         await Cluster.CompareAsync(guest, 1);
         Assert.Empty(await Cluster.ReadAllAsync(guest));
+
+        // Otherwise the guest would keep accepting messages that reach nobody.
+        await owner.Policies.RevokeAsync(topic.Name, guest.Did);
+        await Cluster.UntilAsync(
+            async () => await Record.ExceptionAsync(() => guest.PublishAsync($"{topic}", "late"))
+                is GossipException { Code: "write-refused" },
+            () => "The guest has not learned of its revocation.");
     }
 
     [Fact]

@@ -19,7 +19,7 @@ internal sealed class FleetParts
 
         // Both are set afterwards, because a fleet is built on the parts that call them.
         frame.Effects.Reports.PeerEvents.NameInFleet = Roster.DescribeRole;
-        frame.Dialer.Evidence = node.Options.HasGuests
+        frame.Dialer.Evidence = node.Options.AdmitsGuests
             ? new RefusalEvidence(node, topics, frame.Router, administration.Topics)
             : null;
 

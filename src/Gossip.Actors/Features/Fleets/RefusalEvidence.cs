@@ -9,6 +9,10 @@ internal sealed class RefusalEvidence(
     NodeContext node, CarriedTopics topics, SignalRouter router, TopicAdministration administration)
     : IRefusalEvidence
 {
+    // A stranger takes the offer as the sign of a hub, and would get the wrong advice.
+    public bool Concerns(Did peer) => node.Options.HasGuests || topics.Invites(peer)
+        || topics.Carried.Any(topic => !NoticeOf(topic, peer).IsEmpty);
+
     /// <summary>
     /// Site topics come first, because only so many entries fit. Memory topics are left out,
     /// because a refused peer sends no hello that says whether it knows them.
@@ -30,8 +34,9 @@ internal sealed class RefusalEvidence(
             {
                 await administration.NoteOwnTopicAsync(peer, offer).ConfigureAwait(false);
             }
-            else if (node.Options.JoinOffersFrom.Contains(peer) && topics.Has(topic.Key)
-                && !topics.NameOf(topic.Key).IsPublic)
+            else if (topics.Has(topic.Key) && !topics.NameOf(topic.Key).IsPublic
+                && (node.Options.JoinOffersFrom.Contains(peer) || topics.Carried.Any(
+                    carried => carried.Topic == topic.Key && carried.Invited?.Allow(peer) == true)))
             {
                 router.Tell(new Signal.Received(default, peer, offer, 0));
             }

@@ -12,7 +12,8 @@ internal readonly record struct Admission(PeerStanding Standing, PeerProblemKind
         if (peer.HasRefused)
         {
             return new(PeerStanding.Refused, peer.UsesOtherDatabase ? FindMismatch(rules, peer)
-                : rules.ExpectsGuests || mayBeSite ? PeerProblemKind.NotInvitedByPeer
+                : rules.ExpectsGuests || mayBeSite || peer.IsInvited
+                    ? PeerProblemKind.NotInvitedByPeer
                 : rules.HasSecret ? PeerProblemKind.NotAccepted
                 : PeerProblemKind.SecretRequired);
         }
@@ -39,7 +40,7 @@ internal readonly record struct Admission(PeerStanding Standing, PeerProblemKind
         var problem = standing switch
         {
             PeerStanding.Member => null,
-            PeerStanding.Guest when rules.ExpectsGuests => null,
+            PeerStanding.Guest => rules.ExpectsGuests ? null : PeerProblemKind.Guest,
             PeerStanding.Refused when rules.ExpectsGuests => PeerProblemKind.NotInvited,
             _ when rules.TrustsLoopback && peer.Origin == PeerOrigin.OtherUser =>
                 PeerProblemKind.OtherUser,
@@ -118,7 +119,7 @@ internal sealed record PeerCredentials(Did Key)
 
     public bool IsOfOtherNetwork { get; init; }
 
-    /// <summary>Whether it says that it is a hub or a site.</summary>
+    /// <summary>Whether it is a hub or a site, or has a policy that names this node.</summary>
     public bool ExpectsGuests { get; init; }
 
     /// <summary>Whether it says that it is a hub, which 0.6.0 never does.</summary>

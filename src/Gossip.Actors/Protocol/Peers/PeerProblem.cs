@@ -38,6 +38,9 @@ internal enum PeerProblemKind
     /// <summary>The peer is on loopback without a secret, and another user runs it.</summary>
     OtherUser,
 
+    /// <summary>The peer is only invited, at a node that is not set up for guests.</summary>
+    Guest,
+
     /// <summary>This node is a site, and has the member secret of its hub.</summary>
     HubSecret,
 }
@@ -72,7 +75,7 @@ internal sealed record PeerProblem(
 
     public bool IsAboutSecret => Kind is PeerProblemKind.DifferentSecret
         or PeerProblemKind.PeerHasNoSecret or PeerProblemKind.NoOwnSecret
-        or PeerProblemKind.SecretRequired or PeerProblemKind.NotAccepted
+        or PeerProblemKind.SecretRequired or PeerProblemKind.NotAccepted or PeerProblemKind.Guest
         or PeerProblemKind.NotInvited or PeerProblemKind.NotInvitedByPeer
         or PeerProblemKind.DatabaseCopy or PeerProblemKind.OtherUser or PeerProblemKind.HubSecret;
 
@@ -94,6 +97,9 @@ internal sealed record PeerProblem(
             + "has just lost its seat, one database is a copy of the other. A copy for testing "
             + "must stay apart. Only to start a new service from a copy, stop that service, and "
             + "run this in the copy: DROP SCHEMA gossip_seats CASCADE",
+        PeerProblemKind.Guest =>
+            "is a guest, and gets only the owned topics that it is invited to. If that is "
+            + "intended, set admit-invited = on. Only your own nodes share a member secret.",
         PeerProblemKind.OtherUser =>
             "is run by another user of this machine. If it should be a cluster member, give both "
             + "nodes the same member secret, or run both as one user.",

@@ -111,6 +111,10 @@ internal sealed class BootstrapCheck(
     private Finding Judge(string address, Greeting greeting) =>
         greeting switch
         {
+            { IsMember: false, ExpectsGuests: true } when options.AdmitsGuests
+                && greeting.Problem?.Kind != PeerProblemKind.WrongNetwork =>
+                new(Name, FindingLevel.Ok, $"{address} admits this node as a guest."),
+
             // The user who runs this check need not be the one who runs the node.
             { Problem: { Kind: PeerProblemKind.OtherUser } problem } =>
                 new(Name, FindingLevel.Warning, $"{address} {problem.Advice}"),
