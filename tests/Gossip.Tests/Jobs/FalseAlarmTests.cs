@@ -129,7 +129,8 @@ public sealed class FalseAlarmTests
     {
         await using var cluster = new Cluster();
         var owner = await cluster.StartAsync(
-            "owner", options => options with { MembersOnly = true, Members = [Some.Author(1)] });
+            "owner",
+            o => o with { MembersOnly = true, AdmitInvited = false, Members = [Some.Author(1)] });
         var stranger = await cluster.StartAsync("stranger", null, owner);
         var topic = await owner.Policies.CreateAsync("prices", new());
 
