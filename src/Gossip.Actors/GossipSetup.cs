@@ -159,15 +159,21 @@ public sealed class GossipSetup : Setup, IAsyncDisposable
             options = options with { NodeName = Environment.MachineName };
         }
 
-        var refusals = options.Refusals(hasPeerSources: parts.PeerSources.Count > 0);
-        if (refusals.Count > 0)
-        {
-            throw new GossipException("options-invalid", string.Join("; ", refusals));
-        }
-
+        ThrowIfAny(options.Refusals(hasPeerSources: parts.PeerSources.Count > 0));
+        ThrowIfAny([.. AkkaSettings.RefusalsOf(isOwn ? parts.Akka : "")]);
         var stages = new StageWatch(time, parts.StartLogger ?? NullLogger.Instance);
         using var measurement = stages.Begin(StartStage.Open);
         var began = time.GetTimestamp();
+        try
+        {
+            ThrowIfAny(
+                await StartRefusals.FindAsync(options, parts, time, stop).ConfigureAwait(false));
+        }
+        catch (StoreException e)
+        {
+            throw CallErrors.Of(e);
+        }
+
         var resources = await NodeResources.PrepareAsync(options, parts, isOwn, time, stop)
             .ConfigureAwait(false);
         try
@@ -255,6 +261,14 @@ public sealed class GossipSetup : Setup, IAsyncDisposable
 
         // Marks the exception as observed, in case no caller awaits the node.
         _ = _node.Task.Exception;
+    }
+
+    private static void ThrowIfAny(IReadOnlyList<string> refusals)
+    {
+        if (refusals.Count > 0)
+        {
+            throw new GossipException("options-invalid", string.Join("; ", refusals));
+        }
     }
 
     private static GossipException Unfit(ActorSystem system, string why) =>

@@ -12,6 +12,7 @@ namespace Gossip.FusionCache;
 /// <summary>Connects the backplanes of an application to its node and to its shutdown.</summary>
 internal sealed class BackplaneHost : IHostedPart, IAsyncDisposable, IDisposable
 {
+    private readonly IServiceProvider _services;
     private readonly HostedGossip _gossip;
     private readonly NodeLaunch _launch;
     private readonly TaskCompletionSource<GossipNode> _startedWithoutHost =
@@ -33,7 +34,7 @@ internal sealed class BackplaneHost : IHostedPart, IAsyncDisposable, IDisposable
             "WithGossipBackplane needs a node. Call AddGossip on the application's services, or "
             + "AddGossipNode if the application uses Akka.Hosting.");
         _launch = services.GetRequiredService<NodeLaunch>();
-        _time = time;
+        (_services, _time) = (services, time);
         Logger = services.GetService<ILoggerFactory>()?.CreateLogger(BackplaneLog.Category)
             ?? NullLogger.Instance;
 
@@ -125,7 +126,14 @@ internal sealed class BackplaneHost : IHostedPart, IAsyncDisposable, IDisposable
         return Task.WhenAll(_backplanes.Keys.Select(each => each.LeaveAsync(late)));
     }
 
-    public void NoteHostStart() => Volatile.Write(ref _isStarting, true);
+    public void NoteHostStart()
+    {
+        Volatile.Write(ref _isStarting, true);
+        foreach (var setup in _services.GetServices<CacheSetup>())
+        {
+            setup.Check(_services);
+        }
+    }
 
     public Task OpenAsync(CancellationToken stop)
     {

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Caching.Memory;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
 using ZiggyCreatures.Caching.Fusion;
 
 namespace Gossip.FusionCache;
@@ -11,11 +12,17 @@ namespace Gossip.FusionCache;
 internal sealed class CacheSetup(IFusionCacheBuilder builder)
 {
     private FusionCacheOptions? _options;
+    private FusionCacheOptions? _copy;
     private MemoryCache? _memory;
 
     /// <summary>Runs when the build begins, and so after all calls of the application.</summary>
     public void Prepare(FusionCacheOptions options)
     {
+        if (ReferenceEquals(options, _copy))
+        {
+            return;
+        }
+
         _options = options;
         var memory = Choice(
             builder.UseRegisteredMemoryCache, builder.MemoryCacheServiceKey,
@@ -36,11 +43,53 @@ internal sealed class CacheSetup(IFusionCacheBuilder builder)
             || builder.DistributedCacheFactory is not null || builder.DistributedCache is not null;
     }
 
+    /// <summary>
+    /// Refuses wrong options at the host's start, instead of in the first request. It works on a
+    /// copy, because building the cache would also connect to its distributed cache.
+    /// </summary>
+    public void Check(IServiceProvider services)
+    {
+        if (_options is not null)
+        {
+            return;
+        }
+
+        var isDefault = builder.CacheName == FusionCacheOptions.DefaultCacheName;
+        var registered = builder.UseRegisteredOptions
+            ? services.GetService<IOptionsMonitor<FusionCacheOptions>>()
+                ?.Get(isDefault ? Options.DefaultName : builder.CacheName)
+            : null;
+        var options = _copy = (registered ?? builder.Options)?.Duplicate() ?? new();
+        builder.SetupOptionsAction?.Invoke(options);
+
+        // The actions of WithOptions are not public. Without them, Connect refuses the cache later.
+        var actions =
+            builder.GetType().GetProperty("SetupOptionsActionAdvanced")?.GetValue(builder);
+        (actions as Action<IServiceProvider, FusionCacheOptions>)?.Invoke(services, options);
+        var entries = (builder.DefaultEntryOptions ?? options.DefaultEntryOptions).Duplicate();
+        builder.SetupDefaultEntryOptionsAction?.Invoke(entries);
+        RequireNotifications(entries, options.TagsDefaultEntryOptions);
+    }
+
     public void Connect(IServiceProvider services, IFusionCache cache)
     {
+        RequireNotifications(cache.DefaultEntryOptions, _options!.TagsDefaultEntryOptions);
         var host = services.GetRequiredService<BackplaneHost>();
-        TagCascade.Disable(cache, _options!);
-        cache.SetupBackplane(new GossipBackplane(host, cache, _options!.Duplicate(), _memory!));
+        TagCascade.Disable(cache, _options);
+        cache.SetupBackplane(new GossipBackplane(host, cache, _options.Duplicate(), _memory!));
+    }
+
+    /// <summary>Skipping for one call or one key is deliberate, but a default covers removals too.
+    /// </summary>
+    private void RequireNotifications(FusionCacheEntryOptions entries, FusionCacheEntryOptions tags)
+    {
+        if (entries.SkipBackplaneNotifications || tags.SkipBackplaneNotifications)
+        {
+            throw new InvalidOperationException(
+                $"The default entry options of the cache '{builder.CacheName}' or of its tags have "
+                + "SkipBackplaneNotifications, so other instances would keep what this one "
+                + "removes. Turn it off there. With this backplane, GetOrSet does not need it.");
+        }
     }
 
     /// <summary>Returns a function that finds the part that the application chose, if any.

@@ -1,4 +1,5 @@
 using Gossip.Actors.Packages;
+using Microsoft.Extensions.DependencyInjection;
 using ZiggyCreatures.Caching.Fusion;
 
 namespace Gossip.FusionCache;
@@ -18,6 +19,7 @@ public static class GossipBackplaneExtensions
         ArgumentNullException.ThrowIfNull(builder);
         HostBridge.Add<BackplaneHost>(builder.Services);
         var setup = new CacheSetup(builder);
+        builder.Services.AddSingleton(setup);
         return builder.WithoutBackplane().WithOptions(setup.Prepare).WithPostSetup(setup.Connect);
     }
 }

@@ -24,6 +24,9 @@ internal static class OptionKeys
 
     private static readonly SettingType Time = Duration(Units.Show(Shortest), Units.Show(Longest));
 
+    /// <summary>A stop of a few milliseconds would lose what the node must hand over.</summary>
+    private static readonly SettingType StopTime = Age(Units.Show(Shortest), Units.Show(Longest));
+
     /// <summary>Top-level keys that only the gossip command has.</summary>
     public static readonly IReadOnlyList<string> OfCommandOnly =
         ["api", "actors", "recurring-messages", "log-level", "collector", "http"];
@@ -45,6 +48,7 @@ internal static class OptionKeys
         new("network", Name(ProtocolLimits.NetworkBytesMax)),
         new("node-name", Name(NodeName.BytesMax).OrNull("none")),
         new("data-directory", Folder.OrNull("nothing is kept on disk")),
+        new("confirmed-settings", SettingNames.OrNull("none")),
         new("ephemeral-disk", Switch),
         new("key-passphrase-file", FileName.OrNull("the key is not encrypted")),
         new("listen", Address.OrNull("the node only makes outbound connections")),
@@ -77,7 +81,9 @@ internal static class OptionKeys
         new("compression", Compressed),
         .. typeof(GossipTimeoutOptions).GetProperties().Select(time => new OptionKey(
             $"times.{JsonNamingPolicy.KebabCaseLower.ConvertName(time.Name)}",
-            time.PropertyType == typeof(TimeSpan) ? Time : Time.OrNull("stop-timeout decides"))),
+            time.PropertyType != typeof(TimeSpan) ? StopTime.OrNull("stop-timeout decides")
+            : time.Name == nameof(GossipTimeoutOptions.StopTimeout) ? StopTime
+            : Time)),
         new("sizes.frame-bytes-max", Bytes(MiB, ProtocolLimits.FrameBytesMost)),
         new("sizes.payload-bytes-max", Bytes(1, ProtocolLimits.PayloadListBytesMax - KiB)),
         new("sizes.page-bytes-max", Bytes(
@@ -149,25 +155,25 @@ internal static class OptionKeys
         new("mesh.heads-per-second", Count(1, 1000)),
         new("mesh.heads-burst", Count(1, 1000)),
         new("mesh.backoff", Duration("1 s", Units.Show(GossipMeshOptions.BackoffMost))),
-        new("retention.keep", Duration("0", "36500 d")),
-        new("retention.keep-keys", Duration("0", "36500 d")),
-        new("retention.keep-deletions", Duration("0", "36500 d")),
-        new("retention.message-id-window", Duration("1 s", "36500 d")),
+        new("retention.keep", Age("0", "36500 d")),
+        new("retention.keep-keys", Age("0", "36500 d")),
+        new("retention.keep-deletions", Age("0", "36500 d")),
+        new("retention.message-id-window", Age("1 s", "36500 d")),
         new("retention.topic-bytes-max", Quota(0, GossipRetentionOptions.BytesMost)),
         new("retention.bytes-max", Quota(0, GossipRetentionOptions.BytesMost)),
         new("retention.topics", ListOf<TopicLimits>(TopicLimitsSetting.Type)),
-        new("retention.memory-keep", Duration(Units.Show(MemoryLimits.KeepMin), "365 d")),
+        new("retention.memory-keep", Age(Units.Show(MemoryLimits.KeepMin), "365 d")),
         new("retention.memory-topic-bytes-max", Bytes(64 << 10, PiB)),
         new("retention.memory-bytes-max", Bytes(64 << 10, PiB)),
-        new("retention.grace", Duration("0", "365 d")),
-        new("retention.clock-grace", Duration("1 m", "365 d")),
+        new("retention.grace", Age("0", "365 d")),
+        new("retention.clock-grace", Age("1 m", "365 d")),
         new("retention.protected", ListOf<TopicRef>(Topic)),
         new("retention.archives", ListOf<Did>(Identity)),
         new("retention.delete-idle-logs", Switch),
         new("retention.delete-expired", Switch),
         new("retention.keep-unsent", Switch),
         new("retention.sweep-interval", Duration("100 ms", "1 h")),
-        new("retention.entity-settle", Duration("100 ms", "365 d")),
+        new("retention.entity-settle", Age("100 ms", "365 d")),
         new("fleet.second-hub", Identity.OrNull("the hub has one node")),
         new("fleet.common-topic", Switch),
         new("fleet.site-memory-topics", Switch),
@@ -175,8 +181,14 @@ internal static class OptionKeys
         new("entities.wait-for-peers", Switch),
         new("entities.count-commands-once", Switch),
         new("entities.verify", Switch),
-        new("entities.forget-deleted", Duration("0", "36500 d")),
+        new("entities.forget-deleted", Age("0", "36500 d")),
     ];
+
+    /// <summary>Whether data can be lost or exposed if a key or a section is ignored.</summary>
+    public static bool GuardsData(string key) => key.Split('.')[0]
+        is "data-directory" or "ephemeral-disk" or "database" or "shared-database" or "network"
+        or "key-passphrase-file" or "members" or "member-secret" or "member-secret-file"
+        or "members-only" or "topic-scopes" or "default-topic-scope" or "retention";
 
     /// <summary>Lists the options that are out of range, each by the last word of its key.
     /// </summary>

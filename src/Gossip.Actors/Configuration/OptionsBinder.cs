@@ -186,16 +186,9 @@ internal sealed class OptionsBinder
             return Parse(type, TextOf(element), path);
         }
 
-        var fields = element.Children
+        return read(element.Children
             .Where(field => field.Value is not null || field.Children.Count > 0)
-            .Select(field => (field.Key, field.Value))
-            .ToList();
-        if (type.FieldsWarning(fields) is { } warning)
-        {
-            _warnings.Add($"{path}: {warning}");
-        }
-
-        return read(fields);
+            .Select(field => (field.Key, field.Value)));
     }
 
     private object Parse(SettingType type, string? text, string path)

@@ -31,10 +31,6 @@ internal sealed record SettingType(
     /// </summary>
     public Func<string, string?> Warning { get; init; } = _ => null;
 
-    /// <summary>Like <see cref="Warning"/>, for an element that is written as an object.</summary>
-    public Func<IEnumerable<(string Key, string? Value)>, string?> FieldsWarning { get; init; } =
-        _ => null;
-
     /// <summary>Whether the value is a duration, for which sources differ in the default unit.
     /// </summary>
     public bool IsDuration { get; init; }
@@ -102,6 +98,5 @@ internal sealed record SettingType(
         Show = value => value is null ? "null" : Show(value),
         IsNullable = true,
         Refusal = value => value is null ? null : Refusal(value),
-        Warning = text => LikelyMistakes.InPlaceOfNull(text) ?? Warning(text),
     };
 }

@@ -49,9 +49,17 @@ internal static class SettingTypes
             && ushort.TryParse(text.AsSpan(colon + 1), out _) ? text : null,
         Quote);
 
-    public static readonly SettingType Folder = PathOf("a directory");
+    public static readonly SettingType Folder = NotEmpty("a directory");
 
-    public static readonly SettingType FileName = PathOf("a file");
+    public static readonly SettingType FileName = NotEmpty("a file") with
+    {
+        Parse = text => text.Length == 0 ? throw new FormatException("found nothing")
+            : LikelyMistakes.InFile(text) is { } mistake ? throw Refused(mistake)
+            : text,
+        Refusal = value => value is string path ? LikelyMistakes.InFile(path) : null,
+    };
+
+    public static readonly SettingType SettingNames = NotEmpty("names of settings, with commas");
 
     public static readonly SettingType Database = NotEmpty("a PostgreSQL connection string");
 
@@ -125,7 +133,6 @@ internal static class SettingTypes
             Quote);
         return type with
         {
-            Warning = LikelyMistakes.InName,
             Refusal = name =>
                 Fits(name) ? null : $"must have 1 to {bytesMax} bytes, not {BytesOf(name)}",
         };
@@ -143,6 +150,11 @@ internal static class SettingTypes
             Warning = LikelyMistakes.InDuration,
         };
 
+    /// <summary>A duration after which data is deleted or given up. It needs a unit.</summary>
+    public static SettingType Age(string min, string max) =>
+        Of<TimeSpan>("a duration", text => Units.Age(text), Units.Show)
+            .Within(Units.Duration(min).Ticks, Units.Duration(max).Ticks, $"{min} to {max}");
+
     /// <summary>A size, of an option that is an int or a long.</summary>
     public static SettingType Bytes(long min, long max) => Of<object>(
         "a size",
@@ -152,7 +164,8 @@ internal static class SettingTypes
 
     /// <summary>A size above which entries are deleted.</summary>
     public static SettingType Quota(long min, long max) =>
-        Bytes(min, max) with { Warning = LikelyMistakes.InQuota };
+        Of<long>("a size", text => Units.Quota(text), Units.ShowQuota)
+            .Within(min, max, $"{Units.Show(min)} to {Units.Show(max)}");
 
     public static SettingType Count(int min, int max) => Of<int>(
         "a whole number",
@@ -187,9 +200,6 @@ internal static class SettingTypes
         text => names.Contains(text) ? text : null,
         name => name,
         LowerCase);
-
-    private static SettingType PathOf(string expected) =>
-        NotEmpty(expected) with { Warning = LikelyMistakes.InPath };
 
     private static SettingType NotEmpty(string expected) => Of<string>(
         expected,

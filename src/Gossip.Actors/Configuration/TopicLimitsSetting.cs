@@ -15,19 +15,10 @@ internal static class TopicLimitsSetting
         limits => SettingTypes.Quote(TextOf(limits))) with
     {
         FromFields = ReadObject,
-        Warning = text => WarningAbout(FieldsIn(text)),
-        FieldsWarning = WarningAbout,
     };
 
-    private static TopicLimits Parse(string text) => ReadElement($"'{text}'", FieldsIn(text));
-
-    private static (string Key, string? Value)[] FieldsIn(string text) =>
-        SettingType.SplitFields(text, "topic");
-
-    private static string? WarningAbout(IEnumerable<(string Key, string? Value)> fields) => fields
-        .Where(field => OptionsBinder.Normalize(field.Key) == "bytesmax")
-        .Select(field => LikelyMistakes.InQuota(field.Value))
-        .FirstOrDefault();
+    private static TopicLimits Parse(string text) =>
+        ReadElement($"'{text}'", SettingType.SplitFields(text, "topic"));
 
     private static TopicLimits ReadObject(IEnumerable<(string Key, string? Value)> fields)
     {
@@ -61,8 +52,8 @@ internal static class TopicLimitsSetting
             {
                 _ when !seen.Add(name) => throw new FormatException($"'{key}' is set twice"),
                 "topic" => limits with { Topic = text },
-                "keep" => limits with { Keep = DurationOf(text) },
-                "bytesmax" => limits with { BytesMax = Units.Bytes(text) },
+                "keep" => limits with { Keep = Units.Age(text) },
+                "bytesmax" => limits with { BytesMax = Units.Quota(text) },
                 _ => throw new FormatException(
                     $"found the key '{key}', but the keys are topic, keep and bytes-max"),
             };
@@ -82,14 +73,9 @@ internal static class TopicLimitsSetting
         _ => limits.Refusal(),
     };
 
-    /// <summary>A guess at the unit could delete entries.</summary>
-    private static TimeSpan DurationOf(string text) => Units.LacksUnit(text)
-        ? throw new FormatException($"'{text}' needs a unit: ms, s, m, h or d")
-        : Units.Duration(text);
-
     private static string TextOf(TopicLimits limits) => limits.Topic
         + (limits.Keep is { } keep ? $";keep={Units.Show(keep)}" : "")
-        + (limits.BytesMax is { } bytes ? $";bytes-max={Units.Show(bytes)}" : "");
+        + (limits.BytesMax is { } bytes ? $";bytes-max={Units.ShowQuota(bytes)}" : "");
 
     /// <summary>Text that cannot be read becomes an element without limits, which is refused.
     /// </summary>

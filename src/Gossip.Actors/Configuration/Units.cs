@@ -75,6 +75,21 @@ internal static class Units
             : throw new FormatException($"'{text}' is not a whole number of bytes");
     }
 
+    /// <summary>Parses a duration that needs a unit, because a guess could delete data.</summary>
+    /// <exception cref="FormatException">Says what was found.</exception>
+    public static TimeSpan Age(string text) => LacksUnit(text)
+        ? throw new FormatException($"'{text}' needs a unit: ms, s, m, h or d")
+        : Duration(text);
+
+    /// <summary>Parses a size above which data is deleted. A small one needs a unit.</summary>
+    /// <exception cref="FormatException">Says what was found.</exception>
+    public static long Quota(string text) => LikelyMistakes.IsQuotaWithoutUnit(text)
+        ? throw new FormatException($"'{text}' needs a unit: B, KiB, MiB or GiB")
+        : Bytes(text);
+
+    public static string ShowQuota(long bytes) =>
+        LikelyMistakes.IsQuotaWithoutUnit(Show(bytes)) ? $"{bytes} B" : Show(bytes);
+
     /// <summary>Whether a duration is only a number. Zero is the same in every unit.</summary>
     public static bool LacksUnit(string text) =>
         decimal.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out var number)

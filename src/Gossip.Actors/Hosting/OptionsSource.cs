@@ -45,7 +45,8 @@ internal sealed class OptionsSource
     /// <param name="services">The application's services.</param>
     /// <param name="hocon">The configuration of the application's actor system, if any.</param>
     /// <exception cref="GossipException">
-    /// options-invalid: HOCON was added too late, or the section for MQTT is invalid or unread.
+    /// options-invalid: a section, or a variable that protects data, would be ignored, or the
+    /// section for MQTT is invalid.
     /// </exception>
     public List<string> Review(IServiceProvider services, Config? hocon)
     {
@@ -66,20 +67,18 @@ internal sealed class OptionsSource
 
         if (!_isHocon && final.Children.Count > 0)
         {
-            warnings.Add("The HOCON section gossip { … } is ignored, because WithGossip was given "
-                + "other options. To use the section, call WithGossip without options.");
+            throw new GossipException(
+                "options-invalid",
+                "The HOCON section gossip { … } would be ignored, because WithGossip was given "
+                + "other options. Call WithGossip without options, or remove the section.");
         }
 
         if (_section is { Path.Length: > 0 } && !_isHocon
             && services.GetService<IConfiguration>() is { } configuration)
         {
-            warnings.AddRange(
-                from key in OptionKeys.All
-                let variable = OptionKey.VariableOf(key.Name)
-                where configuration[variable] is not null
-                let own = $"{_section.Path}:{OptionsBinder.DotNetName(key.Name)}"
-                select $"{variable} is read only by the gossip command. For this application, set "
-                    + $"{own.Replace(":", "__", StringComparison.Ordinal)}.");
+            warnings.AddRange(OptionKeys.All
+                .Select(key => ReviewVariable(key, _section.Path, configuration))
+                .OfType<string>());
         }
 
         warnings.AddRange(ReadMqtt(services));
@@ -89,6 +88,26 @@ internal sealed class OptionsSource
     private static OptionsSource Bind(SettingNode section, bool isHocon, GossipBuilder builder) =>
         new(OptionsBinder.Bind(section, isHocon, builder.Defaults), section, isHocon);
 
+    /// <summary>Returns a warning if the command's variable for a key is set and not followed.
+    /// </summary>
+    private string? ReviewVariable(OptionKey key, string section, IConfiguration configuration)
+    {
+        var variable = OptionKey.VariableOf(key.Name);
+        var own = $"{section}:{OptionsBinder.DotNetName(key.Name)}";
+        var used = $"{new SettingProperty<GossipOptions>(key.Name).Get(Options)}";
+        if (configuration[variable] is not { } value || value == configuration[own]
+            || (value is "none" ? "" : bool.TryParse(value, out var on) ? $"{on}" : value) == used)
+        {
+            return null;
+        }
+
+        var text = $"{variable} is read only by the gossip command. For this application, set "
+            + $"{own.Replace(":", "__", StringComparison.Ordinal)} instead.";
+        return OptionKeys.GuardsData(key.Name)
+            ? throw new GossipException("options-invalid", text)
+            : text;
+    }
+
     private IEnumerable<string> ReadMqtt(IServiceProvider services)
     {
         var reader = services.GetService<PackageSection>();
@@ -96,10 +115,11 @@ internal sealed class OptionsSource
         {
             return reader is not null
                 && services.GetService<IConfiguration>()?.GetSection("Gossip:Mqtt").Exists() == true
-                ? [
-                    "The section Gossip:Mqtt is ignored, because the node's options come from "
-                    + "elsewhere. To use it, pass the section Gossip to AddGossip or WithGossip.",
-                ]
+                ? throw new GossipException(
+                    "options-invalid",
+                    "The section Gossip:Mqtt would be ignored, because the node's options come "
+                    + "from elsewhere. Pass the section Gossip to AddGossip or WithGossip, or "
+                    + "remove Gossip:Mqtt.")
                 : [];
         }
 

@@ -26,14 +26,17 @@ internal sealed class PackageSetting
     public static PackageSetting Size(string name, long min, long max) =>
         new(name, SettingTypes.Bytes(min, max));
 
-    /// <summary>A size above which data is deleted. A small one without a unit gets a warning.
-    /// </summary>
+    /// <summary>A size above which data is deleted. A small one needs a unit.</summary>
     public static PackageSetting Quota(string name, long min, long max) =>
         new(name, SettingTypes.Quota(min, max));
 
     /// <summary>A <see cref="TimeSpan"/> between two durations, such as <c>1 s</c>.</summary>
     public static PackageSetting Duration(string name, string min, string max) =>
         new(name, SettingTypes.Duration(min, max));
+
+    /// <summary>A duration after which data is deleted. It needs a unit.</summary>
+    public static PackageSetting Age(string name, string min, string max) =>
+        new(name, SettingTypes.Age(min, max));
 
     /// <summary>The path of a file.</summary>
     public static PackageSetting File(string name) => new(name, SettingTypes.FileName);

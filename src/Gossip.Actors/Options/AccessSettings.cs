@@ -32,15 +32,6 @@ internal static class AccessSettings
         && !options.MembersOnly && options.ScopeOf(topic) != TopicScope.Cluster
         && ReachableAddress(options) is not null;
 
-    /// <summary>Describes each element of topic-scopes that names no topic.</summary>
-    public static IEnumerable<string> InvalidScopes(GossipOptions options) =>
-        from scoped in options.TopicScopes
-        let reason = TopicName.Refusal(scoped.Topic)
-        where reason is not null
-        let shown = string.Concat($"{scoped}".Where(c => !char.IsControl(c)))
-        select $"The element '{shown}' of topic-scopes has no effect. {reason} There are no "
-            + "wildcards: to restrict all topics, set default-topic-scope.";
-
     private static string? ReachableAddress(GossipOptions options) => options.Listen is null
         ? null
         : new[] { options.Listen, options.Advertise }.FirstOrDefault(IsBeyondLoopback);

@@ -134,6 +134,14 @@ public sealed record GossipOptions
     public bool AllowInMemory { get; init; }
 
     /// <summary>
+    /// The settings whose values look like mistakes but are meant, separated by commas, such as
+    /// <c>network</c> for a name that ends in a space. Without this, only a node that has run with
+    /// the value starts.
+    /// </summary>
+    // It is one text, because the binder of .NET would ignore a text in place of a list.
+    public string? ConfirmedSettings { get; init; }
+
+    /// <summary>
     /// Whether the node's data is deleted when the node is replaced, as in a container without a
     /// volume. The node is then treated like one whose store is in memory: it does not count as a
     /// copy for nodes with a lasting disk, its peers forget it after it has vanished, and it warns
@@ -373,13 +381,7 @@ public sealed record GossipOptions
             "node-name: must not be blank, and must have no control characters");
         Check(RefusalOf(DefaultTopicScope) is null,
             $"default-topic-scope: {RefusalOf(DefaultTopicScope)}");
-        foreach (var topic in TopicScopes)
-        {
-            var refusal = topic.Topic.Contains('@', StringComparison.Ordinal)
-                ? "the scope of an owned topic is set in its policy; use gossip topics terms"
-                : RefusalOf(topic.Scope);
-            Check(refusal is null, $"topic-scopes: {topic}: {refusal}");
-        }
+        refusals.AddRange(ScopeSettings.RefusalsOf(this, stored: []));
 
         const string TopicForm = "a topic name or label@owner/id";
         CheckEach("topics", Topics, topic => topic.Name != default, TopicForm);
@@ -525,7 +527,8 @@ public sealed record GossipOptions
 
     /// <summary>Why a connection string cannot be used; empty when it can.</summary>
     private static string[] RefusalsOf(string key, string database) =>
-        PostgresConnectionString.RefusalOf(database) is { } why ? [$"{key}: {why}"] : [];
+        (PostgresConnectionString.RefusalOf(database) ?? PostgresTls.OfProcess.RefusalOf(database))
+            is { } why ? [$"{key}: {why}"] : [];
 }
 
 /// <summary>What carries the mutual TLS between nodes.</summary>

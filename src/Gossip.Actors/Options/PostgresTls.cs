@@ -62,6 +62,19 @@ internal sealed class PostgresTls(Func<string, string?> variable)
         }
     }
 
+    /// <summary>
+    /// Refuses a valid connection string with which the server would not be verified at all,
+    /// although a check was asked for. Whoever intercepts the connection would get the data.
+    /// </summary>
+    public string? RefusalOf(string database)
+    {
+        var settings = PostgresConnectionString.Parse(database, this);
+        return settings.SslMode is SslMode.VerifyCA or SslMode.VerifyFull
+            || WarningsOf(settings).FirstOrDefault() is not { } missing
+            ? null
+            : $"{missing} To connect without a check, remove that certificate or variable";
+    }
+
     /// <summary>Lists the checks that were asked for and do not take place.</summary>
     public IEnumerable<string> WarningsOf(NpgsqlConnectionStringBuilder settings)
     {

@@ -13,7 +13,8 @@ internal static class SeatSettings
             yield break;
         }
 
-        if (PostgresConnectionString.RefusalWithPassword(database) is { } reason)
+        if ((PostgresConnectionString.RefusalWithPassword(database)
+            ?? PostgresTls.OfProcess.RefusalOf(database)) is { } reason)
         {
             yield return $"shared-database: {reason}";
         }

@@ -42,13 +42,11 @@ internal static partial class Log
     [LoggerMessage(107, LogLevel.Debug, "refused ({code}): {detail}")]
     public static partial void Refused(this ILogger logger, string code, string detail);
 
-    [LoggerMessage(108, LogLevel.Warning,
-        "The data directory has entries but no {file}, so the node has a new identity without the "
-        + "rights of the old one. To keep the old identity, stop the node and restore {file}.")]
-    public static partial void KeyLost(this ILogger logger, string file);
-
     [LoggerMessage(109, LogLevel.Warning, "{warning}")]
     public static partial void KeyFileNeedsAttention(this ILogger logger, string warning);
+
+    [LoggerMessage(1191, LogLevel.Warning, "{mistake}.")]
+    public static partial void MistakeExcused(this ILogger logger, string mistake);
 
     [LoggerMessage(110, LogLevel.Warning, "{warning}")]
     public static partial void TopicNameAmbiguous(this ILogger logger, string warning);

@@ -135,7 +135,7 @@ internal static class GossipCommand
             ]),
             ("Administer",
             [
-                ConfigCommand.CreateCheck(),
+                ConfigCommand.CreateCheck(time),
                 ConfigCommand.Create(),
                 FleetCommand.Create(),
                 StoreCommand.Create(time),

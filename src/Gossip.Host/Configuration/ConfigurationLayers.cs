@@ -1,6 +1,8 @@
 using System.Collections;
 using System.Text.Json.Nodes;
+using Gossip.Actors;
 using Gossip.Actors.Configuration;
+using Gossip.Actors.Runtime;
 using Gossip.Host.Configuration.Hocon;
 using Gossip.Host.Output;
 using Gossip.Mqtt.Transport;
@@ -38,7 +40,8 @@ internal static class ConfigurationLayers
         var own = file is null ? null : ReadFile(reader, file);
 
         // What a file with syntax errors seems to set, or to lack, would mislead.
-        var notes = own is null || reader.Errors.Count > 0 ? [] : Notes(own, file!).ToArray();
+        string[] notes =
+            own is null || reader.Errors.Count > 0 ? [] : [.. Notes(own, file!, reader)];
         root.AssignAll(own ?? new(new(ReferenceSource, 1, 1)));
         var addresses = MqttAddressesIn(root, environment);
         root.AssignAll(EnvironmentAndFlags.OfEnvironment(environment, reader.Add));
@@ -102,7 +105,23 @@ internal static class ConfigurationLayers
         var akka = Resolver.Resolve(
             root, ["akka"], name => environment.GetValueOrDefault(name), reader.Add);
         AkkaLogLevels.Check(akka, reader.Add);
-        return akka is null ? "" : new JsonObject { ["akka"] = akka.Value.ToJson() }.ToJsonString();
+        if (akka is null)
+        {
+            return "";
+        }
+
+        var json = new JsonObject { ["akka"] = akka.Value.ToJson() }.ToJsonString();
+        try
+        {
+            AkkaSettings.RefusalsOf(json).ToList()
+                .ForEach(refusal => reader.Add(new(akka.Location, $"{refusal}.")));
+        }
+        catch (GossipException e)
+        {
+            reader.Add(new(akka.Location, e.Message));
+        }
+
+        return json;
     }
 
     /// <summary>Sorts errors by file as read, then by line; those outside files last.</summary>
@@ -120,23 +139,39 @@ internal static class ConfigurationLayers
                 $"'{file}' is a directory. Specify a configuration file.")
             : CommandException.Reading(() => reader.ReadFile(file));
 
-    /// <summary>Warns of a file without gossip, and of ignored, probably misspelt roots.</summary>
-    private static IEnumerable<string> Notes(HoconNode.Object own, string file)
+    /// <summary>
+    /// Warns of a file without gossip, and of ignored, probably misspelt roots. It refuses those
+    /// that protect data, unless they can belong to another program.
+    /// </summary>
+    private static IEnumerable<string> Notes(HoconNode.Object own, string file, HoconReader reader)
     {
-        if (!own.Fields.ContainsKey("gossip"))
+        var hasSection = own.Fields.ContainsKey("gossip");
+        if (!hasSection)
         {
             yield return $"{file} sets nothing under gossip {{ … }}.";
         }
 
         var words = Schema.Keys.SelectMany(key => key.Path.Split('.')).ToHashSet();
-        foreach (var (name, assigned) in own.Fields
-            .Where(field => field.Key is not ("gossip" or "akka")))
+        var substituted = own.SubstitutedRoots().ToHashSet();
+        foreach (var (name, assigned) in own.Fields.Where(
+            field => field.Key is not ("gossip" or "akka") && !substituted.Contains(field.Key)))
         {
-            if (words.Contains(name) || SpellingSuggestions.Nearest(name, ["gossip"]) is not null)
+            var isKey = words.Contains(name);
+            if (!isKey && SpellingSuggestions.Nearest(name, ["gossip"]) is null)
             {
-                yield return $"{assigned[0].KeyPlace}: '{name}' is ignored, like everything "
-                    + "outside gossip and akka. Did you mean "
-                    + $"'{(words.Contains(name) ? $"gossip {{ {name} … }}" : "gossip")}'?";
+                continue;
+            }
+
+            var note = $"'{name}' is ignored, like everything outside gossip and akka. Did you "
+                + $"mean '{(isKey ? $"gossip {{ {name} … }}" : "gossip")}'?";
+            if ((!isKey || OptionKeys.GuardsData(name))
+                && (!hasSection || (isKey && name.Contains('-', StringComparison.Ordinal))))
+            {
+                reader.Add(new(assigned[0].KeyPlace, note));
+            }
+            else
+            {
+                yield return $"{assigned[0].KeyPlace}: {note}";
             }
         }
     }

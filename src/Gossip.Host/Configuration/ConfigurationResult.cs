@@ -1,3 +1,6 @@
+using Gossip.Actors;
+using Gossip.Actors.Runtime;
+using Gossip.Actors.Storage;
 using Gossip.Host.Configuration.Hocon;
 using Gossip.Host.Output;
 
@@ -22,6 +25,41 @@ internal sealed record ConfigurationResult(
     public ConfigurationResult WithAclErrors() => Settings.Mqtt.FindAclRefusal() is { } refusal
         ? this with { Errors = [.. Errors, new(new(new("settings", false), 1, 1), refusal)] }
         : this;
+
+    /// <summary>Adds what a start would refuse in view of the node's store or seats.</summary>
+    /// <exception cref="CommandException">The seats are needed, and cannot be read.</exception>
+    public async Task<ConfigurationResult> WithStartRefusalsAsync(
+        TimeProvider time, CancellationToken stop)
+    {
+        if (Errors.Count > 0)
+        {
+            return this;
+        }
+
+        var options = Settings.Options;
+        var topics = SqliteProbe.TopicsIn(
+            options.TopicScopes.Count > 0 ? options.DataDirectory : null);
+        var parts = new GossipDependencies { DatabaseWait = TimeSpan.Zero };
+        try
+        {
+            var refusals = await StartRefusals.FindAsync(options, parts, time, stop);
+            var excused = StartRefusals.FindFlawedNames(options).Except(refusals);
+            return this with
+            {
+                Notes = [.. Notes, .. excused.Select(mistake => $"gossip.{mistake}")],
+                Errors =
+                [
+                    .. refusals.Concat(ScopeSettings.RefusalsOf(options, topics)).Select(refusal =>
+                        new HoconException(
+                            Origins[$"gossip.{refusal.Split(':')[0]}"], $"gossip.{refusal}")),
+                ],
+            };
+        }
+        catch (StoreException e)
+        {
+            throw CommandException.AtStart(CallErrors.Of(e));
+        }
+    }
 
     /// <exception cref="CommandException">usage, with every error at once.</exception>
     public ConfigurationResult Checked() => Errors.Count == 0

@@ -41,12 +41,11 @@ internal sealed class SettingKey(string name, SettingType type, string owner = "
     public Settings Set(Settings settings, HoconValue value) =>
         _property.With(settings, Read(value));
 
-    /// <summary>Explains the probable mistakes in a valid value, or in its elements.</summary>
+    /// <summary>Explains the probable mistake in a valid value, if it has one.</summary>
     public IEnumerable<string> WarningsFor(HoconValue value) =>
-        from element in IsList ? Elements(value) : [value]
-        let warning = WarningFor(element)
-        where warning is not null
-        select $"{element.Location}: {Path}: {warning}";
+        TextOf(value) is { } text && type.Warning(text) is { } warning
+            ? [$"{value.Location}: {Path}: {warning}"]
+            : [];
 
     /// <summary>Formats the current value as in a file.</summary>
     public string Show(Settings settings) => type.Show(_property.Get(settings));
@@ -93,13 +92,6 @@ internal sealed class SettingKey(string name, SettingType type, string owner = "
         element.Fields
             .Where(field => field.Value.Value is not HoconValue.Scalar { IsNull: true })
             .Select(field => (field.Key, TextOf(field.Value.Value)));
-
-    private string? WarningFor(HoconValue value) => value switch
-    {
-        HoconValue.Scalar { IsNull: false } scalar => type.Warning(scalar.Text),
-        HoconValue.Object element => type.FieldsWarning(FieldsOf(element)),
-        _ => null,
-    };
 
     private object? Read(HoconValue value) =>
         type.ToList is { } toList ? toList(Elements(value).Select(Parse))

@@ -223,7 +223,9 @@ public sealed class LayersTests : IDisposable
     [Theory]
     [InlineData("akka { loglevel = ${?LEVEL} }\ngossip.push = off", null)]
     [InlineData("other { x = ${nowhere} }\ngossip.push = off", null)]
-    [InlineData("gosip { push = off }", "F:1:1: 'gosip' is ignored, like everything outside")]
+    [InlineData("gosip {}\ngossip {}", "F:1:1: 'gosip' is ignored, like everything outside")]
+    [InlineData("data-directory = d\ngossip.data-directory = ${data-directory}/node", null)]
+    [InlineData("database { host = other }\ngossip {}", "Did you mean 'gossip { database … }'?")]
     [InlineData("gossip {}\ntimes { pull-grace = 1s }", "Did you mean 'gossip { times … }'?")]
     [InlineData("", "F sets nothing under gossip { … }.")]
     public void Other_roots_are_left_alone_but_for_a_note(string text, string? note)
@@ -293,6 +295,7 @@ public sealed class LayersTests : IDisposable
             && key.LastWord is "topics" or "hosts" or "protected" or "latest-topics"
                 or "request-topics" =>
             ("x, y", "[\"x\", \"y\"]"),
+        _ when key.LastWord == "confirmed-settings" => ("network", "\"network\""),
         _ when key.IsList && key.LastWord == "actors" =>
             ("x=a.dll:T@n,y=b.dll:N.U", "[\"x=a.dll:T@n\", \"y=b.dll:N.U@U\"]"),
         _ when key.IsList && key.LastWord == "topic-methods" =>

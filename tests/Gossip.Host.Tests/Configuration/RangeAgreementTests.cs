@@ -108,8 +108,9 @@ public sealed class RangeAgreementTests : IDisposable
     [Theory]
     [InlineData("keep")]
     [InlineData("keep-bytes")]
-    public void A_tiny_retention_without_a_unit_gets_a_warning(string key) =>
-        Assert.Matches("has no unit", Assert.Single(Read($"gossip.mqtt.{key} = 7").Notes));
+    [InlineData("session-expiry-max")]
+    public void A_retention_without_a_unit_is_refused(string key) => Assert.Matches(
+        "needs a unit", Assert.Single(Read($"gossip.mqtt.{key} = 7000").Errors).Message);
 
     /// <summary>Returns both bounds, and the values next to them that the type can hold.</summary>
     private static IEnumerable<(object Value, bool IsAllowed)> Around(long min, long max, Type type)
@@ -133,6 +134,7 @@ public sealed class RangeAgreementTests : IDisposable
         // The number in a size has at most twelve digits, so large ones need a larger unit.
         var text = value is long bytes and > int.MaxValue
             ? FormattableString.Invariant($"{bytes / 1_000_000_000m} GB")
+            : value is long and > 0 ? $"{value} B"
             : $"{value}";
         var hocon = $"gossip.{key} = \"{text}\"";
         var range = $"expected {Schema.ByPath[$"gossip.{key}"].Expected}; ";

@@ -61,60 +61,62 @@ public sealed class TypedSettingsTests : IDisposable
         message, Assert.Single(Read($"gossip.retention.keep = {typed}").Errors).Message,
         StringComparison.Ordinal);
 
-    [Theory]
-    [InlineData("retention.keep = 30", "30 ms", "30 has no unit, so it means 30 milliseconds")]
-    [InlineData("network = 'prod'", "\"'prod'\"", "The quotation marks are part of the value")]
-    [InlineData("network = “prod”", "\"“prod”\"", "The quotation marks are part of the value")]
-    [InlineData("network = prod;", "\"prod;\"", "The semicolon is part of the value")]
-    [InlineData("network = \"prod \"", "\"prod \"", "The spaces at the ends")]
-    [InlineData("data-directory = '/var/g'", "\"'/var/g'\"", "The quotation marks")]
-    [InlineData("data-directory = ~/g", "\"~/g\"", "not your home directory")]
-    [InlineData("data-directory = \"C:\\temp\"", "\"C:\\u0009emp\"", "a control character")]
-    [InlineData("data-directory = none", "\"none\"", "\"none\" is used as a name")]
-    public void A_likely_mistake_keeps_its_meaning_and_gets_a_warning(
-        string line, string shown, string warning)
+    [Fact]
+    public void A_timeout_without_a_unit_keeps_its_meaning_and_gets_a_warning()
     {
-        var key = Schema.ByPath[$"gossip.{line.Split(' ')[0]}"];
-        var result = Read($"\ngossip.{line}");
+        const string Hocon = "\ngossip.times.pull-grace = 30";
+        var result = Read(Hocon);
 
         Assert.Empty(result.Errors);
-        Assert.Equal(shown, key.Show(result.Settings));
-        var note = Assert.Single(result.Notes);
-        Assert.StartsWith($"{_file}:2:", note, StringComparison.Ordinal);
-        Assert.Contains(warning, note, StringComparison.Ordinal);
+        Assert.Equal(TimeSpan.FromMilliseconds(30), result.Settings.Options.Times.PullGrace);
+        Assert.StartsWith($"{_file}:2:", Assert.Single(result.Notes), StringComparison.Ordinal);
+        Assert.Matches("30 has no unit", Assert.Single(BindHocon(Hocon).Warnings));
     }
 
-    [Fact]
-    public void Applications_and_variables_get_the_same_warnings()
+    [Row("G53")]
+    [Theory]
+    [InlineData("retention.keep", "30", " d")]
+    [InlineData("retention.keep-keys", "30", " d")]
+    [InlineData("retention.keep-deletions", "30", " d")]
+    [InlineData("retention.memory-keep", "30000", " ms")]
+    [InlineData("retention.message-id-window", "3600", " s")]
+    [InlineData("retention.grace", "30", " m")]
+    [InlineData("retention.bytes-max", "16", " GiB")]
+    [InlineData("retention.topic-bytes-max", "16", " B")]
+    [InlineData("retention.topics", "a;keep=30", "d")]
+    [InlineData("retention.topics", "a;bytes-max=16", "B")]
+    [InlineData("entities.forget-deleted", "30", " d")]
+    [InlineData("times.stop-timeout", "30", " s")]
+    [InlineData("times.handler-stop-timeout", "30", " s")]
+    public void A_limit_that_deletes_needs_a_unit_in_every_source(
+        string name, string typed, string unit)
     {
-        string[] warnings =
+        var key = Schema.ByPath[$"gossip.{name}"];
+        string[] refusals =
         [
-            Assert.Single(BindSection("network", "\"prod\"").Warnings),
-            Assert.Single(BindHocon("gossip.network = \"'prod'\"").Warnings),
-            Assert.Single(Read("gossip {}", "GOSSIP_NETWORK", "\"prod\"").Notes),
+            Assert.Single(Read(Hocon(typed)).Errors).Message,
+            Assert.Single(Read("gossip {}", key.Variable, typed).Errors).Message,
+            Assert.Throws<GossipException>(() => BindHocon(Hocon(typed))).Message,
+            Assert.Throws<GossipException>(() => BindSection(name, typed)).Message,
         ];
+        Assert.All(refusals, refusal => Assert.Matches("needs a unit", refusal));
 
-        Assert.All(warnings, warning => Assert.Contains(
-            "network: The quotation marks", warning, StringComparison.Ordinal));
-        Assert.Empty(BindSection("database", "Host=db;Database=gossip;").Warnings);
+        var shown = key.Show(Read(Hocon(typed + unit)).Checked().Settings);
+        Assert.Equal(shown, key.Show(new(BindSection(name, typed + unit).Options, "")));
+        Assert.Equal(shown, key.Show(Read($"{key.Path} = {shown}").Checked().Settings));
+
+        string Hocon(string value) =>
+            key.IsList ? $"{key.Path} = [\"{value}\"]" : $"{key.Path} = {value}";
     }
 
+    [Row("G53")]
     [Theory]
     [InlineData("topics = [{ topic = a, bytes-max = 16 }]", 1)]
-    [InlineData("topics = [\"a;bytes-max=16\", \"b;keep=1m;bytes-max=16\"]", 2)]
-    [InlineData("bytes-max = 16", 1)]
-    [InlineData("topic-bytes-max = 16", 1)]
-    [InlineData("topics = [\"a;bytes-max=16B\", \"b;bytes-max=0\", \"16;bytes-max=65536\"]", 0)]
-    public void A_small_quota_without_a_unit_gets_a_warning(string setting, int count)
-    {
-        var ofCommand = Read($"gossip.retention.{setting}");
-        var ofApplication = BindHocon($"gossip.retention.{setting}");
-
-        Assert.Empty(ofCommand.Errors);
-        string[] warnings = [.. ofCommand.Notes, .. ofApplication.Warnings];
-        Assert.Equal(2 * count, warnings.Length);
-        Assert.All(warnings, warning => Assert.Matches("it means 16 bytes", warning));
-    }
+    [InlineData("topics = [{ topic = a, keep = 16 }]", 1)]
+    [InlineData("topics = [\"a;keep=0\", \"b;bytes-max=0\", \"16;bytes-max=65536\"]", 0)]
+    [InlineData("keep = 0, bytes-max = 0, topic-bytes-max = 1048576", 0)]
+    public void Only_an_ambiguous_number_needs_a_unit(string settings, int errors) =>
+        Assert.Equal(errors, Read($"gossip.retention {{ {settings} }}").Errors.Count);
 
     [Fact]
     public void A_limit_of_a_topic_can_be_null_but_not_a_list()

@@ -1,4 +1,5 @@
 using System.IO.Compression;
+using Gossip.Actors.Keys;
 using Gossip.Actors.Storage;
 using Gossip.Tests;
 using Gossip.Tests.Nodes;
@@ -31,6 +32,7 @@ public sealed class VersionBanTests
     private static void Unpack(string recording, string data)
     {
         var file = Path.Combine(Directory.CreateDirectory(data).FullName, SqliteStore.FileName);
+        KeyFile.LoadOrCreate(data).Dispose();
         using (var packed = File.OpenRead(RecordedPeer.PathOf(recording)))
         using (var unpacked = new GZipStream(packed, CompressionMode.Decompress))
         using (var database = File.Create(file))

@@ -8,7 +8,6 @@ using Gossip.Tests.Nodes;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
-using Microsoft.Extensions.Logging;
 using MQTTnet;
 using MQTTnet.Packets;
 
@@ -136,11 +135,9 @@ public sealed class ConfigurationTests : IDisposable
     }
 
     [Fact]
-    public async Task A_node_with_options_from_code_warns_that_the_section_is_ignored()
+    public async Task A_node_with_options_from_code_refuses_a_section_that_it_would_ignore()
     {
-        using var logs = new LoggedWarnings();
         var builder = CreateBuilder();
-        builder.Services.AddSingleton<ILoggerFactory>(logs);
         builder.Services.AddGossip(new GossipOptions
         {
             AllowInMemory = true,
@@ -150,10 +147,9 @@ public sealed class ConfigurationTests : IDisposable
         builder.Services.AddGossipMqtt((_, _) => Brokers.Defaults);
         using var host = builder.Build();
 
-        await host.StartAsync();
+        var refusal = await Assert.ThrowsAsync<GossipException>(() => host.StartAsync());
 
-        Assert.Single(logs.With("Gossip:Mqtt is ignored"));
-        await host.StopAsync();
+        Assert.Contains("Gossip:Mqtt would be ignored", refusal.Message, StringComparison.Ordinal);
     }
 
     private static HostApplicationBuilder CreateBuilder(params string[] mqtt)

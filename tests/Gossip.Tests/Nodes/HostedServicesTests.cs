@@ -225,18 +225,36 @@ public sealed class HostedServicesTests : IDisposable
     [InlineData(false)]
     public async Task Settings_and_services_that_would_be_missed_are_logged(bool hasOptions)
     {
-        _builder.Configuration["GOSSIP_DATA_DIRECTORY"] = "data";
+        _builder.Configuration["GOSSIP_NODE_NAME"] = "blue";
+        _builder.Configuration["GOSSIP_NETWORK"] = "shop";
         _builder.Services.AddAkka("app", akka => (hasOptions
                 ? akka.WithGossip(new() { Listen = null, AllowInMemory = true }, new())
                 : akka.WithGossip(Section))
-            .AddHocon("akka.loglevel = OFF\ngossip.topics = [orders]", HoconAddMode.Prepend));
+            .AddHocon("akka.loglevel = OFF", HoconAddMode.Prepend));
         using var host = _builder.Build();
         await host.StartAsync();
         await host.StopAsync();
 
-        Assert.Single(_log.With("gossip { … } is ignored"));
-        Assert.Equal(hasOptions ? 0 : 1, _log.With("set Gossip__DataDirectory").Length);
+        Assert.Equal(hasOptions ? 0 : 1, _log.With("read only by the gossip command").Length);
+        Assert.Equal(hasOptions ? 0 : 1, _log.With("set Gossip__NodeName").Length);
         Assert.Equal(hasOptions ? 0 : 1, _log.With("AddGossipNode").Length);
+    }
+
+    [Row("G53")]
+    [Theory]
+    [InlineData("GOSSIP_DATA_DIRECTORY", "", "set Gossip__DataDirectory instead")]
+    [InlineData("OTHER", "gossip.topics = [orders]", "would be ignored")]
+    public async Task An_ignored_setting_that_may_protect_data_is_refused(
+        string variable, string hocon, string remedy)
+    {
+        _builder.Configuration[variable] = "data";
+        _builder.Services.AddAkka("app", akka => akka.WithGossip(Section)
+            .AddHocon($"akka.loglevel = OFF\n{hocon}", HoconAddMode.Prepend));
+        using var host = _builder.Build();
+
+        var refusal = await Assert.ThrowsAsync<GossipException>(() => host.StartAsync());
+
+        Assert.Contains(remedy, refusal.Message, StringComparison.Ordinal);
     }
 
     private void AddAkka(Action<AkkaConfigurationBuilder> configure) => _builder.Services

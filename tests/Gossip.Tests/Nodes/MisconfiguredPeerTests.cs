@@ -103,19 +103,6 @@ public sealed class MisconfiguredPeerTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task An_invalid_topic_scope_is_reported_at_the_start()
-    {
-        await _cluster.StartAsync("open", o => o with
-        {
-            MemberSecretFile = Secret,
-            TopicScopes = [new("*", TopicScope.Cluster), new("news", TopicScope.Cluster)],
-        });
-
-        Assert.Contains(
-            "'*=cluster'", Assert.Single(_log.With("topic-scopes")), StringComparison.Ordinal);
-    }
-
-    [Fact]
     public void A_node_is_open_only_if_a_stranger_can_reach_a_public_topic()
     {
         var open = new GossipOptions { Listen = "0.0.0.0:7700", MembersOnly = false };

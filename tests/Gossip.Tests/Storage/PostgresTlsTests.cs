@@ -27,9 +27,11 @@ public sealed class PostgresTlsTests(PostgresServer server) : IClassFixture<Post
         await cluster.StopAsync(await StartAsync("own.crt"));
         Assert.Empty(log.With("is not verified"));
 
-        // libpq connects without a check, too.
-        await StartAsync("missing.crt");
-        Assert.Single(log.With("is not verified"));
+        // libpq would connect without a check.
+        refusal = await Assert.ThrowsAsync<GossipException>(() => StartAsync("missing.crt"));
+        Assert.Contains("is not verified", refusal.Message, StringComparison.Ordinal);
+        File.Copy(directory.File("own.crt"), directory.File("missing.crt"));
+        await Cluster.PublishAsync(await StartAsync("missing.crt"), "verified");
 
         Task<GossipNode> StartAsync(string root) => cluster.StartAsync("a", o => o with
         {

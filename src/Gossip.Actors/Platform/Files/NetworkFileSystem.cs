@@ -13,17 +13,26 @@ internal static class NetworkFileSystem
             + "its data. Use a local disk."
         : null;
 
-    /// <summary>Returns null also if the system does not tell the format.</summary>
-    public static string? WarningFor(string directory)
+    /// <summary>Sandboxes and virtual machines also use 9p for the local disk of their host.
+    /// </summary>
+    public static string? RefusalForFormat(string format) =>
+        format == "9p" ? null : WarningForFormat(format);
+
+    /// <summary>Returns the format where a directory is or will be; empty if it is not known.
+    /// </summary>
+    public static string FormatOf(string directory)
     {
         try
         {
-            return WarningForFormat(new DriveInfo(Path.GetFullPath(directory)).DriveFormat);
+            var path = Path.GetFullPath(directory);
+            return !Directory.Exists(path) && Path.GetDirectoryName(path) is { } parent
+                ? FormatOf(parent)
+                : new DriveInfo(path).DriveFormat;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException
             or ArgumentException)
         {
-            return null;
+            return "";
         }
     }
 }

@@ -12,8 +12,14 @@ internal sealed class TopicLabelSettings(
     /// Returns the configured topics to join at the start. The label of a stored owned topic is
     /// left out, unless the setting lists that topic too and so clearly means both.
     /// </summary>
-    public IEnumerable<TopicRef> ToJoin(IEnumerable<TopicRef> stored)
+    /// <exception cref="GossipException">options-invalid: a scope names such a label.</exception>
+    public IEnumerable<TopicRef> ToJoin(IReadOnlyList<TopicRef> stored)
     {
+        if (ScopeSettings.RefusalsOf(options, stored).FirstOrDefault() is { } refusal)
+        {
+            throw new GossipException("options-invalid", refusal);
+        }
+
         var listed = options.Topics.Where(topic => topic.IsSingleTopic)
             .Concat(options.LatestTopics).ToArray();
         var unlisted = new TopicLabels();

@@ -8,11 +8,6 @@ internal static partial class AccessLog
 {
     public static void Report(ILogger logger, GossipOptions options)
     {
-        foreach (var warning in AccessSettings.InvalidScopes(options))
-        {
-            InvalidScope(logger, warning);
-        }
-
         if (new TlsPolicy(options.TlsVersion).Limitation is { } limitation)
         {
             NoTls13(logger, limitation);
@@ -21,7 +16,4 @@ internal static partial class AccessLog
 
     [LoggerMessage(560, LogLevel.Warning, "{warning}")]
     private static partial void NoTls13(ILogger logger, string warning);
-
-    [LoggerMessage(483, LogLevel.Warning, "{warning}")]
-    private static partial void InvalidScope(ILogger logger, string warning);
 }

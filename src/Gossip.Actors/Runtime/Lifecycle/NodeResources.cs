@@ -49,9 +49,6 @@ internal sealed class NodeResources : IAsyncDisposable
 
     public ISigner Signer { get; }
 
-    /// <summary>Whether the directory had entries, and no key: a new one was made.</summary>
-    private bool HasLostKey { get; init; }
-
     /// <summary>File for the next key; null where the node cannot replace its key.</summary>
     public PendingKeyFile? PendingKey { get; }
 
@@ -109,8 +106,6 @@ internal sealed class NodeResources : IAsyncDisposable
 
         var hasNewKey = parts.Signer is null
             && (directory is null || !File.Exists(Path.Combine(directory.Path, KeyFile.Name)));
-        var hasLostKey = hasNewKey && directory is not null
-            && File.Exists(Path.Combine(directory.Path, SqliteStore.FileName));
         IEntryStore? store = null;
         try
         {
@@ -144,7 +139,6 @@ internal sealed class NodeResources : IAsyncDisposable
                         .ConfigureAwait(false)
                     : null)
             {
-                HasLostKey = hasLostKey,
                 HasNewKey = hasNewKey,
             };
         }
@@ -197,11 +191,6 @@ internal sealed class NodeResources : IAsyncDisposable
         if (features.Database is { PlacementNotice: { } notice })
         {
             logger.TablesPlaced(notice);
-        }
-
-        if (HasLostKey)
-        {
-            logger.KeyLost(KeyFile.Name);
         }
 
         if (Signer is P256Signer { Warning: { } warning })

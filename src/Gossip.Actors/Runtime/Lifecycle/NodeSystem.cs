@@ -140,7 +140,8 @@ internal sealed class NodeSystem
     private static Config Resource(string name) => ConfigurationFactory.FromResource(
         $"Gossip.Actors.{name}", typeof(NodeSystem).Assembly);
 
-    private static Config Parse(string akka)
+    /// <exception cref="GossipException">options-invalid: the HOCON cannot be read.</exception>
+    public static Config Parse(string akka)
     {
         try
         {

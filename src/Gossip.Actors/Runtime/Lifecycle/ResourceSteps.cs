@@ -43,6 +43,7 @@ internal sealed class ResourceSteps(NodeFrame frame, GossipSetup setup, DamagedE
         (setup.Parts.StartLogger as DeferredLogger)?.Attach(Logger);
         setup.Resources.Report(Logger, frame.Node.Time);
         AccessLog.Report(Logger, options);
+        StartRefusals.FindFlawedNames(options).ToList().ForEach(Logger.MistakeExcused);
         FleetSetupLog.ReportOptions(Logger, options);
         PostgresLog.ReportTls(Logger, options);
         if (options.DataDirectory is { } directory

@@ -1,6 +1,7 @@
 using System.Reflection;
 using Gossip.Actors.Keys;
 using Gossip.Actors.Platform;
+using Gossip.Actors.Protocol;
 using Gossip.Actors.Storage;
 
 namespace Gossip.Actors.Runtime;
@@ -16,12 +17,7 @@ internal static class SeatSetup
         CancellationToken stop)
     {
         ThrowIfStoreExists(options, parts);
-        var application = options.ApplicationName ?? parts.HostName
-            ?? Assembly.GetEntryAssembly()?.GetName().Name
-            ?? throw new GossipException(
-                "options-invalid", "The application has no name. Set application-name.");
-        var user = new SeatUser(
-            options.Network, application, (long)RandomSource.NextNumber(), parts.Copies);
+        var user = UserOf(options, parts);
         SharedDatabase? database = null;
         return PostgresStart.RetryAsync(TryOpenAsync, parts.DatabaseWait, parts.StartLogger, stop);
 
@@ -31,7 +27,7 @@ internal static class SeatSetup
                 database ??= Describe(options, parts, user), user, LatestHolds.OptionsPrefix, time,
                 parts.StartLogger);
             var lease = await SeatLease
-                .TakeAsync(registry, application, passphrase, time, parts.StartLogger, stop)
+                .TakeAsync(registry, user.Application, passphrase, time, parts.StartLogger, stop)
                 .ConfigureAwait(false);
             try
             {
@@ -44,6 +40,43 @@ internal static class SeatSetup
                 throw;
             }
         }
+    }
+
+    /// <summary>Says whether the network and the application have a seat. It writes nothing.
+    /// </summary>
+    /// <exception cref="StoreException">The database cannot be read.</exception>
+    public static async Task<(bool OfNetwork, bool OfApplication)> FindSeatsAsync(
+        GossipOptions options, GossipDependencies parts, TimeProvider time, CancellationToken stop)
+    {
+        if (parts.CreateSeatRegistry is not null)
+        {
+            return (false, false);
+        }
+
+        var user = UserOf(options, parts);
+        var (_, list) = await PostgresStart
+            .RetryAsync(PeekAsync, parts.DatabaseWait, parts.StartLogger, stop)
+            .ConfigureAwait(false);
+        return (!list.Seats.IsEmpty, list.Seats.Any(seat => seat.Application == user.Application));
+
+        async Task<(byte[]?, SeatList)> PeekAsync()
+        {
+            var registry = new PostgresSeatRegistry(
+                Describe(options, parts, user), user, "", time, parts.StartLogger);
+            await using (registry.ConfigureAwait(false))
+            {
+                return await registry.PeekAsync(stop).ConfigureAwait(false);
+            }
+        }
+    }
+
+    private static SeatUser UserOf(GossipOptions options, GossipDependencies parts)
+    {
+        var application = options.ApplicationName ?? parts.HostName
+            ?? Assembly.GetEntryAssembly()?.GetName().Name
+            ?? throw new GossipException(
+                "options-invalid", "The application has no name. Set application-name.");
+        return new(options.Network, application, (long)RandomSource.NextNumber(), parts.Copies);
     }
 
     private static SharedDatabase Describe(

@@ -34,6 +34,7 @@ internal static class VacantSeatSetup
         Members = [readerKey],
         AdmitInvited = false,
         Region = reader.Region,
+        ConfirmedSettings = "network, region",
         TopicScopes = reader.TopicScopes,
         DefaultTopicScope = reader.DefaultTopicScope,
         Times = reader.Times,

@@ -42,7 +42,7 @@ public sealed class SqliteStore : SqlStore
     }
 
     internal override string? WarningFor(string directory) =>
-        NetworkFileSystem.WarningFor(directory);
+        NetworkFileSystem.WarningForFormat(NetworkFileSystem.FormatOf(directory));
 
     /// <inheritdoc cref="SqliteFormerActors.Find"/>
     internal Task<FormerActor?> FindFormerActorAsync(

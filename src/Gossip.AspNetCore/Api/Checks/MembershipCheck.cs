@@ -17,8 +17,6 @@ internal static class MembershipCheck
             ? $"Only cluster members{(options.AdmitsGuests ? " and invited nodes" : "")} can "
                 + "connect."
             : "The network is open, because members-only is off."),
-        .. AccessSettings.InvalidScopes(options)
-            .Select(warning => new Finding(Name, FindingLevel.Warning, warning)),
         .. options.MemberSecretFile is { } path
             ? [CheckSecret(path, options)]
             : Array.Empty<Finding>(),

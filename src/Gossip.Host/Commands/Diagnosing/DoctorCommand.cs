@@ -62,7 +62,8 @@ internal static class DoctorCommand
                 }
 
                 var chosen = RoleOption.Read(result, role);
-                var configuration = flags.Read(chosen, result);
+                var configuration =
+                    await flags.Read(chosen, result).WithStartRefusalsAsync(time, stop);
                 var all = await ExamineSettingsAsync(configuration, Connect, time, stop);
                 if (!terminal.IsJson && !all.Any(finding => finding.Check == NodeCheck.Name))
                 {

@@ -13,7 +13,7 @@ namespace Gossip.Host.Commands;
 internal static class ConfigCommand
 {
     /// <summary><c>gossip check FILE</c>: exit 0 when a node would accept the file.</summary>
-    public static Command CreateCheck()
+    public static Command CreateCheck(TimeProvider time)
     {
         var file = new Argument<FileInfo>("FILE") { Description = "The configuration file." };
         var role = RoleOption.Create();
@@ -25,11 +25,12 @@ internal static class ConfigCommand
                 "gossip check node.conf"))
         {
             file, role,
-        }.Does((result, terminal, _) => Task.FromResult(Report(
-            SecretFile.Check(ConfigurationLayers.Read(
-                RoleOption.Read(result, role), $"{result.GetValue(file)}",
-                ConfigurationLayers.Environment, []).WithAclErrors()),
-            $"{result.GetValue(file)}", true, terminal)));
+        }.Does(async (result, terminal, stop) => Report(
+            await SecretFile.Check(ConfigurationLayers.Read(
+                    RoleOption.Read(result, role), $"{result.GetValue(file)}",
+                    ConfigurationLayers.Environment, []).WithAclErrors())
+                .WithStartRefusalsAsync(time, stop),
+            $"{result.GetValue(file)}", true, terminal));
     }
 
     public static Command Create() => new("config", CommandHelp.Of(
@@ -116,12 +117,10 @@ internal static class ConfigCommand
             NotesOf(configured));
     }
 
-    /// <summary>The notes leave out what a node logs itself: invalid scopes and doubtful schedules.
-    /// </summary>
+    /// <summary>The notes leave out what a node logs itself: doubtful schedules.</summary>
     private static string[] NotesOf(ConfigurationResult result) =>
     [
         .. result.Notes, .. result.Missing,
-        .. Actors.AccessSettings.InvalidScopes(result.Settings.Options),
         .. result.Settings.RecurringMessages.Select(one => one.Declared.Warning).OfType<string>(),
     ];
 }

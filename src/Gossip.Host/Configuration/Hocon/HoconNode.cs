@@ -26,6 +26,17 @@ internal abstract class HoconNode
         _ => "a string",
     };
 
+    /// <summary>Lists the top-level keys to which substitutions in this node refer.</summary>
+    public IEnumerable<string> SubstitutedRoots() => this switch
+    {
+        Substitution substitution => substitution.Path.Take(1),
+        List list => list.Elements.SelectMany(element => element.SubstitutedRoots()),
+        Concatenation joined => joined.Parts.SelectMany(part => part.SubstitutedRoots()),
+        Object level => level.Fields.Values.SelectMany(assigned => assigned)
+            .SelectMany(assignment => assignment.Value.SubstitutedRoots()),
+        _ => [],
+    };
+
     public sealed class Literal(
         string text, LiteralKind kind, SourceLocation location) : HoconNode(location)
     {

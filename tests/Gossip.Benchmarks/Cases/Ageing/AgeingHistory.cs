@@ -27,6 +27,7 @@ internal sealed class AgeingHistory(IEntryStore store, int size)
     public static async Task WriteAsync(string directory, int messages, int size, bool isAged)
     {
         using var data = DataDirectory.Open(directory);
+        KeyFile.LoadOrCreate(data.Path).Dispose();
         await using var store = await SqliteStore.OpenAsync(
             data.Path, hasRunBefore: false, TimeProvider.System, CancellationToken.None);
         await store.JoinAsync(NodeWorker.Topic, null, CancellationToken.None);

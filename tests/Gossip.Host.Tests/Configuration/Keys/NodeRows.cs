@@ -29,6 +29,18 @@ internal static class NodeRows
     [
         new("network", "other", "other", s => NodeAsync(s, async node =>
             (await HelloAsync(node)).Network)),
+        new("confirmed-settings", "region", "eu;", async s =>
+        {
+            var odd = s with { Options = s.Options with { Region = "eu;" } };
+            try
+            {
+                return await NodeAsync(odd, async node => (await HelloAsync(node)).Region);
+            }
+            catch (GossipException refusal)
+            {
+                return refusal.Code;
+            }
+        }),
         new("node-name", "blue", "blue", s => NodeAsync(s, async node =>
             (await HelloAsync(node)).Name ?? "none")),
         new("region", "eu", "eu", s => NodeAsync(s, async node =>

@@ -303,14 +303,21 @@ public sealed class ImportMappingTests
         Assert.DoesNotContain("hunter2", error.Message, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [ShellFact("true")]
     public void A_path_stays_text_in_values_and_comments()
     {
         const string Name = "a\"\\ ${HOME} # \u001b[2J\u2028\té }";
 
-        var text = ImportWriter.Write(ImportRun.Of($"password_file {Name}"));
+        // Such a path is a likely mistake, unless its file exists.
+        var folder = Directory.CreateTempSubdirectory("gossip-");
+        var path = Path.Combine(folder.FullName, Name);
+        File.WriteAllText(path, "");
 
-        Assert.Equal($"/work dir/{Name}", ImportRun.Read(text).Mqtt.PasswordFile);
+        var text = ImportWriter.Write(ImportRun.Of($"password_file {path}"));
+        var settings = ImportRun.Read(text);
+        folder.Delete(recursive: true);
+
+        Assert.Equal(path, settings.Mqtt.PasswordFile);
         Assert.DoesNotContain(text, c => c is '\u001b' or '\u2028');
     }
 }
