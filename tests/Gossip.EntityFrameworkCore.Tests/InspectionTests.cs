@@ -43,6 +43,7 @@ public sealed class InspectionTests : IDisposable
         Assert.DoesNotContain("Handled: ", output);
         Assert.DoesNotContain("BackgroundService failed", output);
         Assert.False(Directory.Exists(Path.Combine(_folder, "data")));
+        Assert.False(HasRecordedEnvironment());
     }
 
     [Fact]
@@ -54,7 +55,11 @@ public sealed class InspectionTests : IDisposable
             ["Listens: True", "MQTT: works", "Relays: 1", "Publish: works", "Handled: waiting"],
             line => Assert.Contains(line, output));
         Assert.True(Directory.Exists(Path.Combine(_folder, "data")));
+        Assert.True(HasRecordedEnvironment());
     }
+
+    private bool HasRecordedEnvironment() => Directory.GetFiles(_folder, "shop.db*")
+        .Any(file => File.ReadAllBytes(file).AsSpan().IndexOf("*environment"u8) >= 0);
 
     private async Task<string> RunAsync(bool usesAkka, bool hasSettings, params string[] arguments)
     {
