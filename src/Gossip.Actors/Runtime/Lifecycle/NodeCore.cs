@@ -34,7 +34,9 @@ internal sealed class NodeCore : IVacantSeatNode
         HandlerTimeLimits = new(frame.Node, plan);
 
         // Peers, and whether the topics have caught up with them.
-        Peers = new(frame, given, akka.Remove);
+        Peers = new(
+            frame, given.PeerSources, resolvesNames: given.Transport is null, given.IsSecretNew,
+            akka.Remove);
         var (peers, expected) = (Peers.Administration, Peers.Expectations);
         akka.AddCluster(frame, peers);
         Conditions =

@@ -7,11 +7,14 @@ namespace Gossip.Actors.Runtime;
 internal sealed class PeerParts
 {
     /// <param name="frame">The node's frame.</param>
-    /// <param name="given">The components that the application has supplied.</param>
+    /// <param name="sources">The application's sources of addresses.</param>
+    /// <param name="resolvesNames">Whether bootstrap addresses are those of a network.</param>
+    /// <param name="isSecretNew">Whether the command has just created the member secret.</param>
     /// <param name="removeMember">Removes a member from the Akka cluster.</param>
-    public PeerParts(NodeFrame frame, GossipDependencies given, Action<string> removeMember)
+    public PeerParts(
+        NodeFrame frame, IReadOnlyList<IPeerSource> sources, bool resolvesNames, bool isSecretNew,
+        Action<string> removeMember)
     {
-        var sources = given.PeerSources;
         var (node, outputs, lifecycle) = (frame.Node, frame.Outputs, frame.Lifecycle);
         Known = new(node.Options.DataDirectory);
         Administration = new(
@@ -22,7 +25,7 @@ internal sealed class PeerParts
         };
         Expectations = new(
             node, Administration, frame.Facts, outputs.PeerHistory, Known, sources.Count > 0,
-            given.IsSecretNew);
+            isSecretNew);
         var history = new PeerHistoryUpkeep(node, outputs.PeerHistory, Administration.FindInvited);
         var clock = new ClockUpkeep(
             node, new(frame.Storage.Features.Database, node.Options.DataDirectory));
@@ -54,14 +57,12 @@ internal sealed class PeerParts
             AwaitClockWitness();
             frame.Facts.Contact.Start(node.Now.Elapsed);
             frame.Dialer.Accept();
-
-            // The addresses of another transport need not be those of a network.
-            var names = given.Transport is null ? BootstrapNames.WantedBy(node) : [];
+            var names = resolvesNames ? BootstrapNames.WantedBy(node) : [];
             Administration.FindPeers(sources.Concat(names), frame.Jobs);
             if (node.Options.Discovery.Multicast == MulticastMode.On)
             {
                 var screen = new LanScreen(
-                    node.Options, frame.Dialer.Membership, given.IsSecretNew, node.Logger);
+                    node.Options, frame.Dialer.Membership, isSecretNew, node.Logger);
                 Administration.FindPeers(
                     [new LanPeers(node.Options, screen, node.Time)], frame.Jobs);
             }
