@@ -45,12 +45,11 @@ public sealed class SharedRevocationTests : IDisposable
 
         Assert.Equal("NotAuthorized", await device.NextAsync());
         await AssertRefusedAsync(b, pump);
-        using var news = new StringContent("news");
-        using var put = await ClientOf(b, admin).PutAsync("/topics/news/keys/k", news);
         Assert.Matches(
             "token-unknown", await stream.ReadToEndAsync().WaitAsync(GossipProcess.Deadline));
 
         // No client can add a revocation, or make the node forget one.
+        using var news = new StringContent("news");
         using var forged = await ClientOf(b, admin).PutAsync($"/topics/{Topic}/keys/k", news);
         Assert.Equal((400, "topic-reserved"), await ApiAnswer.ReadAsync(forged));
         using var left = await ClientOf(b, admin).DeleteAsync($"/topics/{Topic}?force=true");
@@ -101,8 +100,8 @@ public sealed class SharedRevocationTests : IDisposable
 
         await RevokeAsync("pump");
         await UntilAsync(a, pump, HttpStatusCode.Unauthorized);
-        using var news = new StringContent("news");
-        using var put = await ClientOf(a, admin).PutAsync("/topics/news/keys/k", news);
+        using var joined = await ClientOf(a, admin).PostAsync("/topics/news/join", null);
+        joined.EnsureSuccessStatusCode();
         await Cluster.UntilAsync(
             async () => (await ClientOf(old, admin).GetStringAsync("/topics"))
                 .Contains("news", StringComparison.Ordinal),
@@ -168,6 +167,9 @@ public sealed class SharedRevocationTests : IDisposable
     {
         var client = new HttpClient { BaseAddress = new(node.Api) };
         client.DefaultRequestHeaders.Authorization = new("Bearer", token);
+
+        // Polling creates many clients, whose idle connections would fill the node.
+        client.DefaultRequestHeaders.ConnectionClose = true;
         _owned.Add(client);
         return client;
     }
