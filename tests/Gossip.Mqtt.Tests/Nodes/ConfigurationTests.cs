@@ -4,7 +4,6 @@ using Gossip.Actors;
 using Gossip.Actors.Hosting;
 using Gossip.Samples.Manual;
 using Gossip.Tests;
-using Gossip.Tests.Nodes;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using Gossip.Actors.Diagnostics;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Threading;
 using Microsoft.Extensions.Logging;
