@@ -146,9 +146,9 @@ public sealed class GossipSetup : Setup, IAsyncDisposable
             options = options with { SharedDatabase = source.ConnectionString };
         }
 
-        if (parts.Store is not null)
+        if (parts.Store is not null || (parts.Signer is not null && options.Database is not null))
         {
-            // The application has chosen this store, and knows how long it lasts.
+            // The application has chosen this store or key, and knows how long it lasts.
             options = options with { AllowInMemory = true };
         }
 

@@ -34,6 +34,21 @@ internal static class StoreRequirement
         }
     }
 
+    /// <summary>Only its owner's key can change a topic, and a node's own database has no key.
+    /// </summary>
+    /// <exception cref="GossipException">no-store.</exception>
+    public static void RequireLastingKey(this GossipOptions options, string topic)
+    {
+        options.RequireStore("The owner of the topic", topic);
+        if (options is { DataDirectory: null, Database: not null, AllowInMemory: false })
+        {
+            throw new GossipException(
+                GossipErrorCodes.NoStore,
+                $"This node cannot own the topic '{topic}', because it gets a new key at each "
+                + "start. Set DataDirectory, which keeps the key, in addition to Database.");
+        }
+    }
+
     /// <summary>A publish needs no store if a peer confirms it.</summary>
     /// <exception cref="GossipException">no-store.</exception>
     public static void RequireStore(this GossipOptions options, TopicName topic, PublishOptions how)

@@ -1,3 +1,4 @@
+using Gossip.Actors;
 using Gossip.Actors.Storage;
 using Gossip.Actors.Transport;
 using Gossip.Tests.Nodes;
@@ -45,6 +46,25 @@ public sealed class PostgresPlacementTests(PostgresServer server)
         Assert.Equal("stored", await EventWriter.WriteAsync(actor));
         Assert.Equal(1L, await QueryAsync("SELECT count(*) FROM gossip.journal"));
         await WriteAsync(AsRole);
+    }
+
+    [StoreFact]
+    public async Task A_node_whose_database_outlasts_its_key_cannot_own_a_topic()
+    {
+        var options = new GossipOptions { Database = _database, Listen = null };
+        await using (var keyless = await StartAsync(options))
+        {
+            var refusal = await Assert.ThrowsAsync<GossipException>(
+                () => keyless.Policies.CreateAsync("plans", new()));
+            Assert.Equal(GossipErrorCodes.NoStore, refusal.Code);
+            Assert.Contains("Set DataDirectory", refusal.Message);
+        }
+
+        await using var node = await StartAsync(options with { DataDirectory = _directory.Path });
+        await node.Policies.CreateAsync("plans", new());
+
+        static Task<GossipNode> StartAsync(GossipOptions options) =>
+            GossipNode.StartAsync(options, NullLoggerFactory.Instance, TimeProvider.System);
     }
 
     [StoreFact]

@@ -123,7 +123,7 @@ internal sealed class TopicAdministration(
     {
         storage.ThrowIfStopping();
         publisher.ThrowIfClosed();
-        node.Options.RequireStore("The owner of the topic", label);
+        node.Options.RequireLastingKey(label);
         var name = TopicName.Of(label, node.Self.Did);
         if (topics.Find(name) is not null)
         {
