@@ -17,7 +17,7 @@ internal static class DatabaseCopies
     /// <param name="identity">Null for a database that is a file, or has no known identity.</param>
     /// <param name="records">The environments that have used the database.</param>
     /// <exception cref="GossipException">store-copied.</exception>
-    public static (string Name, string Signs, bool Clears) Judge(
+    public static (string Name, string Signs, bool Clears, bool Keeps) Judge(
         HostBuilderContext host, DbConnection connection, string? identity,
         IReadOnlyList<(string Name, string Signs)> records)
     {
@@ -32,6 +32,6 @@ internal static class DatabaseCopies
         }
 
         var (name, signs, choice) = CopyGuard.Of(host)!.Judge(address, identity ?? "", records);
-        return (name, signs, choice == CopyChoice.Clear);
+        return (name, signs, choice == CopyChoice.Clear, choice == CopyChoice.Keep);
     }
 }

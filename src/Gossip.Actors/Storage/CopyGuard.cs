@@ -16,8 +16,8 @@ internal enum CopyChoice
 
 /// <summary>
 /// Refuses a database that was copied from another environment. A database records the name of each
-/// environment that has used it, with signs of the place where it was then. A name is never dropped
-/// in favor of another one, so a canary or a renaming cannot make a later restore fail.
+/// environment that has used it, with signs of the place where it was then. Only a kept or cleared
+/// copy loses its former names, so a canary or a renaming cannot make a later restore fail.
 /// </summary>
 internal sealed class CopyGuard(string environment, IConfiguration settings)
 {

@@ -20,6 +20,10 @@ internal sealed class CopyCheck(DbOutbox outbox, HostBuilderContext? host)
     private readonly Lock _gate = new();
     private Task<string?>? _last;
     private Task? _start;
+    private volatile bool _isRefused;
+
+    /// <summary>Whether the last check that came to a result has refused the tables.</summary>
+    public bool IsRefused => _isRefused;
 
     /// <summary>Returns why the tables must not be used, or null. A failed check is repeated.
     /// </summary>
@@ -64,10 +68,12 @@ internal sealed class CopyCheck(DbOutbox outbox, HostBuilderContext? host)
                 await outbox.UseContextAsync(db => RecordAsync(db, host)).ConfigureAwait(false);
             }
 
+            _isRefused = false;
             return null;
         }
         catch (GossipException e) when (e.Code == GossipErrorCodes.StoreCopied)
         {
+            _isRefused = true;
             return e.Message;
         }
     }
@@ -81,13 +87,14 @@ internal sealed class CopyCheck(DbOutbox outbox, HostBuilderContext? host)
             var rows = await db.Rows<OutboxTopic>().ToListAsync().ConfigureAwait(false);
             var records = rows.Where(row => row.Topic.StartsWith(Mark, StringComparison.Ordinal))
                 .Select(row => (Name: row.Topic[Mark.Length..], row.OrderToken)).ToList();
-            var (name, signs, clears) =
+            var (name, signs, clears, keeps) =
                 DatabaseCopies.Judge(context, db.Database.GetDbConnection(), identity, records);
             var own = new OutboxTopic { Topic = Mark + name, OrderToken = signs };
             try
             {
                 await (records.Contains((name, signs)) ? Task.CompletedTask
                     : clears ? ClearAsync(db, own)
+                    : keeps ? KeepAsync(db, own, records.Select(record => Mark + record.Name))
                     : records.Exists(record => record.Name == name)
                         ? db.Rows<OutboxTopic>().Where(row => row.Topic == own.Topic)
                             .ExecuteUpdateAsync(set => set.SetProperty(r => r.OrderToken, signs))
@@ -98,6 +105,17 @@ internal sealed class CopyCheck(DbOutbox outbox, HostBuilderContext? host)
             {
                 // The next round finds the row of the instance that was faster.
             }
+        }
+    }
+
+    /// <summary>Without the former names, a copy of this copy is refused in the original's place.
+    /// </summary>
+    private static async Task KeepAsync(DbContext db, OutboxTopic own, IEnumerable<string> former)
+    {
+        await db.InsertAsync(own, default).ConfigureAwait(false);
+        foreach (var topic in former)
+        {
+            await db.DeleteTopicAsync(topic).ConfigureAwait(false);
         }
     }
 

@@ -24,6 +24,12 @@ internal sealed class RelayService(
 
     private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(1);
 
+    /// <summary>
+    /// A server can restart or fail over between two polls. Until a check records its new signs,
+    /// the original looks like a copy at any other address.
+    /// </summary>
+    private static readonly TimeSpan CopyCheckInterval = TimeSpan.FromSeconds(30);
+
     private readonly SemaphoreSlim _batches = new(ConcurrentBatchesMax);
     private readonly SemaphoreSlim _recordings = new(ConcurrentBatchesMax);
     private readonly Lock _gate = new();
@@ -35,6 +41,8 @@ internal sealed class RelayService(
 
     /// <summary>Whether a read has failed since the last successful poll.</summary>
     private bool _hasFailed;
+
+    private long? _copyCheckedAt;
 
     public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
@@ -185,14 +193,19 @@ internal sealed class RelayService(
 
     private async Task PollAsync(Action<string> wake, CancellationToken stop)
     {
-        // After a restart of its server, the original must not look like a copy.
-        var check = outbox.Copies.FindRefusalAsync(repeats: _hasFailed);
-        _hasFailed = true;
-        if (await check.WaitAsync(stop).ConfigureAwait(false) is { } refusal)
+        _copyCheckedAt ??= outbox.Time.GetTimestamp();
+        if (_hasFailed || outbox.Time.GetElapsedTime(_copyCheckedAt.Value) > CopyCheckInterval)
         {
-            throw new GossipException(GossipErrorCodes.StoreCopied, refusal);
+            _hasFailed = true;
+            _copyCheckedAt = outbox.Time.GetTimestamp();
+            if (await outbox.Copies.FindRefusalAsync(repeats: true).WaitAsync(stop)
+                .ConfigureAwait(false) is { } refusal)
+            {
+                throw new GossipException(GossipErrorCodes.StoreCopied, refusal);
+            }
         }
 
+        _hasFailed = true;
         var backlog = await outbox.UseContextAsync(db => ReviewBacklogAsync(db, stop))
             .ConfigureAwait(false);
         _hasFailed = false;

@@ -123,6 +123,11 @@ internal sealed class TopicRelay
     private async Task RelayNextAsync(CancellationToken stop)
     {
         await WaitAsync(_next, stop).ConfigureAwait(false);
+        if (_outbox.Copies.IsRefused)
+        {
+            _next = Next.Sleep;
+            return;
+        }
 
         // This choice stands if the batch fails.
         _next = Next.StepAside;

@@ -37,6 +37,9 @@ internal static class TableAccess
         : DeleteAsync<InboxRecord>(
             db, nameof(InboxRecord.HandledAt), FormattableString.Invariant($"<= {time}"), [], stop);
 
+    public static Task<int> DeleteTopicAsync(this DbContext db, string topic) =>
+        DeleteAsync<OutboxTopic>(db, nameof(OutboxTopic.Topic), "= {0}", [topic], default);
+
     public static Task<int> DeleteOtherTopicsAsync<T>(this DbContext db, string topic) =>
         DeleteAsync<T>(db, nameof(OutboxTopic.Topic), "<> {0}", [topic], default);
 

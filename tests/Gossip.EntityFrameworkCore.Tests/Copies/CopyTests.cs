@@ -127,6 +127,79 @@ public sealed class CopyTests(PostgresServer server) : DatabaseTests(server), ID
     }
 
     [PostgresFact]
+    public async Task An_original_in_use_renews_its_signs_without_a_failure()
+    {
+        const string Signs = """SELECT "OrderToken" FROM "GossipOutboxTopics" """;
+        var original = await CreateDatabaseAsync();
+        await using var production = await In("Production", original).StartAsync();
+        var signs = await QueryAsync(original, Signs);
+
+        await QueryAsync(original, """UPDATE "GossipOutboxTopics" SET "OrderToken" = 'former'""");
+
+        await Cluster.UntilAsync(
+            async () => Equals(signs, await QueryAsync(original, Signs)), () => "No new record.");
+    }
+
+    [PostgresTheory]
+    [InlineData("seats")]
+    [InlineData("outbox")]
+    [InlineData("store")]
+    public async Task A_kept_copy_is_no_longer_accepted_under_the_name_of_the_original(string part)
+    {
+        var original = await CreateDatabaseAsync();
+        await Use("Production", original).LeaveWorkAsync();
+        var copy = await RestoreAsync(original);
+        var staging = Use("Staging", copy);
+        await staging.WorkAsync(await staging.FindRemedyAsync("Keep"));
+
+        // Only one part of this dump has a record.
+        var back = await RestoreAsync(copy, part switch
+        {
+            "seats" => "--schema=gossip_seats",
+            "store" => "--schema=gossip",
+            _ => WithoutSeats,
+        });
+
+        Assert.Matches("environment Staging,", await Use("Production", back).RefuseAsync());
+
+        Deployment Use(string environment, string database) => In(environment, database) with
+        {
+            Node = part == "store"
+                ? new() { Database = database, DataDirectory = PathOf(environment) }
+                : new() { SharedDatabase = database },
+        };
+    }
+
+    [PostgresFact]
+    public async Task A_copy_that_is_found_by_a_running_relay_is_not_relayed_after_a_commit()
+    {
+        var database = await CreateDatabaseAsync();
+        var staging = In("Staging", database);
+        await using var instance = await staging.StartAsync();
+        await Deployment.SaveAsync(instance.Host.Services, "before");
+        await instance.Node.WaitUntilIdleAsync(Deployment.Patience);
+        await QueryAsync(database, """
+            UPDATE "GossipOutboxTopics" SET "Topic" = '*environment Production', "OrderToken" = 'x'
+            WHERE "Topic" = '*environment Staging'
+            """);
+        await UntilProblemAsync(instance.Node, "--GossipClearCopy");
+        var outbox = instance.Host.Services.GetRequiredKeyedService<DbOutbox>(typeof(ShopContext));
+
+        await Deployment.SaveAsync(instance.Host.Services, "after");
+
+        // A relay that the commit had woken would have had the time of two more polls.
+        for (var polls = 0; polls < 2; polls++)
+        {
+            var last = outbox.Copies.FindRefusalAsync();
+            await Cluster.UntilAsync(
+                () => Task.FromResult(outbox.Copies.FindRefusalAsync() != last), () => "No poll.");
+        }
+
+        Assert.Equal(["before"], staging.Handled);
+        Assert.Equal(1L, await QueryAsync(database, """SELECT count(*) FROM "GossipOutbox" """));
+    }
+
+    [PostgresFact]
     public async Task A_copy_that_is_restored_after_the_start_is_not_relayed()
     {
         var original = await CreateProductionAsync();

@@ -4,7 +4,6 @@ using Akka.Hosting;
 using Gossip.Actors;
 using Gossip.Actors.Hosting;
 using Gossip.EntityFrameworkCore.Trials;
-using Gossip.TestKit;
 using Gossip.Tests.Nodes;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.DependencyInjection;
@@ -107,7 +106,7 @@ internal sealed record Deployment(string Environment, Action<DbContextOptionsBui
         return [.. Handled.Order(StringComparer.Ordinal)];
     }
 
-    private static async Task SaveAsync(IServiceProvider services, string text)
+    public static async Task SaveAsync(IServiceProvider services, string text)
     {
         await using var db = await services.GetRequiredService<IDbContextFactory<ShopContext>>()
             .CreateDbContextAsync();

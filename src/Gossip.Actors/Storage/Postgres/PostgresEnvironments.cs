@@ -26,8 +26,9 @@ internal static class PostgresEnvironments
         }
         else if (choice == CopyChoice.Keep)
         {
-            // The copy is handed over to this node's data directory.
-            session.Transact(() => session.SetMeta("owner", null));
+            // The copy is handed over to this node's data directory and environment.
+            session.Transact(() => session.Run(
+                "DELETE FROM meta WHERE key = 'owner' OR starts_with(key, ?1)", Mark));
         }
 
         return (Mark + name, signs);

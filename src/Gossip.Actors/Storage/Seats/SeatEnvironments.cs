@@ -45,8 +45,8 @@ internal static class SeatEnvironments
 
         session.Run(
             $"DELETE FROM {Table} WHERE network = ?1 AND application = ?2 "
-            + "AND substr(name, strpos(name, ' ') + 1) = ?3",
-            user.Network, Mark + user.Application, name);
+            + "AND (substr(name, strpos(name, ' ') + 1) = ?3 OR ?4 = 1)",
+            user.Network, Mark + user.Application, name, choice == CopyChoice.Keep ? 1L : 0L);
         session.Run(
             $"INSERT INTO {Table} VALUES(?1, ?2, ?3)",
             user.Network, Mark + user.Application, $"{signs} {name}");
