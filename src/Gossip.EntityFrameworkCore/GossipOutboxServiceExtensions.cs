@@ -37,6 +37,7 @@ public static class GossipOutboxServiceExtensions
         services.AddKeyedSingleton(type, (all, _) => new DbOutbox(name, type, options, all));
         services.AddSingleton(new StartPreparation(all => OutboxIn(all).BeginPreparation()));
         services.AddSingleton(all => CreateRelay(all, OutboxIn(all)));
+        services.AddSingleton<IHostedService>(all => new HostBridge(OutboxIn(all).Copies));
         services.AddSingleton<IOutboxBacklog>(all => new DueRows(OutboxIn(all)));
         services.ConfigureDbContext<TContext>((all, context) => context
             .AddInterceptors(OutboxIn(all).Commits)

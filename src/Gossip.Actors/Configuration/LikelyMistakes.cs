@@ -85,7 +85,8 @@ internal static class LikelyMistakes
     private static string? InPlaceOfNull(string text) =>
         text.ToLowerInvariant() is "none" or "null"
             ? $"\"{text}\" is used as a name. For no value, write null without quotes in a file, "
-                + "or none in a variable."
+                + "or none in a variable. With options from code or from Get<GossipOptions>(), "
+                + "leave it unset, and set AllowInMemory for a node without a store."
             : null;
 
     private static bool IsQuote(char c) => Quotes.Contains(c, StringComparison.Ordinal);

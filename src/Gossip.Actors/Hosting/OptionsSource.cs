@@ -94,9 +94,8 @@ internal sealed class OptionsSource
     {
         var variable = OptionKey.VariableOf(key.Name);
         var own = $"{section}:{OptionsBinder.DotNetName(key.Name)}";
-        var used = $"{new SettingProperty<GossipOptions>(key.Name).Get(Options)}";
         if (configuration[variable] is not { } value || value == configuration[own]
-            || (value is "none" ? "" : bool.TryParse(value, out var on) ? $"{on}" : value) == used)
+            || Agrees(key, value))
         {
             return null;
         }
@@ -106,6 +105,27 @@ internal sealed class OptionsSource
         return OptionKeys.GuardsData(key.Name)
             ? throw new GossipException("options-invalid", text)
             : text;
+    }
+
+    /// <summary>Whether the command would read the text as the value that the node uses.</summary>
+    private bool Agrees(OptionKey key, string text)
+    {
+        var (type, used) = (key.Type, new SettingProperty<GossipOptions>(key.Name).Get(Options));
+        string[] parts = text is "none" or "" ? [] : type.IsList ? SettingType.Split(text) : [text];
+        if (!parts.All(type.Accepts))
+        {
+            return false;
+        }
+
+        var values = parts.Select(type.Parse);
+        var isPath = key.Name.Split('-')[^1] is "directory" or "file";
+        return (type.ToList?.Invoke(values) ?? values.SingleOrDefault(), used) switch
+        {
+            (null, _) or (_, null) => parts is [] && used is null,
+            (string named, string own) when isPath =>
+                Path.GetFullPath(named) == Path.GetFullPath(own),
+            var (named, own) => type.Show(named) == type.Show(own),
+        };
     }
 
     private IEnumerable<string> ReadMqtt(IServiceProvider services)

@@ -69,8 +69,8 @@ internal static class KeyFile
         {
             throw new GossipException(
                 "key-exposed",
-                $"{e.Message} If someone may have read the key, delete it. The node then gets a "
-                + "new identity.",
+                $"{e.Message} If someone may have read the key, delete it, and give the node a new "
+                + "identity with gossip key new.",
                 e);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)

@@ -112,6 +112,6 @@ internal static class KeyPem
     private static GossipException Invalid(string path, Exception why) => new(
         "key-invalid",
         $"{path} does not contain a P-256 private key in PEM format (PKCS#8): {why.Message} "
-        + "Restore it from a backup, or delete it to give the node a new identity.",
+        + "Restore it from a backup, or delete it and create a new identity with gossip key new.",
         why);
 }

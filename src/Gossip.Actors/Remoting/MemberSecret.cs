@@ -68,7 +68,8 @@ internal static class MemberSecret
             throw new GossipException(
                 "member-secret",
                 $"The member secret {path} does not exist. Get the file from another cluster "
-                + "member. A hub and its sites never share a secret. For a new cluster, create one "
+                + "member. A hub and its sites never share a secret, and a guest needs none: set "
+                + "member-secret-file to none there. For a new cluster, create one "
                 + "file for all its nodes, as the user that runs them: (umask 077; "
                 + $"{ShellCommand.Format("mkdir -p", [Path.GetDirectoryName(file)!])}; "
                 + $"{ShellCommand.Format("openssl rand -base64 32 >", [file])})",

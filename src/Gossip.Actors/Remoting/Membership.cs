@@ -23,6 +23,8 @@ internal sealed class Membership(IReadOnlyCollection<Did> keys, byte[]? configur
     /// <inheritdoc cref="GossipOptions.HasGuests"/>
     public bool ExpectsGuests { get; init; }
 
+    public bool IsHub { get; init; }
+
     /// <inheritdoc cref="GossipOptions.HubsOfSite"/>
     public IReadOnlyCollection<Did>? Hubs { get; init; }
 
@@ -52,6 +54,7 @@ internal sealed class Membership(IReadOnlyCollection<Did> keys, byte[]? configur
         HasSecret = HasSecret,
         TrustsLoopback = isOpen,
         ExpectsGuests = ExpectsGuests,
+        IsHub = IsHub,
         Hubs = Hubs,
     };
 
@@ -64,6 +67,7 @@ internal sealed class Membership(IReadOnlyCollection<Did> keys, byte[]? configur
             Seats = seats,
             IsRequired = options.MembersOnly,
             ExpectsGuests = options.HasGuests,
+            IsHub = options.Preset == GossipPreset.Hub,
             Hubs = options.HubsOfSite,
         };
 

@@ -10,7 +10,7 @@ namespace Gossip.EntityFrameworkCore;
 /// Refuses tables that were copied from another environment, or clears them. Each environment has a
 /// row of <see cref="OutboxTopic"/>, with a name that no topic can have. Thread-safe.
 /// </summary>
-internal sealed class CopyCheck(DbOutbox outbox, HostBuilderContext? host)
+internal sealed class CopyCheck(DbOutbox outbox, HostBuilderContext? host) : IHostedPart
 {
     private const string Mark = "*environment ";
 
@@ -57,6 +57,13 @@ internal sealed class CopyCheck(DbOutbox outbox, HostBuilderContext? host)
             }
         }
     }
+
+    /// <summary>Covers a context that a later service configures, which has no preparation.
+    /// </summary>
+    public Task OpenAsync(CancellationToken stop) =>
+        outbox.IsNodeless ? Task.CompletedTask : ThrowIfRefusedAsync().WaitAsync(stop);
+
+    public Task FinishAsync(CancellationToken late) => Task.CompletedTask;
 
     private async Task<string?> CheckAsync()
     {

@@ -12,8 +12,7 @@ namespace Gossip.EntityFrameworkCore;
 /// rows for it.
 /// </summary>
 internal sealed class RelayService(
-    DbOutbox outbox, HostedGossip hosted, IGossipPublisher publisher)
-    : BackgroundService, IHostedLifecycleService
+    DbOutbox outbox, HostedGossip hosted, IGossipPublisher publisher) : BackgroundService
 {
     /// <summary>Stays well below the size of a typical pool of database connections.</summary>
     private const int ConcurrentBatchesMax = 8;
@@ -43,17 +42,6 @@ internal sealed class RelayService(
     private bool _hasFailed;
 
     private long? _copyCheckedAt;
-
-    public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-    /// <summary>Covers a context that a later service configures, which has no preparation.
-    /// </summary>
-    public Task StartedAsync(CancellationToken cancellationToken) =>
-        outbox.Copies.ThrowIfRefusedAsync().WaitAsync(cancellationToken);
-
-    public Task StoppingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-    public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     public override void Dispose()
     {

@@ -207,6 +207,20 @@ public sealed class RefusedMistakeTests : IAsyncLifetime, IDisposable
         Assert.Single(await RunAsync("region = eu"));
     }
 
+    [Fact]
+    public async Task An_owned_topic_is_not_created_under_a_label_that_has_a_scope()
+    {
+        const string Settings = "region = eu, topic-scopes = [\"plans=region\"]";
+        await using (var owner = await StartAsync(Settings))
+        {
+            var refusal = await Assert.ThrowsAsync<GossipException>(
+                () => owner.Policies.CreateAsync("plans", new(), default));
+            Assert.Contains("set in its policy", refusal.Message, StringComparison.Ordinal);
+        }
+
+        Assert.Single(await RunAsync(Settings));
+    }
+
     [Theory]
     [InlineData("cluster.seed-nodes = [\"akka.tcp://shop@127.0.0.1:4053\"]", "gossip.bootstrap")]
     [InlineData("remote.dot-netty.tcp.ssl.certificate.path = a.pfx", "would have no effect")]

@@ -71,6 +71,7 @@ public sealed class MissingSecretTests : IDisposable
 
     [Theory]
     [InlineData("""bootstrap = ["127.0.0.1:1"]""")]
+    [InlineData("""bootstrap = ["127.0.0.1:1"], join-offers-from = ["DID"]""")]
     [InlineData("""preset = hub, bootstrap = ["127.0.0.1:1"], join-offers-from = ["DID"]""")]
     [InlineData("""
         preset = site, bootstrap = ["127.0.0.1:1", "127.0.0.1:2"], join-offers-from = ["DID"]

@@ -63,6 +63,7 @@ public sealed partial class BackgroundWorkTests
         ]),
         ("A job gets its exception.",
         [
+            ("EntityFrameworkCore/Relay/CopyCheck.cs", 1),
             ("EntityFrameworkCore/Relay/PublishedRows.cs", 1),
         ]),
         ("It is part of a connection or a request, and ends with it.",

@@ -257,6 +257,30 @@ public sealed class HostedServicesTests : IDisposable
         Assert.Contains(remedy, refusal.Message, StringComparison.Ordinal);
     }
 
+    [Row("G53")]
+    [Theory]
+    [InlineData("GOSSIP_MEMBERS_ONLY", "on", "off", "MembersOnly", "true")]
+    [InlineData("GOSSIP_RETENTION_KEEP", "30d", "31d", "Retention:Keep", "30 d")]
+    [InlineData("GOSSIP_TOPIC_SCOPES", "a=cluster", "none", "TopicScopes:0", "a=cluster")]
+    [InlineData("GOSSIP_DATA_DIRECTORY", "CWD/data", "CWD/other", "DataDirectory", "data")]
+    public void A_variable_is_refused_only_if_it_means_another_value(
+        string variable, string same, string other, string key, string value)
+    {
+        Section[key] = value;
+        var source = OptionsSource.Of(Section, new());
+        using var host = _builder.Build();
+
+        Assert.Empty(Review(same));
+        Assert.Contains(variable, Assert.Throws<GossipException>(() => Review(other)).Message);
+
+        List<string> Review(string text)
+        {
+            _builder.Configuration[variable] =
+                text.Replace("CWD", Environment.CurrentDirectory, StringComparison.Ordinal);
+            return source.Review(host.Services, hocon: null);
+        }
+    }
+
     private void AddAkka(Action<AkkaConfigurationBuilder> configure) => _builder.Services
         .AddGossipNode()
         .AddAkka("app", akka => configure(akka

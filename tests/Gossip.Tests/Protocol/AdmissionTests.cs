@@ -56,6 +56,7 @@ public sealed class AdmissionTests
     [InlineData("site secret", "fleet valid", "Member")]
     [InlineData("offers secret", "invited listed valid", "Member")]
     [InlineData("hub secret", "hub valid", "Member")]
+    [InlineData("hub secret", "hub invited wrong", "Guest DifferentSecret")]
     [InlineData("secret", "seat", "Member")]
     [InlineData("secret", "other-database valid", "Member")]
     [InlineData("open list", "other-database listed", "Refused NoOwnSecret")]

@@ -40,6 +40,9 @@ internal readonly record struct Admission(PeerStanding Standing, PeerProblemKind
         var problem = standing switch
         {
             PeerStanding.Member => null,
+
+            // Two nodes of a hub that are only guests of each other both handle every message.
+            PeerStanding.Guest when rules.IsHub && peer.IsHub => FindMismatch(rules, peer),
             PeerStanding.Guest => rules.ExpectsGuests ? null : PeerProblemKind.Guest,
             PeerStanding.Refused when rules.ExpectsGuests => PeerProblemKind.NotInvited,
             _ when rules.TrustsLoopback && peer.Origin == PeerOrigin.OtherUser =>
@@ -94,6 +97,8 @@ internal sealed record AdmissionRules
 
     /// <inheritdoc cref="GossipOptions.HasGuests"/>
     public bool ExpectsGuests { get; init; }
+
+    public bool IsHub { get; init; }
 
     /// <inheritdoc cref="GossipOptions.HubsOfSite"/>
     public IReadOnlyCollection<Did>? Hubs { get; init; }

@@ -140,6 +140,9 @@ internal sealed class TopicAdministration(
         var (topic, first) = TopicCreation.Of(
             node.Self, signer, RandomSource.NextNumber(), new(label, terms, entriesMax),
             node.Time.GetUtcNow().ToUnixTimeMilliseconds());
+
+        // The next start would be refused, and the topic would be shared in spite of the setting.
+        _labels.CheckScopes(topics.All.Append(topic));
         await JoinAsync(topic, first, stop).ConfigureAwait(false);
         return topic;
     }

@@ -15,11 +15,7 @@ internal sealed class TopicLabelSettings(
     /// <exception cref="GossipException">options-invalid: a scope names such a label.</exception>
     public IEnumerable<TopicRef> ToJoin(IReadOnlyList<TopicRef> stored)
     {
-        if (ScopeSettings.RefusalsOf(options, stored).FirstOrDefault() is { } refusal)
-        {
-            throw new GossipException("options-invalid", refusal);
-        }
-
+        CheckScopes(stored);
         var listed = options.Topics.Where(topic => topic.IsSingleTopic)
             .Concat(options.LatestTopics).ToArray();
         var unlisted = new TopicLabels();
@@ -29,6 +25,17 @@ internal sealed class TopicLabelSettings(
         }
 
         return listed.Where(topic => !unlisted.IsLabel(topic.Name));
+    }
+
+    /// <exception cref="GossipException">
+    /// options-invalid: a scope names the label of one of these topics, and no public topic.
+    /// </exception>
+    public void CheckScopes(IEnumerable<TopicRef> joined)
+    {
+        if (ScopeSettings.RefusalsOf(options, joined).FirstOrDefault() is { } refusal)
+        {
+            throw new GossipException("options-invalid", refusal);
+        }
     }
 
     /// <summary>Logs the warnings about the labels of these topics, which are joined.</summary>

@@ -13,6 +13,6 @@ internal static class FirstNode
     /// </summary>
     public static bool AwaitsSecret(GossipOptions options) =>
         options.MemberSecretFile is { } path && !File.Exists(path)
-        && options.Bootstrap.Count <= (options.IsSite ? options.JoinOffersFrom.Count : 0)
+        && options.Bootstrap.Count <= (options.HubsOfSite?.Count ?? 0)
         && (options.DataDirectory is null || SeatSetup.FindStoreIn(options.DataDirectory) is null);
 }

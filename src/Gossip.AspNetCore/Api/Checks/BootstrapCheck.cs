@@ -112,6 +112,7 @@ internal sealed class BootstrapCheck(
         greeting switch
         {
             { IsMember: false, ExpectsGuests: true } when options.AdmitsGuests
+                && options.Preset != GossipPreset.Hub
                 && greeting.Problem?.Kind != PeerProblemKind.WrongNetwork =>
                 new(Name, FindingLevel.Ok, $"{address} admits this node as a guest."),
 
