@@ -52,7 +52,13 @@ internal sealed class IdentifiedBatches : ICase
         {
             var data = onDisk ? folder.FullName : null;
             await using var node = await GossipNode.StartAsync(
-                new GossipOptions { Listen = null, Cluster = false, DataDirectory = data },
+                new GossipOptions
+                {
+                    Listen = null,
+                    Cluster = false,
+                    DataDirectory = data,
+                    AllowInMemory = !onDisk,
+                },
                 new GossipDependencies { Messages = new MessageTypes().Add<Order>("order") },
                 NullLoggerFactory.Instance, TimeProvider.System, default);
             return await MeasureAsync(node, batches, settings.Size);
