@@ -12,7 +12,8 @@ internal static class CommandLine
 
     private static readonly Option<string[]> Features = ListOption(
         "--features",
-        "Use exactly these features. Seeds add load to seats, ephemeral and akka-hosting.",
+        "Use exactly these features. Seeds add load to seats, ephemeral, akka-hosting and "
+        + "stranger.",
         Feature.CreateAll().Select(f => f.Name));
 
     private static readonly Option<string[]> Faults = ListOption(

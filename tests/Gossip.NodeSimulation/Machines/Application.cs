@@ -130,7 +130,6 @@ internal static class Application
             Listen = machine.IsSite ? null : machine.PeerAddress,
             Bootstrap = [.. others.Select(name => world.GetMachine(name).PeerAddress)],
             MemberSecretFile = machine.IsSite ? null : world.MemberSecretFile,
-            MembersOnly = world.Story.Sites.Count == 0,
             Cluster = false,
             Discovery = new() { Multicast = MulticastMode.Off },
         };

@@ -39,15 +39,18 @@ internal sealed class Machine
 
     public bool IsSite => _world.Story.Sites.Contains(Original.Name);
 
-    /// <summary>Is set unless the machine runs the story's own application.</summary>
+    /// <summary>Is set if the machine runs another service, or on a copy of a database.</summary>
     public SimulatedDatabase? OtherDatabase { get; init; }
+
+    /// <summary>Whether it runs the node of <see cref="StrangerFeature"/>.</summary>
+    public bool IsStranger { get; init; }
 
     /// <summary>Whether it is out of the reach of the story's faults and of most features.
     /// </summary>
-    public bool IsNeighbor => OtherDatabase is not null;
+    public bool IsNeighbor => OtherDatabase is not null || IsStranger;
 
     /// <summary>Null unless it runs in a seat.</summary>
-    public SimulatedDatabase? Database => OtherDatabase ?? _world.Database;
+    public SimulatedDatabase? Database => IsStranger ? null : OtherDatabase ?? _world.Database;
 
     public Hardware Hardware { get; }
 

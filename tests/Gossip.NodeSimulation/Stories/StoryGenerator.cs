@@ -39,6 +39,11 @@ internal sealed record StoryGenerator(IReadOnlyList<string> Features, IReadOnlyL
             features.Add(new AkkaHostingFeature());
         }
 
+        if (HasStranger(seed, features))
+        {
+            features.Add(new StrangerFeature());
+        }
+
         var hasSites = features.Exists(feature => feature.IsForSites);
         var loads = features.FindAll(feature => feature is not DeploymentFeature);
         var kind = ChoosePlotKind(seed, loads, dice);
@@ -88,9 +93,16 @@ internal sealed record StoryGenerator(IReadOnlyList<string> Features, IReadOnlyL
         ? new Dice(seed, "host").Chance(0.2)
         : Features.Contains(AkkaHostingFeature.FeatureName);
 
+    /// <summary>It has dice of its own too. Without topics, a stranger would show little.</summary>
+    private bool HasStranger(long seed, List<Feature> features) => Features.Count == 0
+        ? new Dice(seed, "has stranger").Chance(0.25) && features.OfType<TopicFeature>().Any()
+        : Features.Contains(StrangerFeature.FeatureName);
+
     private List<Feature> ChooseFeatures(Dice dice)
     {
-        var all = Feature.CreateAll().Where(feature => feature is not AkkaHostingFeature).ToList();
+        var all = Feature.CreateAll()
+            .Where(feature => feature is not (AkkaHostingFeature or StrangerFeature))
+            .ToList();
         var needsSeats = Features.Contains(ServicesFeature.FeatureName);
         var given = all.FindAll(
             feature => Features.Contains(feature.Name) || (needsSeats && feature is SeatsFeature));

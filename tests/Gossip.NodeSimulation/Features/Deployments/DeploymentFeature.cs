@@ -1,8 +1,8 @@
 namespace Gossip.NodeSimulation;
 
 /// <summary>
-/// A way of running the members, without load of its own. A story has at most one, apart from
-/// <see cref="AkkaHostingFeature"/>.
+/// A way of running the members, without steps of its own. A story has at most one, apart from
+/// <see cref="AkkaHostingFeature"/> and <see cref="StrangerFeature"/>.
 /// </summary>
 internal abstract class DeploymentFeature : Feature
 {

@@ -130,6 +130,7 @@ internal abstract class TopicFeature : Feature
     /// <summary>Finds the message of a delivery, and checks that nothing has changed it.</summary>
     public SentMessage Identify(Message<string> delivery)
     {
+        StrangerFeature.CheckDelivery(World, delivery);
         var message = Publisher.Messages.GetValueOrDefault(delivery.Value)
             ?? throw new InvalidOperationException($"Nobody has published '{delivery.Value}'.");
         message.IdempotencyKey ??= delivery.IdempotencyKey;

@@ -1,6 +1,5 @@
 using System.Text;
 using Gossip.Actors;
-using Gossip.Actors.Protocol;
 using Gossip.Mqtt;
 using Microsoft.Extensions.DependencyInjection;
 using MQTTnet.Packets;
@@ -69,16 +68,6 @@ internal sealed class MqttFeature : Feature
     {
         Passwords.WriteFile(PasswordFile);
         Passwords.WriteAclFile(AclFile);
-    }
-
-    /// <summary>A hub admits other nodes than members, which must not get these topics.</summary>
-    public override GossipOptions Configure(Machine machine, GossipOptions options)
-    {
-        ScopedTopic[] own =
-            [new("mqtt", TopicScope.Cluster), new("mqtt.clients", TopicScope.Cluster)];
-        return options.MembersOnly
-            ? options
-            : options with { TopicScopes = [.. options.TopicScopes, .. own] };
     }
 
     public override void AddServices(Instance instance, IServiceCollection services) =>

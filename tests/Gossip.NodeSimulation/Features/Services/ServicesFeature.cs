@@ -71,7 +71,7 @@ internal sealed class ServicesFeature : Feature
         string PlanMessage() => $"n={plan.NextNumber()} partition={dice.Pick("x", "y")}";
     }
 
-    public override bool RunsOn(Machine machine) => IsActive;
+    public override bool RunsOn(Machine machine) => IsActive && !machine.IsStranger;
 
     public override void Prepare()
     {
