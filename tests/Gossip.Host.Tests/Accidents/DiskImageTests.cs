@@ -16,6 +16,12 @@ public sealed class DiskImageTests : IDisposable
         rm -r "$PWD"
         """;
 
+    /// <summary>
+    /// A mount namespace that another test has created meanwhile has a copy of the mount, which
+    /// keeps the device busy. Removing the directory ends that copy too.
+    /// </summary>
+    private const string Unmount = "umount m; rmdir m; mkdir m";
+
     private readonly AccidentRig _rig = new();
 
     public void Dispose() => _rig.Dispose();
@@ -34,7 +40,7 @@ public sealed class DiskImageTests : IDisposable
             await EnrolAsync(hub, site);
             await site.PublishAsync(OwnSite, "before");
             await site.StopAsync();
-            await RunAsync($"umount m; dd if={device} of=image bs=1M; mount {device} m");
+            await RunAsync($"{Unmount}; dd if={device} of=image bs=1M; mount {device} m");
             site = await _rig.StartSiteAsync(data, hub.Did);
             await site.ExpectEqualRoundAsync(hub);
             await PublishAllAsync(site, OwnSite, sent);
@@ -42,7 +48,8 @@ public sealed class DiskImageTests : IDisposable
             await site.StopAsync();
             await hub.StopAsync();
 
-            await RunAsync($"umount m; dd if=image of={device} bs=1M conv=fsync; mount {device} m");
+            await RunAsync(
+                $"{Unmount}; dd if=image of={device} bs=1M conv=fsync; mount {device} m");
             site = await _rig.StartSiteAsync(data, hub.Did);
             await site.PublishAsync(OwnSite, "offline");
             hub = await _rig.StartHubAsync();
