@@ -8,7 +8,7 @@ namespace Gossip.Actors;
 /// </summary>
 internal static class StoreRequirement
 {
-    private const string NullDatabase =
+    public const string NullDatabase =
         "The connection string of its database is null. Check the name of that string, and that "
         + "the configuration of this environment has it. ";
 

@@ -14,10 +14,12 @@ internal static class AccessSettings
             && DescribeReach(options, hasPeerSources) is { } reach)
         {
             yield return $"members-only: this node {reach}, but has no way to recognize a cluster "
-                + "member. Give all nodes the same member-secret (Gossip:MemberSecret), or a file "
-                + $"with it as member-secret-file. {SecretText.HowToCreate}. If all peers share "
-                + "only owned topics, set admit-invited = on instead. For an open network, in "
-                + "which anybody can read and write the public topics, set members-only = off";
+                + "member. " + (options.HasNullDatabase ? StoreRequirement.NullDatabase : "")
+                + "Without a shared database, list the keys of all nodes in members, or give them "
+                + "the same member-secret (Gossip:MemberSecret), or a file with it as "
+                + $"member-secret-file. {SecretText.HowToCreate}. If all peers share only owned "
+                + "topics, set admit-invited = on instead. For an open network, in which anybody "
+                + "can read and write the public topics, set members-only = off";
         }
     }
 

@@ -80,9 +80,11 @@ internal static class MemberSecret
         {
             throw new GossipException(
                 "member-secret",
-                $"The cluster secret in {path} cannot be used: {e.Message} Copy the file from "
-                + "another cluster member. A hub and its sites never share a secret. "
-                + SecretText.HowToCreate,
+                $"The member secret in {path} cannot be used: {e.Message}"
+                + (e is FormatException
+                    ? " Copy the file from another cluster member. A hub and its sites never share "
+                        + $"a secret. {SecretText.HowToCreate}"
+                    : ""),
                 e);
         }
     }

@@ -123,7 +123,7 @@ internal sealed class NodeClient : IDisposable
                 terminal.Note($"joined topic '{topic}', which this node did not replicate before"
                     + (topic.Contains('@', StringComparison.Ordinal)
                         ? ""
-                        : "; it is public, so any node can read it")
+                        : "; it is public, so every admitted node can read it")
                     + $" (to undo: {ShellCommand.Format("gossip topics leave", [topic])})");
             }
 

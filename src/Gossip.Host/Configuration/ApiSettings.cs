@@ -92,7 +92,7 @@ internal sealed record ApiSettings
             && (Tokens is null || Certificate is null))
         {
             yield return $"api: {api} is not a loopback address, so it requires tokens and TLS. "
-                + "Set gossip.http.tokens (create a token with gossip token create), "
+                + "Set gossip.http.tokens (see gossip token create --help), "
                 + "gossip.http.certificate and gossip.http.certificate-key";
         }
     }

@@ -136,6 +136,15 @@ public sealed class NoStoreTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_null_connection_string_is_named_although_the_address_is_refused_first()
+    {
+        var refusal = await Assert.ThrowsAsync<GossipException>(
+            () => StartAsync(new() { SharedDatabase = null, Listen = "0.0.0.0:0" }));
+
+        Assert.Contains("connection string of its database is null", refusal.Message);
+    }
+
+    [Fact]
     public async Task An_empty_connection_string_is_named()
     {
         var refusal = await Assert.ThrowsAsync<GossipException>(

@@ -60,5 +60,6 @@ internal static class StartRefusals
     private static string MissingKey(string directory) =>
         $"data-directory: {Path.GetFullPath(directory)} has a store but no {KeyFile.Name}. Restore "
         + "that file. To keep the messages under a new identity, which has none of the old one's "
-        + $"rights, run: gossip key new{ShellCommand.Option("--data", directory)}";
+        + "rights, run this as the node's user: "
+        + $"gossip key new{ShellCommand.Option("--data", directory)}";
 }

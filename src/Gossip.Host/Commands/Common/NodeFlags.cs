@@ -37,8 +37,8 @@ internal sealed class NodeFlags(NodeRole role)
             "The address of the HTTP API. Port 0 selects a free port. Addresses other than "
             + $"loopback need --tokens and TLS. Default: {role.Api}")),
         ("gossip.http.tokens", Option<string?>("--tokens", "FILE",
-            "The file of API tokens (see gossip token). Without it, anyone on this machine can use "
-            + "the API.")),
+            "The file of API tokens (see gossip token). Without it, the API answers only the "
+            + "node's own user and root on Linux, and anyone on this machine elsewhere.")),
         ("gossip.mqtt.listen", Option<string[]>("--mqtt", "ADDRESS",
             "An address for MQTT clients: HOST:PORT, alone or after mqtts://, ws:// or wss://. Can "
             + "be repeated. Addresses other than loopback need --tokens and TLS.")),

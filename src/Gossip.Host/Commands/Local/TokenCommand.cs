@@ -192,6 +192,8 @@ internal static class TokenCommand
             terminal.Print(terminal.IsJson
                 ? $"{{\"revoked\":\"{revoked}\"}}"
                 : $"revoked '{revoked}'");
+            terminal.Note(
+                $"this applies at a node that runs with {file.Path}, and at its cluster members");
             return Task.FromResult(ExitCode.Done);
         });
     }

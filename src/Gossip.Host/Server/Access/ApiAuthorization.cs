@@ -81,7 +81,8 @@ internal sealed class ApiAuthorization(
                 given is null
                     ? "This node requires a token. Pass it with --token-file FILE, GOSSIP_TOKEN, "
                         + "or the header Authorization: Bearer TOKEN. The node's operator can "
-                        + "create one with: gossip token create"
+                        + "create one with: gossip token create --scope SCOPE --tokens "
+                        + "FILE_OF_THE_NODE"
                     : "This node does not know the token. It was revoked, or it belongs to another "
                         + "node.");
         }

@@ -95,7 +95,9 @@ internal sealed class TokenFile(string path)
 
     public CommandException Unusable(string why) => CommandException.Failed("tokens-unusable",
         $"The token file {path} cannot be used: {why}"
-        + (File.Exists(path) ? "" : $" Create it with: gossip token create{Option}"));
+        + (File.Exists(path)
+            ? ""
+            : $" If the path is right, create it with: gossip token create --scope read{Option}"));
 
     private static bool IsToken(string line) => line.Trim() is { Length: > 0 } text
         && text[0] != '#';

@@ -171,7 +171,7 @@ public sealed class ImportCommandTests : IDisposable
 
         Assert.Equal((0, 1), (code, start.Code));
         Assert.Contains("run: gossip token create --name", notes, StringComparison.Ordinal);
-        Assert.Contains("Create it with: gossip token", start.Error, StringComparison.Ordinal);
+        Assert.Contains("create it with: gossip token", start.Error, StringComparison.Ordinal);
     }
 
     [Fact]
