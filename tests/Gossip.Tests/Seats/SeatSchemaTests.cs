@@ -194,7 +194,7 @@ public sealed class SeatSchemaTests(PostgresServer server) : IClassFixture<Postg
         Assert.Equal(first.Did, (await shop.StartAsync(Rename)).Did);
 
         static GossipOptions Rename(GossipOptions options) =>
-            options with { ApplicationName = "a\0b\uffff" };
+            options with { ApplicationName = "a\0b\uffff", ConfirmedSettings = "application-name" };
     }
 
     [StoreFact]
