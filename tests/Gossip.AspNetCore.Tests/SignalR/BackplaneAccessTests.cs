@@ -82,7 +82,7 @@ public sealed class BackplaneAccessTests
                 Listen = null,
                 JoinOffersFrom = [Did.Parse(FleetNodes.NewDid())],
             }
-            : Application.Options;
+            : Application.Options with { MembersOnly = false };
         await using var application =
             Create("shop", options with { Bootstrap = [Ports.FindAddress()] });
 

@@ -94,7 +94,7 @@ public sealed class BackplaneJobTests : IDisposable
     public async Task A_job_that_is_no_member_warns_once(JobKind kind)
     {
         await using var web = await StartAsync();
-        var job = Create(ShopHost.NodeBeside(web) with { Listen = null });
+        var job = Create(StrangerTo(web));
 
         await job.RunJobAsync(kind, clients => clients.All.SayAsync("report"));
 
@@ -109,7 +109,7 @@ public sealed class BackplaneJobTests : IDisposable
         var job = new ShopHost(signalR =>
         {
             signalR.Services.AddSingleton<ILoggerFactory>(_log);
-            ShopHost.AddGossip(signalR, ShopHost.NodeBeside(web) with { Listen = null });
+            ShopHost.AddGossip(signalR, StrangerTo(web));
             signalR.Services.AddHostedService<Farewell>().AddHostedService(_ => later);
         });
 
@@ -257,6 +257,10 @@ public sealed class BackplaneJobTests : IDisposable
         await Assert.ThrowsAsync<IOException>(() => web.Chat.Clients.Client("unknown")
             .InvokeAsync<int>("Wait", default).WaitAsync(HubClient.Deadline));
     }
+
+    /// <summary>An open node that only dials has no reason to trust a peer on loopback.</summary>
+    private static GossipOptions StrangerTo(ShopHost web) =>
+        ShopHost.NodeBeside(web) with { Listen = null, MembersOnly = false };
 
     private ShopHost Create(GossipOptions node, ShiftedClock? clock = null) => new(signalR =>
     {
