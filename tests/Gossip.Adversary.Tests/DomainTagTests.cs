@@ -29,6 +29,7 @@ public sealed partial class DomainTagTests
             + "with a local file only, never signed"),
         ["SetReconciliation/Merkle/MerkleTree.cs"] = (1, "a byte tells leaves from inner nodes; "
             + "compared in one exchange with one peer, never signed, never stored"),
+        ["Storage/CopyGuard.cs"] = (1, "shortens the place of a database, and is never signed"),
         ["Storage/Sql/SqlRowMapper.cs"] = (1, "as in LogWriter.cs"),
         ["src/Gossip.TestKit/Contracts/TestLog.cs"] = (1, "as in LogWriter.cs"),
         ["Wire/HashMask.cs"] = (1, "as in LogWriter.cs"),
