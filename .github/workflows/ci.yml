@@ -106,7 +106,7 @@ jobs:
         with:
           global-json-file: global.json
       - run: >-
-          dotnet test tests/Gossip.EntityFrameworkCore.Tests -c Release
+          dotnet test tests/Gossip.EntityFrameworkCore.Providers.Tests -c Release
           --filter FullyQualifiedName~OtherProviderTests
 
   # The other tests need Linux: its signals, its file identities, network namespaces or a shell.

@@ -11,7 +11,7 @@ internal static class BenchmarkProcess
     public static JsonElement[] Figures(string output) =>
     [
         .. output.Split('\n', StringSplitOptions.RemoveEmptyEntries)
-            .Select(line => JsonDocument.Parse(line).RootElement),
+            .Select(line => JsonElement.Parse(line)),
     ];
 
     public static async Task<(int Code, string Output, string Error)> RunAsync(

@@ -27,7 +27,10 @@ internal static class GroupVictim
         await using var node = await GossipNode.StartAsync(
             options, NullLoggerFactory.Instance, TimeProvider.System, default);
         await node.Groups.JoinAsync<string>(
-            Topic, Group, (message, _) => Console.Out.WriteLineAsync($"handled {message.Value}"));
+            Topic,
+            Group,
+            (message, _) =>
+                Console.Out.WriteLineAsync($"handled {message.Value}", CancellationToken.None));
         var quiet = Task.Run(Console.ReadLine);
         var end = quiet.ContinueWith(_ => Console.In.ReadToEnd(), TaskScheduler.Default);
         for (var (number, shown) = (0, 0); !end.IsCompleted; number++)

@@ -227,7 +227,7 @@ public sealed class BackplaneTests : IAsyncLifetime
 
         await job.Cache.RemoveAsync("removed");
         var stopping = job.Host.StopAsync();
-        await Task.WhenAny(stopping, Task.Delay(TimeSpan.FromSeconds(1), TimeProvider.System));
+        await Task.WhenAny(stopping.WaitAsync(TimeSpan.FromSeconds(1), TimeProvider.System));
         _rig.Heal();
 
         await stopping;

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Net;
-using System.Net.Http.Json;
 using OrderService.Orders;
 using OrderService.Projections;
 using Xunit;

@@ -26,7 +26,9 @@ internal static class HashMask
     /// <exception cref="FormatException">The frame is no protobuf.</exception>
     public static void Remove(Memory<byte> frame) => Toggle(frame, isMasked: true);
 
+#pragma warning disable CA1517 // Xor writes to the frame through the reader's slices.
     private static void Toggle(Memory<byte> frame, bool isMasked)
+#pragma warning restore CA1517
     {
         var before = EntryId.None;
         var page = new ProtobufReader(FieldOf(frame, Proto.Frame.PullResponseFieldNumber));

@@ -115,7 +115,7 @@ internal static class FuzzCommand
         }
 
         using var processes = new Processes(settings, result.GetValue(Keep)?.FullName);
-        await Console.Error.WriteLineAsync($"{processes.Blocks} blocks are counted.");
+        await Console.Error.WriteLineAsync($"{processes.Blocks} blocks are counted.", stop);
         var isGood = true;
         foreach (var target in targets)
         {

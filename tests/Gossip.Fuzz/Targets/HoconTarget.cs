@@ -72,7 +72,7 @@ internal sealed class HoconTarget : Target
         }
 
         return read.Errors.Count == 0
-            ? read.Settings.Options.Refusals().Any()
+            ? read.Settings.Options.Refusals().Count > 0
                 ? throw new BrokenPromiseException("settings that the node refuses")
                 : "settings"
             : $"{Math.Min(read.Errors.Count, 3)} errors";

@@ -23,7 +23,7 @@ public sealed class BlockedSubscriptionTests
             .FirstAsync(stop).AsTask();
 
         JsonElement blockedAt;
-        while (JsonDocument.Parse(await http.GetStringAsync("/subscriptions", stop)).RootElement
+        while (JsonElement.Parse(await http.GetStringAsync("/subscriptions", stop))
                 .GetProperty("subscriptions").EnumerateArray().ToArray() is not [var subscription]
             || !subscription.TryGetProperty("blockedAt", out blockedAt))
         {

@@ -32,7 +32,7 @@ public sealed class DiagnoseCommandTests
         var nobody = Gossip.Actors.Keys.P256Signer.Generate().Self;
         (code, output) = await RunAsync($"diagnose --entry {entry} --to {nobody} --json");
         Assert.Equal(ExitCode.Failed, code);
-        Assert.Equal("P2", JsonDocument.Parse(output).RootElement
+        Assert.Equal("P2", JsonElement.Parse(output)
             .GetProperty("findings")[0].GetProperty("code").GetString());
 
         (code, output) = await RunAsync($"diagnose --all-missing --to {nobody}");

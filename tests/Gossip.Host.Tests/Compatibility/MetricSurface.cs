@@ -80,7 +80,7 @@ internal static partial class MetricSurface
         await subscription.AcknowledgeAsync(1, stop);
 
         // The size of the store is reported only after retention has measured it.
-        while (!node.Groups.List().Any() || node.Limits().Any(limit => limit is
+        while (node.Groups.List().Count == 0 || node.Limits().Any(limit => limit is
             { Limit: LimitKind.StoredBytes or LimitKind.StoredBytesPerTopic, Use: null }))
         {
             await Task.Delay(TimeSpan.FromMilliseconds(10), time, stop);

@@ -263,7 +263,7 @@ public sealed class ActorTests : IDisposable
         while (!first.IsCompleted)
         {
             await PublishAsync("seen");
-            await Task.WhenAny(first, Task.Delay(TimeSpan.FromSeconds(0.2), TimeProvider.System));
+            await Task.WhenAny(first.WaitAsync(TimeSpan.FromSeconds(0.2), TimeProvider.System));
         }
 
         Assert.Contains("\"event\":\"created\"", await first, StringComparison.Ordinal);

@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Http.Json;
 using System.Text;
 using System.Text.Json;
 using Gossip.Actors;
@@ -61,9 +60,9 @@ public sealed class PeersTests : IDisposable
         Assert.Contains($"{keys.Self} is banned until", shown, StringComparison.Ordinal);
         Assert.Contains("protocol-abuse", shown, StringComparison.Ordinal);
         Assert.Contains($"gossip peers pardon {keys.Self}", shown, StringComparison.Ordinal);
-        var listed = JsonDocument.Parse(
+        var listed = JsonElement.Parse(
             await RunAsync(ExitCode.Done, "peers", "--json", "--api", api.Address))
-            .RootElement.GetProperty("peers")[0].GetProperty("reputation");
+            .GetProperty("peers")[0].GetProperty("reputation");
         Assert.Equal("banned", listed.GetProperty("standing").GetString());
         Assert.InRange(listed.GetProperty("score").GetDouble(), 90, 100);
         Assert.Equal(3, listed.GetProperty("reasons").GetArrayLength());
@@ -81,9 +80,9 @@ public sealed class PeersTests : IDisposable
         var did = P256Signer.Generate().Self.ToString();
         using (var node = await GossipProcess.StartNodeAsync(_data))
         {
-            var said = JsonDocument.Parse(await RunAsync(
+            var said = JsonElement.Parse(await RunAsync(
                 ExitCode.Done, "peers", "block", did, "--reason", "spoils the mood",
-                "--json", "--data", _data)).RootElement;
+                "--json", "--data", _data));
             Assert.Equal((did, "blocked"), (
                 said.GetProperty("did").GetString(), said.GetProperty("decided").GetString()));
             await node.KillAsync();

@@ -174,7 +174,7 @@ internal sealed class OpenApiGenerator(IEnumerable<Endpoint> endpoints)
             Description = "Server-sent events, whose data is JSON in these schemas. "
                 + string.Join(' ', events.GroupBy(item => item.Schema, item => item.Name)
                     .Select(names => $"{names.Key ?? "Empty"}: {string.Join(", ", names)}.")),
-            Content = new Dictionary<string, OpenApiMediaType> { ["text/event-stream"] = stream },
+            Content = new Dictionary<string, IOpenApiMediaType> { ["text/event-stream"] = stream },
         };
     }
 
@@ -244,7 +244,8 @@ internal sealed class OpenApiGenerator(IEnumerable<Endpoint> endpoints)
             {
                 Required = !row.IsBodyOptional,
                 Content = operation.RequestBody?.Content ?? row.Accepts.ToDictionary(
-                    type => type, type => new OpenApiMediaType { Schema = TextOrBytes(type) }),
+                    type => type,
+                    IOpenApiMediaType (type) => new OpenApiMediaType { Schema = TextOrBytes(type) }),
             };
         }
     }
@@ -275,9 +276,9 @@ internal sealed class OpenApiGenerator(IEnumerable<Endpoint> endpoints)
             responses["200"] = new OpenApiResponse
             {
                 Description = "OK",
-                Content = new Dictionary<string, OpenApiMediaType>
+                Content = new Dictionary<string, IOpenApiMediaType>
                 {
-                    [type] = new() { Schema = TextOrBytes(type) },
+                    [type] = new OpenApiMediaType { Schema = TextOrBytes(type) },
                 },
             };
         }

@@ -272,7 +272,7 @@ public sealed class FirstCatchUpTests : IAsyncLifetime
             () => node.Groups.ResetAsync("news", "invoicing", StartAt.Now));
         await _cluster.StopAsync(node);
         node = await _cluster.StartAsync("new", Patient, old);
-        await rig.UntilAsync(node, status => status.Workers.Any());
+        await rig.UntilAsync(node, status => status.Workers.Count > 0);
         await rig.JoinAsync(node, "new");
         await rig.DividedAsync(old, 2);
         await rig.PublishAsync(node, "second");

@@ -227,7 +227,7 @@ public sealed class ShutdownHandoverTests : IAsyncLifetime
         await a.PublishAsync(other.Value, "sold");
 
         var stopped = _cluster.StopAsync(a);
-        await Task.WhenAny(stopped, Task.Delay(TimeSpan.FromSeconds(0.5), TimeProvider.System));
+        await Task.WhenAny(stopped.WaitAsync(TimeSpan.FromSeconds(0.5), TimeProvider.System));
         resumed.SetResult();
         await stopped;
 

@@ -13,7 +13,7 @@ public static class AcknowledgeSample
         var receipts = await seed.PublishAsync(
             Samples.Topic, [Samples.Text("important")], patient, stop);
         await output.WriteLineAsync(
-            $"held by the member: {receipts[0].Holders.Contains(member.Did)}");
+            $"held by the member: {receipts[0].Holders.Contains(member.Did)}", stop);
 
         // With the same key nothing is written again: this asks more of the same entry.
         var impatient = patient with
@@ -28,7 +28,7 @@ public static class AcknowledgeSample
         catch (AcknowledgementException missing)
         {
             var holders = missing.Receipts[0].Holders.Length;
-            await output.WriteLineAsync($"{missing.Code}: published, {holders} of 2 hold it");
+            await output.WriteLineAsync($"{missing.Code}: published, {holders} of 2 hold it", stop);
         }
     }
 }

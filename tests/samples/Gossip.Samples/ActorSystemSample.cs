@@ -19,7 +19,7 @@ public static class ActorSystemSample
         var node = await GossipNode.StartAsync(system, NullLoggerFactory.Instance, stop);
         await node.JoinAsync(Samples.Topic, stop);
         var receipt = await node.PublishAsync(Samples.Topic, "hello"u8.ToArray(), stop);
-        await output.WriteLineAsync($"published at {receipt.Position} in {system.Name}");
+        await output.WriteLineAsync($"published at {receipt.Position} in {system.Name}", stop);
 
         // Its coordinated shutdown stops the node, too.
         await system.Terminate();

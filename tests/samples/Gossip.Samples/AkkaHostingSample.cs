@@ -40,15 +40,16 @@ public static class AkkaHostingSample
         await seed.PublishAsync(Samples.Topic, "hello from the seed"u8.ToArray(), stop);
         await TopicActorSample.CaughtUpAsync(node, 1, stop);
         await output.WriteLineAsync(
-            $"{host.Services.GetRequiredService<Words>().Total} words in {node.System.Name}");
+            $"{host.Services.GetRequiredService<Words>().Total} words in {node.System.Name}", stop);
         var supervisor = host.Services.GetRequiredService<IRequiredActor<GossipNode>>().ActorRef;
-        await output.WriteLineAsync(supervisor.Path.ToStringWithoutAddress());
+        await output.WriteLineAsync(supervisor.Path.ToStringWithoutAddress(), stop);
         var carts = host.Services.GetRequiredService<IReplicatedEntities<Cart>>();
         await output.WriteLineAsync(
-            $"{await carts.AskAsync<CartState>("17", new Add("tea", 2), stop)}");
+            $"{await carts.AskAsync<CartState>("17", new Add("tea", 2), stop)}", stop);
         var actor = host.Services.GetRequiredService<IRequiredActor<Cart>>().ActorRef;
         await output.WriteLineAsync(
-            $"{await actor.Ask<CartState>(new EntityCommand("17", new Add("milk", 1)), stop)}");
+            $"{await actor.Ask<CartState>(new EntityCommand("17", new Add("milk", 1)), stop)}",
+            stop);
         await host.StopAsync(stop);
     }
 }

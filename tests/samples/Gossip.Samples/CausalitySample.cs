@@ -14,6 +14,6 @@ public static class CausalitySample
 
         var causality = member;
         var order = await causality.CompareAsync("news", question.Id, answer.Id, stop);
-        await output.WriteLineAsync($"{order}");
+        await output.WriteLineAsync($"{order}", stop);
     }
 }

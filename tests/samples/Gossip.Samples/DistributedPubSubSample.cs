@@ -27,7 +27,7 @@ public static class DistributedPubSubSample
         system.ActorOf(Props.Create(() => new Kitchen(subscribed, read)));
         await subscribed.Task.WaitAsync(stop);
         mediator.Tell(new Publish("orders", new Order("soup", 1)));
-        await output.WriteLineAsync($"{await read.Task.WaitAsync(stop)}");
+        await output.WriteLineAsync($"{await read.Task.WaitAsync(stop)}", stop);
         await system.Terminate();
     }
 

@@ -10,6 +10,7 @@ public static class EndLogSample
         await node.EndLogAsync(Samples.Topic, stop);
         var topic = (await node.TopicsAsync(stop)).Single();
         await output.WriteLineAsync($"closed at {topic.Closures.Single().Slot}, by its author: "
-            + $"{topic.Closures.Single().Proof.IsEnd}");
+            + $"{topic.Closures.Single().Proof.IsEnd}",
+            stop);
     }
 }

@@ -22,12 +22,13 @@ public static class EntitySamples
         {
             await site.AskAsync<CartState>("18", new Add("cake", 1), stop);
             await site.AskAsync<CartState>("18", new CheckOut(), stop);
-            await output.WriteLineAsync(await payments.Answers.Reader.ReadAsync(stop));
+            await output.WriteLineAsync(await payments.Answers.Reader.ReadAsync(stop), stop);
         }
 
         partition.Heal();
         await output.WriteLineAsync(
-            $"{await UntilAsync<Cart, CartState>(one, "17", cart => cart.Lines.Count > 0, stop)}");
+            $"{await UntilAsync<Cart, CartState>(one, "17", cart => cart.Lines.Count > 0, stop)}",
+            stop);
     }
 
     public static async Task AuctionAsync(TextWriter output, CancellationToken stop)
@@ -48,14 +49,14 @@ public static class EntitySamples
         }
 
         var alone = await one.AskAsync<AuctionState>("chair", new Award(), stop);
-        await output.WriteLineAsync($"alone: {alone.Winner?.Bidder ?? "no winner yet"}");
+        await output.WriteLineAsync($"alone: {alone.Winner?.Bidder ?? "no winner yet"}", stop);
 
         partition.Heal();
         await UntilAsync<Auction, AuctionState>(
             one, "chair", auction => auction.Closed.Count == 2, stop);
         var closed = await one.AskAsync<AuctionState>("chair", new Award(), stop);
         await output.WriteLineAsync(
-            $"{closed.Winner!.Bidder} wins with {closed.Winner.Price}");
+            $"{closed.Winner!.Bidder} wins with {closed.Winner.Price}", stop);
     }
 
     public static async Task PostAsync(TextWriter output, CancellationToken stop)
@@ -74,12 +75,12 @@ public static class EntitySamples
         }
         catch (GossipException e)
         {
-            await output.WriteLineAsync($"{e.Code}: {e.Message}");
+            await output.WriteLineAsync($"{e.Code}: {e.Message}", stop);
         }
 
         await one.AskAsync<PostState>("first", new Write("tea, and cakes"), stop);
         var post = await one.AskAsync<PostState>("first", new GoLive(), stop);
-        await output.WriteLineAsync($"live: {post.Live}");
+        await output.WriteLineAsync($"live: {post.Live}", stop);
     }
 
     private static async Task<(IReplicatedEntities<T> One, IReplicatedEntities<T> Other)>

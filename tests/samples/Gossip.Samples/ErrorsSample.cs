@@ -24,7 +24,7 @@ public static class ErrorsSample
             }
             catch (GossipException refused)
             {
-                await output.WriteLineAsync($"{refused.Code}: {refused.Message}");
+                await output.WriteLineAsync($"{refused.Code}: {refused.Message}", stop);
             }
         }
     }

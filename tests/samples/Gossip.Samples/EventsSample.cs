@@ -17,6 +17,6 @@ public static class EventsSample
             next = events.MoveNextAsync().AsTask();
         }
 
-        await output.WriteLineAsync($"{events.Current.GetType().Name} an entry of the seed");
+        await output.WriteLineAsync($"{events.Current.GetType().Name} an entry of the seed", stop);
     }
 }

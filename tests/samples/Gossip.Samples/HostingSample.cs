@@ -23,7 +23,7 @@ public static class HostingSample
         var receipt = await node.PublishAsync(Samples.Topic, "hello host"u8.ToArray(), stop);
         await TopicActorSample.CaughtUpAsync(node, receipt.Position, stop);
         await output.WriteLineAsync(
-            $"{host.Services.GetRequiredService<Words>().Total} words in the host");
+            $"{host.Services.GetRequiredService<Words>().Total} words in the host", stop);
         await host.StopAsync(stop);
     }
 }

@@ -24,7 +24,7 @@ public static class MediatorSample
         await subscribed.Task.WaitAsync(stop);
         var receipt = await mediator.Ask<PublishReceipt>(
             new PublishWithAck("orders", new Order("soup", 1)), stop);
-        await output.WriteLineAsync($"{await read.Task.WaitAsync(stop)} in {receipt.Topic}");
+        await output.WriteLineAsync($"{await read.Task.WaitAsync(stop)} in {receipt.Topic}", stop);
     }
 
     private sealed class Kitchen : ReceiveActor

@@ -23,7 +23,7 @@ public static class MonitoringSample
         foreach (var name in new[] { "gossip.ready", "gossip.peers.connected" })
         {
             var point = exported.Single(metric => metric.Name == name).MetricPoints[0];
-            await output.WriteLineAsync($"{name} {point.GetGaugeLastValueLong()}");
+            await output.WriteLineAsync($"{name} {point.GetGaugeLastValueLong()}", stop);
         }
     }
 }

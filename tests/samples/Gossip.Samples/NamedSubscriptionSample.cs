@@ -14,7 +14,7 @@ public static class NamedSubscriptionSample
         var billing = await node.SubscribeAsync(Samples.Topic, "billing", stop);
         await foreach (var delivered in billing.ReadAsync(stop))
         {
-            await output.WriteLineAsync($"billed {Samples.TextOf(delivered)}");
+            await output.WriteLineAsync($"billed {Samples.TextOf(delivered)}", stop);
             await billing.AcknowledgeAsync(delivered.Position, stop);
             if (await billing.LagAsync(stop) == 1)
             {
@@ -24,8 +24,8 @@ public static class NamedSubscriptionSample
 
         var again = await node.SubscribeAsync(Samples.Topic, "billing", stop);
         await output.WriteLineAsync(
-            $"goes on after {again.Position}, {await again.LagAsync(stop)} behind");
+            $"goes on after {again.Position}, {await again.LagAsync(stop)} behind", stop);
         await again.ResetAsync(0, stop);
-        await output.WriteLineAsync($"after a reset {await again.LagAsync(stop)} behind");
+        await output.WriteLineAsync($"after a reset {await again.LagAsync(stop)} behind", stop);
     }
 }

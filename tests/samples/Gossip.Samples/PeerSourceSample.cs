@@ -18,7 +18,7 @@ public sealed class PeerSourceSample(string found) : IPeerSource
         await node.JoinAsync(Samples.Topic, stop);
         await node.PublishAsync(
             Samples.Topic, [Samples.Text("x")], new() { Acks = Acks.Peers(1) }, stop);
-        await output.WriteLineAsync("connected without a bootstrap address");
+        await output.WriteLineAsync("connected without a bootstrap address", stop);
     }
 
     public Task RunAsync(LocalNode node, IPeerAddresses peers, CancellationToken stop)

@@ -26,7 +26,7 @@ public static class ProjectionSample
     public static Task RunAsync(TextWriter output, CancellationToken stop) =>
         Environment.GetEnvironmentVariable("SAMPLE_DATABASE") is { } database
             ? RunAsync(database, output, stop)
-            : output.WriteLineAsync("needs PostgreSQL: SAMPLE_DATABASE='Host=…;Database=…'");
+            : output.WriteLineAsync("needs PostgreSQL: SAMPLE_DATABASE='Host=…;Database=…'", stop);
 
     public static async Task RunAsync(string database, TextWriter output, CancellationToken stop)
     {
@@ -52,6 +52,6 @@ public static class ProjectionSample
         }
 
         await using var tea = tables.CreateCommand("SELECT count FROM sold WHERE product = 'tea'");
-        await output.WriteLineAsync($"{await tea.ExecuteScalarAsync(stop)} tea");
+        await output.WriteLineAsync($"{await tea.ExecuteScalarAsync(stop)} tea", stop);
     }
 }

@@ -12,7 +12,7 @@ public static class SubscribeSample
         await foreach (var delivered in member.SubscribeAsync(Samples.Topic, position, stop))
         {
             position = delivered.Position;
-            await output.WriteLineAsync($"{position}: {Samples.TextOf(delivered)}");
+            await output.WriteLineAsync($"{position}: {Samples.TextOf(delivered)}", stop);
             if (position == 2)
             {
                 break;

@@ -11,7 +11,7 @@ public static class SyncSample
             Samples.Topic, [Samples.Text("x")], new() { Acks = Actors.Acks.Peers(1) }, stop);
         foreach (var result in await member.SyncAsync(peer: null, stop))
         {
-            await output.WriteLineAsync($"equal with the seed: {result.IsEqual}");
+            await output.WriteLineAsync($"equal with the seed: {result.IsEqual}", stop);
         }
     }
 }

@@ -21,7 +21,7 @@ public static class ThreeNodesSample
             // Nodes may deliver concurrent entries in different orders.
             var texts = await node.SubscribeAsync(Samples.Topic, 0, stop)
                 .Take(3).Select(Samples.TextOf).Order().ToArrayAsync(stop);
-            await output.WriteLineAsync(string.Join(", ", texts));
+            await output.WriteLineAsync(string.Join(", ", texts), stop);
         }
     }
 }

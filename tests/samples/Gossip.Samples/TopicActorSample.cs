@@ -14,7 +14,7 @@ public static class TopicActorSample
         await node.PublishAsync(Samples.Topic, "three little words"u8.ToArray(), stop);
         var last = await node.PublishAsync(Samples.Topic, "and two"u8.ToArray(), stop);
         await CaughtUpAsync(node, last.Position, stop);
-        await output.WriteLineAsync($"{await total.Ask<int>("how many?", stop)} words");
+        await output.WriteLineAsync($"{await total.Ask<int>("how many?", stop)} words", stop);
     }
 
     public static async Task CaughtUpAsync(GossipNode node, long position, CancellationToken stop)

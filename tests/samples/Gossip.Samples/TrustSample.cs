@@ -21,6 +21,6 @@ public static class TrustSample
             score = await seed.TrustOfAsync(seed.Did, friend, stop);
         }
 
-        await output.WriteLineAsync($"{score.Arithmetic}, by {score.Paths.Length} path");
+        await output.WriteLineAsync($"{score.Arithmetic}, by {score.Paths.Length} path", stop);
     }
 }

@@ -22,8 +22,8 @@ public static class TypedActorSample
         var read = Channel.CreateUnbounded<Order>();
         await node.AttachAsync(topic, "kitchen", () => new Kitchen(read.Writer), stop);
         await node.PublishAsync(topic, new Order("soup", 1), stop);
-        await output.WriteLineAsync($"{await read.Reader.ReadAsync(stop)}");
-        await output.WriteLineAsync($"{await read.Reader.ReadAsync(stop)}");
+        await output.WriteLineAsync($"{await read.Reader.ReadAsync(stop)}", stop);
+        await output.WriteLineAsync($"{await read.Reader.ReadAsync(stop)}", stop);
     }
 
     private sealed class Kitchen(ChannelWriter<Order> read) : TopicActor<Order>

@@ -1,4 +1,3 @@
-using System.Net.Http.Json;
 using Akka.Hosting;
 using Gossip.Actors;
 using Gossip.Actors.Entities;
@@ -30,7 +29,7 @@ public static class WebSample
 
         using var client = new HttpClient { BaseAddress = new(app.Urls.Single()) };
         using var answer = await client.PostAsJsonAsync("/carts/17", new Add("tea", 2), stop);
-        await output.WriteLineAsync(await answer.Content.ReadAsStringAsync(stop));
+        await output.WriteLineAsync(await answer.Content.ReadAsStringAsync(stop), stop);
         await app.StopAsync(stop);
     }
 }

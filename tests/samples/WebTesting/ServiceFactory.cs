@@ -1,4 +1,3 @@
-using System.Net.Http.Json;
 using Gossip.TestKit;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Mvc.Testing;

@@ -145,7 +145,7 @@ internal static class HttpRows
         var ended = EndAsync(stream, enough.Token);
         while (letter is { } pause && !ended.IsCompleted)
         {
-            await Task.WhenAny(ended, Task.Delay(pause, TimeProvider.System));
+            await Task.WhenAny(ended.WaitAsync(pause, TimeProvider.System));
             try
             {
                 // Some 10,000 bytes a second: no stall of the machine makes that too slow.

@@ -19,7 +19,7 @@ public static class EntitiesPage
         await carts.AskAsync<CartState>(command, stop);
         cart = await carts.AskAsync<CartState>(command, stop); // The retry adds nothing.
 
-        await output.WriteLineAsync($"{cart.Lines.Count} lines in the cart");
+        await output.WriteLineAsync($"{cart.Lines.Count} lines in the cart", stop);
     }
 
     public static void Register(GossipBuilder gossip)

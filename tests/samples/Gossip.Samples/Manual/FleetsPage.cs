@@ -57,7 +57,8 @@ public static class FleetsPage
     {
         await foreach (var (site, change) in readings.WatchAsync(cancellationToken: token))
         {
-            await page.WriteLineAsync($"{site} {change.Key}: {change.Current?.Value.Celsius}");
+            await page.WriteLineAsync(
+                $"{site} {change.Key}: {change.Current?.Value.Celsius}", token);
         }
     }
 
@@ -75,6 +76,8 @@ public static class FleetsPage
     public sealed class Ledger(TextWriter book) : IMessageHandler<Sale>
     {
         public Task HandleAsync(Message<Sale> message, CancellationToken cancellationToken) =>
-            book.WriteLineAsync($"{FleetTopics.SiteOf(message.Topic)} sold {message.Value.Total}");
+            book.WriteLineAsync(
+                $"{FleetTopics.SiteOf(message.Topic)} sold {message.Value.Total}",
+                cancellationToken);
     }
 }

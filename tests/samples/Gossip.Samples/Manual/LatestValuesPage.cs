@@ -26,10 +26,11 @@ public static class LatestValuesPage
         var apple = await prices.GetAsync("fruit/apple", token); // null if the key has no value
         var fruit = await prices.ListAsync("fruit/", cancellationToken: token); // sorted by key
 
-        await output.WriteLineAsync($"{fruit.Count} fruit, {apple?.Value.Amount * 100:0} cents");
+        await output.WriteLineAsync(
+            $"{fruit.Count} fruit, {apple?.Value.Amount * 100:0} cents", token);
         await ImportAsync(prices, DateTimeOffset.UnixEpoch);
         var imported = await prices.ListAsync(cancellationToken: token);
-        await output.WriteLineAsync($"then {imported.Single().Key}");
+        await output.WriteLineAsync($"then {imported.Single().Key}", token);
         await host.StopAsync(token);
     }
 

@@ -24,11 +24,12 @@ public static class OwnedTopicsPage
         await host.StartAsync(token);
         var invited = host.Services.GetRequiredService<GossipNode>().Did.ToString();
         var again = await CreatePayrollAsync(owner, [invited, invited]);
-        await output.WriteLineAsync($"the same ref: {again == payroll}");
+        await output.WriteLineAsync($"the same ref: {again == payroll}", token);
 
         await PayAsync(owner, payroll);
         var booked = host.Services.GetRequiredService<Channel<SalaryPaid>>();
-        await output.WriteLineAsync($"booked {(await booked.Reader.ReadAsync(token)).Employee}");
+        await output.WriteLineAsync(
+            $"booked {(await booked.Reader.ReadAsync(token)).Employee}", token);
         await host.StopAsync(token);
     }
 

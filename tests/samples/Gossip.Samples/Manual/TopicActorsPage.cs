@@ -34,14 +34,14 @@ public static class TopicActorsPage
         var state = await sales.ActorRef.Ask<SalesState>(new GetSales(), token);
 
         await node.WaitForActorAsync("mailer", receipt, token);
-        await output.WriteLineAsync($"{state.Orders} sold");
+        await output.WriteLineAsync($"{state.Orders} sold", token);
         await host.StopAsync(token);
     }
 
     private sealed class PrintedMail(TextWriter output) : IMailService
     {
         public Task SendAsync(string id, Sale sale, CancellationToken token) =>
-            output.WriteLineAsync($"mail about {sale.Item}");
+            output.WriteLineAsync($"mail about {sale.Item}", token);
     }
 }
 

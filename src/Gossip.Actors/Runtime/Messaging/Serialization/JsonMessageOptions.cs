@@ -15,7 +15,7 @@ internal static class JsonMessageOptions
     {
         try
         {
-            AnyCase.Standard.GetTypeInfo(typeof(T));
+            AnyCase.Standard.GetTypeInfo<T>();
             return AnyCase;
         }
         catch (InvalidOperationException)

@@ -23,7 +23,7 @@ internal sealed class JsonMessageReader<T>(Action<Type, Exception> onIncomplete)
     /// <summary>Saves the lookup for the type itself, if that needs no check.</summary>
     private bool _needsNoCheck;
 
-    private JsonTypeInfo Contract => field ??= _reading.Value.Standard.GetTypeInfo(typeof(T));
+    private JsonTypeInfo Contract => field ??= _reading.Value.Standard.GetTypeInfo<T>();
 
     /// <exception cref="JsonException">The JSON is no such message.</exception>
     public T Read(ReadOnlyMemory<byte> data)
@@ -57,7 +57,7 @@ internal sealed class JsonMessageReader<T>(Action<Type, Exception> onIncomplete)
             var message = ReadLeniently(data);
             var info = JsonSerializerOptions.Default.GetTypeInfo(message.GetType());
             var names = info.Properties.Select(member => member.Name).ToHashSet();
-            var discriminator = JsonSerializerOptions.Default.GetTypeInfo(typeof(T))
+            var discriminator = JsonSerializerOptions.Default.GetTypeInfo<T>()
                 .PolymorphismOptions?.TypeDiscriminatorPropertyName;
             var isIgnored = info.Kind == JsonTypeInfoKind.Object
                 && HasMember(data.Span, names, discriminator) is false;

@@ -32,7 +32,8 @@ public static class MessagingSample
             .SubscribeAsync<OrderEvent>(
                 "ordering/orders", SubscribingPage.Resume(first), stop)
             .FirstAsync(stop);
-        await output.WriteLineAsync($"resumed at {resumed.Value.Id}, {resumed.Headers["region"]}");
+        await output.WriteLineAsync(
+            $"resumed at {resumed.Value.Id}, {resumed.Headers["region"]}", stop);
 
         await subscriber
             .SubscribeAsync<OrderEvent>(
@@ -40,7 +41,7 @@ public static class MessagingSample
             .FirstAsync(stop);
         var kept = await subscriber.SubscribeAsync<string>("orders-unreadable", stop)
             .FirstAsync(stop);
-        await output.WriteLineAsync($"kept: {kept.Value}");
+        await output.WriteLineAsync($"kept: {kept.Value}", stop);
 
         Ids[] readers = [new(), new(), new()];
         var loops = Task.WhenAll(
@@ -50,7 +51,7 @@ public static class MessagingSample
         SubscribingPage.Feed(system, subscriber, readers[2].Add);
         foreach (var reader in readers)
         {
-            await output.WriteLineAsync(await reader.All.WaitAsync(stop));
+            await output.WriteLineAsync(await reader.All.WaitAsync(stop), stop);
         }
 
         await host.StopAsync(stop);
