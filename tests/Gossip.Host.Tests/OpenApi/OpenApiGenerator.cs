@@ -245,7 +245,8 @@ internal sealed class OpenApiGenerator(IEnumerable<Endpoint> endpoints)
                 Required = !row.IsBodyOptional,
                 Content = operation.RequestBody?.Content ?? row.Accepts.ToDictionary(
                     type => type,
-                    IOpenApiMediaType (type) => new OpenApiMediaType { Schema = TextOrBytes(type) }),
+                    IOpenApiMediaType (type) =>
+                        new OpenApiMediaType { Schema = TextOrBytes(type) }),
             };
         }
     }
