@@ -8,12 +8,12 @@ internal static class Trimming
 {
     /// <summary>Only Akka.NET calls the constructor of this type, which a trimmer cannot see.
     /// </summary>
-    private const string CreatedByName = "Gossip.Actors.Remoting.GossipActorRefProvider";
+    private static string CreatedByName => "Gossip.Actors.Remoting.GossipActorRefProvider";
 
     /// <exception cref="GossipException">system-unfit.</exception>
     public static void ThrowIfTrimmed()
     {
-        // The trimmer understands typeof and Type.GetType, and would keep the constructor for them.
+        // The trimmer would keep the constructor for typeof, or for a constant name.
         var type = typeof(Trimming).Assembly.GetType(CreatedByName);
         if (type?.GetConstructors() is null or [])
         {

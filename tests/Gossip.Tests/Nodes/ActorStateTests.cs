@@ -81,6 +81,29 @@ public sealed class ActorStateTests : IDisposable
         Assert.Equal(box, _restored);
     }
 
+    /// <summary>Release 0.6.0 wrote these bytes on .NET 10.</summary>
+    [Fact]
+    public void Big_integers_have_the_format_of_the_last_release()
+    {
+        var released = Convert.FromBase64String("""
+            +3cAAABTeXN0ZW0uQ29sbGVjdGlvbnMuR2VuZXJpYy5MaXN0YDFbW1N5c3RlbS5OdW1lcmljcy5CaWdJbnRl
+            Z2VyLCBTeXN0ZW0uUnVudGltZS5OdW1lcmljc11dLCBTeXN0ZW0uUHJpdmF0ZS5Db3JlTGliLCVjb3JlJQMG
+            AAAAX2l0ZW1zBQAAAF9zaXplCAAAAF92ZXJzaW9uBwAAAPszAAAAU3lzdGVtLk51bWVyaWNzLkJpZ0ludGVn
+            ZXIsIFN5c3RlbS5SdW50aW1lLk51bWVyaWNzAgUAAABfYml0cwUAAABfc2lnbgAIAAAAAP4BAAAI+/////4B
+            APwSAQAAAAAAAIAI//////4BAPwSAQAAAP////8IAQAAAP4BAPwSCQAAAFcovwivTWQH75AdYhzO+VfRmUGs
+            9RW7xH6q0zlFjLrC4eM8AAgBAAAA/gEA/BIJAAAAVii/CK9NZAfvkB1iHM75V9GZQaz1FbvEfqrTOUWMusLh
+            4zwACP/////9BwAAAA==
+            """);
+        var big = BigInteger.Pow(7, 99);
+        List<BigInteger> numbers = [0, -5, int.MinValue, uint.MaxValue, big, 1 - big, big];
+        var state = Of(() => numbers, numbers.GetType());
+
+        Assert.Null(state.Restore(released));
+
+        Assert.Equal(numbers, _restored);
+        Assert.Equal(released, state.Save());
+    }
+
     [Fact]
     public void What_acts_is_not_allowed_even_if_it_is_named()
     {

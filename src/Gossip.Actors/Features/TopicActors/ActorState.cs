@@ -5,7 +5,7 @@ using System.Reflection.Metadata;
 using System.Runtime.ConstrainedExecution;
 using System.Runtime.Loader;
 using Akka.Actor;
-using Akka.Serialization;
+using Akka.Util;
 using Hyperion;
 
 namespace Gossip.Actors.Runtime;
@@ -14,7 +14,7 @@ namespace Gossip.Actors.Runtime;
 /// Serializes a topic actor's state with Hyperion, on the actor's own turn. Reading creates objects
 /// of the state's declared types alone, and of those that the actor adds.
 /// </summary>
-/// <param name="system">The actor system, which Hyperion requires.</param>
+/// <param name="system">Resolves the references to actors in a state.</param>
 /// <param name="assembly">The actor's assembly; its load context resolves the types.</param>
 /// <param name="types">The state's type, and further ones that it may contain.</param>
 /// <param name="save">Returns the current state.</param>
@@ -23,14 +23,21 @@ internal sealed class ActorState(
     ActorSystem system, Assembly assembly, DeclaredTypes types, Func<object> save,
     Action<object> restore)
 {
-    private readonly HyperionSerializer _serializer = new(
-        (ExtendedActorSystem)system,
-        HyperionSerializerSettings.Default
-            .WithDisallowUnsafeType(true)
-            .WithSurrogates([Surrogate.Create<Uri, UriText>(
+    /// <summary>The options are part of the stored format.</summary>
+    private readonly Serializer _serializer = new(SerializerOptions.Default
+        .WithVersionTolerance(true)
+        .WithPreserveObjectReferences(true)
+        .WithIgnoreSerializable(true)
+        .WithDisallowUnsafeType(true)
+        .WithTypeFilter(types)
+        .WithSurrogates([
+            Surrogate.Create<Uri, UriText>(
                 uri => new(uri.OriginalString),
-                saved => new(saved.Text, UriKind.RelativeOrAbsolute))])
-            .WithTypeFilter(types));
+                saved => new(saved.Text, UriKind.RelativeOrAbsolute)),
+            Surrogate.Create<ISurrogated, ISurrogate>(
+                value => value.ToSurrogate(system), saved => saved.FromSurrogate(system)),
+        ])
+        .WithSerializerFactory([new BigIntegerFormat()]));
 
     public StateShape Shape { get; } = new(types.Root, types.OfApplication);
 
@@ -43,7 +50,7 @@ internal sealed class ActorState(
     {
         var state = save();
         RefuseComparers(state);
-        var bytes = _serializer.ToBinary(state);
+        var bytes = Write(state);
         Read(bytes);
         return bytes;
     }
@@ -58,7 +65,7 @@ internal sealed class ActorState(
         return difference ?? FailureOf(() =>
         {
             var state = Read(bytes);
-            difference = hasShape ? null : Shape.NewEnumIn(_serializer.ToBinary(state), bytes);
+            difference = hasShape ? null : Shape.NewEnumIn(Write(state), bytes);
             if (difference is null)
             {
                 restore(state);
@@ -121,10 +128,17 @@ internal sealed class ActorState(
             && !(kind == typeof(IEqualityComparer<>) && comparer.Equals(StringComparer.Ordinal));
     }
 
+    private byte[] Write(object state)
+    {
+        using var stream = new MemoryStream();
+        _serializer.Serialize(state, stream);
+        return stream.ToArray();
+    }
+
     private object Read(byte[] bytes)
     {
         using var scope = AssemblyLoadContext.EnterContextualReflection(assembly);
-        return _serializer.FromBinary(bytes, types.Root);
+        return _serializer.Deserialize<object>(new MemoryStream(bytes));
     }
 
     /// <summary>Serialized form of a <see cref="Uri"/>, whose fields are .NET's own.</summary>

@@ -23,7 +23,9 @@ internal static unsafe class FileHooks
         SqliteConnection.ClearAllPools();
 
         Hook.After(Hook.Find(typeof(SafeFileHandle), "Init"), RecordFile);
-        Hook.Before(Hook.Find(typeof(RandomAccess), "WriteAtOffset"), ThrowIfFull);
+        Type[] writing =
+            [typeof(SafeFileHandle), typeof(ReadOnlySpan<byte>), typeof(long).MakeByRefType()];
+        Hook.Before(Hook.Find(typeof(RandomAccess), "WriteAtOffset", writing), ThrowIfFull);
         Hook.Before(Hook.Find(typeof(RandomAccess), "WriteGatherAtOffset"), ThrowIfFull);
         Hook.After(Hook.Find(typeof(sqlite3), "New"), RecordDatabase);
         Hook.After(Hook.Find(typeof(sqlite3_stmt), "From"), RecordStatement);

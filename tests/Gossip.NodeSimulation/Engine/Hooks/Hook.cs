@@ -14,6 +14,7 @@ internal static class Hook
 
     public static void InstallAll()
     {
+        HarmonyRuntime.Install();
         HashHooks.Install();
         KeyHooks.Install();
         FileHooks.Install();

@@ -6,7 +6,7 @@ namespace Gossip.Actors.Storage;
 
 /// <summary>
 /// Reaches the three parts of Npgsql that have no public equivalent. They exist in versions 8.0.3
-/// to 10.0.3, and each caller has a slower alternative for a version that lacks them.
+/// to 11.0.0, and each caller has a slower alternative for a version that lacks them.
 /// </summary>
 internal static class NpgsqlInternals
 {

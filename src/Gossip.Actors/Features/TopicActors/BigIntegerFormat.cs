@@ -1,0 +1,61 @@
+using System.Collections.Concurrent;
+using System.Numerics;
+using System.Runtime.InteropServices;
+using Hyperion;
+using Hyperion.Extensions;
+using Hyperion.SerializerFactories;
+using Hyperion.ValueSerializers;
+
+namespace Gossip.Actors.Runtime;
+
+/// <summary>
+/// Stores a <see cref="BigInteger"/> as the 32-bit digits of its magnitude and then its sign, or
+/// as null and then its value if that is small. Hyperion would store its private fields, whose
+/// types depend on the version of .NET.
+/// </summary>
+internal sealed class BigIntegerFormat : ValueSerializerFactory
+{
+    public override bool CanSerialize(Serializer serializer, Type type) =>
+        type == typeof(BigInteger);
+
+    public override bool CanDeserialize(Serializer serializer, Type type) =>
+        CanSerialize(serializer, type);
+
+    public override ValueSerializer BuildSerializer(
+        Serializer serializer, Type type, ConcurrentDictionary<Type, ValueSerializer> typeMapping)
+    {
+        var format = new ObjectSerializer(type);
+        format.Initialize(Read, Write);
+        return typeMapping.GetOrAdd(type, format);
+    }
+
+    private static void Write(Stream stream, object value, SerializerSession session)
+    {
+        session.TrackSerializedObject(value);
+        var number = (BigInteger)value;
+        var magnitude = BigInteger.Abs(number);
+        uint[]? digits = null;
+        if (magnitude > int.MaxValue)
+        {
+            digits = new uint[(magnitude.GetBitLength() + 31) / 32];
+            magnitude.TryWriteBytes(
+                MemoryMarshal.AsBytes(digits.AsSpan()), out _, isUnsigned: true);
+        }
+
+        stream.WriteObjectWithManifest(digits, session);
+        stream.WriteObjectWithManifest(digits is null ? (int)number : number.Sign, session);
+    }
+
+    private static object Read(Stream stream, DeserializerSession session)
+    {
+        // References count objects in the order in which they begin, so this precedes the digits.
+        var placeholder = new object();
+        session.TrackDeserializedObject(placeholder);
+        var magnitude = stream.ReadObject(session) is uint[] digits
+            ? new BigInteger(MemoryMarshal.AsBytes(digits.AsSpan()), isUnsigned: true)
+            : BigInteger.One;
+        object number = magnitude * (int)stream.ReadObject(session);
+        session.ReplaceOrAddTrackedDeserializedObject(placeholder, number);
+        return number;
+    }
+}
