@@ -95,7 +95,7 @@ internal sealed class RelayService(
 
     /// <summary>
     /// Returns null if the application ends first, as when another service fails to start. The host
-    /// would log an exception as a critical failure of the relay, which hides the real cause.
+    /// would report an exception as a failure of the relay, which hides the real cause.
     /// </summary>
     private async Task<GossipNode?> WaitForNodeAsync(CancellationToken stop)
     {
@@ -104,7 +104,7 @@ internal sealed class RelayService(
             return await hosted.NodeAsync(stop).ConfigureAwait(false);
         }
         catch (Exception e) when (stop.IsCancellationRequested
-            || e is GossipException { Code: GossipErrorCodes.NotStarted })
+            || e is GossipException { Code: GossipErrorCodes.NotStarted or GossipErrorCodes.NoStore })
         {
             return null;
         }

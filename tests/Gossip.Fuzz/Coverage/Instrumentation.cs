@@ -22,7 +22,8 @@ internal static class Instrumentation
         var blocks = 0;
         foreach (var method in assembly.MainModule.GetTypes().SelectMany(type => type.Methods))
         {
-            if (method.HasBody)
+            // The runtime supplies the code of a method with UnsafeAccessor.
+            if (method.Body is { Instructions.Count: > 0 })
             {
                 blocks += Rewrite(method.Body, hit, random);
             }

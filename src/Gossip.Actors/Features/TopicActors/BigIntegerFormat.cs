@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Numerics;
 using System.Runtime.InteropServices;
 using Hyperion;
-using Hyperion.Extensions;
 using Hyperion.SerializerFactories;
 using Hyperion.ValueSerializers;
 
@@ -15,6 +14,8 @@ namespace Gossip.Actors.Runtime;
 /// </summary>
 internal sealed class BigIntegerFormat : ValueSerializerFactory
 {
+    private const byte NullMarker = 0;
+
     public override bool CanSerialize(Serializer serializer, Type type) =>
         type == typeof(BigInteger);
 
@@ -34,16 +35,17 @@ internal sealed class BigIntegerFormat : ValueSerializerFactory
         session.TrackSerializedObject(value);
         var number = (BigInteger)value;
         var magnitude = BigInteger.Abs(number);
-        uint[]? digits = null;
-        if (magnitude > int.MaxValue)
+        if (magnitude <= int.MaxValue)
         {
-            digits = new uint[(magnitude.GetBitLength() + 31) / 32];
-            magnitude.TryWriteBytes(
-                MemoryMarshal.AsBytes(digits.AsSpan()), out _, isUnsigned: true);
+            stream.WriteByte(NullMarker);
+            session.Serializer.Serialize((int)number, stream, session);
+            return;
         }
 
-        stream.WriteObjectWithManifest(digits, session);
-        stream.WriteObjectWithManifest(digits is null ? (int)number : number.Sign, session);
+        var digits = new uint[(magnitude.GetBitLength() + 31) / 32];
+        magnitude.TryWriteBytes(MemoryMarshal.AsBytes(digits.AsSpan()), out _, isUnsigned: true);
+        session.Serializer.Serialize(digits, stream, session);
+        session.Serializer.Serialize(number.Sign, stream, session);
     }
 
     private static object Read(Stream stream, DeserializerSession session)
@@ -51,10 +53,10 @@ internal sealed class BigIntegerFormat : ValueSerializerFactory
         // References count objects in the order in which they begin, so this precedes the digits.
         var placeholder = new object();
         session.TrackDeserializedObject(placeholder);
-        var magnitude = stream.ReadObject(session) is uint[] digits
+        var magnitude = session.Serializer.Deserialize(stream, session) is uint[] digits
             ? new BigInteger(MemoryMarshal.AsBytes(digits.AsSpan()), isUnsigned: true)
             : BigInteger.One;
-        object number = magnitude * (int)stream.ReadObject(session);
+        object number = magnitude * (int)session.Serializer.Deserialize(stream, session);
         session.ReplaceOrAddTrackedDeserializedObject(placeholder, number);
         return number;
     }
