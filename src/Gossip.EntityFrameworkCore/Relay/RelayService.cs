@@ -104,7 +104,8 @@ internal sealed class RelayService(
             return await hosted.NodeAsync(stop).ConfigureAwait(false);
         }
         catch (Exception e) when (stop.IsCancellationRequested
-            || e is GossipException { Code: GossipErrorCodes.NotStarted or GossipErrorCodes.NoStore })
+            || (e as GossipException)?.Code
+                is GossipErrorCodes.NotStarted or GossipErrorCodes.NoStore)
         {
             return null;
         }
