@@ -8,7 +8,8 @@ internal static class Trimming
 {
     /// <summary>Only Akka.NET calls the constructor of this type, which a trimmer cannot see.
     /// </summary>
-    private static string CreatedByName => "Gossip.Actors.Remoting.GossipActorRefProvider";
+    private static string CreatedByName =>
+        string.Join('.', "Gossip.Actors.Remoting", "GossipActorRefProvider");
 
     /// <exception cref="GossipException">system-unfit.</exception>
     public static void ThrowIfTrimmed()
