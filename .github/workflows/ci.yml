@@ -72,6 +72,9 @@ jobs:
       - uses: actions/setup-dotnet@v5
         with:
           global-json-file: global.json
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 26
       - run: ${{ matrix.command }}
       - if: failure() || cancelled()
         uses: actions/upload-artifact@v4

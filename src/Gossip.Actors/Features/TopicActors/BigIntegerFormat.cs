@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Numerics;
+using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using Hyperion;
 using Hyperion.SerializerFactories;
@@ -51,13 +52,13 @@ internal sealed class BigIntegerFormat : ValueSerializerFactory
     private static object Read(Stream stream, DeserializerSession session)
     {
         // References count objects in the order in which they begin, so this precedes the digits.
-        var placeholder = new object();
-        session.TrackDeserializedObject(placeholder);
+        object number = default(BigInteger);
+        session.TrackDeserializedObject(number);
         var magnitude = session.Serializer.Deserialize(stream, session) is uint[] digits
             ? new BigInteger(MemoryMarshal.AsBytes(digits.AsSpan()), isUnsigned: true)
             : BigInteger.One;
-        object number = magnitude * (int)session.Serializer.Deserialize(stream, session);
-        session.ReplaceOrAddTrackedDeserializedObject(placeholder, number);
+        Unsafe.Unbox<BigInteger>(number) =
+            magnitude * (int)session.Serializer.Deserialize(stream, session);
         return number;
     }
 }
