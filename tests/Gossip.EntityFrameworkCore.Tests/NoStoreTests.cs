@@ -55,4 +55,24 @@ public sealed class NoStoreTests
         await shop.WaitForRowsAsync(0);
         Assert.Equal(1, await app.Node.CountAsync(new("orders"), 0));
     }
+
+    [Fact]
+    public async Task A_store_that_cannot_be_opened_fails_the_start_but_not_the_stop()
+    {
+        await using var shop = await Shop.CreateAsync(null);
+        var file = shop.PathOf("file");
+        await File.WriteAllTextAsync(file, "");
+        var builder = Host.CreateEmptyApplicationBuilder(new());
+        builder.Services.AddGossipOutbox<ShopContext>()
+            .AddDbContext<ShopContext>(db => db.UseSqlite(shop.Connection))
+            .AddGossip(new GossipOptions { DataDirectory = file, Listen = null });
+        using var host = builder.Build();
+
+        await Assert.ThrowsAsync<GossipException>(() => host.StartAsync());
+
+        // The relay must end by itself, because a stop would hide its failure.
+        await host.Services.GetServices<IHostedService>().OfType<RelayService>().Single()
+            .ExecuteTask!;
+        await host.StopAsync();
+    }
 }

@@ -94,21 +94,14 @@ internal sealed class RelayService(
     }
 
     /// <summary>
-    /// Returns null if the application ends first, as when another service fails to start. The host
-    /// would report an exception as a failure of the relay, which hides the real cause.
+    /// Returns null if the node does not start, or the application ends first. The host reports the
+    /// cause already, and would report an exception from here again as a failure of the relay.
     /// </summary>
     private async Task<GossipNode?> WaitForNodeAsync(CancellationToken stop)
     {
-        try
-        {
-            return await hosted.NodeAsync(stop).ConfigureAwait(false);
-        }
-        catch (Exception e) when (stop.IsCancellationRequested
-            || (e as GossipException)?.Code
-                is GossipErrorCodes.NotStarted or GossipErrorCodes.NoStore)
-        {
-            return null;
-        }
+        var start = hosted.NodeAsync(stop);
+        await ((Task)start).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return start.IsCompletedSuccessfully ? hosted.Node : null;
     }
 
     private async Task RelayAsync(PackageJobs jobs, CancellationToken stop)
