@@ -23,8 +23,9 @@ internal static class LoopbackUsers
     private const ushort ListAll = 0x301;
     private const ushort SocketMessage = 20;
 
-    // ENOENT and TCP_LISTEN.
+    // ENOENT, TCP_ESTABLISHED and TCP_LISTEN.
     private const int NotFound = 2;
+    private const byte Established = 1;
     private const byte Listening = 10;
 
     /// <summary>
@@ -57,6 +58,19 @@ internal static class LoopbackUsers
         return error == NotFound
             ? Ask(Describe(local, remote, protocol, ListAll), answer) == NotFound
             : IsUnsupported(error);
+    }
+
+    /// <summary>Whether the other end of a TCP connection is known to have closed it.</summary>
+    public static bool HasLeft(IPEndPoint local, IPEndPoint remote)
+    {
+        if (!OperatingSystem.IsLinux())
+        {
+            return false;
+        }
+
+        var own = new byte[512];
+        var error = Ask(Describe(Unmap(remote), Unmap(local), ProtocolType.Tcp, FindOne), own);
+        return error == NotFound || (error == 0 && own[17] != Established);
     }
 
     /// <summary>

@@ -40,8 +40,12 @@ internal static class TlsHandshake
             return new(peer, remote, tls, tls, () => CloseAsync(carried, tls, time))
             {
                 Counted = counted,
+
+                // A killed peer has no socket, and must not be reported as one of another user.
                 HasTrustedUser = carried.Ends is var (near, far)
-                    ? () => LoopbackUsers.IsTrusted(near, far)
+                    ? () => LoopbackUsers.IsTrusted(near, far) || (LoopbackUsers.HasLeft(near, far)
+                        ? throw new TransportException($"{remote} closed the connection.")
+                        : false)
                     : null,
             };
         }

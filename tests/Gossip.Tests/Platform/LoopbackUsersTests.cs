@@ -30,6 +30,19 @@ public sealed class LoopbackUsersTests : IDisposable
     });
 
     [Fact]
+    public void A_peer_has_left_only_after_it_closes_its_socket() => Assert.All(Addresses, pair =>
+    {
+        var (accepted, dialed) = Connect(pair, isClientOwn: true);
+        var (local, remote) = (EndOf(accepted), (IPEndPoint)accepted.RemoteEndPoint!);
+        Assert.False(LoopbackUsers.HasLeft(local, remote));
+
+        dialed.Close();
+
+        Assert.Equal(0, accepted.Receive(new byte[1]));
+        Assert.True(LoopbackUsers.HasLeft(local, remote));
+    });
+
+    [Fact]
     public void An_address_beyond_loopback_is_not_trusted() => Assert.False(
         LoopbackUsers.IsTrusted(new(IPAddress.Loopback, 1), IPEndPoint.Parse("203.0.113.9:2")));
 
