@@ -251,8 +251,13 @@ internal sealed class LatestValues<T>(GossipNode node, LatestTopic topic, bool w
         }
 
         ImmutableArray<Receipt> places = [];
+        HashSet<int>? firsts = null;
         options = Guard(options) with
         {
+            // A later write of a key must follow the first, which may be written again.
+            IsStillInEffect = (i, place) => all[i].Key is not { } key
+                || (IsWinner(key, all[i].Version, place) && (firsts ??=
+                    [.. all.Index().DistinctBy(w => w.Item.Key).Select(w => w.Index)]).Contains(i)),
             Headers = options?.Headers is { } shared ? LatestStamper.WithoutStamp(shared) : null,
             OnStored = stored => places = stored,
         };
@@ -284,10 +289,15 @@ internal sealed class LatestValues<T>(GossipNode node, LatestTopic topic, bool w
         where TBody : notnull
     {
         await topic.Follower.CatchUpAsync(stop).ConfigureAwait(false);
-        var guarded = Guard(options);
+        var guarded =
+            Guard(options) with { IsStillInEffect = (_, place) => IsWinner(key, null, place) };
         var stamped = topic.Stamper.Stamp(key, isDeletion, guarded);
         return await node.PublishAsync(Topic, body, stamped, stop).ConfigureAwait(false);
     }
+
+    private bool IsWinner(string key, long? version, Receipt place) =>
+        topic.View.FindWinner(key) is { } winner && (version is null || version == winner.Version)
+        && (winner.Dot, winner.Index) == (place.Dot, place.Index);
 
     private bool HasLost(LatestWrite write, Receipt place) =>
         write is { Key: { } key, Version: { } version } && place.Schedule is null

@@ -110,6 +110,12 @@ public sealed record PublishOptions
     /// </summary>
     internal Action<ImmutableArray<Payload>>? Admit { get; init; }
 
+    /// <summary>
+    /// Says whether the stored message that a handler repeats, at an index of the call, still has
+    /// its effect. If not, the message is written again.
+    /// </summary>
+    internal Func<int, Receipt, bool>? IsStillInEffect { get; init; }
+
     /// <summary>Receives the places of the messages when they are stored on this node.</summary>
     internal Action<ImmutableArray<Receipt>>? OnStored { get; init; }
 

@@ -87,13 +87,13 @@ public sealed class GroupSelectionTests
         await outliving!;
 
         Assert.Equal(
-            ["x 1", "x failed", "x done", "x second", "y 3", "y done", "y second", "later"],
+            ["x", "x failed", "x done", "x second", "y", "y done", "y second", "later"],
             await Cluster.ReadAllAsync(node));
 
         async Task HandleAsync(Message<string> input, CancellationToken token)
         {
-            var first = $"{input.Value} {++runs}";
-            if (runs == 1)
+            var first = input.Value;
+            if (++runs == 1)
             {
                 outliving = PublishLaterAsync();
                 await Assert.ThrowsAsync<AcknowledgementException>(
@@ -112,30 +112,6 @@ public sealed class GroupSelectionTests
         {
             await ended.Task;
             await node.PublishAsync("news", "later");
-        }
-    }
-
-    [Fact]
-    public async Task A_handler_that_skips_finished_items_still_publishes_those_with_other_keys()
-    {
-        await using var cluster = new Cluster(onDisk: false);
-        var node = await cluster.StartAsync("a", null);
-        var unsent = new Queue<string>(["first", "second"]);
-        await node.Groups.JoinAsync<string>("orders", "billing", HandleAsync, GroupRig.Options);
-        await node.PublishAsync("orders", "x");
-        await GroupRig.UntilAsync(() => unsent.Count == 0, () => "the handler has not finished");
-
-        Assert.Equal(["first", "second"], await Cluster.ReadAllAsync(node));
-
-        async Task HandleAsync(Message<string> input, CancellationToken token)
-        {
-            var item = unsent.Peek();
-            var options = new PublishOptions { PartitionKey = item };
-            await node.PublishAsync("news", item, options, token);
-            unsent.Dequeue();
-
-            // The first run fails between the two items.
-            Assert.Empty(unsent);
         }
     }
 

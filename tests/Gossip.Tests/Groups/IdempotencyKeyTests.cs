@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
-using System.Text;
 using Gossip.Actors;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Runtime;
@@ -71,22 +70,6 @@ public sealed class IdempotencyKeyTests
         Assert.Distinct(_handled.Select(message => message.Id));
         Assert.Single(_handled.DistinctBy(message => message.IdempotencyKey));
         Assert.Equal(["invoice", "end"], await MessageIdTests.ReadToEndAsync(a));
-    }
-
-    [Fact]
-    public async Task A_result_that_a_worker_of_release_0_2_0_published_is_not_published_again()
-    {
-        await using var cluster = new Cluster(onDisk: false);
-        var node = await cluster.StartAsync("a", null);
-        var input = await node.PublishAsync("orders", "paid", Order);
-        var source = $"billing\n{input.Id.Replace(':', '\n')}\n1\n"
-            + "news\ntext/plain; charset=utf-8\n\n";
-        var formerId = Hash.Of("gossip/handler-message/1", Encoding.UTF8.GetBytes(source)).Prefix;
-        await node.PublishAsync("news", "invoice", WithIdHeader($"{formerId:x32}"));
-
-        await BillAsync(node, 1);
-
-        Assert.Equal(["invoice"], await Cluster.ReadAllAsync(node));
     }
 
     [Fact]

@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using Gossip.Actors;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Runtime;
@@ -94,27 +93,6 @@ public sealed class PublishedHeaderTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task A_retry_finds_a_first_attempt_that_has_uncorrected_headers(bool hasId)
-    {
-        // Calls by the topic's id write what they are given, as release 0.2.0 did.
-        var options = With("content-type", Label) with { PartitionKey = "" };
-        options = hasId ? options with { MessageId = "x" } : options with { Key = new("x") };
-        var former = new Payload(
-            "done"u8.ToArray(), [new("content-type", Label), new("partition-key", "")]);
-        var first = await CoreOf(_node).Messaging.Publisher.PublishAsync(
-            TopicId.OfPublic(Cluster.Topic), [hasId ? former.WithMessageId("x") : former], options,
-            default);
-
-        var retry = await _node.PublishAsync("news", "done", options);
-
-        Assert.Equal($"{first[0].Entry}:0", retry.Id);
-        await Assert.ThrowsAsync<GossipException>(() => _node.PublishAsync("news", "no", options));
-        Assert.Single(await StoredAsync());
-    }
-
-    [Theory]
     [InlineData("subject", "orders.new york", "not a valid subject")]
     [InlineData("subject", "", "not a valid subject")]
     [InlineData("Subject", "orders.eu", "differs from 'subject'")]
@@ -134,9 +112,6 @@ public sealed class PublishedHeaderTests : IAsyncLifetime
         Assert.Equal(3, _log.With("Check a publish").Length);
         Assert.Equal(value, Assert.Single(await StoredAsync()).HeaderOf(name));
     }
-
-    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_node")]
-    private static extern ref NodeCore CoreOf(GossipNode node);
 
     private static PublishOptions With(string name, string value) =>
         new() { Headers = new Dictionary<string, string> { [name] = value } };

@@ -231,12 +231,12 @@ public sealed class PublishBatchTests : IAsyncLifetime
         await _node.PublishAsync("orders", "x", new PublishOptions { MessageId = "input" });
 
         await GroupRig.UntilAsync(() => runs == 2, () => "the handler has not run twice");
-        Assert.Equal(["own 0", "derived 0", "own 1"], await Cluster.ReadAllAsync(_node));
+        Assert.Equal(["own 0", "derived", "own 1"], await Cluster.ReadAllAsync(_node));
 
         async Task HandleAsync(Message<string> input, CancellationToken token)
         {
             await _node.PublishBatchAsync(
-                "news", [Identified($"own {runs}"), OutgoingMessage.Of($"derived {runs}")], token);
+                "news", [Identified($"own {runs}"), OutgoingMessage.Of("derived")], token);
             if (++runs == 1)
             {
                 throw new InvalidOperationException("The first run fails.");

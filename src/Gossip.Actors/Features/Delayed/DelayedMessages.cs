@@ -172,8 +172,7 @@ internal sealed class DelayedMessages : IScheduleStore
     /// <summary>A retry writes the first schedule again, to have an entry that peers can confirm.
     /// </summary>
     private static LatestWrite Repeat(Schedule first, OutgoingPayload retry) =>
-        first.DueAt is not null && (retry.IdSource == IdSource.Handler
-            || ContentOf(first) == IdentifiedMessage.ContentOf(retry.Payload))
+        first.DueAt is not null && ContentOf(first) == IdentifiedMessage.ContentOf(retry.Payload)
             ? first.CreateRewrite()
             : throw new GossipException(
                 "message-id-conflict",

@@ -138,9 +138,9 @@ internal sealed class HandlerLoop<T>(
                 MessageOrigin.IdOf(delivery.Entry.Entry.Id, delivery.Index), worker.Id.Name)
             : null;
         _slot.Delivery = delivery;
+        using var ids = new HandlerMessageIds(worker.Id, worker.Topic, delivery);
         try
         {
-            using var ids = new HandlerMessageIds(worker.Id, worker.Topic, delivery);
             await handler(message ?? throw unreadable!, worker.Aborted).ConfigureAwait(false);
             return new(delivery.Token, DeliveryOutcome.Handled);
         }
@@ -171,7 +171,11 @@ internal sealed class HandlerLoop<T>(
                 isFinal ? delivery.Attempt : worker.Settings.AttemptsMax, e);
             var error = MessageFailure.ErrorOf(PermanentFailureException.FindIn(e) ?? e);
             worker.LastError = error;
-            return new(delivery.Token, DeliveryOutcome.Failed, error) { IsFinal = isFinal };
+            return new(delivery.Token, DeliveryOutcome.Failed, error)
+            {
+                IsFinal = isFinal,
+                Published = ids.Published,
+            };
         }
         finally
         {

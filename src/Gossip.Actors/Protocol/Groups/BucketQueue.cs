@@ -127,6 +127,8 @@ internal sealed class BucketQueue(
 
         public bool IsBecomingDeadLetter { get; set; }
 
+        public FailedOutputs Outputs { get; set; } = FailedOutputs.None;
+
         /// <summary>Why it last had to stay although it was its turn, and since when.</summary>
         public (StallCause Cause, TimeSpan Since)? Wait { get; private set; }
 

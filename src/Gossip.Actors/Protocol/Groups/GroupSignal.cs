@@ -141,4 +141,7 @@ internal readonly record struct Settlement(long Token, DeliveryOutcome Outcome, 
 {
     /// <summary>Whether a failure makes a dead letter at once, because no retry can help.</summary>
     public bool IsFinal { get; init; }
+
+    /// <summary>What a failed handler has published; see <see cref="FailedOutputs"/>.</summary>
+    public ImmutableHashSet<UInt128>? Published { get; init; }
 }

@@ -163,6 +163,7 @@ internal sealed class WorkQueue(
         var (bucket, wasDeadLetter) = (item.Bucket, item.IsBecomingDeadLetter);
         NoteOutcome(item, settlement, now);
         item.IsBecomingDeadLetter = false;
+        item.Outputs = settlement.Published is { } ids ? item.Outputs.With(ids) : item.Outputs;
         switch (settlement.Outcome)
         {
             case DeliveryOutcome.Handled:
@@ -180,10 +181,13 @@ internal sealed class WorkQueue(
                 bucket.RetryAt = now + settings.RetryDelayMax;
                 break;
             case DeliveryOutcome.Failed
-                when settlement.IsFinal
+                when settlement.IsFinal || item.Outputs.IsAtLimit
                 || bucket.Attempts.Of(item).Count + 1 >= settings.AttemptsMax:
                 item.IsBecomingDeadLetter = true;
-                outbox.Add(new GroupEffect.WriteDeadLetter(group, Lease(item), settlement.Error));
+                var error = item.Outputs.IsAtLimit
+                    ? FailedOutputs.Explain(settlement.Error)
+                    : settlement.Error;
+                outbox.Add(new GroupEffect.WriteDeadLetter(group, Lease(item), error));
                 break;
             case DeliveryOutcome.Failed:
                 bucket.Attempts.Fail(item, now);

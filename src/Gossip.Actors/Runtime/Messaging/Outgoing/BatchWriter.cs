@@ -96,9 +96,8 @@ internal sealed class BatchWriter(MessageTypes types, GossipLimitOptions sizes, 
     {
         var payload = Serialize(message, declared, options, types, now);
         var corrected = ContentTypeCorrection.Apply(message, payload, options, types);
-        return new(payload, options)
+        return new(corrected, options)
         {
-            Payload = corrected,
             HadFalseContentType = !ReferenceEquals(corrected, payload)
                 && !TypedMessageHeaders.AreMarked(options.Headers),
         };
@@ -109,7 +108,7 @@ internal sealed class BatchWriter(MessageTypes types, GossipLimitOptions sizes, 
     {
         PublishValidator.Check(topic, batch.Options.WritesSchedules);
         PublishValidator.Check(batch.Options);
-        AddIds(topic, batch);
+        AddIds(batch);
         MarkDelayed(batch);
         if (topic.IsInMemory && Array.Exists(batch.Messages, message => message.IsDelayed))
         {
@@ -162,7 +161,7 @@ internal sealed class BatchWriter(MessageTypes types, GossipLimitOptions sizes, 
         }
     }
 
-    private static void AddIds(TopicName topic, OutgoingBatch batch)
+    private static void AddIds(OutgoingBatch batch)
     {
         for (var i = 0; i < batch.Messages.Length; i++)
         {
@@ -175,9 +174,9 @@ internal sealed class BatchWriter(MessageTypes types, GossipLimitOptions sizes, 
             {
                 message.SetId(own, IdSource.Caller);
             }
-            else if (batch.Handler is { } handler)
+            else if (batch.Handler is not null)
             {
-                message.SetId(handler.NextId(topic, message.Former), IdSource.Handler);
+                message.SetId(DerivedIds.Placeholder, IdSource.Handler);
             }
         }
     }

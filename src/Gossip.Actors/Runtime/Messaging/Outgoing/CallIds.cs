@@ -21,7 +21,7 @@ internal sealed class CallIds
             }
 
             var attempt = new Attempt(message, index);
-            var hash = IdentifiedMessage.HashOf(topic, IdIn(message.Payload));
+            var hash = IdentifiedMessage.HashOf(topic, message.Id!);
             if (!byHash.TryAdd(hash, attempt))
             {
                 attempt.LinkTo(byHash[hash]);
@@ -30,10 +30,6 @@ internal sealed class CallIds
 
             Attempts.Add(attempt);
             hashes.Add(hash);
-            if (attempt.HasFormerId)
-            {
-                hashes.Add(IdentifiedMessage.HashOf(topic, IdIn(message.Former)));
-            }
         }
 
         Hashes = [.. hashes];
@@ -47,7 +43,7 @@ internal sealed class CallIds
 
     public List<Attempt> Attempts { get; } = [];
 
-    /// <summary>The hashes of the ids under which the messages may be stored.</summary>
+    /// <summary>The hash of the id of each attempt.</summary>
     public UInt128[] Hashes { get; }
 
     /// <summary>The hashes of the ids that no other call may write meanwhile.</summary>
@@ -66,36 +62,26 @@ internal sealed class CallIds
     /// <exception cref="GossipException">message-id-conflict.</exception>
     public void Match(IdentifiedMessage[][] found)
     {
-        var next = 0;
-        foreach (var attempt in Attempts)
+        foreach (var (attempt, stored) in Attempts.Zip(found))
         {
-            var stored = found[next++];
-            attempt.Match(attempt.HasFormerId ? [.. stored, .. found[next++]] : stored);
+            attempt.Match(stored);
         }
     }
-
-    private static string IdIn(Payload payload) => payload.HeaderOf(Payload.MessageIdHeader)!;
 
     /// <summary>A message with an id, which may be the retry of an earlier one.</summary>
     internal sealed class Attempt(OutgoingPayload message, int index)
     {
         private UInt128? _content;
-        private UInt128? _formerContent;
 
         public OutgoingPayload Message => message;
 
-        public bool HasFormerId =>
-            message.DiffersFromFormer && IdIn(message.Payload) != IdIn(message.Former);
-
-        /// <summary>The stored message that has the same id; null if the id is new.</summary>
+        /// <summary>The stored message that it repeats; null if there is none.</summary>
         public IdentifiedMessage? Earlier { get; private set; }
 
-        private int Index => index;
+        /// <summary>Its place in the call.</summary>
+        public int Index => index;
 
         private UInt128 Content => _content ??= IdentifiedMessage.ContentOf(message.Payload);
-
-        public bool Repeats(IdentifiedMessage stored) => stored.Content == Content
-            || stored.Content == (_formerContent ??= IdentifiedMessage.ContentOf(message.Former));
 
         public void LinkTo(Attempt first) => message.Original = Content == first.Content
             ? first.Message
@@ -106,16 +92,15 @@ internal sealed class CallIds
 
         public void Match(IdentifiedMessage[] stored)
         {
-            Earlier = stored.Length == 0
-                ? null
-                : stored.MinBy(other => (!Repeats(other), other.IsUndelivered, other.Time));
-            if (Earlier is not null && message.IdSource == IdSource.Caller && !Repeats(Earlier))
+            Earlier = stored.Where(other => other.Content == Content)
+                .MinBy(other => (other.IsUndelivered, other.Time));
+            if (Earlier is null && message.IdSource == IdSource.Caller && stored.Length > 0)
             {
                 var use = index == 0
                     ? "for other content"
                     : $"for other content than that of the message at index {index}";
                 throw BatchIds.Conflict(
-                    Earlier.Receipt, use,
+                    stored.MinBy(other => (other.IsUndelivered, other.Time))!.Receipt, use,
                     message.IsDelayed
                         ? "To set a timer again, use a DelayKey instead of a message id."
                         : "Repeat the same messages and headers, or use a new message id.");

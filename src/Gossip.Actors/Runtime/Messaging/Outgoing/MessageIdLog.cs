@@ -11,12 +11,6 @@ internal static partial class MessageIdLog
         + "duplicate, and readers on this node receive every copy.")]
     public static partial void MessageIdsNotIndexed(this ILogger logger);
 
-    [LoggerMessage(421, LogLevel.Warning,
-        "A handler ran again and published other content to topic '{topic}' than before. The first "
-        + "message, {id}, stands, and the new one was not published. If they are different "
-        + "messages, give each a MessageId of its own.")]
-    public static partial void FirstMessageStands(this ILogger logger, TopicName topic, string id);
-
     [LoggerMessage(423, LogLevel.Warning, "Check a publish to topic '{topic}'. {warning}")]
     public static partial void PublishWarning(this ILogger logger, TopicName topic, string warning);
 

@@ -10,16 +10,11 @@ internal sealed class OutgoingPayload(Payload payload, PublishOptions options)
     /// <summary>What the node writes.</summary>
     public Payload Payload { get; set; } = payload;
 
-    /// <summary>
-    /// The message as release 0.2.0 wrote it: with uncorrected headers, or with another derived id.
-    /// The first attempt of a retry may be stored in that form.
-    /// </summary>
-    public Payload Former { get; private set; } = payload;
-
-    public bool DiffersFromFormer => !ReferenceEquals(Payload, Former);
-
     /// <summary>The options of the call, with the message's own in their place.</summary>
     public PublishOptions Options => options;
+
+    /// <summary>The id that the caller or the node has given it; null if it got none.</summary>
+    public string? Id { get; private set; }
 
     public IdSource IdSource { get; private set; }
 
@@ -41,13 +36,8 @@ internal sealed class OutgoingPayload(Payload payload, PublishOptions options)
     public static ImmutableArray<Payload> PayloadsOf(OutgoingPayload[] messages) =>
         ImmutableCollectionsMarshal.AsImmutableArray(Array.ConvertAll(messages, m => m.Payload));
 
-    public void SetId(string id, IdSource source)
-    {
-        var identified = Payload.WithMessageId(id);
-        Former = DiffersFromFormer ? Former.WithMessageId(id) : identified;
-        Payload = identified;
-        IdSource = source;
-    }
+    public void SetId(string id, IdSource source) =>
+        (Payload, Id, IdSource) = (Payload.WithMessageId(id), id, source);
 }
 
 /// <summary>Who gave a message its id, which decides what a repetition of that id means.</summary>
@@ -59,6 +49,6 @@ internal enum IdSource
     /// <summary>Other content under the same id is refused.</summary>
     Caller,
 
-    /// <summary>The id is derived from a handler's input, and the first content stands.</summary>
+    /// <summary>The id is derived from a handler's input and from the content.</summary>
     Handler,
 }

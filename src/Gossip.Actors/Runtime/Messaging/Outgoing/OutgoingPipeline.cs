@@ -194,6 +194,7 @@ internal sealed class OutgoingPipeline(
             unknown[i].Receipt = written[i];
         }
 
+        batch.Handler?.NoteStored(topic.Id, messages);
         if (warning is not null)
         {
             headers.Warn(topic.Name, warning, options, MessageOrigin.IdOf(messages[0].Receipt!));
@@ -251,28 +252,7 @@ internal sealed class OutgoingPipeline(
             // The caller cannot continue before its last entry, so no earlier one waits for it.
             var isLast = part.End.GetOffset(messages.Length) == messages.Length;
             var caller = isLast || earlyCaller is null ? earlyCaller : Task.CompletedTask;
-            var committed = publisher.PublishAsync(topic.Id, entry, how, caller, abandon);
-            return how.Key is null
-                ? committed
-                : MatchFormerOnConflictAsync(committed, topic.Id, messages[part], how, abandon);
-        }
-    }
-
-    /// <summary>See <see cref="OutgoingPayload.Former"/>.</summary>
-    private async Task<ImmutableArray<Receipt>> MatchFormerOnConflictAsync(
-        Task<ImmutableArray<Receipt>> committed, TopicId topic, OutgoingPayload[] messages,
-        PublishOptions options, CancellationToken stop)
-    {
-        try
-        {
-            return await committed.ConfigureAwait(false);
-        }
-        catch (GossipException e)
-            when (e.Code == GossipErrorCodes.KeyConflict && messages.Any(m => m.DiffersFromFormer))
-        {
-            // The key is taken, so this writes nothing.
-            ImmutableArray<Payload> former = [.. messages.Select(message => message.Former)];
-            return await publisher.PublishAsync(topic, former, options, stop).ConfigureAwait(false);
+            return publisher.PublishAsync(topic.Id, entry, how, caller, abandon);
         }
     }
 }

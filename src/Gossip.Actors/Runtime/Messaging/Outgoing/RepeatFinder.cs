@@ -15,14 +15,15 @@ internal sealed class RepeatFinder(
     /// <summary>False if the store cannot find messages by their ids.</summary>
     public bool IsIndexed => index.Store is not null;
 
-    /// <summary>Gives a handler's messages their final ids, and returns all ids.</summary>
+    /// <summary>Gives a handler's messages their ids, and returns all ids.</summary>
     /// <exception cref="GossipException">message-id-conflict, store-….</exception>
     public async ValueTask<CallIds> ListIdsAsync(
         TopicRef topic, OutgoingBatch batch, CancellationToken stop)
     {
         if (batch.Handler is { } handler)
         {
-            await handler.ShareWithCopiesAsync(batch.Messages, index, stop).ConfigureAwait(false);
+            await handler.IdentifyAsync(topic.Name, batch.Messages, index, stop)
+                .ConfigureAwait(false);
         }
 
         return new(topic.Id, batch);
@@ -100,15 +101,41 @@ internal sealed class RepeatFinder(
 
         foreach (var attempt in ids.Attempts)
         {
-            if (attempt.Earlier is { IsUndelivered: false } first)
+            if (attempt.Earlier is { } first && !IsWrittenAgain(attempt, first.Receipt)
+                && !first.IsUndelivered)
             {
                 attempt.Message.Receipt = first.Receipt;
                 attempt.Message.KeepsFirstTime = attempt.Message.IsDelayed;
-                if (!attempt.Repeats(first))
-                {
-                    node.Logger.FirstMessageStands(topic, MessageOrigin.IdOf(first.Receipt));
-                }
             }
         }
+    }
+
+    /// <summary>
+    /// An output that replaces a timer or a latest value must do so in every attempt, because an
+    /// earlier attempt may have gone on to replace it.
+    /// </summary>
+    private static bool IsWrittenAgain(CallIds.Attempt attempt, Receipt first)
+    {
+        var message = attempt.Message;
+        if (message.IdSource != IdSource.Handler)
+        {
+            return false;
+        }
+
+        // A timer keeps its id, so it is not published a second time.
+        if (message.IsDelayed)
+        {
+            return message.Payload.HeaderOf(Payload.DelayKeyHeader) is not null;
+        }
+
+        if (message.Options.IsStillInEffect?.Invoke(attempt.Index, first) != false)
+        {
+            return false;
+        }
+
+        // With its id, subscriptions would hide the write as a copy, and keep the other value.
+        var headers = message.Payload.Headers.RemoveAll(h => h.Key == Payload.MessageIdHeader);
+        message.Payload = message.Payload with { Headers = headers };
+        return true;
     }
 }

@@ -1,0 +1,27 @@
+using System.Collections.Immutable;
+
+namespace Gossip.Actors.Protocol;
+
+/// <summary>
+/// What the failed attempts at one message have published on this worker. A handler that publishes
+/// something else each time must not fill its topics for as long as it is retried.
+/// </summary>
+/// <param name="Ids">The hashes of the message ids.</param>
+/// <param name="Attempts">The number of failed attempts that added to them.</param>
+internal sealed record FailedOutputs(ImmutableHashSet<UInt128> Ids, int Attempts)
+{
+    public static readonly FailedOutputs None = new([], 0);
+
+    private const int AttemptsMax = 10;
+
+    public bool IsAtLimit => Attempts >= AttemptsMax;
+
+    /// <summary>The reason comes first, because a dead letter shortens a long error.</summary>
+    public static string Explain(string error) =>
+        $"The handler published new messages in {AttemptsMax} failed attempts, so it is not tried "
+        + "again. Publish the same content in every attempt, publish after the steps that can "
+        + $"fail, or use the inbox. The last failure was {error}";
+
+    public FailedOutputs With(ImmutableHashSet<UInt128> published) =>
+        published.IsSubsetOf(Ids) ? this : new(Ids.Union(published), Attempts + 1);
+}
