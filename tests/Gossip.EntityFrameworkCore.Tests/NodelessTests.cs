@@ -72,14 +72,7 @@ public sealed class NodelessTests
         await AssertSaysAsync("has no node.*AddGossipMessages", _ => { });
         await AssertSaysAsync(
             "call AddGossip instead", all => all.AddGossipMessages().AddLatest<string>("prices"));
-        await AssertSaysAsync("this one has a node", all =>
-        {
-            all.AddGossipMessages();
-            all.AddGossip(new GossipOptions { Listen = null });
-        });
-        var services = new ServiceCollection();
-        services.AddGossipMessages();
-        AssertSays("twice", () => services.AddGossipMessages());
+        await AssertSaysAsync("inside WithGossip", all => all.AddGossipNode().AddGossipMessages());
 
         async Task AssertSaysAsync(string text, Action<IServiceCollection> register)
         {

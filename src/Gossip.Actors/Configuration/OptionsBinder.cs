@@ -1,3 +1,4 @@
+using System.Collections;
 using System.Globalization;
 
 namespace Gossip.Actors.Configuration;
@@ -81,6 +82,16 @@ internal sealed class OptionsBinder
     /// <summary>Writes a key as in appsettings.json: <c>Times:RoundInterval</c>.</summary>
     public static string DotNetName(string key) =>
         string.Join(':', key.Split('.').Select(SettingProperty<GossipOptions>.NameOf));
+
+    /// <summary>Names the options that differ, as in appsettings.json.</summary>
+    public static IEnumerable<string> FindDifferences(GossipOptions one, GossipOptions other) =>
+        from name in OptionKeys.All.Select(key => key.Name).Append("allow-in-memory")
+        let property = new SettingProperty<GossipOptions>(name)
+        let values = (property.Get(one), property.Get(other))
+        where values is (IEnumerable first, IEnumerable second)
+            ? !first.Cast<object>().SequenceEqual(second.Cast<object>())
+            : !Equals(values.Item1, values.Item2)
+        select DotNetName(name);
 
     /// <summary>DataDirectory, data-directory and DATA_DIRECTORY are the same key.</summary>
     public static string Normalize(string key) =>

@@ -116,6 +116,23 @@ public sealed class MessageTypes
         return this;
     }
 
+    /// <exception cref="ArgumentException">A name, or a type, is taken.</exception>
+    internal void AddAll(MessageTypes other)
+    {
+        foreach (var type in other._byType.Values)
+        {
+            Register(type);
+        }
+
+        foreach (var (reader, type) in other._untyped)
+        {
+            _untyped[reader] = type;
+        }
+
+        ImmutableInterlocked.Update(
+            ref _partitionKeys, all => [.. all.Union(other._partitionKeys)]);
+    }
+
     /// <summary>Logs the members that JSON loses, of these types and of later ones.</summary>
     internal void WarnThrough(ILogger logger)
     {

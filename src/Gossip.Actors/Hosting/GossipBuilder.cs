@@ -1,4 +1,5 @@
 using Akka.Hosting;
+using Gossip.Actors.Configuration;
 using Gossip.Actors.Delayed;
 using Gossip.Actors.Entities;
 using Gossip.Actors.Entities.Runtime;
@@ -15,7 +16,7 @@ public sealed class GossipBuilder
     private readonly List<Action<MessageTypes>> _untyped = [];
     private readonly List<HostedOutbox> _outboxes = [];
     private readonly List<string> _actorTopics = [];
-    private Func<IServiceProvider, GossipDependencies> _parts = _ => new();
+    private readonly List<Func<IServiceProvider, GossipDependencies>> _parts = [];
 
     internal GossipBuilder()
     {
@@ -207,17 +208,20 @@ public sealed class GossipBuilder
     public GossipBuilder WithDefaults(GossipOptions defaults)
     {
         ArgumentNullException.ThrowIfNull(defaults);
+        SharedRegistration.ThrowIfConflicting(
+            nameof(WithDefaults), OptionsBinder.FindDifferences(Defaults ?? defaults, defaults));
         Defaults = defaults;
         return this;
     }
 
     /// <summary>
-    /// Sets your own store, transport, keys or message serializers. Inside <c>WithGossip</c>, take
-    /// services from the second argument of <c>AddAkka((akka, services) => …)</c> instead.
+    /// Sets your own store, transport, keys or message serializers. Several calls add up. Inside
+    /// <c>WithGossip</c>, take services from the second argument of
+    /// <c>AddAkka((akka, services) => …)</c> instead.
     /// </summary>
     public GossipBuilder WithParts(Func<IServiceProvider, GossipDependencies> parts)
     {
-        _parts = parts;
+        _parts.Add(parts);
         return this;
     }
 
@@ -308,12 +312,42 @@ public sealed class GossipBuilder
     /// <exception cref="ArgumentException">The name of a message is invalid or taken.</exception>
     internal GossipDependencies PartsOf(IServiceProvider services)
     {
-        var parts = _parts(services);
+        var parts = _parts.Select(read => read(services)).DefaultIfEmpty(new()).Aggregate(Combine);
         _messages.ForEach(add => add(parts.Messages));
         _untyped.ForEach(accept => accept(parts.Messages));
         return HostInspection.IsActive
             ? StandInNode.PartsFor(parts)
             : parts with { ActorTopics = _actorTopics };
+    }
+
+    private static GossipDependencies Combine(GossipDependencies one, GossipDependencies other)
+    {
+        List<string> conflicts = [];
+        var both = one with
+        {
+            Store = Pick(nameof(one.Store), one.Store, other.Store),
+            Transport = Pick(nameof(one.Transport), one.Transport, other.Transport),
+            Signer = Pick(nameof(one.Signer), one.Signer, other.Signer),
+            KeyPassphrase = Pick(nameof(one.KeyPassphrase), one.KeyPassphrase, other.KeyPassphrase),
+            SharedDatabase =
+                Pick(nameof(one.SharedDatabase), one.SharedDatabase, other.SharedDatabase),
+            Trust = Pick(nameof(one.Trust), one.Trust, other.Trust),
+            Akka = Pick(nameof(one.Akka), one.Akka, other.Akka),
+            PeerSources = [.. one.PeerSources.Union(other.PeerSources)],
+        };
+        SharedRegistration.ThrowIfConflicting(nameof(WithParts), conflicts);
+        both.Messages.AddAll(other.Messages);
+        return both;
+
+        T Pick<T>(string name, T first, T second)
+        {
+            if (first is not (null or "") && second is not (null or "") && !first.Equals(second))
+            {
+                conflicts.Add(name);
+            }
+
+            return first is null or "" ? second : first;
+        }
     }
 
     private GossipBuilder Declare(Recurrence recurrence)

@@ -22,7 +22,8 @@ public static class GossipServiceCollectionExtensions
 {
     /// <summary>
     /// Adds a node that starts and stops with the host, in an actor system of its own. An
-    /// application with an actor system calls <c>WithGossip</c> instead.
+    /// application with an actor system calls <c>WithGossip</c> instead. Further calls, for example
+    /// in other modules, return the same builder, and must have the same options.
     /// </summary>
     /// <param name="services">The application's services.</param>
     /// <param name="configuration">
@@ -50,25 +51,28 @@ public static class GossipServiceCollectionExtensions
 
     /// <summary>
     /// Registers types of messages in a process that has no node, such as a short job. It can then
-    /// add messages to an outbox of Entity Framework Core, which other processes publish.
+    /// add messages to an outbox of Entity Framework Core, which other processes publish. If the
+    /// application also calls <c>AddGossip</c>, its node gets these types.
     /// </summary>
     /// <param name="services">The application's services.</param>
     /// <param name="sizes">The limits of the nodes that publish, if they are not the defaults.
     /// </param>
     /// <returns>A builder for message types, partition keys and serializers.</returns>
-    /// <exception cref="InvalidOperationException">The method was called before.</exception>
     public static GossipBuilder AddGossipMessages(
         this IServiceCollection services, GossipLimitOptions? sizes = null)
     {
-        if (services.Any(service => service.ServiceType == typeof(NodelessSerializer)))
+        var shared = SharedRegistration.In(services);
+        if (sizes is not null)
         {
-            throw new InvalidOperationException(
-                "AddGossipMessages was called twice. Register all types with its first result.");
+            shared.Sizes.Add(sizes);
         }
 
-        var builder = new GossipBuilder();
-        services.AddLogging().AddSingleton(p => CreateSerializer(p, builder, sizes ?? new()));
-        return builder;
+        if (shared.Sources.Count == 0)
+        {
+            services.AddLogging().TryAddSingleton(p => CreateSerializer(p, shared));
+        }
+
+        return shared.Builder;
     }
 
     /// <summary>
@@ -94,8 +98,7 @@ public static class GossipServiceCollectionExtensions
         DurableFeature.LatestValues.ThrowIfInMemory(topic);
         services.TryAddKeyedSingleton<ILatestValues<T>>(topic, (p, _) =>
             new HostedLatestValues<T>(p.GetRequiredService<HostedMessaging>(), topic, options));
-        services.TryAddSingleton(p => p.GetRequiredKeyedService<ILatestValues<T>>(topic));
-        return services;
+        return services.AddUnkeyed<ILatestValues<T>>($"ILatestValues<{typeof(T).Name}>");
     }
 
     /// <summary>
@@ -109,18 +112,36 @@ public static class GossipServiceCollectionExtensions
         ValuesLabel.CheckSet(set);
         services.TryAddKeyedSingleton<ISiteValues<T>>(set, (p, _) => new HostedSiteValues<T>(
             p.GetRequiredService<HostedMessaging>(), set, options));
-        services.TryAddSingleton(p => p.GetRequiredKeyedService<ISiteValues<T>>(set));
+        return services.AddUnkeyed<ISiteValues<T>>($"ISiteValues<{typeof(T).Name}>");
+    }
+
+    /// <summary>Lets services leave out the key of a service, as long as it has only one.</summary>
+    private static IServiceCollection AddUnkeyed<T>(this IServiceCollection services, string name)
+        where T : class
+    {
+        services.TryAddSingleton(provider =>
+        {
+            var keys = services.Where(service => service.ServiceType == typeof(T))
+                .Select(service => service.ServiceKey).OfType<string>().Distinct().ToList();
+            return keys is [var only]
+                ? provider.GetRequiredKeyedService<T>(only)
+                : throw new InvalidOperationException(
+                    $"{name} is ambiguous, because it is registered for "
+                    + $"'{string.Join("' and '", keys)}'. Choose one with an attribute on the "
+                    + $"parameter, such as [FromKeyedServices(\"{keys[0]}\")].");
+        });
         return services;
     }
 
     private static NodelessSerializer CreateSerializer(
-        IServiceProvider provider, GossipBuilder builder, GossipLimitOptions sizes)
+        IServiceProvider provider, SharedRegistration shared)
     {
+        var (builder, sizes) = (shared.Builder, shared.ReadSizes());
         if (provider.GetService<HostedGossip>() is not null)
         {
             throw new InvalidOperationException(
-                "AddGossipMessages is for a process without a node, but this one has a node. "
-                + "Remove the call, and register the message types with the node.");
+                "AddGossipMessages cannot add types to the node of WithGossip. Remove the call, "
+                + "and register the message types inside WithGossip.");
         }
 
         if (builder.NeedsNode)
@@ -145,8 +166,16 @@ public static class GossipServiceCollectionExtensions
         this IServiceCollection services,
         Func<IServiceProvider, GossipBuilder, OptionsSource> source)
     {
-        var builder = new GossipBuilder { Services = services };
-        services.AddSingleton(p => new GossipService(p, builder, _ => source(p, builder)));
+        var shared = SharedRegistration.In(services);
+        var builder = shared.Builder;
+        shared.Sources.Add(source);
+        if (shared.Sources.Count > 1)
+        {
+            return builder;
+        }
+
+        services.RemoveAll<NodelessSerializer>();
+        services.AddSingleton(p => new GossipService(p, builder, shared.ReadOptions));
         services.AddSingleton<IHostedService>(p => p.GetRequiredService<GossipService>());
         HostBridge.Add<GossipService>(services);
         services.AddNode(p => new(

@@ -38,6 +38,24 @@ internal sealed class OptionsSource
     public static OptionsSource Of(Config hocon, GossipBuilder builder) =>
         Bind(SettingNode.Of(hocon), isHocon: true, builder);
 
+    /// <summary>Returns one of several sources that agree, preferably one with a section.</summary>
+    /// <exception cref="GossipException">options-invalid.</exception>
+    public static OptionsSource Combine(OptionsSource[] all)
+    {
+        var used = Array.Find(all, source => source._section is not null) ?? all[0];
+        SharedRegistration.ThrowIfConflicting("AddGossip", all.Where(other => other != used)
+            .SelectMany(other => OptionsBinder.FindDifferences(used.Options, other.Options).Concat(
+                other._section is null || MqttOf(other).SetEquals(MqttOf(used)) ? [] : ["Mqtt"])));
+        return used;
+
+        static HashSet<(string, string?)> MqttOf(OptionsSource source) =>
+        [
+            .. from section in source._section!.Children.Where(OptionsBinder.IsMqtt)
+               from leaf in section.Leaves()
+               select (OptionsBinder.Normalize(leaf.Path[section.Path.Length..]), leaf.Value),
+        ];
+    }
+
     /// <summary>
     /// Passes the section for MQTT to its package, and returns warnings about settings that have no
     /// effect.
