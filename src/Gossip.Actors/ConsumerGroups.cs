@@ -356,7 +356,8 @@ public sealed class ConsumerGroups
         return status with { Backlog = await backlog.ConfigureAwait(false) };
     }
 
-    private static bool IsKnown(GroupView view) => view.State.Exists || !view.Workers.IsEmpty;
+    private static bool IsKnown(GroupView view) =>
+        view.State.Exists || !view.Workers.IsEmpty || view.Hold is not null;
 
     internal GroupView? ViewOf(string topic, string group) =>
         _topics.Find(_node.Resolve(topic).Name) is { } found

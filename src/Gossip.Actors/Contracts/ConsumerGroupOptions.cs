@@ -7,6 +7,9 @@ namespace Gossip.Actors;
 /// <summary>The options of this node's worker in a consumer group.</summary>
 public sealed record ConsumerGroupOptions
 {
+    /// <summary>Equals <see cref="StartAt.Beginning"/>, but is another object.</summary>
+    internal static readonly StartAt NoStart = new StartAt.Oldest();
+
     /// <summary>
     /// The most handlers that run at once on this node, each in another bucket: 1 to 64. The
     /// default of 8 stays well below the size of a typical pool of database connections. With a
@@ -51,9 +54,17 @@ public sealed record ConsumerGroupOptions
     /// <summary>
     /// Where the group begins if no member knows it yet. The default is the oldest message.
     /// <see cref="StartAt.Now"/> means the moment at which this worker joins. If the group turns
-    /// out to exist on a member that could not be reached, its progress counts instead.
+    /// out to exist on a member that could not be reached, its progress counts instead. Without
+    /// a value, a registered group waits if it appears to be another one under a new name.
     /// </summary>
-    public StartAt Start { get; init; } = StartAt.Beginning;
+    public StartAt Start { get; init; } = NoStart;
+
+    /// <summary>
+    /// The <see cref="GossipOptions.ApplicationName"/> from which a registered group moves to this
+    /// application, with its progress. Workers of both applications share the messages until a
+    /// worker of this one starts without this option.
+    /// </summary>
+    public string? FormerApplicationName { get; init; }
 
     /// <summary>
     /// Whether a message that names no type, or one that this node has not registered, counts as
@@ -106,6 +117,9 @@ public sealed record ConsumerGroupOptions
     /// </summary>
     public TimeSpan StuckAfter { get; init; } = WorkerSettings.DefaultStuckAfter;
 
+    /// <inheritdoc cref="WorkerSettings.Owner"/>
+    internal GroupOwner? Owner { get; init; }
+
     /// <exception cref="ArgumentException">An option is not valid.</exception>
     internal WorkerSettings ToSettings(Did self)
     {
@@ -139,6 +153,8 @@ public sealed record ConsumerGroupOptions
             Pinned = [.. PinnedWorkers],
             Filter = Filter?.ToFilter(),
             HasStart = Start is not StartAt.Oldest,
+            IsStartGiven = !ReferenceEquals(Start, NoStart),
+            Owner = Owner,
             Timeout = WorkerTimeout,
             JoinTimeout = JoinTimeout,
             StuckAfter = StuckAfter == Timeout.InfiniteTimeSpan ? TimeSpan.MaxValue : StuckAfter,

@@ -89,6 +89,15 @@ internal static class NodeProblemCodes
     /// <summary>This node's worker of a consumer group makes no progress.</summary>
     public const string GroupStuck = "group-stuck";
 
+    /// <summary>A worker waits, because its group belongs to another application.</summary>
+    public const string GroupOtherApplication = "group-other-application";
+
+    /// <summary>A worker waits, because its group appears to have been renamed.</summary>
+    public const string GroupRenamed = "group-renamed";
+
+    /// <summary>A worker gets messages without the partition key that it expects.</summary>
+    public const string PartitionKeyMissing = "partition-key-missing";
+
     /// <summary>In an open network, no peer of a consumer group is a cluster member.</summary>
     public const string GroupNoMembers = "group-no-members";
 
@@ -98,6 +107,10 @@ internal static class NodeProblemCodes
 
     /// <summary>A topic actor or an entity class is parked.</summary>
     public const string ActorParked = "actor-parked";
+
+    /// <summary>A topic actor or an entity class is parked, because it appears to be renamed.
+    /// </summary>
+    public const string ActorRenamed = "actor-renamed";
 
     /// <summary>A topic actor or an entity class is waiting for its database.</summary>
     public const string ActorWaiting = "actor-waiting";

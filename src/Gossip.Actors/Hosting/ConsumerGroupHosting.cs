@@ -1,4 +1,8 @@
+using System.Reflection;
 using Akka.Hosting;
+using Gossip.Actors.Protocol;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 
 namespace Gossip.Actors.Hosting;
 
@@ -20,7 +24,8 @@ public static class ConsumerGroupHosting
     /// </param>
     /// <param name="group">
     /// The name under which the progress is kept: 1 to 48 letters, digits, dots, hyphens and
-    /// underscores. A group with a new name begins at <see cref="ConsumerGroupOptions.Start"/>.
+    /// underscores. The group belongs to the first application that registers it. A group with a
+    /// new name begins at <see cref="ConsumerGroupOptions.Start"/>.
     /// </param>
     /// <param name="options">Concurrency, retries and the division of the work.</param>
     public static AkkaConfigurationBuilder WithConsumerGroup<THandler, TMessage>(
@@ -48,6 +53,15 @@ public static class ConsumerGroupHosting
     {
         var handlers =
             await ScopedHandler<THandler>.CreateAsync(services, middleware).ConfigureAwait(false);
+        options = (options ?? new()) with
+        {
+            Owner = new(
+                ApplicationOf(node, services),
+                Buckets.HashOf($"{typeof(THandler)} {typeof(TMessage)}"))
+            {
+                Former = Shorten(options?.FormerApplicationName ?? ""),
+            },
+        };
         await DeferredStart.RunAsync(node, topic, group, StartAsync, stop).ConfigureAwait(false);
 
         async Task StartAsync(CancellationToken cancellation)
@@ -71,4 +85,12 @@ public static class ConsumerGroupHosting
             (handler, context) => handler.HandleAsync(message, context.CancellationToken),
             token);
     }
+
+    private static string ApplicationOf(GossipNode node, IServiceProvider services) => Shorten(
+        (node.Options.ApplicationName ?? services.GetService<IHostEnvironment>()?.ApplicationName)
+            is { Length: > 0 } name ? name : Assembly.GetEntryAssembly()?.GetName().Name ?? "app");
+
+    /// <summary>The name of a host has no limit, unlike the setting.</summary>
+    private static string Shorten(string name) =>
+        string.Concat(name.EnumerateRunes().Take(SeatSettings.ApplicationNameBytesMax));
 }

@@ -10,7 +10,8 @@ namespace Gossip.Actors.Wire;
 /// <remarks>
 /// The row of changes has a checksum (8 bytes), a version (1), the checksum of the complete row to
 /// which it belongs (8), the length of a set that names the changed logs (4), that set, and a
-/// stored state with only those logs. Numbers are big-endian.
+/// stored state with only those logs. Numbers are big-endian. A third row repeats the owner, which
+/// release 0.6.0 leaves out when it writes the others.
 /// </remarks>
 internal sealed class GroupRows
 {
@@ -31,6 +32,7 @@ internal sealed class GroupRows
     private const int ChangesMax = 2000;
 
     private int _changesWritten;
+    private (GroupOwner? Owner, long DeletedIn) _owner;
     private (GroupState State, ulong Checksum, int Bytes)? _complete;
 
     /// <summary>The bytes of changes that were written beyond <see cref="FreeBytes"/>.</summary>
@@ -38,6 +40,11 @@ internal sealed class GroupRows
 
     /// <summary>The key of a group's row of changes.</summary>
     public static GroupId ChangesOf(GroupId group) => new(group.Topic, group.Name + ChangesSuffix);
+
+    /// <summary>The key of the owner's row. With this suffix, release 0.6.0 passes over it.
+    /// </summary>
+    public static GroupId OwnerOf(GroupId group) =>
+        new(group.Topic, $"{group.Name}/owner{ChangesSuffix}");
 
     public static bool IsChanges(GroupId key) =>
         key.Name.EndsWith(ChangesSuffix, StringComparison.Ordinal);
@@ -52,6 +59,13 @@ internal sealed class GroupRows
             var changes = rows.GetValueOrDefault(ChangesOf(id));
             var isDamaged = true;
             var state = GroupId.IsName(id.Name) ? Decode(bytes, changes, out isDamaged) : null;
+            if (state is { Exists: true, Owner: null }
+                && GroupStatusFormat.DecodeStored(rows.GetValueOrDefault(OwnerOf(id))) is { } kept
+                && kept.DeletedIn == state.DeletedIn)
+            {
+                state = state with { Owner = kept.Owner };
+            }
+
             yield return (id, state, isDamaged);
         }
     }
@@ -93,6 +107,15 @@ internal sealed class GroupRows
         _excess = 0;
         _changesWritten = 0;
         return (row, false);
+    }
+
+    /// <summary>Returns the owner's row if it must be written; otherwise null.</summary>
+    public byte[]? EncodeOwner(GroupState state)
+    {
+        var (before, deletedIn) = (_owner, state.DeletedIn);
+        _owner = (state.Owner, deletedIn);
+        return state.Owner is null || _owner == before ? null : GroupStatusFormat.EncodeStored(
+            new() { Owner = state.Owner, DeletedIn = deletedIn, Epoch = new(deletedIn, 0) });
     }
 
     private static ulong ChecksumOf(ReadOnlySpan<byte> row) =>

@@ -14,6 +14,9 @@ internal static class GroupStatusFormat
 
     public const int WorkerNameBytesMax = 128;
 
+    /// <summary>Holds 255 characters, at which a longer name is cut off.</summary>
+    private const int ApplicationBytesMax = 4 * SeatSettings.ApplicationNameBytesMax;
+
     /// <summary>The missing messages, and the closed dead letters: about 860 logs.</summary>
     public const int OtherBytesMax = 16 * 1024;
 
@@ -109,6 +112,7 @@ internal static class GroupStatusFormat
             LifetimeMs = (ulong)status.Lifetime.TotalMilliseconds,
             Role = (uint)status.Role,
             Worker = ByteString.CopyFromUtf8(status.WorkerName),
+            Application = ByteString.CopyFromUtf8(status.Application),
             Rules = status.Rules,
             Claims = status.Claims,
             Granted = status.Granted,
@@ -214,6 +218,15 @@ internal static class GroupStatusFormat
         Records = BucketRecordsFormat.Encode(state.Records),
         Selection = Encode(state.Types.Selection),
         SelectionVersion = (ulong)Math.Min(state.Types.Version, NumberMax),
+        Owner = state.Owner is not { } owner ? null : new()
+        {
+            Application = ByteString.CopyFromUtf8(owner.Application),
+            Handler = owner.Handler,
+            Former = ByteString.CopyFromUtf8(owner.Former),
+            Time = (ulong)Math.Max(0, owner.Time),
+            Version = (ulong)Math.Min(owner.Version, NumberMax),
+            Founder = owner.IsFounder,
+        },
     };
 
     private static Proto.WorkerTypes Encode(TypeSelection types) =>
@@ -254,6 +267,7 @@ internal static class GroupStatusFormat
             Lifetime = Duration(status.LifetimeMs),
             Role = (WorkerRole)status.Role,
             WorkerName = LinkMessageDecoder.Text(status.Worker.Memory, WorkerNameBytesMax),
+            Application = ApplicationOf(status.Application),
             Rules = status.Rules,
             Types = status.Selection is { } types ? Decode(types) : null,
             Condition = Enum.IsDefined((TopicCondition)status.Condition)
@@ -308,8 +322,20 @@ internal static class GroupStatusFormat
             Duplicates = Number(state.Duplicates),
             Records = BucketRecordsFormat.Decode(state.Records),
             Types = new(Number(state.SelectionVersion), Decode(state.Selection ?? new())),
+            Owner = state.Owner is not { } owner
+                ? null
+                : new(ApplicationOf(owner.Application), owner.Handler)
+                {
+                    Former = ApplicationOf(owner.Former),
+                    Time = Number(owner.Time),
+                    Version = Number(owner.Version),
+                    IsFounder = owner.Founder,
+                },
         };
     }
+
+    private static string ApplicationOf(ByteString name) =>
+        LinkMessageDecoder.Text(name.Memory, ApplicationBytesMax);
 
     private static long Number(ulong number) => number <= NumberMax
         ? (long)number

@@ -45,13 +45,13 @@ internal sealed class GroupDirectory(
     public LocalWorker? FindWorker(GroupId id) => _workers.GetValueOrDefault(id);
 
     public IEnumerable<string> ProblemsOf(GroupView view) =>
-        GroupProblemText.Describe(view, node.Self.Did);
+        GroupProblemText.Describe(view, topics.NameOf(view.Id.Topic), node.Self.Did);
 
-    /// <summary>Lists the groups whose worker on this node is stuck.</summary>
+    /// <summary>Lists the groups whose worker on this node is stuck or held back.</summary>
     public IEnumerable<NodeProblem> FindProblems() =>
         from known in _groups
         let view = known.Value.View
-        where !view.Stalls.IsEmpty
+        where !view.Stalls.IsEmpty || view.Hold is not null
         select GroupProblemText.ProblemOf(view, topics.NameOf(view.Id.Topic));
 
     /// <summary>Lists the groups of an open network whose work no peer can share.</summary>

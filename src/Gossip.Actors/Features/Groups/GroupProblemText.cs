@@ -15,8 +15,9 @@ internal static class GroupProblemText
     /// </summary>
     private const string AtMissingMessages = "for some messages";
 
-    public static IEnumerable<string> Describe(GroupView view, Did self) =>
+    public static IEnumerable<string> Describe(GroupView view, TopicName topic, Did self) =>
     [
+        .. view.Hold is null ? [] : new[] { $"{ProblemOf(view, topic)}" },
         .. view.Stalls.Select(Describe),
         .. view.Workers.Where(worker => worker.Stuck != 0 && worker.Node != self).Select(worker =>
             $"Worker '{worker.WorkerName}' is stuck {PlaceOf(worker, view.State)}. For the cause, "
@@ -33,11 +34,32 @@ internal static class GroupProblemText
     public static NodeProblem ProblemOf(GroupView view, TopicName topic)
     {
         var stalls = view.Stalls.Select(Explain).ToList();
-        return new(
-            NodeProblemCodes.GroupStuck,
-            $"Consumer group '{view.Id.Name}' of '{topic}': "
-            + string.Join(' ', stalls.Select(stall => stall.Message)),
-            string.Join(' ', stalls.Select(stall => stall.Remedy).Distinct()))
+        var (code, message, remedy) = view.Hold switch
+        {
+            WorkerHold.OtherApplication(var owner, var own) => (
+                NodeProblemCodes.GroupOtherApplication,
+                $"The group belongs to the application '{owner}', so this worker of '{own}' waits. "
+                + "Otherwise, each application would get only some of the messages.",
+                "Give this application's group another name. If both are one service, give them "
+                + $"the same ApplicationName. If '{own}' replaces '{owner}', set the group's "
+                + $"option FormerApplicationName to '{owner}'."),
+            WorkerHold.Renamed(var former) => (
+                NodeProblemCodes.GroupRenamed,
+                $"The group is new, and has the handler of the group '{former}', which this "
+                + "process does not register. It waits, because it would handle all messages "
+                + "again.",
+                $"If you have renamed the group, restore the name '{former}'. Otherwise, "
+                + (view.State.Exists
+                    ? "choose its first message with 'gossip group reset'. "
+                    : "set its option Start, for example to StartAt.Now or StartAt.Beginning. ")
+                + "It also begins with the oldest message if you run: gossip group delete "
+                + $"{topic} {former}"),
+            _ => (
+                NodeProblemCodes.GroupStuck,
+                string.Join(' ', stalls.Select(stall => stall.Message)),
+                string.Join(' ', stalls.Select(stall => stall.Remedy).Distinct())),
+        };
+        return new(code, $"Consumer group '{view.Id.Name}' of '{topic}': {message}", remedy)
         {
             Topic = topic.Value,
             Subject = view.Id.Name,

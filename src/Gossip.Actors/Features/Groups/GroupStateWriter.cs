@@ -149,13 +149,21 @@ internal sealed class GroupStateWriter(NodeContext node, IGroupStore store, Carr
     {
         if (state.IsStored)
         {
-            var (row, isChanges) = _rows.GetOrAdd(group, static _ => new()).Encode(state);
+            var rows = _rows.GetOrAdd(group, static _ => new());
+            var (row, isChanges) = rows.Encode(state);
             var key = isChanges ? GroupRows.ChangesOf(group) : group;
             await store.WriteGroupAsync(key, row, default).ConfigureAwait(false);
+            if (rows.EncodeOwner(state) is { } owner)
+            {
+                await store.WriteGroupAsync(GroupRows.OwnerOf(group), owner, default)
+                    .ConfigureAwait(false);
+            }
+
             return;
         }
 
         ForgetRows(group);
+        await store.RemoveGroupAsync(GroupRows.OwnerOf(group), default).ConfigureAwait(false);
         await store.RemoveGroupAsync(GroupRows.ChangesOf(group), default).ConfigureAwait(false);
         await store.RemoveGroupAsync(group, default).ConfigureAwait(false);
     }

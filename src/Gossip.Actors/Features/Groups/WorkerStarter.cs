@@ -115,11 +115,20 @@ internal sealed class WorkerStarter(
             () =>
             {
                 topic.Left.ThrowIfCancellationRequested();
-                var own = options with { Start = start };
+                var own = start == options.Start
+                    || (matching.Initial.Contains(topic) && HasFormerName(topic.Id, options.Owner))
+                    ? options
+                    : options with { Start = ConsumerGroupOptions.NoStart };
                 return JoinAsync(new(topic.Id, group), topic.Name, own, types, pool, ended);
             },
             ended);
     }
+
+    /// <summary>The start also applies where the group would be held without it.</summary>
+    private bool HasFormerName(TopicId topic, GroupOwner? worker) =>
+        worker is not null && groups.Directory.All.Any(known => known.Id.Topic == topic
+            && WorkerHold.HasHandlerOf(worker, known.View.State)
+            && !groups.Directory.LocalGroups.Contains(known.Id));
 
     private async Task<LocalWorker> JoinAsync(
         string topic, string group, ConsumerGroupOptions options, TypeSelection types,

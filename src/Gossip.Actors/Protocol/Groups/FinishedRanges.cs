@@ -42,8 +42,13 @@ internal sealed class FinishedRanges
             });
         }
 
+        Clear();
+        return state;
+    }
+
+    public void Clear()
+    {
         _ranges.Clear();
         _last.Clear();
-        return state;
     }
 }

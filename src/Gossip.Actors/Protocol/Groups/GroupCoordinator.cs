@@ -124,6 +124,13 @@ internal sealed class GroupCoordinator(LocalNode self, ISigner signer, Func<ulon
             case GroupCall call
                 when Open(call.Group, call is GroupCall.Delete, now, outbox) is { } group:
                 Pass(group, signal, now, outbox);
+                if (call is GroupCall.Join or GroupCall.Delete)
+                {
+                    // This may end the hold of another group, which looked like its new name.
+                    GroupsOf(call.Group.Topic).Where(other => other.IsHeld).ToList()
+                        .ForEach(held => held.Advance(now, outbox));
+                }
+
                 LimitDeletions(group, outbox);
                 break;
             case GroupCall(_, var call):
@@ -278,6 +285,8 @@ internal sealed class GroupCoordinator(LocalNode self, ISigner signer, Func<ulon
             group = new(id, self, signer, draw, Turn, now)
             {
                 ReadsSeats = () => ReadsSeats(id.Topic),
+                Unregistered = () => GroupsOf(id.Topic).Where(other => other.Queue is null)
+                    .Select(other => (other.Id.Name, other.State)),
             };
             _groups.TryAdd(id.Topic, new(StringComparer.Ordinal));
             _groups[id.Topic].Add(id.Name, group);

@@ -60,13 +60,20 @@ internal sealed class GroupReplica(
     /// <inheritdoc cref="GroupState.DeletedIn"/>
     public long DeletedIn => _state.DeletedIn;
 
+    public GroupState State => _state;
+
     public WorkQueue? Queue => _worker?.Queue;
+
+    public bool IsHeld => _worker?.Hold is not null;
 
     /// <summary>Null unless the topic is in memory.</summary>
     public MemoryGroup? Memory { get; set; }
 
     /// <summary>Whether workers continue from the progress that other seats have stored.</summary>
     public required Func<bool> ReadsSeats { get; init; }
+
+    /// <summary>Lists the groups of the topic that have no worker on this node.</summary>
+    public required Func<IEnumerable<(string Name, GroupState State)>> Unregistered { get; init; }
 
     public void Restore(GroupState stored, ClockReading clock, Outbox outbox)
     {
@@ -245,7 +252,7 @@ internal sealed class GroupReplica(
         if (_worker is { } worker)
         {
             due = Earlier(due, AdvanceWorker(worker, clock, outbox));
-            due = Earlier(due, CheckForStalls(worker, now));
+            due = IsHeld ? due : Earlier(due, CheckForStalls(worker, now));
         }
 
         if (NextStatusAt() <= now)
@@ -298,7 +305,8 @@ internal sealed class GroupReplica(
     {
         string[] workers =
         [
-            .. _others.Workers.Select(other => other.WorkerName).Append(_worker?.Settings.Name)
+            .. _others.Workers.Select(other => other.WorkerName)
+                .Append(IsHeld ? null : _worker?.Settings.Name)
                 .OfType<string>().Order(StringComparer.Ordinal),
         ];
         if (workers.Length == 0)
@@ -392,6 +400,13 @@ internal sealed class GroupReplica(
 
     private TimeSpan AdvanceWorker(GroupWorker worker, ClockReading clock, Outbox outbox)
     {
+        if (WorkerHold.Find(worker.Settings, _state, Unregistered) is var hold
+            && hold != worker.Hold)
+        {
+            worker.SetHold(hold, _others.NextVersion, clock.Elapsed);
+            (_isChanged, _isUrgent, _askAt) = (true, true, clock.Elapsed);
+        }
+
         var (role, claims, queue, now) = (worker.Role, worker.Claims, worker.Queue, clock.Elapsed);
         UpdateClaimsAndQueue(worker, clock);
         var due = worker.Proceed(_others, !_state.Exists, now, outbox);
@@ -415,6 +430,12 @@ internal sealed class GroupReplica(
         var isLeaving = worker.Role is WorkerRole.Leaving or WorkerRole.None;
         due = Earlier(due, queue.WriteAhead.Confirm(_others, now));
         due = Earlier(due, queue.Serve(_state.Progress, isLeaving, now, outbox));
+        if (IsHeld)
+        {
+            // Handlers that were running when the hold began must not take messages from the owner.
+            queue.Finished.Clear();
+        }
+
         _isUrgent |= queue.WriteAhead.IsRequested
             || (worker.ReportedRole, claims.Claimed, claims.Granted, worker.Declined, _condition)
                 != (_own?.Role, _own?.Claims, _own?.Granted, _own?.Declined, _own?.Condition);
@@ -437,12 +458,19 @@ internal sealed class GroupReplica(
 
     private void BeginWork(GroupWorker worker, ClockReading clock)
     {
-        if (!_state.Exists)
+        var isNew = !_state.Exists;
+        if (isNew)
         {
             var start = worker.Start is { } found
                 ? found with { IsConfirmed = !_others.Peers.Members.IsEmpty }
                 : GroupStart.AtOldest(clock.UnixMilliseconds);
             _state = WithoutPastLosses(_state.Create(start));
+        }
+
+        if (worker.Settings.Owner is { } own)
+        {
+            var first = own with { Time = clock.UnixMilliseconds, IsFounder = isNew };
+            _state = _state with { Owner = _state.Owner?.UpdatedBy(own) ?? first };
         }
 
         worker.Queue.OtherTypes.Recall(_state.Types.Selection, clock.Elapsed);
@@ -476,7 +504,14 @@ internal sealed class GroupReplica(
                 worker.ReportedRole == WorkerRole.Working, worker.Declined, _others.Workers);
             claims.Claim(_others.NextVersion, _others.Workers);
             queue.Rules.DoWorkersDiffer = _others.Workers.Any(w => w.Rules != worker.Rules);
-            queue.OtherTypes.Follow(_others.Workers, clock.Elapsed);
+
+            // Another application's worker is about to be held, so no message waits for its types.
+            var owner = _state.Owner ?? worker.Settings.Owner;
+            queue.OtherTypes.Follow(
+                _others.Workers.Where(
+                    other => other.Application.Length == 0 || owner is null
+                        || owner.Admits(other.Application)),
+                clock.Elapsed);
         }
 
         queue.Follow(claims.Granted, _state, clock);
@@ -523,6 +558,7 @@ internal sealed class GroupReplica(
             Role = _worker?.ReportedRole ?? WorkerRole.None,
             Condition = _condition,
             WorkerName = _worker?.Settings.Name ?? "",
+            Application = _worker?.Settings.Owner?.Application ?? "",
             Rules = _worker?.Rules ?? 0,
             Types = _worker?.Settings.Types,
             Claims = _worker?.Claims.Claimed ?? 0,
@@ -568,6 +604,7 @@ internal sealed class GroupReplica(
         _worker is { Role: WorkerRole.Working } worker ? ProblemsOf(worker) : GroupProblems.None)
     {
         Stalls = _worker?.Detector.Stalls ?? [],
+        Hold = _worker?.Hold,
     }));
 
     private GroupProblems ProblemsOf(GroupWorker worker) =>

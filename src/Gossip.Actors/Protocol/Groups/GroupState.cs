@@ -47,6 +47,9 @@ internal sealed record GroupState
 
     public GroupTypes Types { get; init; } = GroupTypes.None;
 
+    /// <summary>Null until a registered worker has begun.</summary>
+    public GroupOwner? Owner { get; init; }
+
     /// <summary>
     /// The number for a reset. After a deletion, one number is left for a revival and one for a new
     /// group, so that each of the three replaces the one before.
@@ -56,6 +59,21 @@ internal sealed record GroupState
     /// <summary>Returns this very object if the other state adds nothing.</summary>
     public GroupState Merge(GroupState other)
     {
+        // Two applications have each founded the group. The owner must still get the messages that
+        // the other one has handled.
+        if (DeletedIn == other.DeletedIn && Owner != other.Owner)
+        {
+            if (Owner?.Displaces(other.Owner) == true)
+            {
+                return this;
+            }
+
+            if (other.Owner?.Displaces(Owner) == true)
+            {
+                return other;
+            }
+        }
+
         var (newer, older) = other.Epoch.Replaces(Epoch) ? (other, this) : (this, other);
         var epoch = !newer.Epoch.Continues(older.Epoch) ? newer.Epoch : newer.Epoch with
         {
@@ -76,6 +94,7 @@ internal sealed record GroupState
             Duplicates = Math.Max(one.Duplicates, two.Duplicates),
             Records = one.Records.Merge(two.Records),
             Types = one.Types.Merge(two.Types),
+            Owner = GroupOwner.Merge(one.Owner, two.Owner),
         };
         return merged == this ? this : merged;
     }

@@ -31,6 +31,9 @@ internal sealed record GroupStatus(string Group, Did Node, long Version, GroupSt
 
     public string WorkerName { get; init; } = "";
 
+    /// <summary>The application that has registered the worker; empty for any other.</summary>
+    public string Application { get; init; } = "";
+
     /// <inheritdoc cref="WorkerSettings.Rules"/>
     public ulong Rules { get; init; }
 

@@ -12,6 +12,9 @@ internal sealed record GroupView(
 {
     /// <summary>The stalls that this node's worker has found.</summary>
     public ImmutableArray<GroupStall> Stalls { get; init; } = [];
+
+    /// <summary>Null unless this node's worker is held back.</summary>
+    public WorkerHold? Hold { get; init; }
 }
 
 [Flags]

@@ -33,15 +33,19 @@ internal sealed class GroupWorker(
     /// <summary>Whether it leaves all buckets to others; see <see cref="Standby"/>.</summary>
     public bool IsStandingBy { get; set; }
 
+    /// <summary>While it is set, the others do not count this node as a worker.</summary>
+    public WorkerHold? Hold { get; private set; }
+
     /// <summary>The role by which all workers assign the buckets.</summary>
-    public WorkerRole ReportedRole =>
-        Role == WorkerRole.Working && IsStandingBy ? WorkerRole.Joining : Role;
+    public WorkerRole ReportedRole => Hold is not null ? WorkerRole.None
+        : Role == WorkerRole.Working && IsStandingBy ? WorkerRole.Joining
+        : Role;
 
     public BucketClaims Claims { get; } = new(self, settings) { ChecksProgress = readsSeats };
 
     public WorkQueue Queue => queue;
 
-    public StallDetector Detector => field ??= new(settings, queue);
+    public StallDetector Detector { get; private set; } = new(settings, queue);
 
     /// <summary>Where it begins the group if that is new; null until it is found.</summary>
     public GroupStart? Start { get; set; }
@@ -51,7 +55,8 @@ internal sealed class GroupWorker(
     /// <summary>The version that all members must see before it starts, or has left.</summary>
     public long AwaitedVersion { get; set; }
 
-    public bool IsAwaitingAnswers => Role is WorkerRole.Joining or WorkerRole.None;
+    public bool IsAwaitingAnswers =>
+        (Role, Hold) is (WorkerRole.Joining, null) or (WorkerRole.None, _);
 
     public bool HasLeft { get; private set; }
 
@@ -61,6 +66,20 @@ internal sealed class GroupWorker(
         if (Role is WorkerRole.Joining or WorkerRole.Working)
         {
             (Role, _deadline) = (WorkerRole.Leaving, deadline);
+        }
+    }
+
+    /// <summary>
+    /// The worker joins again after a hold, because workers that were held together do not know of
+    /// each other.
+    /// </summary>
+    public void SetHold(WorkerHold? hold, long nextVersion, TimeSpan now)
+    {
+        (Hold, Detector) = (hold, new(settings, queue));
+        if (Role is WorkerRole.Joining or WorkerRole.Working)
+        {
+            (Role, AwaitedVersion) = (WorkerRole.Joining, nextVersion);
+            _deadline = now + settings.JoinTimeout + settings.Timeout;
         }
     }
 
@@ -99,7 +118,7 @@ internal sealed class GroupWorker(
     {
         switch (Role)
         {
-            case WorkerRole.Joining when readsSeats && !_hasReadSeats:
+            case WorkerRole.Joining when Hold is not null || (readsSeats && !_hasReadSeats):
                 break;
             case WorkerRole.Joining:
                 var alone = joinedAt + settings.JoinTimeout;

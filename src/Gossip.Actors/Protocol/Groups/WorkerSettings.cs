@@ -32,6 +32,12 @@ internal sealed record WorkerSettings(string Name)
     /// <summary>Whether a new group begins somewhere else than at the oldest message.</summary>
     public bool HasStart { get; init; }
 
+    /// <summary>Whether the application has chosen the start, even if it is the default.</summary>
+    public bool IsStartGiven { get; init; }
+
+    /// <summary>What the worker records in its group; null unless it is registered.</summary>
+    public GroupOwner? Owner { get; init; }
+
     /// <summary>The handlers of a pattern; null if the worker has its own.</summary>
     public HandlerPool? SharedPool { get; init; }
 
