@@ -265,19 +265,22 @@ public sealed class MessageTypes
         ? $"{name}<{string.Join(", ", type.GenericTypeArguments.Select(NameInCode))}>"
         : type.Name;
 
-    private ImmutableArray<KeyValuePair<string, string>> WithPartitionKey(
-        ImmutableArray<KeyValuePair<string, string>> headers, object message)
+    internal string? PartitionKeyOf(object message)
     {
         foreach (var keyOf in _partitionKeys)
         {
             if (keyOf(message) is { } key)
             {
-                return headers.Add(new(Buckets.KeyHeader, key));
+                return key;
             }
         }
 
-        return headers;
+        return null;
     }
+
+    private ImmutableArray<KeyValuePair<string, string>> WithPartitionKey(
+        ImmutableArray<KeyValuePair<string, string>> headers, object message) =>
+        PartitionKeyOf(message) is { } key ? headers.Add(new(Buckets.KeyHeader, key)) : headers;
 
     private MessageTypes Register(MessageType type)
     {

@@ -60,6 +60,10 @@ internal sealed class GroupParts
         var (directory, lifecycle) = (groups.Directory, frame.Lifecycle);
         frame.Problems.AddSource(directory.FindProblems);
         frame.Problems.AddSource(directory.FindIsolated);
+        frame.Problems.AddSource(() => directory.Workers
+            .Select(worker => worker.MissingKeys
+                .FindProblem(worker.Id.Name, worker.Topic, frame.Facts.Seats?.List))
+            .OfType<NodeProblem>());
         frame.Rollbacks.IsHandledBeyond = directory.IsHandledBeyond;
         lifecycle.OnStop(StopStage.Handlers, stop => directory.LeaveAllAsync(stop.Plan));
 

@@ -137,6 +137,11 @@ internal sealed class HandlerLoop<T>(
                 worker.Topic.Value, [delivery.Entry.Payloads[delivery.Index]],
                 MessageOrigin.IdOf(delivery.Entry.Entry.Id, delivery.Index), worker.Id.Name)
             : null;
+        if (message is not null && !worker.Options.RunOnOneNode)
+        {
+            worker.MissingKeys.Check(delivery, message.Value, types);
+        }
+
         _slot.Delivery = delivery;
         using var ids = new HandlerMessageIds(worker.Id, worker.Topic, delivery);
         try

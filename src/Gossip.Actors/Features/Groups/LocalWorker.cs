@@ -38,6 +38,8 @@ internal sealed class LocalWorker(
     /// <summary>What its handler has thrown last; null if it has never failed.</summary>
     public string? LastError { get; set; }
 
+    public MissingKeys MissingKeys { get; } = new(node);
+
     public bool BelongsToPattern => sharedPool is not null;
 
     public bool IsLeaving => Volatile.Read(ref _isLeaving) != 0;
