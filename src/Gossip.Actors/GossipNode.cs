@@ -221,17 +221,21 @@ public sealed partial class GossipNode : IAsyncDisposable
     /// stopped.
     /// </exception>
     [OverloadResolutionPriority(-1)]
-    public async Task<IActorRef> AttachAsync(
+    public Task<IActorRef> AttachAsync(
         string topic, string name, Func<TopicActor> create, TopicActorOptions? options = null,
-        CancellationToken cancellationToken = default)
+        CancellationToken cancellationToken = default) =>
+        UseAndAttachAsync(topic, name, create, options ?? new(), traits: "", cancellationToken);
+
+    internal async Task<IActorRef> UseAndAttachAsync(
+        string topic, string name, Func<TopicActor> create, TopicActorOptions options,
+        string traits, CancellationToken stop)
     {
         ArgumentNullException.ThrowIfNull(create);
         DurableFeature.TopicActors.ThrowIfInMemory(topic);
         Replayed.Add(topic);
-        var joined = await UseAsync(topic, cancellationToken).ConfigureAwait(false);
+        var joined = await UseAsync(topic, stop).ConfigureAwait(false);
         return await _node.TopicActors
-            .AttachAsync(
-                new(joined, name, create) { Options = options ?? new() }, cancellationToken)
+            .AttachAsync(new(joined, name, create) { Options = options, Traits = traits }, stop)
             .ConfigureAwait(false);
     }
 

@@ -38,8 +38,9 @@ internal static class TopicActorServices
 
         async Task StartAsync(CancellationToken cancellation)
         {
-            var actor = await node
-                .AttachAsync(topic, name, () => Create<T>(services), options, cancellation)
+            var traits = TopicActorRegistration.TraitsOf(typeof(T), name);
+            var actor = await node.UseAndAttachAsync(
+                topic, name, () => Create<T>(services), options, traits, cancellation)
                 .ConfigureAwait(false);
 
             // A class that runs several times is found by the first one.

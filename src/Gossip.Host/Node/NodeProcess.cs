@@ -28,7 +28,10 @@ internal static class NodeProcess
         StartupProfile.Begin(settings.Options.DataDirectory);
         var classes = new TopicActorLoader();
         TopicActorRegistration[] actors = [.. settings.Actors.Select(source =>
-            new TopicActorRegistration(source.Topic, source.Name, classes.Find(source)))];
+            new TopicActorRegistration(source.Topic, source.Name, classes.Find(source))
+            {
+                Traits = source.Type,
+            })];
         using var logs = NodeLogs.Create(settings.IsJson, settings.LogLevel);
         using var telemetry = TelemetryExport.Start(
             settings.Collector, settings.Options.Times.StopPlan.Telemetry, logs, time);
@@ -160,9 +163,9 @@ internal static class NodeProcess
                     ActorTopics = [.. actors.Select(actor => actor.Topic.Value)],
                 },
                 logs, time, stop);
-            foreach (var (topic, name, create) in actors)
+            foreach (var actor in actors)
             {
-                await node.AttachAsync(topic, name, create, stop);
+                await node.JoinAndAttachAsync(actor, stop);
             }
 
             foreach (var message in settings.RecurringMessages)

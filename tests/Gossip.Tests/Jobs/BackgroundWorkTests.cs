@@ -42,7 +42,7 @@ public sealed partial class BackgroundWorkTests
         ]),
         ("It is a single write of a hint, which handles a failure of the store itself.",
         [
-            ("Facts/AgeReports.cs", 4), ("TopicActors/StoredActorNames.cs", 3),
+            ("Facts/AgeReports.cs", 4), ("TopicActors/StoredActorNames.cs", 2),
         ]),
     ];
 

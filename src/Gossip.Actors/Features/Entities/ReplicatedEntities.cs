@@ -49,6 +49,7 @@ public static class ReplicatedEntities
         var registration = new TopicActorRegistration(topic, host.Type, entity.ActorIn(host))
         {
             StartsOnDemand = entity.IsAttachedByReaders,
+            Traits = entity.IsAttachedByReaders ? "" : entity.Traits,
         };
         var actor = await node.JoinAndAttachAsync(registration, stop).ConfigureAwait(false);
         if (!topic.IsPublic && !entity.IsAttachedByReaders)

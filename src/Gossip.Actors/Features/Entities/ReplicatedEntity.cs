@@ -28,6 +28,9 @@ public abstract class ReplicatedEntity
     /// </summary>
     internal virtual bool IsAttachedByReaders => false;
 
+    /// <inheritdoc cref="TopicActorRegistration.Traits"/>
+    internal abstract string Traits { get; }
+
     /// <summary>Is told when a member of an event or a state does not fit its JSON.</summary>
     internal Action<Type, Exception>? OnIncomplete { get; set; }
 
@@ -97,6 +100,10 @@ public abstract class ReplicatedEntity<TCommand, TEvent, TState> : ReplicatedEnt
     /// <summary>Whether the class overrides <see cref="OnStoredAsync"/>.</summary>
     internal bool HasSideEffects => ((Delegate)OnStoredAsync).Method.DeclaringType
         != typeof(ReplicatedEntity<TCommand, TEvent, TState>);
+
+    internal sealed override string Traits =>
+        $"{GetType()}\n{typeof(TEvent)}\n{EntityRules<TCommand, TEvent, TState>.EventNames}"
+            .TrimEnd();
 
     /// <summary>Stores events, all or none, and replies when they are durable.</summary>
     protected static Decision Store(params ImmutableArray<TEvent> events) =>

@@ -121,6 +121,27 @@ internal sealed class SeatCatchUp(
         }
     }
 
+    public async Task<List<(string Name, string Traits)>> ReadActorNamesAsync()
+    {
+        List<(string, string)> names = [];
+        foreach (var seat in lease.List.FindReadable(lease.Own)
+            .Where(seat => seat.Application == lease.Own.Application))
+        {
+            try
+            {
+                names.AddRange(await lease.Registry.Reader
+                    .ReadAsync(seat.Id, SqlConsumers.ActorNames, CancellationToken.None)
+                    .ConfigureAwait(false));
+            }
+            catch (StoreException)
+            {
+                // The catch-up reports such a seat. It must not stop the start of the host.
+            }
+        }
+
+        return names;
+    }
+
     public async Task<IReadOnlyList<Did>?> ListOccupantsAsync(TopicId topic)
     {
         // The renewal reports a database that cannot be used.

@@ -2,20 +2,29 @@ using System.Collections.Concurrent;
 using Gossip.Actors.Diagnostics;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Storage;
+using Gossip.Actors.Threading;
 
 namespace Gossip.Actors.Runtime;
 
 /// <summary>
-/// Remembers the topic actors that have stored a state, an event or a publish key, and reports
-/// those that are no longer attached. All of that is stored under the actor's name, so an actor
-/// that was renamed starts from the first entry and publishes its output again.
+/// Remembers the topic actors that have stored a state, an event or a publish key, and finds those
+/// that are no longer attached. All of that is stored under the actor's name, so an actor that was
+/// renamed would start from the first entry and publish its output again.
 /// </summary>
-internal sealed class StoredActorNames(NodeContext node, IEntryStore entries)
+internal sealed class StoredActorNames(
+    NodeContext node, IEntryStore entries, ISeatCatchUp? seats = null)
 {
+    /// <summary>
+    /// Replaces the traits of an actor that was removed. It is then not the former name of any
+    /// other, and is not new if a rollback brings it back.
+    /// </summary>
+    private const string Removed = "-";
+
     /// <summary>The time that an application has to attach its actors after the start.</summary>
     private static readonly TimeSpan AttachTime = TimeSpan.FromMinutes(1);
 
-    private readonly ConcurrentDictionary<string, bool> _recorded = new(StringComparer.Ordinal);
+    /// <summary>The <see cref="TopicActorRegistration.Traits"/> of each stored actor.</summary>
+    private readonly ConcurrentDictionary<string, string> _recorded = new(StringComparer.Ordinal);
 
     /// <summary>Stored actors that have not been attached since the start.</summary>
     private readonly ConcurrentDictionary<string, bool> _absent = new(StringComparer.Ordinal);
@@ -23,19 +32,33 @@ internal sealed class StoredActorNames(NodeContext node, IEntryStore entries)
     /// <summary>Absent actors that have been logged.</summary>
     private readonly ConcurrentDictionary<string, bool> _reported = new(StringComparer.Ordinal);
 
+    private readonly ConcurrentDictionary<string, bool> _attached = new(StringComparer.Ordinal);
+
+    /// <summary>For each new actor, the stored ones with which it shares a trait.</summary>
+    private readonly ConcurrentDictionary<string, string[]> _similar = new(StringComparer.Ordinal);
+
+    private readonly Pulse _changed = new();
+
     /// <summary>The actors that were reported as absent and are still not attached.</summary>
     public IEnumerable<string> Absent => _reported.Keys.Order(StringComparer.Ordinal);
+
+    /// <summary>Completes when the next actor is attached.</summary>
+    public Task NextChange => _changed.Next;
 
     private SqlStore? Store => StoreFeatures.Of(entries).Database;
 
     /// <summary>Reads the names, and reports absent actors after a while.</summary>
     public async Task BeginAsync(CancellationToken stopping)
     {
-        foreach (var name in Store is { } store
+        foreach (var (name, traits) in Store is { } store
             ? await store.ActorNamesAsync().ConfigureAwait(false)
             : [])
         {
-            _absent[name] = _recorded[name] = true;
+            _recorded[name] = traits;
+            if (traits != Removed)
+            {
+                _absent[name] = true;
+            }
         }
 
         if (!_absent.IsEmpty)
@@ -44,45 +67,98 @@ internal sealed class StoredActorNames(NodeContext node, IEntryStore entries)
         }
     }
 
+    /// <summary>
+    /// Looks for former names before an actor is attached. A new seat has no records of its own, so
+    /// those of the application's other seats count too.
+    /// </summary>
+    public async Task CompareAsync(TopicActorRegistration actor)
+    {
+        var name = NameOf(actor);
+        if (actor.Traits.Length == 0 || _recorded.ContainsKey(name))
+        {
+            return;
+        }
+
+        var others = seats is null ? [] : await seats.ReadActorNamesAsync().ConfigureAwait(false);
+        var stored = _recorded.Select(own => (Name: own.Key, Traits: own.Value))
+            .Concat(others.OrderByDescending(other => other.Traits == Removed))
+            .DistinctBy(record => record.Name).ToList();
+        _similar[name] = stored.Exists(record => record.Name == name) ? [] :
+        [
+            .. from record in stored
+               where IsIn(actor.Topic, record.Name)
+                   && record.Traits.Split('\n').Intersect(actor.Traits.Split('\n')).Any()
+               select record.Name,
+        ];
+    }
+
     public void NoteAttached(TopicActorRegistration actor)
     {
-        _absent.TryRemove(NameOf(actor), out _);
-        _reported.TryRemove(NameOf(actor), out _);
+        var name = NameOf(actor);
+        _attached[name] = true;
+        _absent.TryRemove(name, out _);
+        _reported.TryRemove(name, out _);
+        if (_recorded.ContainsKey(name))
+        {
+            Record(actor);
+        }
+
+        _changed.Beat();
+    }
+
+    /// <summary>Returns the name that a new actor appears to have had; null for none.</summary>
+    public string? FormerNameOf(TopicActorRegistration actor) =>
+        _similar.GetValueOrDefault(NameOf(actor), [])
+            .FirstOrDefault(name => !_attached.ContainsKey(name))?.Split('/')[^1];
+
+    /// <summary>An actor that runs beside a similar one is not its new name, also later.</summary>
+    public void NoteBegun(TopicActorRegistration actor)
+    {
+        if (_similar.GetValueOrDefault(NameOf(actor)) is [_, ..])
+        {
+            Record(actor);
+        }
     }
 
     /// <summary>Records an actor that stores something. The actor does not wait for it.</summary>
     public void Record(TopicActorRegistration actor)
     {
         var name = NameOf(actor);
-        if (!actor.StartsOnDemand && _recorded.TryAdd(name, true))
+        if (!actor.StartsOnDemand && _recorded.GetValueOrDefault(name) != actor.Traits)
         {
-            _ = WriteAsync(name, isStored: true);
+            _similar.TryRemove(name, out _);
+            Write(name, actor.Traits);
         }
     }
 
-    public bool AreIn(TopicName topic) => _recorded.Keys.Any(name => IsIn(topic, name));
+    public bool AreIn(TopicName topic) =>
+        _recorded.Any(record => record.Value != Removed && IsIn(topic, record.Key));
 
     /// <summary>Forgets the actors of a topic that was left; the store already has.</summary>
     public void Forget(TopicName topic)
     {
-        foreach (var names in new[] { _recorded, _absent, _reported })
+        foreach (var name in _recorded.Keys.Where(name => IsIn(topic, name)))
         {
-            names.Keys.Where(name => IsIn(topic, name)).ToList()
-                .ForEach(name => names.TryRemove(name, out _));
+            _recorded.TryRemove(name, out _);
+            _absent.TryRemove(name, out _);
+            _reported.TryRemove(name, out _);
         }
     }
 
-    /// <summary>Logs a warning for each absent actor, once: it may be gone on purpose.</summary>
+    /// <summary>
+    /// Logs a warning for each absent actor, once: it may be gone on purpose. One for which a new
+    /// actor waits is kept, so that a restart does not end that wait.
+    /// </summary>
     public void ReportAbsent()
     {
-        foreach (var name in _absent.Keys.Order(StringComparer.Ordinal))
+        foreach (var name in _absent.Keys.Except(_similar.Values.SelectMany(names => names))
+            .Order(StringComparer.Ordinal))
         {
             if (_absent.TryRemove(name, out _))
             {
                 _reported[name] = true;
                 node.Logger.ActorAbsent(name);
-                _ = WriteAsync(name, isStored: false);
-                _recorded.TryRemove(name, out _);
+                Write(name, Removed);
             }
         }
     }
@@ -98,11 +174,17 @@ internal sealed class StoredActorNames(NodeContext node, IEntryStore entries)
         ReportAbsent();
     }
 
-    private async Task WriteAsync(string name, bool isStored)
+    private void Write(string name, string traits)
+    {
+        _recorded[name] = traits;
+        _ = WriteAsync(name, traits);
+    }
+
+    private async Task WriteAsync(string name, string traits)
     {
         try
         {
-            await (Store?.WriteActorNameAsync(name, isStored) ?? Task.CompletedTask)
+            await (Store?.WriteActorNameAsync(name, traits) ?? Task.CompletedTask)
                 .ConfigureAwait(false);
         }
         catch (StoreException)

@@ -193,5 +193,8 @@ internal sealed class TopicActorProgress(
 
         /// <summary>Whether the actor cannot start because its database has not answered.</summary>
         public bool IsWaiting { get; init; }
+
+        /// <summary>Is set while the actor is parked because it appears to be renamed.</summary>
+        public string? FormerName { get; init; }
     }
 }

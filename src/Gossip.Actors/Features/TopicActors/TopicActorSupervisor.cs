@@ -71,7 +71,7 @@ internal sealed class TopicActorSupervisor : UntypedActor, IWithUnboundedStash, 
     protected override void PreStart()
     {
         Unpark();
-        Begin();
+        BeginUnlessRenamed();
     }
 
     /// <summary>Stops the children when the topic fails; Akka restarts this actor.</summary>
@@ -101,6 +101,9 @@ internal sealed class TopicActorSupervisor : UntypedActor, IWithUnboundedStash, 
                 break;
             case BeginDue when _living.Count == 0:
                 Begin();
+                break;
+            case OtherAttached when _progress.Now.FormerName is not null:
+                BeginUnlessRenamed();
                 break;
             case Prepared prepared when !_isPrepared:
                 EndPreparation(prepared.Fault);
@@ -144,6 +147,30 @@ internal sealed class TopicActorSupervisor : UntypedActor, IWithUnboundedStash, 
                 Stash.Stash();
                 break;
         }
+    }
+
+    /// <summary>The actor with the former name may only be later in the order of registration.
+    /// </summary>
+    private void BeginUnlessRenamed()
+    {
+        var changed = _parts.Stored.NextChange;
+        if (_parts.Stored.FormerNameOf(Registration) is { } former)
+        {
+            _progress.Now = new(TopicActorState.Parked, 0, null, $"It resembles '{former}'.")
+            {
+                FormerName = former,
+            };
+            changed.PipeTo(Self, success: () => new OtherAttached());
+            return;
+        }
+
+        if (_progress.Now.FormerName is not null)
+        {
+            _progress.Now = new(TopicActorState.Restarting, 0, null, null);
+        }
+
+        _parts.Stored.NoteBegun(Registration);
+        Begin();
     }
 
     private void Begin()
@@ -432,6 +459,12 @@ internal sealed class TopicActorSupervisor : UntypedActor, IWithUnboundedStash, 
             return;
         }
 
+        if (now.FormerName is not null)
+        {
+            _parts.Stored.NoteBegun(Registration);
+            now = new(TopicActorState.Restarting, 0, null, null);
+        }
+
         _failures.Reset();
         _progress.Bookmark.Pardon();
         _progress.Now = now with { State = TopicActorState.Restarting, Failures = 0 };
@@ -450,6 +483,8 @@ internal sealed class TopicActorSupervisor : UntypedActor, IWithUnboundedStash, 
     }
 
     private sealed record BeginDue : TopicActorMessage;
+
+    private sealed record OtherAttached : TopicActorMessage;
 
     private sealed record Prepared(Exception? Fault) : TopicActorMessage;
 

@@ -28,7 +28,8 @@ internal sealed class TopicActors(TopicActorParts parts) : IDisposable
     ];
 
     public static TopicActors Build(
-        NodeFrame frame, MessagingParts messaging, TopicAdministration administration)
+        NodeFrame frame, MessagingParts messaging, TopicAdministration administration,
+        ISeatCatchUp? seats)
     {
         var (node, outputs, lifecycle) = (frame.Node, frame.Outputs, frame.Lifecycle);
         var host = new TopicActorHost(
@@ -40,7 +41,7 @@ internal sealed class TopicActors(TopicActorParts parts) : IDisposable
         var actors = new TopicActors(new(
             node, frame.Storage, frame.Watermarks, frame.Facts, outputs.ReaderWatch,
             outputs.ReplayHolds, outputs.Events, host, messaging.Types,
-            new StoredActorNames(node, frame.Storage.Store), persistence));
+            new StoredActorNames(node, frame.Storage.Store, seats), persistence));
         frame.Problems.AddSource(actors.FindProblems);
         lifecycle.OnStart(StartStage.Services, _ => actors.Stored.BeginAsync(node.Stopping));
         lifecycle.OnStop(StopStage.Handlers, async stop =>
@@ -99,6 +100,7 @@ internal sealed class TopicActors(TopicActorParts parts) : IDisposable
         var id = $"{topicName}/{name}/{history.Id}";
         var progress = new TopicActorProgress(registration, topic, id, _bookmarks.Open(id));
         await VerifyAsync(progress, stop).ConfigureAwait(false);
+        await Stored.CompareAsync(registration).WaitAsync(stop).ConfigureAwait(false);
         if (_isStopping)
         {
             throw CallErrors.Stopped;
@@ -266,6 +268,17 @@ internal sealed class TopicActors(TopicActorParts parts) : IDisposable
     private static NodeProblem? ProblemOf(TopicActorProgress actor)
     {
         var (now, (topic, name, _)) = (actor.Now, actor.Registration);
+        if (now.FormerName is { } former)
+        {
+            return Describe(
+                NodeProblemCodes.ActorRenamed,
+                $"is new, and resembles '{former}', which has stored data but is not attached. It "
+                + "is parked, because it would start without that state and repeat all work.",
+                $"If you have renamed it, restore the name '{former}', which is the TypeName of an "
+                + "entity class. Otherwise, keep both for one deployment, or run on this instance: "
+                + $"gossip actor resume {topic} {name}");
+        }
+
         if (now.State == TopicActorState.Parked)
         {
             var place = now.FailedAt is { } position ? $" at position {position}" : "";
@@ -289,7 +302,7 @@ internal sealed class TopicActors(TopicActorParts parts) : IDisposable
             {
                 Topic = topic.Value,
                 Subject = name,
-                StartLevel = LogLevel.None,
+                StartLevel = now.FormerName is null ? LogLevel.None : LogLevel.Warning,
             };
     }
 

@@ -25,6 +25,9 @@ internal interface ISeatCatchUp
     /// <exception cref="GossipException">store-…, stopped.</exception>
     Task MergeGroupsAsync(TopicId topic);
 
+    /// <summary>Reads the actors that the application's other seats have stored.</summary>
+    Task<List<(string Name, string Traits)>> ReadActorNamesAsync();
+
     /// <summary>Lists who may run in the other seats now; null if that is unknown.</summary>
     Task<IReadOnlyList<Did>?> ListOccupantsAsync(TopicId topic);
 

@@ -74,18 +74,18 @@ internal static class SqlConsumers
         .SingleOrDefault() ?? throw CommitValidator.TopicUnknown(topic);
 
     /// <summary>Reads the names of topic actors; see <see cref="WriteActorName"/>.</summary>
-    public static string[] ActorNames(SqlSession session) =>
+    public static (string Name, string Traits)[] ActorNames(SqlSession session) =>
     [
-        .. session.Rows($"SELECT key FROM meta WHERE {session.KeyStartsWith(ActorPrefix)}")
-            .Select(row => row.GetText(0)[ActorPrefix.Length..]),
+        .. session.Rows($"SELECT key, value FROM meta WHERE {session.KeyStartsWith(ActorPrefix)}")
+            .Select(row => (row.GetText(0)[ActorPrefix.Length..], row.GetText(1))),
     ];
 
-    /// <summary>Records that a topic actor has stored something, or removes that record.</summary>
-    public static void WriteActorName(SqlSession session, string name, bool isStored)
+    /// <summary>Records that a topic actor has stored something. Null removes the record.</summary>
+    public static void WriteActorName(SqlSession session, string name, string? traits)
     {
-        if (isStored)
+        if (traits is not null)
         {
-            session.SetMeta(ActorPrefix + name, "");
+            session.SetMeta(ActorPrefix + name, traits);
         }
         else
         {

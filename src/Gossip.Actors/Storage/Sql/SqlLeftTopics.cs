@@ -53,10 +53,10 @@ internal static class SqlLeftTopics
         session.SetMeta(KeyOf(topic.Id), Deleting);
         session.Run(
             "UPDATE topics SET own_incarnation = NULL WHERE id = ?1", topic.Id.Hash.ToArray());
-        foreach (var actor in SqlConsumers.ActorNames(session)
+        foreach (var actor in SqlConsumers.ActorNames(session).Select(stored => stored.Name)
             .Where(name => name[..name.LastIndexOf('/')] == topic.Name.Value))
         {
-            SqlConsumers.WriteActorName(session, actor, isStored: false);
+            SqlConsumers.WriteActorName(session, actor, traits: null);
         }
     }
 

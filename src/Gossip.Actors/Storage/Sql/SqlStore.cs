@@ -299,10 +299,11 @@ public abstract class SqlStore
         (session, _) => session.SetMeta(SqlPublishKeys.RecoveryMark, isRecovering ? "" : null),
         CancellationToken.None);
 
-    internal Task<string[]> ActorNamesAsync() => QueryAsync(SqlConsumers.ActorNames);
+    internal Task<(string Name, string Traits)[]> ActorNamesAsync() =>
+        QueryAsync(SqlConsumers.ActorNames);
 
-    internal Task WriteActorNameAsync(string name, bool isStored) => Writer.DoAsync(
-        (session, _) => SqlConsumers.WriteActorName(session, name, isStored),
+    internal Task WriteActorNameAsync(string name, string traits) => Writer.DoAsync(
+        (session, _) => SqlConsumers.WriteActorName(session, name, traits),
         CancellationToken.None);
 
     public Task<ImmutableArray<ConsumerOffset>> ReadersAsync(

@@ -42,6 +42,8 @@ internal sealed class EntityRules<TCommand, TEvent, TState>(
         entity.GetType(), typeof(TEvent), typeof(TState), typeof(EntityJson),
     }.Select(type => type.Module.ModuleVersionId).Distinct());
 
+    public static string EventNames => string.Join(' ', ByName.Keys.Order(StringComparer.Ordinal));
+
     public TState Empty => entity.Empty;
 
     /// <summary>
