@@ -98,8 +98,9 @@ public sealed record GossipOptions
     }
 
     /// <summary>
-    /// The service to which this instance's seat belongs. Only instances with the same name take
-    /// each other's seats. Null: the application name of the host, or the entry assembly's name.
+    /// The service to which this instance's seat and its registered consumer groups belong. Only
+    /// instances with the same name take each other's seats, and share those groups. Null: the
+    /// application name of the host, or the entry assembly's name.
     /// </summary>
     public string? ApplicationName { get; init; }
 
