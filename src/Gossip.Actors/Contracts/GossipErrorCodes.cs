@@ -49,6 +49,7 @@ public static class GossipErrorCodes
     public const string EntityRestarted = "entity-restarted";
     public const string EntityTopic = "entity-topic";
     public const string EntityUnknown = "entity-unknown";
+    public const string EntityUnreadable = "entity-unreadable";
     public const string EntryAmbiguous = "entry-ambiguous";
     public const string EntryInvalid = "entry-invalid";
     public const string EntryUnknown = "entry-unknown";

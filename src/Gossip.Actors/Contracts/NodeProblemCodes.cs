@@ -127,6 +127,9 @@ internal static class NodeProblemCodes
     /// <summary>A latest-value topic refuses new keys because of its size.</summary>
     public const string LatestFull = "latest-full";
 
+    /// <summary>Latest values were enabled for a topic that has messages without a key.</summary>
+    public const string LatestTopicConflict = "latest-topic-conflict";
+
     /// <summary>A delayed message is due, but cannot be published.</summary>
     public const string DelayedMessageFailed = "delayed-message-failed";
 

@@ -65,7 +65,7 @@ internal static class Parameters
         ["all"] = "Set it to true to confirm the call. Without it, the node logs a warning.",
         ["accept-gap"] = "Proceed although this node lacks entries, whose values are then lost.",
         ["version"] = "The version in Unix microseconds. The highest one wins. Default: now.",
-        ["wait"] = "First wait until the node has caught up with the topic once.",
+        ["wait"] = "Fail unless the node has caught up once. With false, do not wait for that.",
         ["ready"] = "Send the event ready after the current values.",
         ["delay-key"] = "Replace the delayed message that waits under this key.",
         ["prefix"] = "Only keys that begin with this text.",

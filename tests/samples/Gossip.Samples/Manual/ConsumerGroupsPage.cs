@@ -117,7 +117,6 @@ public static class ConsumerGroupsPage
         var options = new SubscribeOptions
         {
             Start = StartAt.After(await view.LoadCursorAsync(token)),
-            OnUnreadable = UnreadableAction.Wait,
         };
         await foreach (var message in
             subscriber.SubscribeAsync<OrderPlaced>("ordering/orders", options, token))

@@ -15,7 +15,7 @@ public static class LatestValuesPage
         builder.Configuration["Gossip:Listen"] = "127.0.0.1:0";
         builder.Services.AddGossip(builder.Configuration.GetSection("Gossip"))
             .AddMessage<Price>("price")
-            .AddLatest<Price>("prices", new LatestOptions { WaitForCatchUp = true });
+            .AddLatest<Price>("prices");
         using var host = builder.Build();
         await host.StartAsync(token);
         var prices = host.Services.GetRequiredService<ILatestValues<Price>>();
