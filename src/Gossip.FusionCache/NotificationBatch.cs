@@ -1,6 +1,7 @@
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
 using Gossip.Actors.Protocol;
 using ZiggyCreatures.Caching.Fusion.Backplane;
 
@@ -24,6 +25,7 @@ internal sealed record NotificationBatch(
     {
         RespectNullableAnnotations = true,
         RespectRequiredConstructorParameters = true,
+        TypeInfoResolver = new DefaultJsonTypeInfoResolver(),
     };
 
     /// <summary>Counts the processes that have run a cache on the sender's node; 0 if unknown.

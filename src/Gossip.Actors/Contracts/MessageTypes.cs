@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using System.Net.Mime;
 using System.Text;
-using Gossip.Actors.Diagnostics;
+using System.Text.Json;
 using Gossip.Actors.Protocol;
 using Microsoft.Extensions.Logging;
 
@@ -41,7 +41,24 @@ public sealed class MessageTypes
     /// <summary>Null until a node uses these types.</summary>
     private volatile JsonWarnings? _warnings;
 
-    internal JsonMessages Json { get; } = new();
+    /// <summary>Creates a list of types that use the default settings of System.Text.Json.
+    /// </summary>
+    public MessageTypes()
+    {
+    }
+
+    /// <summary>Creates a list of types that are written and read with these options.</summary>
+    /// <param name="options">They are copied, so later changes have no effect.</param>
+    public MessageTypes(JsonSerializerOptions options)
+    {
+        ArgumentNullException.ThrowIfNull(options);
+        Use(options);
+    }
+
+    /// <summary>The application's own instance; null if it has set none.</summary>
+    internal JsonSerializerOptions? JsonOptions { get; private set; }
+
+    internal JsonMessages Json { get; private set; } = JsonMessages.Default;
 
     internal IEnumerable<(string Name, Type Type)> Registered =>
         _byName.Select(pair => (pair.Key, pair.Value.Type));
@@ -49,23 +66,23 @@ public sealed class MessageTypes
     /// <summary>
     /// Adds a type whose messages are sent as JSON. Adding it again under the same name changes
     /// nothing. A constructor parameter is required in the JSON unless it is nullable or has a
-    /// default value. Members without a public setter are read too; the node logs a warning that
-    /// names those that cannot be.
+    /// default value. Members without a public setter are read too.
     /// </summary>
     /// <exception cref="ArgumentException">The name, or the type, is taken.</exception>
+    /// <exception cref="GossipException">message-invalid: JSON would lose a member.</exception>
     public MessageTypes Add<T>(string name)
         where T : notnull
     {
-        var reader = new JsonMessageReader<T>((type, e) => _warnings?.OnIncomplete(type, e));
-        Register(new(
+        Json.ThrowIfLossy(typeof(T));
+        var reader = new JsonMessageReader<T>(
+            () => Json.Options, (type, e) => _warnings?.OnIncomplete(type, e));
+        return Register(new(
             typeof(T), name, MediaTypeNames.Application.Json,
             message => Json.Write(typeof(T), message), data => reader.Read(data))
         {
             ReadLeniently = data => reader.ReadLeniently(data),
             ReadIncomplete = reader.ReadIncomplete,
         });
-        _warnings?.Check(typeof(T), JsonReading.Default);
-        return this;
     }
 
     /// <summary>As above, with a serializer of your own.</summary>
@@ -133,16 +150,25 @@ public sealed class MessageTypes
             ref _partitionKeys, all => [.. all.Union(other._partitionKeys)]);
     }
 
-    /// <summary>Logs the members that JSON loses, of these types and of later ones.</summary>
-    internal void WarnThrough(ILogger logger)
+    /// <summary>Sets the options, also for the types that were added. Call it before any is used.
+    /// </summary>
+    /// <exception cref="GossipException">message-invalid.</exception>
+    internal void Use(JsonSerializerOptions options)
     {
-        Json.LeftOut = logger.MembersLeftOut;
-        var warnings = _warnings = new(logger);
+        if (options == JsonOptions)
+        {
+            return;
+        }
+
+        (JsonOptions, Json) = (options, new(options));
         foreach (var type in _byType.Values.Where(type => type.IsJson))
         {
-            warnings.Check(type.Type, JsonReading.Default);
+            Json.ThrowIfLossy(type.Type);
         }
     }
+
+    /// <summary>Logs the members of replayed messages whose JSON does not fit.</summary>
+    internal void WarnThrough(ILogger logger) => _warnings = new(logger);
 
     internal static bool IsName(string name) =>
         name.Length > 0 && name.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_' or '.');
@@ -195,11 +221,6 @@ public sealed class MessageTypes
             _ => throw NotRegistered(declared, message.GetType()),
         };
     }
-
-    /// <summary>The base class that readers get in place of a message's own type, or null.
-    /// </summary>
-    internal Type? FindSubstitute(Type declared, Type actual) =>
-        TypeFor(declared, actual) is { } type && !WritesWhole(type, actual) ? type.Type : null;
 
     /// <summary>
     /// Serializes an event of a topic actor. Its only header is the content type, because nothing
@@ -257,13 +278,9 @@ public sealed class MessageTypes
         return new(
             "message-type-unknown",
             $"The message type {type} is not registered. Register it with "
-            + $"AddMessage<{NameInCode(type)}>(name), or add it to GossipDependencies.Messages.");
+            + $"AddMessage<{JsonTypes.NameInCode(type)}>(name), or add it to "
+            + "GossipDependencies.Messages.");
     }
-
-    private static string NameInCode(Type type) => type.Name.Split('`') is [var name, _]
-        && type.IsGenericType
-        ? $"{name}<{string.Join(", ", type.GenericTypeArguments.Select(NameInCode))}>"
-        : type.Name;
 
     internal string? PartitionKeyOf(object message)
     {

@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Akka.Hosting;
 using Gossip.Actors.Configuration;
 using Gossip.Actors.Delayed;
@@ -17,6 +18,7 @@ public sealed class GossipBuilder
     private readonly List<HostedOutbox> _outboxes = [];
     private readonly List<string> _actorTopics = [];
     private readonly List<Func<IServiceProvider, GossipDependencies>> _parts = [];
+    private readonly List<JsonSerializerOptions> _json = [];
 
     internal GossipBuilder()
     {
@@ -46,6 +48,17 @@ public sealed class GossipBuilder
     {
         ArgumentException.ThrowIfNullOrEmpty(name);
         _messages.Add(messages => messages.Add<T>(name));
+        return this;
+    }
+
+    /// <summary>
+    /// Sets the options with which all messages are written and read as JSON, whether their types
+    /// are registered before or after this call. An application has one instance of them.
+    /// </summary>
+    public GossipBuilder WithJsonOptions(JsonSerializerOptions options)
+    {
+        ArgumentNullException.ThrowIfNull(options);
+        _json.Add(options);
         return this;
     }
 
@@ -312,7 +325,23 @@ public sealed class GossipBuilder
     /// <exception cref="ArgumentException">The name of a message is invalid or taken.</exception>
     internal GossipDependencies PartsOf(IServiceProvider services)
     {
-        var parts = _parts.Select(read => read(services)).DefaultIfEmpty(new()).Aggregate(Combine);
+        var all = _parts.Select(read => read(services)).DefaultIfEmpty(new()).ToList();
+        var json = _json.Union(all.Select(one => one.Messages.JsonOptions))
+            .OfType<JsonSerializerOptions>().ToArray();
+        if (json.Length > 1)
+        {
+            throw new GossipException(
+                GossipErrorCodes.OptionsInvalid,
+                "The node has several instances of JsonSerializerOptions. Pass the same one to "
+                + "each call of WithJsonOptions, and to each constructor of MessageTypes.");
+        }
+
+        if (json is [var options])
+        {
+            all.ForEach(one => one.Messages.Use(options));
+        }
+
+        var parts = all.Aggregate(Combine);
         _messages.ForEach(add => add(parts.Messages));
         _untyped.ForEach(accept => accept(parts.Messages));
         return HostInspection.IsActive

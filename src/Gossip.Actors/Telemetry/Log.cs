@@ -29,12 +29,6 @@ internal static partial class Log
         + "seconds. If the nodes need no Akka cluster, set cluster to false.")]
     public static partial void InSecondCluster(this ILogger logger, string member);
 
-    [LoggerMessage(105, LogLevel.Warning,
-        "Messages are published without these members of {type}: {members}. Mark a field with "
-        + "[JsonInclude], list a derived type in [JsonDerivedType] on its base type, or mark the "
-        + "member with [JsonIgnore] if it is not needed.")]
-    public static partial void MembersLeftOut(this ILogger logger, string type, string members);
-
     [LoggerMessage(106, LogLevel.Warning, "{actor} failed and will restart shortly: {reason}")]
     public static partial void ActorFailed(
         this ILogger logger, string actor, string reason, Exception? fault);

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
 using Gossip.Actors;
 
 namespace Gossip.EntityFrameworkCore;
@@ -33,6 +34,7 @@ internal sealed record RowContent(
     {
         DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingDefault,
         UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow,
+        TypeInfoResolver = new DefaultJsonTypeInfoResolver(),
     };
 
     /// <summary>Whether the message has an id that no other message has, however old.</summary>
@@ -47,13 +49,14 @@ internal sealed record RowContent(
     {
         if (!HasInstructions(text))
         {
-            var all = JsonSerializer.Deserialize<Dictionary<string, string>>(text);
+            var all = JsonSerializer.Deserialize<Dictionary<string, string>>(text, Json);
             return new(Required(all), RowInstructions.None);
         }
 
-        return JsonSerializer.Deserialize<JsonElement[]>(text) is [var headers, var instructions]
+        return JsonSerializer.Deserialize<JsonElement[]>(text, Json)
+            is [var headers, var instructions]
             ? new(
-                Required(headers.Deserialize<Dictionary<string, string>>()),
+                Required(headers.Deserialize<Dictionary<string, string>>(Json)),
                 Required(instructions.Deserialize<RowInstructions>(Json)))
             : throw new JsonException("The array of headers and instructions has another length.");
     }
@@ -72,7 +75,7 @@ internal sealed record RowContent(
     }
 
     public string ToJson() => Instructions == RowInstructions.None
-        ? JsonSerializer.Serialize(Headers)
+        ? JsonSerializer.Serialize(Headers, Json)
         : JsonSerializer.Serialize<object[]>([Headers, Instructions], Json);
 
     public LatestWrite ToWrite(byte[] data)

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
 using Gossip.Actors;
 using Gossip.Mqtt.Context;
 using Gossip.Mqtt.Messages;
@@ -35,6 +36,9 @@ internal sealed class SharedRelay(ListenerContext context, string topic)
 
     /// <summary>The group hands a released message out again at once.</summary>
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
+
+    private static readonly JsonSerializerOptions Json =
+        new() { TypeInfoResolver = new DefaultJsonTypeInfoResolver() };
 
     private readonly string _self = context.Node.Did.ToString();
 
@@ -193,7 +197,7 @@ internal sealed class SharedRelay(ListenerContext context, string topic)
         Message<ReadOnlyMemory<byte>> request, Func<string, SharedMembers?> findMembers,
         CancellationToken deadline)
     {
-        var offer = JsonSerializer.Deserialize<Offer>(request.Headers[OfferHeader])!;
+        var offer = JsonSerializer.Deserialize<Offer>(request.Headers[OfferHeader], Json)!;
         var answer = await TakeAsync(offer, request.Value, findMembers).ConfigureAwait(false);
         var mustWait = answer == Unreadable && MustWait(offer);
         if (mustWait || answer == Unreachable)
@@ -266,7 +270,7 @@ internal sealed class SharedRelay(ListenerContext context, string topic)
     private async Task<string> AskAsync(
         string node, Offer offer, ReadOnlyMemory<byte> payload, CancellationToken stop)
     {
-        var text = JsonSerializer.Serialize(offer);
+        var text = JsonSerializer.Serialize(offer, Json);
         var options = new GossipRequestOptions
         {
             Subject = node,

@@ -2,6 +2,7 @@ using System.Buffers.Text;
 using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
 using Gossip.Actors;
 using Gossip.Mqtt.Topics;
 using MQTTnet.Packets;
@@ -12,8 +13,11 @@ namespace Gossip.Mqtt.Messages;
 /// <summary>Converts between the properties of version 5 and headers.</summary>
 internal static class PropertyHeaders
 {
-    private static readonly JsonSerializerOptions Json =
-        new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+    private static readonly JsonSerializerOptions Json = new()
+    {
+        Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
+        TypeInfoResolver = new DefaultJsonTypeInfoResolver(),
+    };
 
     public static void Store(MqttPublishPacket packet, Dictionary<string, string> headers)
     {

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
 using System.Threading.Channels;
 using Gossip.Actors;
 using Gossip.Mqtt.Context;
@@ -20,6 +21,7 @@ internal sealed class HandoverChannel(
     {
         RespectNullableAnnotations = true,
         RespectRequiredConstructorParameters = true,
+        TypeInfoResolver = new DefaultJsonTypeInfoResolver(),
     };
 
     /// <summary>It holds a message for each client that is connecting, here or elsewhere.</summary>

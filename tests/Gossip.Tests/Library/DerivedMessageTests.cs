@@ -1,18 +1,15 @@
-using System.Text;
+using System.Reflection;
+using System.Reflection.Emit;
 using System.Text.Json.Serialization;
 using Gossip.Actors;
 
 namespace Gossip.Tests.Library;
 
-/// <summary>No member of a typed message is lost without an error or a warning.</summary>
+/// <summary>No member of a typed message is lost without an error.</summary>
 [Row("F8")]
 public sealed class DerivedMessageTests
 {
     private readonly MessageTypes _types = new();
-    private readonly List<string> _warnings = [];
-
-    public DerivedMessageTests() =>
-        _types.Json.LeftOut = (type, members) => _warnings.Add($"{type}: {members}");
 
     [Theory]
     [InlineData(true)]
@@ -26,7 +23,6 @@ public sealed class DerivedMessageTests
         }
 
         Assert.Equal(new Placed("1", 7), _types.Read(_types.Write<OrderEvent>(new Placed("1", 7))));
-        Assert.Empty(_warnings);
     }
 
     [Fact]
@@ -40,11 +36,17 @@ public sealed class DerivedMessageTests
     }
 
     [Fact]
-    public void A_concrete_base_type_keeps_its_name_and_the_derived_members()
+    [Row("G54")]
+    public void A_message_is_refused_until_more_than_its_concrete_base_type_is_registered()
     {
-        var payload = _types.Add<Payment>("payment").Write<Payment>(new CardPayment(5, "visa"));
-        Assert.Equal("""{"Card":"visa","Amount":5}""", Encoding.UTF8.GetString(payload.Data.Span));
-        Assert.Equal(new Payment(5), _types.Read(payload));
+        var card = new CardPayment(5, "visa");
+        _types.Add<Payment>("payment");
+
+        var refusal = Assert.Throws<GossipException>(() => _types.Write<Payment>(card));
+
+        Assert.Equal("message-type-unknown", refusal.Code);
+        Assert.Contains("Add<CardPayment>", refusal.Message, StringComparison.Ordinal);
+        Assert.Equal(card, _types.Read(_types.Add<CardPayment>("card").Write<Payment>(card)));
     }
 
     [Fact]
@@ -53,36 +55,27 @@ public sealed class DerivedMessageTests
         var payload = _types.Add<Shape>("shape").Add<Circle>("circle").Write<Shape>(new Circle(2));
         Assert.Equal("application/json; type=shape", Assert.Single(payload.Headers).Value);
         Assert.Equal(new Circle(2), _types.Read(payload));
-        Assert.Empty(_warnings);
     }
 
     [Fact]
-    public void Fields_and_nested_derived_members_that_are_left_out_are_reported_once()
+    [Row("G54")]
+    public void A_class_that_is_generated_at_run_time_arrives_as_its_base_class()
     {
-        _types.Add<Invoice>("invoice").Add<(int, int)>("pair");
-        _types.Write(new Invoice([new Payment(1)]));
-        Assert.Empty(_warnings);
-        for (var i = 0; i < 2; i++)
-        {
-            _types.Write(new Invoice([new CardPayment(5, "visa")]));
-            _types.Write((1, 2));
-        }
+        var builder = AssemblyBuilder
+            .DefineDynamicAssembly(new("Proxies"), AssemblyBuilderAccess.Run)
+            .DefineDynamicModule("Proxies")
+            .DefineType("CustomerProxy", TypeAttributes.Public, typeof(Customer));
+        var proxy = (Customer)Activator.CreateInstance(builder.CreateType())!;
+        proxy.Name = "Ada";
+        _types.Add<Customer>("customer").Add<Customer[]>("customers");
 
-        Assert.Equal(["CardPayment: Card", "ValueTuple`2: Item1, Item2"], _warnings);
+        Assert.Equal("Ada", Assert.IsType<Customer>(_types.Read(_types.Write(proxy))).Name);
+        Assert.Equal("Ada", ((Customer[])_types.Read(_types.Write<Customer[]>([proxy])))[0].Name);
     }
 
-    [Fact]
-    public void A_stored_property_without_a_setter_is_reported_but_a_computed_one_is_not()
+    public class Customer
     {
-        _types.Add<Invoice>("invoice").Write(new Invoice([new Voucher("x")]));
-        Assert.Equal(["Voucher: Code"], _warnings);
-    }
-
-    private sealed record Voucher(string Code) : Payment(0)
-    {
-        public string Code { get; } = Code;
-
-        public int Length => Code.Length;
+        public string Name { get; set; } = "";
     }
 
     private abstract record OrderEvent(string Id);
@@ -92,8 +85,6 @@ public sealed class DerivedMessageTests
     private record Payment(int Amount);
 
     private sealed record CardPayment(int Amount, string Card) : Payment(Amount);
-
-    private sealed record Invoice(Payment[] Payments);
 
     [JsonDerivedType(typeof(Circle), "circle")]
     private abstract record Shape;

@@ -55,11 +55,10 @@ public sealed class MessageShapeTests : IDisposable
     [Fact]
     public void A_constant_keeps_its_instance_if_the_same_value_was_sent()
     {
-        var same = ReadUnchanged<Constants>("""{"Kind":{"Name":"placed"},"Version":2}""");
-        var other = ReadUnchanged<Constants>("""{"Kind":{"Name":"paid"},"Version":1}""");
+        var same = ReadUnchanged<Constants>("""{"Kind":{"Name":"placed"}}""");
+        var other = ReadUnchanged<Constants>("""{"Kind":{"Name":"paid"}}""");
 
         Assert.Same(Kind.Placed, same.Kind);
-        Assert.Equal(2, same.Version);
         Assert.Equal(("paid", "placed"), (other.Kind.Name, Kind.Placed.Name));
     }
 
@@ -72,10 +71,10 @@ public sealed class MessageShapeTests : IDisposable
     }
 
     [Fact]
-    public void A_member_that_does_not_fit_does_not_empty_the_others()
+    public void A_member_that_does_not_fit_does_not_empty_the_others_in_a_replay()
     {
-        var read = Read<Invoice>("""
-            {"To":{"Street":"High"},"Amount":"250","Day":"Monday","Copy":{"Amount":[],"Day":2}}
+        var read = Replay<Invoice>("""
+            {"To":{"City":7},"Amount":"250","Day":"Monday","Copy":{"Amount":[],"Day":2}}
             """);
 
         Assert.Equal((null, 250m, DayOfWeek.Monday), (read.To, read.Amount, read.Day));
@@ -85,17 +84,21 @@ public sealed class MessageShapeTests : IDisposable
 
     [Fact]
     public void Invalid_JSON_is_reported_as_such_although_a_private_setter_fails_first() =>
-        Assert.Throws<JsonException>(() => Read<Guarded>("""{"Count":-1,"Id":"text"}"""));
+        Assert.Throws<JsonException>(() => Replay<Guarded>("""{"Count":-1,"Id":"text"}"""));
 
     [Fact]
     public void Data_that_a_getter_only_summarizes_is_named_at_registration()
     {
-        _types.Add<Summary>("summary");
+        var refusal = Assert.Throws<GossipException>(() => _types.Add<Summary>("summary"));
 
         Assert.Contains(
-            "read back: Summary.Tags, Summary.Text, Summary.Total.", Assert.Single(_log.With("")),
+            "Summary is read back without Tags, Text, Total.", refusal.Message,
             StringComparison.Ordinal);
     }
+
+    private T Replay<T>(string json)
+        where T : notnull => (T)_types.Add<T>("message").Find("message")!
+        .ReadLeniently!(Encoding.UTF8.GetBytes(json))!;
 
     private T ReadUnchanged<T>(string json)
         where T : notnull
@@ -207,8 +210,6 @@ public sealed class MessageShapeTests : IDisposable
     private sealed class Constants
     {
         public Kind Kind { get; } = Kind.Placed;
-
-        public object Version { get; } = 2;
     }
 
     private sealed class Unannotated

@@ -9,7 +9,7 @@ using Gossip.Tests.Nodes;
 
 namespace Gossip.Tests.Library;
 
-/// <summary>What is written as JSON is read back, or a warning names it.</summary>
+/// <summary>What is written as JSON is read back, or the registration names it.</summary>
 [Row("F8")]
 [Slow]
 public sealed class ReadOnlyMemberTests : IDisposable
@@ -112,51 +112,42 @@ public sealed class ReadOnlyMemberTests : IDisposable
     }
 
     [Fact]
+    [Row("G54")]
     public void Members_that_cannot_be_read_back_are_named_at_registration()
     {
-        _types.Add<Holder>("holder").Add<Holder>("holder");
+        var refusal = Assert.Throws<GossipException>(() => _types.Add<Holder>("holder"));
 
-        Assert.Contains(
-            "read back: Lossy.Shape, Lossy.Amount, Lossy.Tags, Holder.Code, BigInteger.",
-            Assert.Single(_log.With("")), StringComparison.Ordinal);
+        Assert.All(
+            [
+                "Holder.Items uses the type Lossy, which is read back without Shape, Amount, Tags.",
+                "Holder.Code uses the type Code", "Holder.Big uses the type BigInteger",
+            ],
+            part => Assert.Contains(part, refusal.Message, StringComparison.Ordinal));
+        Assert.DoesNotContain("Undo", refusal.Message, StringComparison.Ordinal);
+        Assert.Null(_types.Find("holder"));
     }
 
     [Fact]
-    public void A_member_that_cannot_be_read_back_does_not_affect_the_others()
-    {
-        var read = Read<Lossy>("""{"Shape":{"Corners":3},"Tags":["a","b"],"Name":"kept"}""");
-
-        Assert.Equal(("kept", null), (read.Name, read.Shape));
-        Assert.Equal(["default"], read.Tags);
-    }
-
-    [Fact]
-    public async Task A_node_warns_of_the_types_that_were_registered_before_it_started()
-    {
-        await using var cluster = new Cluster { Logs = _log };
-        cluster.Messages.Add<Lossy>("lossy").Add<Paid>("paid");
-
-        await cluster.StartAsync("a", null);
-
-        Assert.Contains(
-            "Lossy.Amount", Assert.Single(_log.With("read back")), StringComparison.Ordinal);
-    }
-
-    [Fact]
-    public void JSON_that_the_last_release_read_is_still_read()
+    public void JSON_that_the_last_release_read_is_still_replayed()
     {
         Assert.Equal(["initial"], Read<Order>("""{"Id":"1","Lines":null}""").Lines);
         Assert.Equal(0, Read<Paid>("""{"Other":1}""").Amount);
         Assert.Empty(_log.With(""));
 
+        var misfit = """{"Id":"1","Lines":"not a list"}"""u8.ToArray();
         for (var i = 0; i < 2; i++)
         {
-            Assert.Equal("1", Read<Order>("""{"Id":"1","Lines":"not a list"}""").Id);
+            Assert.Equal("1", ((Order)_types.Find("Order")!.ReadLeniently!(misfit)!).Id);
         }
 
         Assert.Contains("$.Lines", Assert.Single(_log.With("")), StringComparison.Ordinal);
         Assert.Throws<JsonException>(() => Read<Order>("""{"Id":1,"Lines":[]}"""));
     }
+
+    [Fact]
+    [Row("G54")]
+    public void A_subscriber_gets_no_message_whose_private_setter_does_not_fit() =>
+        Assert.Throws<JsonException>(() => Read<Paid>("""{"sum":5,"Size":"Huge"}"""));
 
     /// <summary>Reads a message as subscribers do, and as the replay of an event does.</summary>
     private T RoundTrip<T>(T message)

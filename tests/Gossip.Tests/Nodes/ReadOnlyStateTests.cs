@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using Akka.Actor;
 using Gossip.Actors;
 using Gossip.Actors.Entities;
@@ -51,7 +52,19 @@ public sealed class ReadOnlyStateTests
             .FirstAsync(state => state.Count == 1, deadline.Token);
 
         Assert.Equal(Price, balance.Total);
-        Assert.Equal(2, log.With("read back: Annotated.Note.").Length);
+        Assert.Empty(log.With("JSON"));
+    }
+
+    [Fact]
+    [Row("G54")]
+    public void An_entity_whose_event_cannot_be_read_back_is_refused_until_the_member_is_ignored()
+    {
+        var refusal = Assert.Throws<GossipException>(new Diary().Check);
+
+        Assert.Equal("entity-class", refusal.Code);
+        Assert.Contains("Noted is read back without Note", refusal.Message);
+        Assert.Contains("[JsonIgnore]", refusal.Message);
+        new Account().Check();
     }
 
     [Fact]
@@ -122,7 +135,25 @@ public sealed class ReadOnlyStateTests
     [EventName("annotated")]
     private sealed record Annotated : AccountEvent
     {
+        [JsonIgnore]
         public Note? Note { get; }
+    }
+
+    [EventName("noted")]
+    private sealed record Noted
+    {
+        public Note? Note { get; }
+    }
+
+    private sealed class Diary : ReplicatedEntity<string, Noted, int>
+    {
+        protected internal override int Empty => 0;
+
+        protected internal override Decision Decide(int state, string command) =>
+            Store(new Noted());
+
+        protected internal override int Apply(int state, Noted change, EventContext context) =>
+            state + 1;
     }
 
     private sealed class Note(string text)

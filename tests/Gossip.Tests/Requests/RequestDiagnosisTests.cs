@@ -129,7 +129,7 @@ public sealed class RequestDiagnosisTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_reserved_code_and_an_unregistered_subclass_are_logged_once()
+    public async Task A_reserved_code_is_logged_once_and_a_reply_of_an_unregistered_type_fails()
     {
         _cluster.Messages.Add<Item>("item");
         var node = await _cluster.StartAsync("a", null);
@@ -139,13 +139,14 @@ public sealed class RequestDiagnosisTests : IAsyncLifetime
 
         for (var i = 0; i < 2; i++)
         {
-            Assert.Equal(new("tea"), await AskAsync("gift"));
+            Assert.Equal("responder-failed", (await AskAsync("gift").FailureAsync()).Code);
             Assert.Equal("no-responder", (await AskAsync("no-responder").FailureAsync()).Code);
             await AskAsync("sku-unknown").FailureAsync();
         }
 
         Assert.Single(_logs.With("reserved code"));
-        Assert.Single(_logs.With("unregistered type Gift"));
+        _cluster.Messages.Add<Gift>("gift");
+        Assert.Equal(new Gift("tea", "red"), await AskAsync("gift"));
 
         Task<Item> AskAsync(string text) =>
             node.RequestAsync<string, Item>(Topic, text, Asking.Patient);

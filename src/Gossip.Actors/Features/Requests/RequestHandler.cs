@@ -66,11 +66,6 @@ internal abstract partial class RequestHandler
                 var reply = await _respond(message, stop).ConfigureAwait(false)
                     ?? throw new InvalidOperationException("A responder must not return null.");
                 var content = _parts.Serialize(reply, PublishOptions.Default);
-                if (_parts.Types.FindSubstitute(typeof(TReply), reply.GetType()) is { } substitute)
-                {
-                    _parts.Warnings.WarnOfSubstitute(topic, reply.GetType(), substitute);
-                }
-
                 return new(EnvelopeKind.Reply, content, RequestCounters.Replied);
             }
 #pragma warning disable CA1031 // Not swallowed: the caller gets it.

@@ -55,14 +55,6 @@ internal sealed partial class RequestWarnings(NodeContext node)
         }
     }
 
-    public void WarnOfSubstitute(TopicName topic, Type reply, Type substitute)
-    {
-        if (TryTakeTurn(reply, TimeSpan.MaxValue))
-        {
-            LogSubstitute(node.Logger, topic, reply.Name, substitute.Name);
-        }
-    }
-
     public void WarnOfLostBaggage(Type message)
     {
         if (TryTakeTurn((MessageBaggage.LossWarning, message), TimeSpan.MaxValue))
@@ -94,13 +86,6 @@ internal sealed partial class RequestWarnings(NodeContext node)
         + "'{code}'. Callers may conclude that the request was not started, and repeat it. Use a "
         + "code of your own.")]
     private static partial void LogReservedCode(ILogger logger, TopicName topic, string code);
-
-    [LoggerMessage(1206, LogLevel.Warning,
-        "The responder of topic '{topic}' has replied with the unregistered type {type}, so "
-        + "callers get its base type {baseType}. Register it with AddMessage on both sides, or "
-        + "list it in [JsonDerivedType] on the base type.")]
-    private static partial void LogSubstitute(
-        ILogger logger, TopicName topic, string type, string baseType);
 
     [LoggerMessage(1207, LogLevel.Warning,
         "Too many searches wait for the responders of topic '{topic}', so callers must repeat "

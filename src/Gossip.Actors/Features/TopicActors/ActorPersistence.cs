@@ -251,5 +251,6 @@ internal sealed class ActorPersistence(GossipOptions options, ActorSystem system
     private static string SchemaSetting(string? schema) =>
         schema is null ? "" : $"default.schema-name = {schema}";
 
-    private static string Quote(string text) => System.Text.Json.JsonSerializer.Serialize(text);
+    private static string Quote(string text) =>
+        $"\"{System.Text.Json.JsonEncodedText.Encode(text)}\"";
 }

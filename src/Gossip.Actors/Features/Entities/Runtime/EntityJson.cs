@@ -4,13 +4,15 @@ using System.Runtime.InteropServices;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
 using Gossip.Actors.Protocol;
 
 namespace Gossip.Actors.Entities.Runtime;
 
 /// <summary>
 /// How events and states are written as JSON: sorted collections as arrays in their order, so that
-/// equal states have equal bytes. Unknown fields are ignored.
+/// equal states have equal bytes. Unknown fields are ignored. The options of an application do
+/// not apply, because nodes compare these bytes, and no later change may make an event unreadable.
 /// </summary>
 internal static class EntityJson
 {
@@ -22,6 +24,7 @@ internal static class EntityJson
         },
         RespectNullableAnnotations = true,
         RespectRequiredConstructorParameters = true,
+        TypeInfoResolver = new DefaultJsonTypeInfoResolver(),
     };
 
     public static JsonReading Reading { get; } = new(Options);

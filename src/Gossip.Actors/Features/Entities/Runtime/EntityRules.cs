@@ -127,6 +127,13 @@ internal sealed class EntityRules<TCommand, TEvent, TState>(
             {
                 throw Wrong(refusal);
             }
+
+            if (EntityJson.Reading.LossesIn(type) is { } losses)
+            {
+                throw Wrong(
+                    $"{losses} Set a converter with [JsonConverter], and mark a member with "
+                    + "[JsonIgnore] if it is not needed");
+            }
         }
 
         try
@@ -140,16 +147,9 @@ internal sealed class EntityRules<TCommand, TEvent, TState>(
         }
     }
 
-    /// <summary>Logs the members of the events and the state that JSON loses.</summary>
-    public void WarnThrough(ILogger logger)
-    {
-        var warnings = new JsonWarnings(logger);
-        entity.OnIncomplete = warnings.OnIncomplete;
-        foreach (var type in ByType.Keys.Append(typeof(TState)))
-        {
-            warnings.Check(type, EntityJson.Reading);
-        }
-    }
+    /// <summary>Logs the members of stored events and states whose JSON does not fit.</summary>
+    public void WarnThrough(ILogger logger) =>
+        entity.OnIncomplete = new JsonWarnings(logger).OnIncomplete;
 
     private TState ApplyTwice(TState state, TEvent change, EventContext context)
     {

@@ -1,6 +1,5 @@
-using System.Reflection;
 using System.Text.Json;
-using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
 using Gossip.Actors.Protocol;
 
 namespace Gossip.Actors.Runtime;
@@ -16,7 +15,8 @@ internal static class MessageKinds
     {
         foreach (var (name, type) in types.Registered)
         {
-            var derived = DerivedFrom(type).Where(d => wanted.IsAssignableFrom(d.DerivedType));
+            var derived = DerivedFrom(type, types)
+                .Where(listed => wanted.IsAssignableFrom(listed.DerivedType));
             if (wanted.IsAssignableFrom(type) || derived.Any())
             {
                 yield return name;
@@ -38,7 +38,7 @@ internal static class MessageKinds
     {
         var (name, kind) = (MessageTypes.NameOf(payload), Of(payload, types));
         return types.Find(name)?.Type is not { } type
-            || (kind != name && !DerivedFrom(type).Any(listed => kind == KindOf(name, listed)))
+            || (kind != name && DerivedFrom(type, types).All(one => kind != KindOf(name, one)))
             ? kind
             : null;
     }
@@ -47,22 +47,21 @@ internal static class MessageKinds
     private static string? Of(Payload payload, MessageTypes types)
     {
         var name = MessageTypes.NameOf(payload);
-        return types.Find(name)?.Type is { } type && DerivedFrom(type).Any()
-            && DiscriminatorIn(payload, type) is { } discriminator
+        return types.Find(name)?.Type is { } type
+            && types.Json.PolymorphismOf(type)?.TypeDiscriminatorPropertyName is { } property
+            && DiscriminatorIn(payload, property) is { } discriminator
             ? $"{name}/{discriminator}"
             : name;
     }
 
-    private static string KindOf(string? name, JsonDerivedTypeAttribute listed) =>
+    private static string KindOf(string? name, JsonDerivedType listed) =>
         FormattableString.Invariant($"{name}/{listed.TypeDiscriminator}");
 
-    private static IEnumerable<JsonDerivedTypeAttribute> DerivedFrom(Type type) =>
-        type.GetCustomAttributes<JsonDerivedTypeAttribute>(inherit: false);
+    private static IList<JsonDerivedType> DerivedFrom(Type type, MessageTypes types) =>
+        types.Json.PolymorphismOf(type)?.DerivedTypes ?? [];
 
-    private static string? DiscriminatorIn(Payload payload, Type type)
+    private static string? DiscriminatorIn(Payload payload, string property)
     {
-        var property = type.GetCustomAttribute<JsonPolymorphicAttribute>(inherit: false)
-            ?.TypeDiscriminatorPropertyName ?? "$type";
         try
         {
             using var json = JsonDocument.Parse(payload.Data);

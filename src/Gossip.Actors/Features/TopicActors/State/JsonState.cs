@@ -88,7 +88,7 @@ internal sealed class JsonState
         {
             // The serializer's own member keeps attributes such as JsonPropertyName.
             var member = unused.Find(
-                known => (known.AttributeProvider as MemberInfo)?.Name == SourceNameOf(field)
+                known => (known.AttributeProvider as MemberInfo)?.Name == JsonTypes.NameOf(field)
                     && known.PropertyType == field.FieldType);
             if (member is null)
             {
@@ -114,7 +114,7 @@ internal sealed class JsonState
     /// </summary>
     private static JsonPropertyInfo MemberOf(JsonTypeInfo contract, FieldInfo field)
     {
-        var name = SourceNameOf(field).TrimStart('_');
+        var name = JsonTypes.NameOf(field).TrimStart('_');
         var member = contract.CreateJsonPropertyInfo(
             field.FieldType, name.Length == 0 ? "_" : char.ToUpperInvariant(name[0]) + name[1..]);
         (member.Get, member.Set) = (field.GetValue, field.SetValue);
@@ -125,11 +125,6 @@ internal sealed class JsonState
 
         return member;
     }
-
-    /// <summary>The name of a field, or of the property or parameter that it is behind.</summary>
-    public static string SourceNameOf(FieldInfo field) => field.Name is ['<', .. var rest]
-        ? rest[..rest.IndexOf('>', StringComparison.Ordinal)]
-        : field.Name;
 
     /// <summary>A new member that stays null would fail much later, after it was saved.</summary>
     private static void RequireValues(JsonTypeInfo contract, JsonPropertyInfo[] added)

@@ -52,7 +52,7 @@ internal sealed class StateComparison
         {
             if (Compare(field.GetValue(original), field.GetValue(copy)) is { } difference)
             {
-                return $".{JsonState.SourceNameOf(field)}{difference}";
+                return $".{JsonTypes.NameOf(field)}{difference}";
             }
         }
 

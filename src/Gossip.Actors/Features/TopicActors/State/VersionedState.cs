@@ -93,6 +93,6 @@ internal sealed class VersionedState(
         });
 
     private void RestoreUpgraded(int from, ReadOnlyMemory<byte> json) => restore(
-        Upgrade!(from, JsonSerializer.Deserialize<JsonElement>(json.Span))
+        Upgrade!(from, JsonElement.Parse(json.Span))
             ?? throw new InvalidOperationException("The upgrade function returned null."));
 }

@@ -45,6 +45,25 @@ internal sealed record JsonGetter(FieldInfo[] Fields, FieldInfo? Storage)
         _ => Computed,
     };
 
+    /// <summary>Names the fields that a method uses, also through other methods of its type.
+    /// </summary>
+    public static IEnumerable<string> FieldsUsedBy(MethodInfo? method, int depth = 0) =>
+        method is null || depth > DepthMax ? [] : InstructionsOf(method)
+            .Select(instruction => instruction.Operand)
+            .Where(used => used?.DeclaringType?.IsAssignableFrom(method.DeclaringType) is true)
+            .SelectMany(used => used is FieldInfo
+                ? [used.Name]
+                : FieldsUsedBy(used as MethodInfo, depth + 1));
+
+    /// <summary>The field behind the getter of an automatic property; otherwise null.</summary>
+    public static FieldInfo? AutomaticFieldOf(MethodInfo? getter) =>
+        getter?.IsDefined(typeof(CompilerGeneratedAttribute)) is true
+        && getter.Name.StartsWith("get_", StringComparison.Ordinal)
+            ? getter.DeclaringType!.GetField(
+                $"<{getter.Name[4..]}>k__BackingField",
+                BindingFlags.Instance | BindingFlags.NonPublic)
+            : null;
+
     private static JsonGetter OfMethod(MethodInfo method, int depth)
     {
         if (AutomaticFieldOf(method) is { } automatic)
@@ -94,14 +113,6 @@ internal sealed record JsonGetter(FieldInfo[] Fields, FieldInfo? Storage)
             _ => null,
         };
     }
-
-    private static FieldInfo? AutomaticFieldOf(MethodInfo getter) =>
-        getter.IsDefined(typeof(CompilerGeneratedAttribute))
-        && getter.Name.StartsWith("get_", StringComparison.Ordinal)
-            ? getter.DeclaringType!.GetField(
-                $"<{getter.Name[4..]}>k__BackingField",
-                BindingFlags.Instance | BindingFlags.NonPublic)
-            : null;
 
     private static bool KeepsValue(Instruction instruction) => instruction.Operand switch
     {

@@ -8,12 +8,13 @@ namespace Gossip.Actors;
 /// Reads JSON as one message type. It accepts names in any letter case and ignores unknown members,
 /// but it refuses JSON that lacks a required member or has only unknown ones. Thread-safe.
 /// </summary>
+/// <param name="options">Returns the settings, which are final when the first message is read.
+/// </param>
 /// <param name="onIncomplete">See <see cref="JsonReading.Read"/>.</param>
-internal sealed class JsonMessageReader<T>(Action<Type, Exception> onIncomplete)
+internal sealed class JsonMessageReader<T>(
+    Func<JsonMessageOptions> options, Action<Type, Exception> onIncomplete)
     where T : notnull
 {
-    private readonly Lazy<JsonReading> _reading = new(JsonMessageOptions.ReadingOf<T>);
-
     /// <summary>
     /// By runtime type, the names of its members if all are optional. Only such a type can be read
     /// from JSON that is meant for another.
@@ -23,13 +24,17 @@ internal sealed class JsonMessageReader<T>(Action<Type, Exception> onIncomplete)
     /// <summary>Saves the lookup for the type itself, if that needs no check.</summary>
     private bool _needsNoCheck;
 
-    private JsonTypeInfo Contract => field ??= _reading.Value.Standard.GetTypeInfo<T>();
+    private JsonReading Strict => field ??= options().ReadingOf(typeof(T));
+
+    private JsonReading Lenient => field ??= options().LenientReadingOf(typeof(T));
+
+    private JsonTypeInfo Contract => field ??= Strict.Standard.GetTypeInfo<T>();
 
     /// <exception cref="JsonException">The JSON is no such message.</exception>
     public T Read(ReadOnlyMemory<byte> data)
     {
         var json = data.Span.StartsWith("\uFEFF"u8) ? data.Span[3..] : data.Span;
-        var message = ReadWith(_reading.Value, json);
+        var message = NotNull(Strict.ReadWhole(json, typeof(T)));
         var type = message.GetType();
         if ((_needsNoCheck && type == typeof(T)) || OptionalMembersOf(type) is not { } members)
         {
@@ -44,7 +49,8 @@ internal sealed class JsonMessageReader<T>(Action<Type, Exception> onIncomplete)
     }
 
     /// <summary>Reads as release 50a6274 did: missing members get their default values.</summary>
-    public T ReadLeniently(ReadOnlyMemory<byte> data) => ReadWith(JsonReading.Default, data.Span);
+    public T ReadLeniently(ReadOnlyMemory<byte> data) =>
+        NotNull(Lenient.Read(data.Span, typeof(T), onIncomplete));
 
     /// <summary>
     /// As <see cref="ReadLeniently"/>; null if that fails, or if the JSON has members and all of
@@ -55,10 +61,10 @@ internal sealed class JsonMessageReader<T>(Action<Type, Exception> onIncomplete)
         try
         {
             var message = ReadLeniently(data);
-            var info = JsonSerializerOptions.Default.GetTypeInfo(message.GetType());
-            var names = info.Properties.Select(member => member.Name).ToHashSet();
-            var discriminator = JsonSerializerOptions.Default.GetTypeInfo<T>()
-                .PolymorphismOptions?.TypeDiscriminatorPropertyName;
+            var info = Lenient.Standard.GetTypeInfo(message.GetType());
+            var names = info.Properties.Select(member => member.Name).ToHashSet(
+                info.Options.PropertyNameCaseInsensitive ? StringComparer.OrdinalIgnoreCase : null);
+            var discriminator = Contract.PolymorphismOptions?.TypeDiscriminatorPropertyName;
             var isIgnored = info.Kind == JsonTypeInfoKind.Object
                 && HasMember(data.Span, names, discriminator) is false;
             return isIgnored ? null : (object)message;
@@ -69,15 +75,20 @@ internal sealed class JsonMessageReader<T>(Action<Type, Exception> onIncomplete)
         }
     }
 
-    private T ReadWith(JsonReading reading, ReadOnlySpan<byte> json) =>
-        (T)(reading.Read(json, typeof(T), onIncomplete)
-            ?? throw new JsonException("The JSON value null is not a message."));
+    private static T NotNull(object? message) =>
+        (T)(message ?? throw new JsonException("The JSON value null is not a message."));
 
     /// <summary>Whether an object has one of these members; null if it has none at all.</summary>
     private static bool? HasMember(
         ReadOnlySpan<byte> json, HashSet<string> members, string? discriminator)
     {
-        var reader = new Utf8JsonReader(json);
+        // The serializer has accepted the JSON, under settings that may allow all of this.
+        var reader = new Utf8JsonReader(json, new JsonReaderOptions
+        {
+            AllowTrailingCommas = true,
+            CommentHandling = JsonCommentHandling.Skip,
+            MaxDepth = int.MaxValue,
+        });
         bool? found = null;
         reader.Read();
         while (reader.Read() && reader.TokenType == JsonTokenType.PropertyName)

@@ -1,6 +1,3 @@
-using System.Collections.Concurrent;
-using System.Reflection;
-using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
@@ -9,94 +6,119 @@ namespace Gossip.Actors;
 
 /// <summary>
 /// Writes messages as JSON. System.Text.Json writes only the properties of a declared type, and
-/// says nothing about the rest. This class writes a message by its runtime type instead, and
-/// reports the members that are still left out. Thread-safe.
+/// says nothing about the rest. This class refuses such a value instead. Thread-safe.
 /// </summary>
 internal sealed class JsonMessages
 {
-    private readonly JsonSerializerOptions _options;
-    private readonly ConcurrentDictionary<(Type Declared, Type Actual), bool> _checked = new();
+    private readonly JsonSerializerOptions _writing;
 
-    public JsonMessages() => _options = new()
+    public JsonMessages(JsonSerializerOptions given)
     {
-        TypeInfoResolver = new DefaultJsonTypeInfoResolver { Modifiers = { Watch } },
-    };
+        Options = new(given);
+        _writing = new(Options.Writing)
+        {
+            TypeInfoResolver = Options.Writing.TypeInfoResolver!.WithAddedModifier(Watch),
+        };
+        _writing.MakeReadOnly();
+    }
 
-    /// <summary>Called once for each type, with its name and the members left out.</summary>
-    public Action<string, string>? LeftOut { get; set; }
+    public static JsonMessages Default { get; } = new(new());
+
+    public JsonMessageOptions Options { get; }
+
+    /// <exception cref="GossipException">message-invalid.</exception>
+    public void ThrowIfLossy(Type type)
+    {
+        if (Options.ReadingOf(type).LossesIn(type) is { } losses)
+        {
+            throw new GossipException(
+                GossipErrorCodes.MessageInvalid,
+                $"A message of type {JsonTypes.NameInCode(type)} would not arrive as it was sent. "
+                + $"{losses} Mark a member with [JsonIgnore] if it is not needed. To set JSON "
+                + "options, call WithJsonOptions, or pass them to the constructor of "
+                + "MessageTypes.");
+        }
+    }
 
     /// <summary>
     /// Whether writing a value as the declared type would ignore its runtime type. It does not if
     /// the type is a collection, has a converter, or lists its derived types.
     /// </summary>
     public bool Ignores(Type declared, Type actual) => declared != actual
-        && _options.GetTypeInfo(declared)
+        && _writing.GetTypeInfo(declared)
             is { Kind: JsonTypeInfoKind.Object, PolymorphismOptions: null };
 
+    /// <summary>The derived types that a type lists; null if there are none.</summary>
+    public JsonPolymorphismOptions? PolymorphismOf(Type type)
+    {
+        try
+        {
+            return _writing.GetTypeInfo(type).PolymorphismOptions;
+        }
+        catch (Exception e) when (e is InvalidOperationException or NotSupportedException)
+        {
+            // A type that has a serializer of its own need not suit this one.
+            return null;
+        }
+    }
+
     /// <exception cref="GossipException">message-type-unknown.</exception>
+    /// <exception cref="NotSupportedException">A part of the message would be lost.</exception>
     public byte[] Write(Type declared, object message)
     {
         var actual = message.GetType();
-        if (!Ignores(declared, actual))
-        {
-            return JsonSerializer.SerializeToUtf8Bytes(message, declared, _options);
-        }
-
-        return !declared.IsAbstract
-            ? JsonSerializer.SerializeToUtf8Bytes(message, actual, _options)
+        return !Ignores(declared, actual) || IsProxy(actual, declared)
+            ? JsonSerializer.SerializeToUtf8Bytes(message, declared, _writing)
             : throw new GossipException(
-                "message-type-unknown",
-                $"No reader could read this {actual.Name} as the abstract type {declared.Name}. "
-                + $"Register it with MessageTypes.Add<{actual.Name}>(name), or list it in a "
-                + $"[JsonDerivedType] attribute on {declared.Name}.");
+                GossipErrorCodes.MessageTypeUnknown,
+                $"No reader could read this {actual.Name}, because only its base type "
+                + $"{declared.Name} is registered. Register it with "
+                + $"AddMessage<{actual.Name}>(name) or MessageTypes.Add<{actual.Name}>(name), or "
+                + $"{ListingOf(declared, actual)}.");
     }
 
-    private static string[] MembersLeftOut(JsonTypeInfo declared, Type actual)
-    {
-        var written = declared.Properties
-            .Select(property => (property.AttributeProvider as MemberInfo)?.Name);
-        return
-        [
-            .. actual.GetMembers(BindingFlags.Public | BindingFlags.Instance)
-                .Where(HoldsData)
-                .Where(member => !member.IsDefined(typeof(JsonIgnoreAttribute)))
-                .Select(member => member.Name)
-                .Except(written.OfType<string>()),
-        ];
-    }
+    private static string ListingOf(Type declared, Type actual) =>
+        $"add [JsonDerivedType(typeof({JsonTypes.NameInCode(actual)}), \"name\")] to "
+        + JsonTypes.NameInCode(declared);
 
-    /// <summary>A property with neither a setter nor an automatic getter is computed.</summary>
-    private static bool HoldsData(MemberInfo member) => member is FieldInfo
-        || (member is PropertyInfo property && property.GetIndexParameters().Length == 0
-            && (property.CanWrite
-                || property.GetMethod!.IsDefined(typeof(CompilerGeneratedAttribute))));
+    /// <summary>A class that was generated at run time, as for EF Core's lazy loading.</summary>
+    private static bool IsProxy(Type actual, Type declared) =>
+        actual.Assembly.IsDynamic && actual.BaseType == declared && !declared.IsAbstract;
 
-    private void Watch(JsonTypeInfo declared)
+    private static void Watch(JsonTypeInfo contract)
     {
-        if (declared.Kind != JsonTypeInfoKind.Object)
+        var declared = contract.Type;
+        var isCollection = contract.ElementType is not null;
+        if (declared.IsSealed || (isCollection ? declared.IsInterface
+            : contract.Kind != JsonTypeInfoKind.Object))
         {
             return;
         }
 
-        // Most values have their declared type, and cost one comparison after the first.
-        var (own, isChecked) = (declared.OnSerializing, false);
-        declared.OnSerializing = value =>
+        // The serializer's own error for a type that is not listed names no remedy.
+        contract.PolymorphismOptions?.UnknownDerivedTypeHandling =
+            JsonUnknownDerivedTypeHandling.FallBackToNearestAncestor;
+
+        // Most values have their declared type, and cost one comparison.
+        var (own, accepted) = (contract.OnSerializing, declared);
+        contract.OnSerializing = value =>
         {
             own?.Invoke(value);
-            if (!isChecked || value.GetType() != declared.Type)
+            var actual = value.GetType();
+            if (actual == declared || actual == accepted)
             {
-                isChecked |= value.GetType() == declared.Type;
-                Check(declared, value.GetType());
+                return;
             }
-        };
-    }
 
-    private void Check(JsonTypeInfo declared, Type actual)
-    {
-        if (_checked.TryAdd((declared.Type, actual), true)
-            && MembersLeftOut(declared, actual) is { Length: > 0 } members)
-        {
-            LeftOut?.Invoke(actual.Name, string.Join(", ", members));
-        }
+            // The serializer appends the path of the member to this type of exception.
+            accepted = IsProxy(actual, declared)
+                || (isCollection && !JsonTypes.DataBesideElements(actual).Any())
+                ? actual
+                : throw new NotSupportedException(
+                    $"A {JsonTypes.NameInCode(actual)} would lose what it adds to "
+                    + $"{JsonTypes.NameInCode(declared)}. To keep that, "
+                    + (isCollection ? "put it beside the collection" : ListingOf(declared, actual))
+                    + ".");
+        };
     }
 }

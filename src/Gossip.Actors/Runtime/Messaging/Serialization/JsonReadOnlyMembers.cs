@@ -1,5 +1,6 @@
 using System.Collections;
 using System.Reflection;
+using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
@@ -12,6 +13,9 @@ namespace Gossip.Actors;
 /// </summary>
 internal sealed class JsonReadOnlyMembers
 {
+    private const BindingFlags Own = BindingFlags.DeclaredOnly
+        | BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic;
+
     private readonly JsonTypeInfo _standard;
     private readonly JsonPropertyInfo[] _readOnly;
     private readonly Dictionary<string, JsonSetter> _setters = new(StringComparer.Ordinal);
@@ -29,9 +33,7 @@ internal sealed class JsonReadOnlyMembers
         _usesParameters = standard.CreateObject is null
             && JsonTypes.SpareConstructorOf(standard) is null;
         _readOnly = [.. standard.Properties.Where(IsReadOnly)];
-
-        // A message must not be able to set the private fields of .NET's own types.
-        if (_readOnly.Length == 0 || JsonTypes.IsOfNet(standard.Type))
+        if (_readOnly.Length == 0)
         {
             return;
         }
@@ -39,6 +41,12 @@ internal sealed class JsonReadOnlyMembers
         JsonGetter[] read = [.. standard.Properties.Where(IsRead).Select(GetterOf)];
         _restored.UnionWith(read.SelectMany(getter => getter.Fields));
         var stored = read.Select(getter => getter.Storage).ToHashSet();
+
+        // A message must not be able to set the private fields of .NET's own types.
+        if (JsonTypes.IsOfNet(standard.Type))
+        {
+            return;
+        }
 
         // Several members can show one field, and one of them sets it. A set may lack duplicates.
         foreach (var member in _readOnly
@@ -58,6 +66,45 @@ internal sealed class JsonReadOnlyMembers
     /// <summary>The members that hold data and cannot be set.</summary>
     public IEnumerable<JsonPropertyInfo> Lost =>
         _readOnly.Where(member => !_setters.ContainsKey(member.Name) && HoldsData(member));
+
+    /// <summary>Whether a member gets its value from the JSON, in the contract that has it.
+    /// </summary>
+    public bool IsRead(JsonPropertyInfo member) => !IsIgnored(member.AttributeProvider)
+        && (member.Set is not null
+            || member.ObjectCreationHandling == JsonObjectCreationHandling.Populate
+            || (_usesParameters && member.AssociatedParameter is not null));
+
+    /// <summary>
+    /// Finds the fields whose values are missed: public ones that are not written, all if nothing
+    /// is read, and those that <c>Equals</c> compares although no property uses them.
+    /// </summary>
+    public IEnumerable<FieldInfo> FindLostFields()
+    {
+        var type = _standard.Type;
+        List<MemberInfo> members = [];
+        for (var part = type; part is not null; part = part.BaseType)
+        {
+            members.AddRange(part.GetMembers(Own));
+        }
+
+        var readsAny = _setters.Count > 0 || _standard.Properties.Any(IsRead);
+        var written = _standard.Properties.Where(member => member.Get is not null)
+            .Select(member => (member.AttributeProvider as MemberInfo)?.Name).ToHashSet();
+        var shown = members.OfType<PropertyInfo>()
+            .Where(property => IsIgnored(property) || (readsAny && written.Contains(property.Name)))
+            .SelectMany(property => property.GetAccessors(nonPublic: true))
+            .SelectMany(accessor => JsonGetter.FieldsUsedBy(accessor)).ToHashSet();
+        var equals = type.GetMethod(nameof(Equals), [typeof(object)])!;
+        var compared = JsonGetter.FieldsUsedBy(equals).ToHashSet();
+        return members.OfType<FieldInfo>()
+            .Where(field => !IsIgnored(field) && !written.Contains(field.Name))
+            .Where(field => field.IsPublic
+                || (!shown.Contains(field.Name) && (!readsAny || IsCompared(field))));
+
+        bool IsCompared(FieldInfo field) =>
+            (equals.DeclaringType == typeof(ValueType) || compared.Contains(field.Name))
+            && (!IsRebuilt(field) || field.IsDefined(typeof(CompilerGeneratedAttribute)));
+    }
 
     /// <summary>Makes a new contract of the same type read the settable members.</summary>
     /// <param name="contract">The new contract.</param>
@@ -96,16 +143,13 @@ internal sealed class JsonReadOnlyMembers
     private static MethodInfo? SetMethodOf(JsonPropertyInfo member) =>
         (member.AttributeProvider as PropertyInfo)?.SetMethod;
 
-    private static bool IsIgnored(JsonPropertyInfo member) =>
-        (member.AttributeProvider as MemberInfo)?.GetCustomAttribute<JsonIgnoreAttribute>()
-            is { Condition: JsonIgnoreCondition.Always or JsonIgnoreCondition.WhenReading };
-
-    private bool IsRead(JsonPropertyInfo member) => member.Set is not null
-        || member.ObjectCreationHandling == JsonObjectCreationHandling.Populate
-        || (_usesParameters && member.AssociatedParameter is not null);
+    private static bool IsIgnored(ICustomAttributeProvider? member) =>
+        (member as MemberInfo)?.GetCustomAttribute<JsonIgnoreAttribute>()?.Condition
+            is JsonIgnoreCondition.Always or JsonIgnoreCondition.WhenReading
+            or JsonIgnoreCondition.WhenWriting;
 
     private bool IsReadOnly(JsonPropertyInfo member) =>
-        member.Get is not null && !IsRead(member) && !IsIgnored(member);
+        member.Get is not null && !IsRead(member) && !IsIgnored(member.AttributeProvider);
 
     /// <summary>A member is computed if it uses anything that is restored or rebuilt.</summary>
     private bool HoldsData(JsonPropertyInfo member)

@@ -1,4 +1,4 @@
-using System.Reflection;
+using System.Collections.Concurrent;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 
@@ -16,23 +16,47 @@ internal sealed class JsonReading
     /// <summary>It is slower, and does not say which member it has skipped.</summary>
     private readonly JsonSerializerOptions _tolerant;
 
-    public JsonReading(JsonSerializerOptions standard)
+    private readonly IReadOnlyList<JsonReading> _earlier;
+    private readonly ConcurrentDictionary<Type, string?> _losses = new();
+
+    /// <param name="standard">The settings, which must have a resolver.</param>
+    /// <param name="earlier">Readings for JSON that was written with other settings.</param>
+    public JsonReading(JsonSerializerOptions standard, IReadOnlyList<JsonReading>? earlier = null)
     {
-        standard.MakeReadOnly(populateMissingResolver: true);
-        Standard = standard;
+        standard.MakeReadOnly();
+        (Standard, _earlier) = (standard, earlier ?? []);
         _complete = WithReadOnlyMembers(isTolerant: false);
         _tolerant = WithReadOnlyMembers(isTolerant: true);
     }
 
-    /// <summary>Reads with the serializer's default settings.</summary>
-    public static JsonReading Default { get; } = new(JsonSerializerOptions.Default);
-
     /// <summary>The settings that ignore read-only members.</summary>
     public JsonSerializerOptions Standard { get; }
 
+    /// <summary>Reads a value with all of its members.</summary>
+    /// <exception cref="JsonException">The JSON is no such value.</exception>
+    public object? ReadWhole(ReadOnlySpan<byte> json, Type type)
+    {
+        try
+        {
+            return JsonSerializer.Deserialize(json, type, _complete);
+        }
+        catch (Exception error) when (error is not OutOfMemoryException)
+        {
+            foreach (var earlier in _earlier.Where(reading => reading.LossesIn(type) is null))
+            {
+                if (TryRead(json, type, earlier._complete, out var value))
+                {
+                    return value;
+                }
+            }
+
+            throw;
+        }
+    }
+
     /// <summary>
-    /// Reads a value. A read-only member whose JSON does not fit keeps its initial value: release
-    /// 0.2.0 ignored such members, so that JSON must stay readable.
+    /// Reads a value that a replay needs. A read-only member whose JSON does not fit keeps its
+    /// initial value: release 0.2.0 ignored such members, so that JSON must stay readable.
     /// </summary>
     /// <param name="json">The JSON, as UTF-8.</param>
     /// <param name="type">The type of the value.</param>
@@ -42,7 +66,7 @@ internal sealed class JsonReading
     {
         try
         {
-            return JsonSerializer.Deserialize(json, type, _complete);
+            return ReadWhole(json, type);
         }
         catch (Exception error) when (error is not OutOfMemoryException)
         {
@@ -52,28 +76,24 @@ internal sealed class JsonReading
         }
     }
 
-    /// <summary>
-    /// Names the members, at any depth, that are written and cannot be read back, and the types
-    /// that cannot be created.
-    /// </summary>
-    public IReadOnlyList<string> UnreadableIn(Type root)
+    /// <inheritdoc cref="JsonLosses.Find"/>
+    public string? LossesIn(Type root) =>
+        _losses.GetOrAdd(root, type => new JsonLosses(Standard, _complete).Find(type));
+
+    private static bool TryRead(
+        ReadOnlySpan<byte> json, Type type, JsonSerializerOptions options, out object? value)
     {
-        List<string> found = [];
         try
         {
-            // Only the types that derive from an abstract message are read.
-            Search(root, root.IsAbstract ? null : root.Name, [], found);
+            value = JsonSerializer.Deserialize(json, type, options);
+            return true;
         }
         catch (Exception e) when (e is not OutOfMemoryException)
         {
-            // The serializer refuses the type altogether, and says why when it is used.
+            value = null;
+            return false;
         }
-
-        return [.. found.Distinct()];
     }
-
-    private static string NameOf(JsonTypeInfo owner, JsonPropertyInfo member) =>
-        $"{owner.Type.Name}.{(member.AttributeProvider as MemberInfo)?.Name ?? member.Name}";
 
     private JsonSerializerOptions WithReadOnlyMembers(bool isTolerant)
     {
@@ -105,74 +125,12 @@ internal sealed class JsonReading
         catch (Exception error) when (error is not OutOfMemoryException)
         {
             // The type's own code may refuse the members that it now gets.
-            if (TryReadStandard(json, type, out var value))
+            if (TryRead(json, type, Standard, out var value))
             {
                 return value;
             }
 
             throw;
-        }
-    }
-
-    private bool TryReadStandard(ReadOnlySpan<byte> json, Type type, out object? value)
-    {
-        try
-        {
-            value = JsonSerializer.Deserialize(json, type, Standard);
-            return true;
-        }
-        catch (Exception e) when (e is not OutOfMemoryException)
-        {
-            value = null;
-            return false;
-        }
-    }
-
-    private void Search(Type type, string? name, HashSet<Type> seen, List<string> found)
-    {
-        var contract = JsonTypes.ContractOf(type, _complete);
-        if (!JsonTypes.CanCreate(contract))
-        {
-            found.AddRange(name is null ? [] : [name]);
-            return;
-        }
-
-        if (!seen.Add(contract.Type))
-        {
-            return;
-        }
-
-        // A converter hides the elements of a collection.
-        var elements = contract.ElementType is { } element ? [element]
-            : JsonTypes.IsOfNet(contract.Type) ? contract.Type.GenericTypeArguments
-            : [];
-        foreach (var part in elements)
-        {
-            Search(part, name, seen, found);
-        }
-
-        foreach (var derived in contract.PolymorphismOptions?.DerivedTypes ?? [])
-        {
-            Search(derived.DerivedType, derived.DerivedType.Name, seen, found);
-        }
-
-        if (contract.Kind == JsonTypeInfoKind.Object && !contract.Type.IsAbstract)
-        {
-            SearchMembers(contract, seen, found);
-        }
-    }
-
-    private void SearchMembers(JsonTypeInfo contract, HashSet<Type> seen, List<string> found)
-    {
-        var readOnly = new JsonReadOnlyMembers(Standard.GetTypeInfo(contract.Type));
-        found.AddRange(readOnly.Lost.Select(member => NameOf(contract, member)));
-        foreach (var member in contract.Properties)
-        {
-            if (member.CustomConverter is null
-                && (member.Set is not null || member.AssociatedParameter is not null))
-            {
-                Search(member.PropertyType, NameOf(contract, member), seen, found);
-            }
         }
     }
 }

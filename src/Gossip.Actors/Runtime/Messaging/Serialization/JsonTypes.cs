@@ -3,6 +3,7 @@ using System.Collections.ObjectModel;
 using System.Globalization;
 using System.Reflection;
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 
 namespace Gossip.Actors;
@@ -15,7 +16,6 @@ internal static class JsonTypes
     /// </summary>
     private static readonly Dictionary<Type, Type> Substitutes = new()
     {
-        [typeof(IReadOnlySet<>)] = typeof(HashSet<>),
         [typeof(ReadOnlySet<>)] = typeof(HashSet<>),
         [typeof(ReadOnlyCollection<>)] = typeof(List<>),
         [typeof(ReadOnlyDictionary<,>)] = typeof(Dictionary<,>),
@@ -26,6 +26,26 @@ internal static class JsonTypes
 
     public static bool IsSet(Type type) => type.GetInterfaces().Append(type).Any(
         face => face.Name is "ISet`1" or "IReadOnlySet`1" or "IImmutableSet`1");
+
+    public static string NameInCode(Type type) => type.Name.Split('`') is [var name, _]
+        && type.IsGenericType
+        ? $"{name}<{string.Join(", ", type.GenericTypeArguments.Select(NameInCode))}>"
+        : type.Name;
+
+    /// <summary>The name of a field, or of the property or parameter that it is behind.</summary>
+    public static string NameOf(FieldInfo field) => field.Name is ['<', .. var rest]
+        ? rest[..rest.IndexOf('>', StringComparison.Ordinal)]
+        : field.Name;
+
+    /// <summary>Names the public fields and automatic properties of an application's collection.
+    /// </summary>
+    public static IEnumerable<string> DataBesideElements(Type collection) =>
+        from member in collection.GetMembers(BindingFlags.Public | BindingFlags.Instance)
+        where member is FieldInfo
+            || JsonGetter.AutomaticFieldOf((member as PropertyInfo)?.GetMethod) is not null
+        where !IsOfNet(member.DeclaringType!) && !member.IsDefined(typeof(JsonIgnoreAttribute))
+            && member.Name != nameof(ICollection<>.IsReadOnly)
+        select member.Name;
 
     /// <summary>The contract of a type, or of the struct that it makes nullable.</summary>
     public static JsonTypeInfo ContractOf(Type type, JsonSerializerOptions options) =>
@@ -102,8 +122,10 @@ internal static class JsonTypes
     /// <summary>Whether a value can be created, regardless of its members and elements.</summary>
     public static bool CanCreate(JsonTypeInfo contract) => contract.Kind switch
     {
-        JsonTypeInfoKind.Object => contract.PolymorphismOptions is not null
-            || HasConstructor(contract) || SpareConstructorOf(contract) is not null,
+        JsonTypeInfoKind.Object => HasConstructor(contract)
+            || SpareConstructorOf(contract) is not null
+            || (contract.PolymorphismOptions is not null
+                && (contract.Type.IsAbstract || contract.Type.GetConstructors().Length == 0)),
         JsonTypeInfoKind.Enumerable => CanRead("[]", contract),
         JsonTypeInfoKind.Dictionary => CanRead("{}", contract),
         _ => true,
@@ -126,8 +148,8 @@ internal static class JsonTypes
     private static bool HasConstructor(JsonTypeInfo contract) => contract.CreateObject is not null
         || (!contract.Type.IsAbstract
             && contract.ConstructorAttributeProvider is ConstructorInfo constructor
-            && constructor.GetParameters().Length
-                == contract.Properties.Count(member => member.AssociatedParameter is not null));
+            && constructor.GetParameters().Length == contract.Properties.Count(
+                member => member.AssociatedParameter is { IsMemberInitializer: false }));
 
     private static bool CanRead(string json, JsonTypeInfo contract)
     {
@@ -139,6 +161,11 @@ internal static class JsonTypes
         catch (NotSupportedException)
         {
             return false;
+        }
+        catch (Exception e) when (e is not OutOfMemoryException)
+        {
+            // The type's own code may refuse an empty collection.
+            return true;
         }
     }
 }
