@@ -46,6 +46,13 @@ public sealed partial class GossipNode
         Options.RequireStore("Canceling a delayed message of the topic", topic);
         await HubTopics.WaitBrieflyAsync(topic, cancellationToken).ConfigureAwait(false);
         var name = await UseAsync(topic, cancellationToken).ConfigureAwait(false);
+        if (FindAttemptOutbox(name) is { } outbox
+            && outbox.TryCancel(topic, messageId, out var wasWaiting))
+        {
+            return wasWaiting ?? await DelayedMessages
+                .IsWaitingAsync(GetTopic(name), messageId, cancellationToken).ConfigureAwait(false);
+        }
+
         return await DelayedMessages.CancelAsync(GetTopic(name), messageId, cancellationToken)
             .ConfigureAwait(false);
     }

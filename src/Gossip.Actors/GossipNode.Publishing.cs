@@ -21,6 +21,12 @@ public sealed partial class GossipNode : IGossipPublisher
     {
         cancellationToken.ThrowIfCancellationRequested();
         var named = Resolve(topic);
+        if (FindAttemptOutbox(named.Name, options) is { } outbox
+            && TryAddToOutbox(outbox, topic, [message], options) is [var added])
+        {
+            return added;
+        }
+
         var batch = Writer.Write(named.Name, [message], options ?? PublishOptions.Default);
         if (!batch.FitsFastPath)
         {
@@ -47,7 +53,14 @@ public sealed partial class GossipNode : IGossipPublisher
         ArgumentNullException.ThrowIfNull(messages);
         cancellationToken.ThrowIfCancellationRequested();
         var named = Resolve(topic);
-        var batch = Writer.Write<T>(named.Name, [.. messages], options ?? PublishOptions.Default);
+        T[] all = [.. messages];
+        if (FindAttemptOutbox(named.Name, options) is { } outbox
+            && TryAddToOutbox(outbox, topic, all, options) is { } added)
+        {
+            return added;
+        }
+
+        var batch = Writer.Write<T>(named.Name, all, options ?? PublishOptions.Default);
         return await JoinAndPublishAsync(named, batch, cancellationToken).ConfigureAwait(false);
     }
 
@@ -61,8 +74,17 @@ public sealed partial class GossipNode : IGossipPublisher
         ArgumentNullException.ThrowIfNull(messages);
         cancellationToken.ThrowIfCancellationRequested();
         var named = Resolve(topic);
-        var batch = Writer.WriteEach(
-            named.Name, messages, PublishOptions.ForBatch(options), HandlerMessageIds.Current);
+        var shared = PublishOptions.ForBatch(options);
+        if (FindAttemptOutbox(named.Name, shared) is { } outbox)
+        {
+            messages = [.. messages.Select(m => m ?? throw new ArgumentNullException(nameof(m)))];
+            if (outbox.TryAdd(topic, messages.Select(m => (m, m.OptionsIn(shared)))) is { } added)
+            {
+                return added;
+            }
+        }
+
+        var batch = Writer.WriteEach(named.Name, messages, shared, HandlerMessageIds.Current);
         return await JoinAndPublishAsync(named, batch, cancellationToken).ConfigureAwait(false);
     }
 

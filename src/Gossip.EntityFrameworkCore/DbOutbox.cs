@@ -11,14 +11,13 @@ namespace Gossip.EntityFrameworkCore;
 /// <summary>What the contexts of one class share with their relay in one process.</summary>
 internal sealed class DbOutbox
 {
-    private readonly Type _context;
     private readonly IServiceProvider _services;
     private readonly TimeProvider? _time;
     private readonly Lazy<NodelessSerializer?> _nodeless;
 
     public DbOutbox(string name, Type context, DbOutboxOptions options, IServiceProvider services)
     {
-        _context = context;
+        ContextType = context;
         _services = services;
         Name = name;
         Options = options;
@@ -33,6 +32,8 @@ internal sealed class DbOutbox
     }
 
     public string Name { get; }
+
+    public Type ContextType { get; }
 
     public DbOutboxOptions Options { get; }
 
@@ -75,13 +76,16 @@ internal sealed class DbOutbox
     {
         ArgumentNullException.ThrowIfNull(db);
         RequireTables(db);
-        var options = db.GetService<IDbContextOptions>().FindExtension<CoreOptionsExtension>();
-        return options?.Interceptors?.OfType<CommitInterceptor>().FirstOrDefault()?.Outbox
+        return Find(db.GetService<IDbContextOptions>())
             ?? throw new InvalidOperationException(
                 $"This context has no outbox. Call services.AddGossipOutbox<{db.GetType().Name}>"
                 + "(), and get the context from those services. Its constructor must pass its "
                 + "DbContextOptions to the base class.");
     }
+
+    public static DbOutbox? Find(IDbContextOptions options) => options
+        .FindExtension<CoreOptionsExtension>()?.Interceptors?.OfType<CommitInterceptor>()
+        .FirstOrDefault()?.Outbox;
 
     /// <summary>Returns a service that is registered with the node.</summary>
     /// <exception cref="InvalidOperationException">There is no node.</exception>
@@ -111,7 +115,7 @@ internal sealed class DbOutbox
         var scope = _services.CreateAsyncScope();
         await using (scope.ConfigureAwait(false))
         {
-            var db = (DbContext)scope.ServiceProvider.GetRequiredService(_context);
+            var db = (DbContext)scope.ServiceProvider.GetRequiredService(ContextType);
             RequireTables(db);
             return await new SingleAttempt(db).ExecuteAsync(() => work(db)).ConfigureAwait(false);
         }

@@ -7,8 +7,6 @@ namespace Gossip.EntityFrameworkCore;
 /// <summary>Publishes and handles messages in the transactions of a context.</summary>
 public static class GossipDbContextExtensions
 {
-    private static readonly OutgoingMessage Empty = OutgoingMessage.Of(Array.Empty<byte>());
-
     /// <summary>
     /// Adds a message to the changes of the context. The next <c>SaveChanges</c> saves it, and it
     /// is published if and only if that transaction commits.
@@ -22,6 +20,9 @@ public static class GossipDbContextExtensions
     /// <exception cref="ArgumentException">
     /// The topic is not valid, or the options have a <c>Key</c> or an <c>AcksTimeout</c>.
     /// </exception>
+    /// <exception cref="InvalidOperationException">
+    /// The message lacks the key of an added entity, which the database has yet to generate.
+    /// </exception>
     /// <exception cref="GossipException">A publish would refuse the message.</exception>
     public static void Publish<T>(
         this DbContext db, string topic, T message, PublishOptions? options = null)
@@ -29,8 +30,8 @@ public static class GossipDbContextExtensions
         db, topic, OutgoingMessage.Of(message), options ?? new(), RowInstructions.None);
 
     /// <summary>
-    /// Cancels a delayed message of this outbox, if and only if the transaction of the next
-    /// <c>SaveChanges</c> commits. A message that is due by then may already be published.
+    /// Cancels a delayed message, whichever call has set it, if and only if the transaction of the
+    /// next <c>SaveChanges</c> commits. A message that is due by then may already be published.
     /// </summary>
     /// <param name="db">A context that was registered with <c>AddGossipOutbox</c>.</param>
     /// <param name="topic">The topic to which the message would be published.</param>
@@ -42,7 +43,7 @@ public static class GossipDbContextExtensions
     public static void CancelDelayed(this DbContext db, string topic, string key)
     {
         ArgumentNullException.ThrowIfNull(key);
-        OutboxWriter.Add(db, topic, Empty, new() { DelayKey = key }, new() { Cancels = true });
+        OutboxWriter.Cancel(db, topic, key);
     }
 
     /// <summary>
@@ -74,13 +75,15 @@ public static class GossipDbContextExtensions
     {
         LatestWrite.ValidateKey(key);
         OutboxWriter.Add(
-            db, topic, Empty, options ?? new(), new() { LatestKey = key, DeletesKey = true });
+            db, topic, OutboxWriter.Empty, options ?? new(),
+            new() { LatestKey = key, DeletesKey = true });
     }
 
     /// <summary>
     /// Handles a message unless this consumer has already done so. The changes of the context, the
-    /// messages that it publishes and a record of the message are committed in one transaction.
-    /// After a failure, the context tracks nothing, and the caller has to try again.
+    /// messages that the function publishes through it or through <see cref="IGossipPublisher"/>,
+    /// and a record of the message are committed in one transaction. After a failure, the context
+    /// tracks nothing, and the caller has to try again.
     /// </summary>
     /// <param name="db">A context without a transaction and without unsaved changes.</param>
     /// <param name="consumer">
@@ -105,8 +108,12 @@ public static class GossipDbContextExtensions
         ArgumentNullException.ThrowIfNull(message);
         ArgumentException.ThrowIfNullOrEmpty(message.IdempotencyKey);
         ArgumentNullException.ThrowIfNull(handle);
-        return new InboxTransaction(db, consumer, message.IdempotencyKey)
-            .RunAsync(handle, cancellationToken);
+        var inbox = new InboxTransaction(db, consumer, message.IdempotencyKey);
+        return db.ChangeTracker.HasChanges()
+            ? throw new InvalidOperationException(
+                "The context has unsaved changes, which a repeated message would make again. Make "
+                + "them in the function that you pass to HandleOnceAsync.")
+            : inbox.RunAsync(handle, cancellationToken);
     }
 
     /// <inheritdoc

@@ -12,8 +12,9 @@ public static class GossipInboxExtensions
 
     /// <summary>
     /// Lets each consumer group handle a message once. A handler's changes, the messages that it
-    /// publishes through the context and a record under the group's name are committed in one
-    /// transaction. A responder gets no record, and its changes are saved when it returns.
+    /// publishes and a record under the group's name are committed in one transaction. A responder
+    /// gets no record, and its changes are saved when it returns. The inbox runs inside all other
+    /// middleware.
     /// </summary>
     /// <typeparam name="TContext">A context that has <c>AddGossipOutbox</c>.</typeparam>
     /// <exception cref="InvalidOperationException">A handler already has an inbox.</exception>

@@ -1,8 +1,10 @@
 using Gossip.Actors.Hosting;
 using Gossip.Actors.Packages;
 using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.ChangeTracking.Internal;
 using Microsoft.EntityFrameworkCore.Update;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 
@@ -39,8 +41,12 @@ public static class GossipOutboxServiceExtensions
         services.AddSingleton(all => CreateRelay(all, OutboxIn(all)));
         services.AddSingleton<IHostedService>(all => new HostBridge(OutboxIn(all).Copies));
         services.AddSingleton<IOutboxBacklog>(all => new DueRows(OutboxIn(all)));
-        services.ConfigureDbContext<TContext>((all, context) => context
+        services.TryAddSingleton<IHandlerReview, UnsavedChanges>();
+        services.ConfigureDbContext<TContext>((all, context) => RestoringStrategies.AddTo(context)
             .AddInterceptors(OutboxIn(all).Commits)
+#pragma warning disable EF1001 // See the class.
+            .ReplaceService<ILocalViewListener, UnsavedChanges.Listener>()
+#pragma warning restore EF1001
             .ReplaceService<ICommandBatchPreparer, OutboxLastPreparer>());
         services.AddLogging().AddHealthChecks().Add(new HealthCheckRegistration(
             $"gossip-outbox-{name}", all => OutboxIn(all).Monitor, null, ["gossip"]));

@@ -217,25 +217,6 @@ public sealed class ApplicationRuleTests(PostgresServer server) : DatabaseTests(
         await AssertPublishedAsync(app, "text");
     }
 
-    [Fact]
-    public async Task A_row_in_the_database_of_a_tenant_is_reported()
-    {
-        await using var shop = await CreateShopAsync(Provider.Sqlite);
-        await using var tenant = await CreateShopAsync(Provider.Sqlite);
-        var app = await shop.StartAsync(FastPolling);
-        await app.SaveAsync("own");
-        await shop.WaitForRowsAsync(0);
-        await WaitForHealthAsync(app, "^Healthy");
-        await using var db = app.Open();
-        db.Database.SetConnectionString(tenant.Connection);
-
-        db.Publish("orders", "tenant");
-        await db.SaveChangesAsync();
-        db.Database.SetConnectionString(shop.Connection);
-
-        await WaitForHealthAsync(app, $"^Degraded.*saved messages to .*{tenant.PathOf("shop.db")}");
-    }
-
     private static async Task<Shop> CreateAsync<TModel>(
         Action<DbContextOptionsBuilder>? configure = null)
         where TModel : IModelCustomizer

@@ -1,3 +1,5 @@
+using Gossip.Actors.Packages;
+
 namespace Gossip.Actors.Hosting;
 
 /// <summary>The middleware of a hosted node, and the handlers that it can wrap.</summary>
@@ -20,7 +22,12 @@ internal sealed class MiddlewareRegistry
 
     /// <summary>Returns the middleware of a handler, beginning with the outermost.</summary>
     public Type[] Around(Type handler) =>
-        [.. from use in _uses where (use.Handler ?? handler) == handler select use.Middleware];
+    [
+        .. from use in _uses
+           where (use.Handler ?? handler) == handler
+           orderby use.Middleware.IsAssignableTo(typeof(IInnermostMiddleware))
+           select use.Middleware,
+    ];
 
     /// <summary>A mistaken class would leave a handler without its inbox, for example.</summary>
     public void ThrowIfHandlerIsUnknown()

@@ -17,6 +17,13 @@ internal static class OutboxBacklogs
         if (registered?.IsService(typeof(IOutboxBacklog)) != false)
         {
             node.Idle.AddOutbox(stop => FindDueAsync(node, services, stop));
+            node.DelayedMessages.ReadRows = async (topic, name, stop) =>
+            {
+                var found = await Task.WhenAll(services.GetServices<IOutboxBacklog>()
+                        .Select(outbox => outbox.ListTimersAsync(topic, name, stop)))
+                    .ConfigureAwait(false);
+                return [.. found.SelectMany(timers => timers)];
+            };
         }
     }
 
@@ -40,15 +47,6 @@ internal static class OutboxBacklogs
             .Select(due => new PendingWork(Resolve(node, due.Topic), due.Description));
     }
 
-    private static TopicName? Resolve(GossipNode node, string? topic)
-    {
-        try
-        {
-            return topic is null ? null : node.Resolve(topic).Name;
-        }
-        catch (Exception e) when (e is GossipException or ArgumentException)
-        {
-            return Unknown;
-        }
-    }
+    private static TopicName? Resolve(GossipNode node, string? topic) =>
+        topic is null ? null : OutboxTimers.NameOf(node, topic) ?? Unknown;
 }

@@ -1,3 +1,4 @@
+using Gossip.Actors.Packages;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Gossip.Actors.Hosting;
@@ -12,10 +13,12 @@ internal sealed class ScopedHandler<THandler>
     private readonly IServiceScopeFactory _scopes;
     private readonly ScopedPart<THandler> _handler = new(typeof(THandler));
     private readonly ScopedPart<IMessageMiddleware>[] _middleware;
+    private readonly IHandlerReview? _review;
 
-    private ScopedHandler(IServiceScopeFactory scopes, Type[] middleware)
+    private ScopedHandler(IServiceProvider services, Type[] middleware)
     {
-        _scopes = scopes;
+        _scopes = services.GetRequiredService<IServiceScopeFactory>();
+        _review = services.GetService<IHandlerReview>();
         _middleware = Array.ConvertAll(middleware, t => new ScopedPart<IMessageMiddleware>(t));
     }
 
@@ -26,19 +29,16 @@ internal sealed class ScopedHandler<THandler>
     public static async Task<ScopedHandler<THandler>> CreateAsync(
         IServiceProvider services, MiddlewareRegistry middleware)
     {
-        var scoped = new ScopedHandler<THandler>(
-            services.GetRequiredService<IServiceScopeFactory>(),
-            middleware.Around(typeof(THandler)));
+        var scoped = new ScopedHandler<THandler>(services, middleware.Around(typeof(THandler)));
         var scope = scoped._scopes.CreateAsyncScope();
         await using (scope.ConfigureAwait(false))
         {
-            var provider = scope.ServiceProvider;
             foreach (var part in scoped._middleware)
             {
-                await part.UseAsync(provider, _ => Task.CompletedTask).ConfigureAwait(false);
+                await part.CheckAsync(scope.ServiceProvider).ConfigureAwait(false);
             }
 
-            await scoped._handler.UseAsync(provider, _ => Task.CompletedTask).ConfigureAwait(false);
+            await scoped._handler.CheckAsync(scope.ServiceProvider).ConfigureAwait(false);
         }
 
         return scoped;
@@ -50,6 +50,7 @@ internal sealed class ScopedHandler<THandler>
         CancellationToken stop)
         where T : notnull
     {
+        var hasFailed = false;
         var scope = _scopes.CreateAsyncScope();
         await using (scope.ConfigureAwait(false))
         {
@@ -61,8 +62,29 @@ internal sealed class ScopedHandler<THandler>
                 Group = group,
                 CancellationToken = stop,
             };
-            await RunFromAsync(0, context).ConfigureAwait(false);
+            var run = _review?.RunAsync(context.Services, () => RunAllAsync(context));
+            await (run ?? RunFromAsync(0, context)).ConfigureAwait(false);
             return context.Reply;
+        }
+
+        async Task<bool> RunAllAsync(MessageContext context)
+        {
+            await RunFromAsync(0, context).ConfigureAwait(false);
+            return !hasFailed;
+        }
+
+        async Task RunInnerAsync(int step, MessageContext context)
+        {
+            try
+            {
+                hasFailed = false;
+                await RunFromAsync(step, context).ConfigureAwait(false);
+            }
+            catch
+            {
+                hasFailed = true;
+                throw;
+            }
         }
 
         Task RunFromAsync(int step, MessageContext context)
@@ -74,7 +96,7 @@ internal sealed class ScopedHandler<THandler>
 
             // The handler would not get the message of another context, but the inbox would.
             Task NextAsync(MessageContext passed) => passed == context
-                ? RunFromAsync(step + 1, context)
+                ? RunInnerAsync(step + 1, context)
                 : throw new InvalidOperationException(
                     "Middleware must pass on the context that it has received.");
         }

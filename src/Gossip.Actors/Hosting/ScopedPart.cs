@@ -1,3 +1,4 @@
+using Gossip.Actors.Packages;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Gossip.Actors.Hosting;
@@ -23,6 +24,30 @@ internal sealed class ScopedPart<T>(Type type)
             await DisposeAsync(registered is null ? part : null).ConfigureAwait(false);
         }
     }
+
+    /// <summary>
+    /// Creates the part, and throws if the registrations are at fault. Any other exception comes
+    /// from a constructor, which may need what middleware sets for a message, such as a tenant.
+    /// </summary>
+    public async Task CheckAsync(IServiceProvider scope)
+    {
+        try
+        {
+            await UseAsync(scope, _ => Task.CompletedTask).ConfigureAwait(false);
+        }
+        catch (Exception e)
+            when (!IsFromRegistrations(e) && !type.IsAssignableTo(typeof(IInnermostMiddleware)))
+        {
+            // If it fails for a message too, that attempt reports the exception.
+        }
+    }
+
+    /// <summary>The container has no exception type of its own.</summary>
+    private static bool IsFromRegistrations(Exception failure) =>
+        failure.TargetSite?.Module.Assembly is { } thrower
+        && (thrower == typeof(GossipNode).Assembly
+            || thrower.FullName!.StartsWith(
+                "Microsoft.Extensions.DependencyInjection", StringComparison.Ordinal));
 
     private static ValueTask DisposeAsync(object? part)
     {

@@ -1,10 +1,11 @@
 using Gossip.Actors;
+using Gossip.Actors.Packages;
 using Microsoft.EntityFrameworkCore;
 
 namespace Gossip.EntityFrameworkCore;
 
 /// <summary>Runs a handler in the transaction of the inbox, and saves its changes.</summary>
-internal sealed class InboxMiddleware<TContext> : IMessageMiddleware
+internal sealed class InboxMiddleware<TContext> : IInnermostMiddleware
     where TContext : DbContext
 {
     /// <summary>The types under which a handler can inject the context.</summary>
@@ -15,11 +16,12 @@ internal sealed class InboxMiddleware<TContext> : IMessageMiddleware
     ];
 
     private readonly TContext _db;
+    private readonly DbOutbox _outbox;
 
     /// <summary>The host's start creates one, and so fails if the context is not set up.</summary>
     public InboxMiddleware(TContext db, IServiceProvider services)
     {
-        _ = DbOutbox.Of(db);
+        _outbox = DbOutbox.Of(db);
         _db = db;
         if (Array.Find(Aliases, IsOtherInstance) is { } alias)
         {
@@ -37,26 +39,38 @@ internal sealed class InboxMiddleware<TContext> : IMessageMiddleware
     public async Task InvokeAsync(MessageContext context, MessageDelegate next)
     {
         var stop = context.CancellationToken;
-        if (context.Group is { } group)
-        {
-            await _db.HandleOnceAsync(group, context.Message, () => next(context), stop)
-                .ConfigureAwait(false);
-            return;
-        }
-
-        // A request is started at most once, so it needs no record. Most only read, and must not
-        // wait for the lock of a transaction.
+        using var before = TrackerSnapshot.Take(_db);
         try
         {
-            await next(context).ConfigureAwait(false);
-            await _db.SaveChangesAsync(stop).ConfigureAwait(false);
+            if (context.Group is not { } group)
+            {
+                await RespondAsync(() => next(context), stop).ConfigureAwait(false);
+            }
+            else if (!await new InboxTransaction(_db, group, context.Message.IdempotencyKey)
+                .RunAsync(() => next(context), stop).ConfigureAwait(false) && before.HasChanges)
+            {
+                // The run that has recorded the message has saved the changes of outer middleware.
+                _db.ChangeTracker.Clear();
+            }
         }
         catch (Exception)
         {
-            // Outer middleware may try again, and must not save what this attempt has added.
-            _db.ChangeTracker.Clear();
+            // Outer middleware may try again or save, and must find only its own changes.
+            before.Restore();
             throw;
         }
+    }
+
+    /// <summary>
+    /// A request is started at most once, so it needs no record. Most only read, and must not wait
+    /// for the lock of a transaction.
+    /// </summary>
+    private async Task RespondAsync(Func<Task> respond, CancellationToken stop)
+    {
+        using var published = InboxPublishes.Begin(_db, _outbox, hasTransaction: false);
+        await respond().ConfigureAwait(false);
+        await published.SaveAllAsync(stop).ConfigureAwait(false);
+        await published.FinishAsync(stop).ConfigureAwait(false);
     }
 
     private static IEnumerable<Type> BaseTypesOf(Type type) =>

@@ -6,26 +6,19 @@ namespace Gossip.EntityFrameworkCore;
 /// <summary>Commits the record of a message together with the changes of its handler.</summary>
 internal sealed class InboxTransaction(DbContext db, string consumer, string key)
 {
-    private readonly DbOutbox _outbox = DbOutbox.Of(db);
+    // A nested call would take the outer call's record for a repeat, and skip the work.
+    private readonly DbOutbox _outbox = db.Database.CurrentTransaction is null
+        ? DbOutbox.Of(db)
+        : throw new InvalidOperationException(
+            "The context already has a transaction, but the inbox needs its own. If UseInbox "
+            + "wraps this handler, remove the handler's call of HandleOnceAsync.");
+
     private bool _hasInserted;
 
-    public Task<bool> RunAsync(Func<Task> handle, CancellationToken stop)
-    {
-        // A nested call would take the outer call's record for a repeat, and skip the work.
-        if (db.Database.CurrentTransaction is not null)
-        {
-            throw new InvalidOperationException(
-                "The context already has a transaction, but the inbox needs its own. If UseInbox "
-                + "wraps this handler, remove the handler's call of HandleOnceAsync.");
-        }
-
-        return db.ChangeTracker.HasChanges()
-            ? throw new InvalidOperationException(
-                "The context has unsaved changes, which a repeated message would make again. Make "
-                + "them in the function that you pass to HandleOnceAsync, or register the "
-                + "middleware that makes them after UseInbox.")
-            : new SingleAttempt(db).ExecuteAsync(() => HandleUnlessRecordedAsync(handle, stop));
-    }
+    /// <summary>Returns false for a repeat. The context's unsaved changes join the transaction.
+    /// </summary>
+    public Task<bool> RunAsync(Func<Task> handle, CancellationToken stop) =>
+        new SingleAttempt(db).ExecuteAsync(() => HandleUnlessRecordedAsync(handle, stop));
 
     private async Task<bool> HandleUnlessRecordedAsync(Func<Task> handle, CancellationToken stop)
     {
@@ -59,6 +52,7 @@ internal sealed class InboxTransaction(DbContext db, string consumer, string key
     private async Task CommitAsync(Func<Task> handle, CancellationToken stop)
     {
         var handledAt = await ChooseTimeAsync(stop).ConfigureAwait(false);
+        using var published = InboxPublishes.Begin(db, _outbox, hasTransaction: true);
         var transaction = await db.Database.BeginTransactionAsync(stop).ConfigureAwait(false);
         await using (transaction.ConfigureAwait(false))
         {
@@ -73,16 +67,18 @@ internal sealed class InboxTransaction(DbContext db, string consumer, string key
             _hasInserted = true;
 
             await handle().ConfigureAwait(false);
-            if (db.ChangeTracker.HasChanges())
+            if (!published.IsEmpty || db.ChangeTracker.HasChanges())
             {
                 // After a rollback, a server would commit these changes by themselves.
                 await ConfirmAsync(record, stop).ConfigureAwait(false);
             }
 
-            await db.SaveChangesAsync(stop).ConfigureAwait(false);
+            await published.SaveAllAsync(stop).ConfigureAwait(false);
             await ConfirmAsync(record, stop).ConfigureAwait(false);
             await transaction.CommitAsync(stop).ConfigureAwait(false);
         }
+
+        await published.FinishAsync(stop).ConfigureAwait(false);
     }
 
     /// <summary>

@@ -1,12 +1,11 @@
-using System.Collections.Concurrent;
 using System.Data.Common;
 using Microsoft.EntityFrameworkCore;
 
 namespace Gossip.EntityFrameworkCore;
 
 /// <summary>
-/// Notices rows that are saved where this process's relay does not look, as with a database or a
-/// schema for each tenant. Thread-safe.
+/// Refuses rows that would be saved where this process's relay does not look, as with a database or
+/// a schema for each tenant. Thread-safe.
 /// </summary>
 internal sealed class DatabaseWatch
 {
@@ -18,27 +17,34 @@ internal sealed class DatabaseWatch
         "database", "db", "initial catalog", "search path", "searchpath", "options",
     ];
 
-    private readonly ConcurrentDictionary<string, bool> _saved = new();
     private volatile Place? _last;
     private volatile string? _relayed;
 
-    /// <summary>The table that the relay reads; null until it has read it.</summary>
-    public string? Relayed => _relayed;
+    /// <summary>Tells this outbox from others; null until the relay has read its table.</summary>
+    public string? Identity { get; private set; }
 
-    /// <summary>Some of the other tables to which this process has saved rows.</summary>
-    public IEnumerable<string> Others => Relayed is { } own ? _saved.Keys.Except([own]) : [];
-
-    public void NoteSave(DbContext db)
-    {
-        if (Describe(db) is { } place && !_saved.ContainsKey(place)
-            && _saved.Count <= OutboxBacklog.NamedMax)
-        {
-            _saved[place] = true;
-        }
-    }
+    /// <summary>Returns why the context's rows must not be saved, or null.</summary>
+    /// <remarks>Its connection must be open, because an interceptor can choose the database.
+    /// </remarks>
+    public InvalidOperationException? FindRefusal(DbContext db) =>
+        _relayed is { } own && Describe(db) is { } place && place != own
+        && TrackedRows.HasUnsaved(db)
+            ? new(
+                $"Messages that are saved to {place} would never be published, because the relay "
+                + $"reads only {own}. Nothing was saved. Keep all messages in one database, or "
+                + "publish them through IGossipPublisher, outside the inbox.")
+            : null;
 
     /// <summary>Call it after a query, because an interceptor can choose the database.</summary>
-    public void NoteRelay(DbContext db) => _relayed = Describe(db);
+    public void NoteRelay(DbContext db)
+    {
+        _relayed = Describe(db);
+
+        // The same path names another file on each machine.
+        Identity = Providers.HasOneWriter(db)
+            ? $"{_relayed} {Environment.MachineName} {Environment.CurrentDirectory}"
+            : $"{_relayed}";
+    }
 
     private string? Describe(DbContext db)
     {

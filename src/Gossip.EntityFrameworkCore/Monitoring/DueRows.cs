@@ -1,9 +1,11 @@
 using System.Data.Common;
 using Gossip.Actors.Packages;
+using Gossip.Actors.Protocol;
+using Microsoft.EntityFrameworkCore;
 
 namespace Gossip.EntityFrameworkCore;
 
-/// <summary>Tells a caller that waits for an idle node which rows are still unpublished.</summary>
+/// <summary>Tells the node which rows are still unpublished, and which are timers.</summary>
 internal sealed class DueRows(DbOutbox outbox) : IOutboxBacklog
 {
     public async Task<IEnumerable<(string? Topic, string Description)>> FindDueAsync(
@@ -37,5 +39,48 @@ internal sealed class DueRows(DbOutbox outbox) : IOutboxBacklog
             (string?)topic.Name,
             $"{subject} has unpublished rows for topic '{topic.Name}' "
             + $"({topic.Waiting - topic.Unacknowledged}).{(topic.Failing > 0 ? failures : "")}"));
+    }
+
+    public async Task<OutboxTimer[]> ListTimersAsync(
+        TopicName topic, string? name, CancellationToken stop)
+    {
+        if (outbox.Monitor.Refusal is not null || outbox.Databases.Identity is null)
+        {
+            return [];
+        }
+
+        // The caller's tenant or transaction must not decide what the query sees.
+        Task<OutboxTimer[]> reading;
+        using (ExecutionContext.SuppressFlow())
+        {
+            reading = Task.Run(() => outbox.UseContextAsync(ReadAsync), stop);
+        }
+
+        try
+        {
+            return await reading.ConfigureAwait(false);
+        }
+        catch (DbException) when (name is not null)
+        {
+            // A cancellation works without the row, and needs it only to report that it has waited.
+            return [];
+        }
+
+        async Task<OutboxTimer[]> ReadAsync(DbContext db)
+        {
+            // A public topic has one spelling, but an owned one has several.
+            var spellings = topic.IsPublic
+                ? [topic.Value]
+                : await db.Rows<OutboxMessage>().Select(row => row.Topic).Distinct()
+                    .ToListAsync(stop).ConfigureAwait(false);
+            List<OutboxTimer> timers = [];
+            foreach (var text in spellings.Where(t => OutboxTimers.NameOf(outbox.Node, t) == topic))
+            {
+                timers.AddRange(await new DelayedRows(outbox, text).ListAsync(db, name, stop)
+                    .ConfigureAwait(false));
+            }
+
+            return [.. timers];
+        }
     }
 }

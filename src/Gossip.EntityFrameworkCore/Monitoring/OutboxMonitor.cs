@@ -117,15 +117,6 @@ internal sealed class OutboxMonitor(DbOutbox outbox) : IHealthCheck
                 "It publishes nothing until you have fixed this and restarted the application.");
         }
 
-        if (outbox.Databases.Others.ToList() is [_, ..] others)
-        {
-            yield return Describe(
-                OutboxProblemCodes.OtherDatabase,
-                $"has saved messages to {string.Join(" and ", others)}, but its relay reads only "
-                + $"{outbox.Databases.Relayed}.",
-                "Keep all messages in one database, or run a process with a relay for each.");
-        }
-
         if (_backlog.Failures is { Count: > 0 } rows)
         {
             yield return Describe(

@@ -5,7 +5,6 @@ internal static class OutboxProblemCodes
 {
     public const string RowFailed = "outbox-row-failed";
     public const string Unsupported = "outbox-unsupported";
-    public const string OtherDatabase = "outbox-other-database";
     public const string Clock = "outbox-clock";
     public const string Stuck = "outbox-stuck";
     public const string InboxCleanupFailed = "inbox-cleanup-failed";

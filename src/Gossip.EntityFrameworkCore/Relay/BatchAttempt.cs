@@ -57,7 +57,7 @@ internal sealed class BatchAttempt(
 
         try
         {
-            var contents = rows.ConvertAll(row => RowContent.Parse(row.Headers));
+            var contents = rows.ConvertAll(row => RowVersions.Strip(RowContent.Parse(row.Headers)));
             List<LatestWrite> writes = [.. contents.Zip(rows, (c, row) => c.ToWrite(row.Data))];
             var options = ChooseOptions(rows, contents);
             var receipts = await WriteAsync(rows, writes, options, stop).ConfigureAwait(false);

@@ -92,6 +92,7 @@ internal sealed class CopyCheck(DbOutbox outbox, HostBuilderContext? host) : IHo
         {
             // The table has a row for each topic, and providers differ in how they match a prefix.
             var rows = await db.Rows<OutboxTopic>().ToListAsync().ConfigureAwait(false);
+            outbox.Databases.NoteRelay(db);
             var records = rows.Where(row => row.Topic.StartsWith(Mark, StringComparison.Ordinal))
                 .Select(row => (Name: row.Topic[Mark.Length..], row.OrderToken)).ToList();
             var (name, signs, clears, keeps) =

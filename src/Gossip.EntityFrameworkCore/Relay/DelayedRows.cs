@@ -1,16 +1,98 @@
+using Gossip.Actors.Packages;
 using Microsoft.EntityFrameworkCore;
 
 namespace Gossip.EntityFrameworkCore;
 
-/// <summary>Applies the rows of one topic that replace or cancel delayed ones.</summary>
+/// <summary>Applies the rows and the node's writes that replace or cancel timers of one topic.
+/// </summary>
 /// <remarks>
 /// Transactions only insert such rows, so they never wait for each other. Of the rows with one
 /// name, the highest id wins, which a relay that has lost its lease would also decide.
 /// </remarks>
 internal sealed class DelayedRows(DbOutbox outbox, string topic)
 {
+    /// <summary>Bounds the size of a statement.</summary>
+    private const int NamesMax = 1000;
+
+    private TimerSweep _sweep = new();
+
+    private string Identity => outbox.Databases.Identity ?? "";
+
     /// <summary>Returns the rows of a batch that are to be published now.</summary>
     public async Task<List<OutboxMessage>> ResolveAsync(
+        DbContext db, List<OutboxMessage> batch, CancellationToken stop)
+    {
+        await RowVersions.SupersedeAsync(outbox, topic, batch.Where(r => r.NotBefore == 0), stop)
+            .ConfigureAwait(false);
+        var rest = await ResolveRivalsAsync(db, batch, stop).ConfigureAwait(false);
+        var timers = rest.Where(row => row.NotBefore > 0 && !PublishedMark.IsOn(row))
+            .Where(row => row.Failures == 0 || RowVersions.IsStamped(row.Headers))
+            .Select(row => new Rival(row.Id, row.MessageId, true, row.Headers));
+        var gone = await DeleteOverriddenAsync(db, [.. timers], stop).ConfigureAwait(false);
+        return gone.Count == 0 ? rest : rest.FindAll(row => !gone.Contains(row.Id));
+    }
+
+    /// <summary>
+    /// Deletes the rows that have been canceled or replaced elsewhere since the last call. That
+    /// cannot wait until they are due, because the node forgets deletions.
+    /// </summary>
+    public async Task SweepAsync(DbContext db, CancellationToken stop)
+    {
+        // After a failure, the next call begins again with all names.
+        (var sweep, _sweep) = (_sweep, new());
+        var written = await OutboxTimers.ListWrittenAsync(outbox.Node, topic, Identity, sweep, stop)
+            .ConfigureAwait(false);
+        foreach (var names in written.Chunk(NamesMax))
+        {
+            var rivals = await ReadRivalsAsync(db, [.. names], stop).ConfigureAwait(false);
+            await DeleteOverriddenAsync(db, rivals.FindAll(rival => rival.IsWaiting), stop)
+                .ConfigureAwait(false);
+        }
+
+        _sweep = sweep;
+    }
+
+    /// <summary>Returns the newest row of each name, or only that of one.</summary>
+    public async Task<IEnumerable<OutboxTimer>> ListAsync(
+        DbContext db, string? name, CancellationToken stop)
+    {
+        var all = db.Rows<OutboxMessage>().Where(row => row.Topic == topic);
+        var rows = await (name is null ? all : all.Where(row => row.MessageId == name))
+            .Where(row => row.Failures > 0 || row.LastError == null)
+            .Select(r => new { r.Id, r.MessageId, r.NotBefore, r.DueAt, r.Headers, r.Data.Length })
+            .ToListAsync(stop).ConfigureAwait(false);
+        return from row in rows
+               let content = RowVersions.TryParse(row.Headers)
+               where content is not null && (name ?? row.MessageId) == row.MessageId
+               where content.Instructions.Replaces || row.NotBefore == row.DueAt
+               orderby row.Id descending
+               group new OutboxTimer(
+                   Identity, row.MessageId, RowVersions.Of(content),
+                   content.Instructions.Cancels
+                       ? null
+                       : DateTimeOffset.FromUnixTimeMilliseconds(row.DueAt),
+                   content.Headers.GetValueOrDefault("subject"), row.Length)
+                   by row.MessageId into named
+               select named.First();
+    }
+
+    private async Task<HashSet<long>> DeleteOverriddenAsync(
+        DbContext db, List<Rival> rows, CancellationToken stop)
+    {
+        if (rows.Count == 0)
+        {
+            return [];
+        }
+
+        var isOverridden = await OutboxTimers.ReadOverridesAsync(outbox.Node, topic, Identity, stop)
+            .ConfigureAwait(false);
+        var ids = rows.Where(row => isOverridden(row.Name, row.Version)).Select(row => row.Id)
+            .ToHashSet();
+        await db.DeleteMessagesAsync([.. ids], stop).ConfigureAwait(false);
+        return ids;
+    }
+
+    private async Task<List<OutboxMessage>> ResolveRivalsAsync(
         DbContext db, List<OutboxMessage> batch, CancellationToken stop)
     {
         var replacing = batch.FindAll(row => RowContent.InstructionsIn(row.Headers).Replaces);
@@ -19,7 +101,8 @@ internal sealed class DelayedRows(DbOutbox outbox, string topic)
             return batch;
         }
 
-        var rivals = await ReadRivalsAsync(db, replacing, stop).ConfigureAwait(false);
+        var names = replacing.Select(row => row.MessageId).Distinct().ToList();
+        var rivals = await ReadRivalsAsync(db, names, stop).ConfigureAwait(false);
         var obsolete = rivals.GroupBy(rival => rival.Name).SelectMany(FindObsolete).ToHashSet();
         await db.DeleteMessagesAsync([.. obsolete], stop).ConfigureAwait(false);
 
@@ -53,9 +136,8 @@ internal sealed class DelayedRows(DbOutbox outbox, string topic)
     }
 
     private async Task<List<Rival>> ReadRivalsAsync(
-        DbContext db, List<OutboxMessage> replacing, CancellationToken stop)
+        DbContext db, List<string> names, CancellationToken stop)
     {
-        var names = replacing.Select(row => row.MessageId).Distinct().ToList();
         var all = db.Rows<OutboxMessage>().Where(row => row.Topic == topic);
         var named = Providers.HasListParameters(db)
             ? all.Where(row => EF.Parameter(names).Contains(row.MessageId))
@@ -69,10 +151,15 @@ internal sealed class DelayedRows(DbOutbox outbox, string topic)
             .. from row in rows
                where row.Topic == topic
                let isWaiting = row is { NotBefore: > 0, Failures: 0, LastError: null }
-               select new Rival(
-                   row.Id, row.MessageId, isWaiting, RowContent.InstructionsIn(row.Headers)),
+               select new Rival(row.Id, row.MessageId, isWaiting, row.Headers),
         ];
     }
 
-    private sealed record Rival(long Id, string Name, bool IsWaiting, RowInstructions Instructions);
+    private sealed record Rival(long Id, string Name, bool IsWaiting, string Headers)
+    {
+        public RowInstructions Instructions { get; } = RowContent.InstructionsIn(Headers);
+
+        public long? Version =>
+            RowVersions.TryParse(Headers) is { } content ? RowVersions.Of(content) : null;
+    }
 }

@@ -33,6 +33,7 @@ internal sealed class RelayService(
     private readonly SemaphoreSlim _recordings = new(ConcurrentBatchesMax);
     private readonly Lock _gate = new();
     private readonly Dictionary<string, TopicRelay> _relays = [];
+    private readonly Dictionary<string, DelayedRows> _timers = [];
     private readonly List<Task> _running = [];
     private int _checks;
     private int _refusedChecks;
@@ -205,6 +206,12 @@ internal sealed class RelayService(
         {
             await new TopicRows(outbox, topic.Name).CorrectRetriesAsync(db, topic.LastRetryAt, stop)
                 .ConfigureAwait(false);
+        }
+
+        foreach (var topic in backlog.Topics.Where(topic => topic.Delayed > 0))
+        {
+            _timers.TryAdd(topic.Name, new(outbox, topic.Name));
+            await _timers[topic.Name].SweepAsync(db, stop).ConfigureAwait(false);
         }
 
         return backlog;

@@ -1,5 +1,5 @@
+using System.Data;
 using System.Data.Common;
-using System.Runtime.CompilerServices;
 using System.Threading.Channels;
 using System.Transactions;
 using Microsoft.EntityFrameworkCore;
@@ -8,25 +8,20 @@ using Microsoft.EntityFrameworkCore.Diagnostics;
 namespace Gossip.EntityFrameworkCore;
 
 /// <summary>
-/// Follows the saves of a context that has published, and tells the relay which topics have new
-/// rows. That is only a hint: a needless one costs a query, and the next poll makes up for a
-/// missing one.
+/// Follows the saves and commits of contexts, and tells the relay which topics have new rows. That
+/// is only a hint: a needless one costs a query, and the next poll makes up for a missing one.
 /// </summary>
 internal sealed class CommitInterceptor(DbOutbox outbox)
-    : SaveChangesInterceptor, IDbTransactionInterceptor
+    : SaveChangesInterceptor, IDbTransactionInterceptor, IDbConnectionInterceptor
 {
     /// <summary>Bounds the memory of a program that saves without starting its host.</summary>
     private const int HintsMax = 4096;
 
-    private readonly ConditionalWeakTable<DbContext, HashSet<string>> _uncommitted = [];
     private readonly Channel<string> _committed = Channel.CreateBounded<string>(HintsMax);
 
     public DbOutbox Outbox => outbox;
 
     public ChannelReader<string> Topics => _committed.Reader;
-
-    public void WakeAfterCommit(DbContext db, string topic) =>
-        _uncommitted.GetOrCreateValue(db).Add(topic);
 
     public void Wake(params string[] topics)
     {
@@ -36,15 +31,28 @@ internal sealed class CommitInterceptor(DbOutbox outbox)
         }
     }
 
-    /// <summary>An application can accept the changes of a save some time after it.</summary>
     public override InterceptionResult<int> SavingChanges(
         DbContextEventData eventData, InterceptionResult<int> result)
     {
-        if (eventData.Context is { } db && HasPublished(db))
+        if (eventData.Context is not { } db)
         {
-            TrackedRows.DetachSaved(db);
+            return result;
         }
 
+        ContextState.Find(db)?.Publishes?.PrepareSave();
+        if (ContextState.Find(db) is { Topics.Count: > 0 })
+        {
+            // An application can accept the changes of a save some time after it.
+            TrackedRows.DetachSaved(db);
+            if (db.Database.IsRelational()
+                && db.Database.GetDbConnection().State == ConnectionState.Open
+                && outbox.Databases.FindRefusal(db) is { } refusal)
+            {
+                throw refusal;
+            }
+        }
+
+        UnsavedChanges.NoteSaving(db);
         return result;
     }
 
@@ -54,28 +62,40 @@ internal sealed class CommitInterceptor(DbOutbox outbox)
 
     public override int SavedChanges(SaveChangesCompletedEventData eventData, int result)
     {
-        if (eventData.Context is not { } db || !HasPublished(db))
+        if (eventData.Context is not { } db || ContextState.Find(db) is not { } state)
         {
             return result;
         }
 
-        TrackedRows.DetachSaved(db);
-        outbox.Databases.NoteSave(db);
+        state.Publishes?.NoteSaved();
+        state.Tried?.RemoveWhere(
+            entry => entry.State is EntityState.Unchanged or EntityState.Detached);
+        if (state.Topics.Count > 0)
+        {
+            TrackedRows.DetachSaved(db);
+        }
+
         if (db.Database.CurrentTransaction is not null)
         {
             return result;
         }
 
-        var topics = RemoveTopics(db);
-        if (Transaction.Current is { } ambient)
+        if (Transaction.Current is not { } ambient)
         {
-            ambient.TransactionCompleted += (_, _) => Wake(topics);
-        }
-        else
-        {
-            Wake(topics);
+            NoteCommit(state);
+            return result;
         }
 
+        // The context may serve another caller by the time that the transaction ends.
+        var (topics, snapshots) = (state.RemoveTopics(), state.Snapshots.ToArray());
+        ambient.TransactionCompleted += (_, ended) =>
+        {
+            Wake(topics);
+            if (ended.Transaction?.TransactionInformation.Status == TransactionStatus.Committed)
+            {
+                Array.ForEach(snapshots, snapshot => snapshot.Retake());
+            }
+        };
         return result;
     }
 
@@ -83,9 +103,13 @@ internal sealed class CommitInterceptor(DbOutbox outbox)
         SaveChangesCompletedEventData eventData, int result,
         CancellationToken cancellationToken = default) => new(SavedChanges(eventData, result));
 
-    public void TransactionCommitted(
-        DbTransaction transaction, TransactionEndEventData eventData) =>
-        Wake(RemoveTopics(eventData.Context));
+    public void TransactionCommitted(DbTransaction transaction, TransactionEndEventData eventData)
+    {
+        if (ContextState.Find(eventData.Context) is { } state)
+        {
+            NoteCommit(state);
+        }
+    }
 
     public Task TransactionCommittedAsync(
         DbTransaction transaction, TransactionEndEventData eventData,
@@ -95,18 +119,39 @@ internal sealed class CommitInterceptor(DbOutbox outbox)
         return Task.CompletedTask;
     }
 
-    private string[] RemoveTopics(DbContext? db)
-    {
-        if (db is null || !_uncommitted.TryGetValue(db, out var topics))
-        {
-            return [];
-        }
+    public void RolledBackToSavepoint(DbTransaction transaction, TransactionEventData eventData) =>
+        ContextState.Find(eventData.Context)?.Publishes?.NoteRollback();
 
-        string[] removed = [.. topics];
-        topics.Clear();
-        return removed;
+    public Task RolledBackToSavepointAsync(
+        DbTransaction transaction, TransactionEventData eventData,
+        CancellationToken cancellationToken = default)
+    {
+        RolledBackToSavepoint(transaction, eventData);
+        return Task.CompletedTask;
     }
 
-    private bool HasPublished(DbContext db) =>
-        _uncommitted.TryGetValue(db, out var topics) && topics.Count > 0;
+    public void ConnectionOpened(DbConnection connection, ConnectionEndEventData eventData)
+    {
+        if (eventData.Context is { } db && ContextState.Find(db) is { Topics.Count: > 0 }
+            && outbox.Databases.FindRefusal(db) is { } refusal)
+        {
+            // After an exception here, EF Core takes the connection for one that it did not open.
+            connection.Close();
+            throw refusal;
+        }
+    }
+
+    public Task ConnectionOpenedAsync(
+        DbConnection connection, ConnectionEndEventData eventData,
+        CancellationToken cancellationToken = default)
+    {
+        ConnectionOpened(connection, eventData);
+        return Task.CompletedTask;
+    }
+
+    private void NoteCommit(ContextState state)
+    {
+        Wake(state.RemoveTopics());
+        state.Snapshots.ForEach(snapshot => snapshot.Retake());
+    }
 }

@@ -10,27 +10,48 @@ namespace Gossip.EntityFrameworkCore;
 /// <summary>Validates a message and adds its row to a context.</summary>
 internal static class OutboxWriter
 {
+    public static readonly OutgoingMessage Empty = OutgoingMessage.Of(Array.Empty<byte>());
+    public static readonly RowInstructions Cancellation = new() { Cancels = true };
+
     private static long _calls;
 
     public static void Add(
         DbContext db, string topic, OutgoingMessage message, PublishOptions options,
         RowInstructions instructions)
     {
-        var outbox = DbOutbox.Of(db);
+        var row = Prepare(db, DbOutbox.Of(db), topic, message, options, instructions);
+        Track(db, row);
+    }
+
+    public static void Cancel(DbContext db, string topic, string name) =>
+        Add(db, topic, Empty, new() { DelayKey = name }, Cancellation);
+
+    /// <summary>Returns the row of a valid message, which the context does not track yet.</summary>
+    public static OutboxMessage Prepare(
+        DbContext db, DbOutbox outbox, string topic, OutgoingMessage message,
+        PublishOptions options, RowInstructions instructions)
+    {
         RefuseUnsupported(options);
         if (outbox.Monitor.Refusal is { CorruptsRows: true } refusal)
         {
             throw new InvalidOperationException($"The outbox {refusal.Message}");
         }
 
-        if (options.DelayKey is { } key)
+        if (options.DelayKey is not null || options.Delay > TimeSpan.Zero)
         {
-            // This only validates the key, which the row keeps apart from the headers.
-            outbox.Serialize(topic, OutgoingMessage.Of("") with { DelayKey = key });
-            instructions = instructions with { Replaces = true };
+            // This only validates the key and the delay, which are not in the row's headers.
+            outbox.Serialize(
+                topic, Empty with { DelayKey = options.DelayKey, Delay = options.Delay });
+            instructions = instructions with { Replaces = options.DelayKey is not null };
         }
 
         var row = CreateRow(outbox, topic, message, options, instructions);
+        PendingKeys.ThrowIfMissingIn(row.Data, db);
+        return row;
+    }
+
+    public static void Track(DbContext db, OutboxMessage row)
+    {
         TrackedRows.DetachFormerAttempt(db, row);
         var entry = db.Add(row);
         if (db.Database.IsRelational() && !entry.Property(added => added.Id).IsTemporary)
@@ -42,7 +63,7 @@ internal static class OutboxWriter
                 + "generated values: call AddGossipTables after your own rules for keys.");
         }
 
-        outbox.Commits.WakeAfterCommit(db, topic);
+        ContextState.Of(db).Topics.Add(row.Topic);
     }
 
     private static OutboxMessage CreateRow(
@@ -60,8 +81,9 @@ internal static class OutboxWriter
             Subject = options.Subject,
             Headers = options.Headers,
             TimeToLive = Extend(options.TimeToLive, delay),
+            DelayKey = null,
 
-            // The node warns of a delay that is not meant as none.
+            // The node refuses a delay that is not meant as none.
             Delay = isDelayed ? null : options.Delay,
         };
         var serialized = instructions.Cancels
@@ -71,10 +93,12 @@ internal static class OutboxWriter
         // A delayed row has no order with ordinary ones, so its failure must not hold them up.
         var orderKey = instructions.LatestKey ?? options.DelayKey ?? serialized.PartitionKey;
         var isApart = isDelayed || instructions.Replaces;
+        var name = options.DelayKey ?? id;
+        var content = new RowContent(serialized.Headers, instructions);
         return new()
         {
             Topic = topic,
-            MessageId = options.DelayKey ?? id,
+            MessageId = name,
             HasRandomId = (options.DelayKey ?? options.MessageId) is null,
             KeyHash = orderKey is null || instructions.Cancels
                 ? null
@@ -84,7 +108,8 @@ internal static class OutboxWriter
 
             // The relay must see a replacement before the row that it replaces is due.
             NotBefore = isDelayed && !instructions.Replaces ? dueAt : 0,
-            Headers = new RowContent(serialized.Headers, instructions).ToJson(),
+            Headers = (isApart ? RowVersions.Stamp(content, outbox, topic, name) : content)
+                .ToJson(),
             Data = serialized.Data.ToArray(),
             CallNumber = Interlocked.Increment(ref _calls),
             AddedIn = StrategyAttempt.Current,

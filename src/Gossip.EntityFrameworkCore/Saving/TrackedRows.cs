@@ -8,7 +8,7 @@ internal static class TrackedRows
 {
     /// <summary>These headers differ between two calls that publish the same message.</summary>
     private static readonly string[] HeadersOfCall =
-        ["message-id", "gossip-expires", "traceparent", "tracestate"];
+        ["message-id", "gossip-expires", "traceparent", "tracestate", RowVersions.Header];
 
     /// <summary>After a rollback, SQLite gives the id of a saved row to the next one.</summary>
     public static void DetachSaved(DbContext db)
@@ -17,9 +17,13 @@ internal static class TrackedRows
         saved.ForEach(entry => entry.State = EntityState.Detached);
     }
 
+    public static bool HasUnsaved(DbContext db) =>
+        ListOwn(db).Exists(entry => entry.State == EntityState.Added);
+
     /// <summary>
     /// Removes the unsaved row that a failed attempt of an execution strategy has added for the
-    /// same message. Other rows stay, because the repeated block may not publish them again.
+    /// same message. This matters for a strategy that is not the context's own, because
+    /// <see cref="RestoringStrategies"/> cannot see where its block begins.
     /// </summary>
     public static void DetachFormerAttempt(DbContext db, OutboxMessage row)
     {

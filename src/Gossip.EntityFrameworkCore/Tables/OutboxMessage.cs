@@ -57,4 +57,6 @@ public class OutboxMessage : ImmutableRow
     /// <summary>The attempt of an execution strategy that has added the row. It is not stored.
     /// </summary>
     internal StrategyAttempt? AddedIn { get; init; }
+
+    internal OutboxMessage Copy() => (OutboxMessage)MemberwiseClone();
 }

@@ -384,7 +384,8 @@ public sealed class DelayedMessageTests : IAsyncLifetime, IDisposable
         var now = DateTimeOffset.UnixEpoch;
         var fired = new Schedule(new("s1", default) { Version = 1000 });
 
-        Assert.True(Schedule.VersionAfter(fired.Version, now) > fired.CreateDeletion().Version);
+        var next = Schedule.VersionAfter(fired.Version, LatestWrite.VersionAt(now));
+        Assert.True(next > fired.CreateDeletion().Version);
     }
 
     [Fact]
@@ -396,14 +397,29 @@ public sealed class DelayedMessageTests : IAsyncLifetime, IDisposable
         await WaitForSchedulesAsync(node, 0);
 
         await node.PublishAsync(Topic, "silent", Reminder);
-        await node.PublishAsync(Topic, "at once", new() { Delay = Timeout.InfiniteTimeSpan });
 
         Assert.Single(_logs.With("use a DelayKey"));
-        Assert.Single(_logs.With("InfiniteTimeSpan"));
         var key = Later with { DelayKey = "s1" };
         await AssertFailsAsync("delay-invalid", node.PublishManyAsync(Topic, ["a", "b"], key));
         await AssertFailsAsync(
             "delay-invalid", node.PublishAsync(Topic, "a", key with { DelayKey = "" }));
+    }
+
+    [Fact]
+    [Row("G54")]
+    public async Task An_infinite_delay_is_refused_and_leaves_the_timer_to_be_canceled()
+    {
+        var node = await StartAsync("a");
+        var timer = Later with { DelayKey = "s1" };
+        await node.PublishAsync(Topic, "silent", timer);
+
+        foreach (var never in new[] { Timeout.InfiniteTimeSpan, TimeSpan.MaxValue })
+        {
+            await AssertFailsAsync(
+                "delay-invalid", node.PublishAsync(Topic, "never", timer with { Delay = never }));
+        }
+
+        Assert.True(await node.CancelDelayedAsync(Topic, "s1"));
     }
 
     private static GossipOptions WaitBrieflyAlone(GossipOptions options) => options with

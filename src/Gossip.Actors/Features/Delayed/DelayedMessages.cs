@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Gossip.Actors.Packages;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Runtime;
 using Gossip.Actors.Storage;
@@ -10,13 +11,14 @@ namespace Gossip.Actors.Delayed;
 /// Stores and cancels the schedules of delayed messages. Each topic has them in a latest-value
 /// topic of its own, from which a <see cref="ScheduleRunner"/> publishes them. Thread-safe.
 /// </summary>
-internal sealed class DelayedMessages : IScheduleStore
+internal sealed partial class DelayedMessages : IScheduleStore
 {
     private readonly GossipNode _node;
     private readonly MessageIdIndex _published;
     private readonly OutgoingPipeline _outgoing;
     private readonly ScheduleParts _parts;
     private readonly ScheduleTopics _topics;
+    private readonly DeliveryWatermarks _watermarks;
 
     public DelayedMessages(
         GossipNode node, NodeFrame frame, ActionGates gates, TopicAdministration administration,
@@ -25,6 +27,7 @@ internal sealed class DelayedMessages : IScheduleStore
         _node = node;
         _parts = new(node, frame.Node, frame.Facts, gates, new(frame.Topics, frame.Facts));
         _published = messaging.Ids;
+        _watermarks = frame.Watermarks;
         _outgoing = messaging.Outgoing;
         _topics = new(_node, frame.Topics, administration, _parts);
         Recurring = new(_parts, _topics);
@@ -67,7 +70,6 @@ internal sealed class DelayedMessages : IScheduleStore
         var payloads = _outgoing.Headers.AddTrace(
             topic.Name, OutgoingPayload.PayloadsOf(messages), messages[0].Options);
         var writes = new LatestWrite[messages.Length];
-        var now = _parts.Context.Clock.Time.GetUtcNow();
         foreach (var (index, payload) in payloads.Index())
         {
             if (SchedulePermissions.RefusalOf(topic, payload) is { } refusal)
@@ -79,7 +81,7 @@ internal sealed class DelayedMessages : IScheduleStore
             if (Schedule.KeyOf(payload) is { } key)
             {
                 var replaced = await values.GetVersionAsync(key).ConfigureAwait(false);
-                write = write with { Version = Schedule.VersionAfter(replaced, now) };
+                write = write with { Version = NextVersion(topic, key, replaced) };
             }
             else if (await values.GetAsync(write.Key!).ConfigureAwait(false) is { } waiting)
             {
@@ -114,17 +116,29 @@ internal sealed class DelayedMessages : IScheduleStore
     public async Task<bool> CancelAsync(TopicRef topic, string id, CancellationToken stop)
     {
         _parts.Permissions.ThrowUnlessWriter(topic, _node.Did);
-        var values = await _topics.OpenAsync(topic).ConfigureAwait(false);
+        await _topics.OpenAsync(topic).ConfigureAwait(false);
+        var rows = await ReadRows(topic.Name, id, stop).ConfigureAwait(false);
         await CatchUpAsync(topic).ObserveFailure().WaitAsync(stop).ConfigureAwait(false);
         UInt128[] hashes = [IdentifiedMessage.HashOf(topic.Id, id)];
         using var held = await _parts.Locks.AcquireAsync(hashes, stop).ConfigureAwait(false);
-        var isWaiting = await values.GetAsync(id, stop).ConfigureAwait(false) is { } value
-            && !await IsPublishedAsync(topic, new(value), stop).ConfigureAwait(false);
+        var until = await FindWaitAsync(topic, id, rows, stop).ConfigureAwait(false);
 
         // The deletion is written in any case, because the schedule may still be on its way here.
-        await WriteAsync(CompanionTopics.SchedulesOf(topic.Id), [LatestWrite.Delete(id)])
+        var version = NextVersion(topic, id, rows.Max(row => row.Version));
+        await WriteAsync(
+                CompanionTopics.SchedulesOf(topic.Id),
+                [LatestWrite.Delete(id) with { Version = version }])
             .ConfigureAwait(false);
-        return isWaiting;
+        return until > _node.Time.GetUtcNow();
+    }
+
+    /// <summary>Says whether a cancellation would now find a message that waits.</summary>
+    public async Task<bool> IsWaitingAsync(TopicRef topic, string id, CancellationToken stop)
+    {
+        var rows = await ReadRows(topic.Name, id, stop).ConfigureAwait(false);
+        await ReadAsync(topic, stop).ConfigureAwait(false);
+        return await FindWaitAsync(topic, id, rows, stop).ConfigureAwait(false)
+            > _node.Time.GetUtcNow();
     }
 
     /// <summary>Returns a page of the waiting messages in the order of their names.</summary>
@@ -147,6 +161,27 @@ internal sealed class DelayedMessages : IScheduleStore
     private Task CatchUpAsync(TopicRef topic) =>
         _node.Seats?.CatchUp.CatchUpAsync(CompanionTopics.SchedulesOf(topic.Id).Id)
         ?? Task.CompletedTask;
+
+    /// <summary>
+    /// Returns the time before which a cancellation stops a message, or null if none waits. The
+    /// lock holds a schedule back, but a relay may be publishing a row from its due time on.
+    /// </summary>
+    private async Task<DateTimeOffset?> FindWaitAsync(
+        TopicRef topic, string id, OutboxTimer[] rows, CancellationToken stop)
+    {
+        if (FindOpen(topic) is not { } open)
+        {
+            return rows.Max(row => row.DueAt);
+        }
+
+        var values = await _topics.OpenAsync(topic).ConfigureAwait(false);
+        return await values.GetAsync(id, stop).ConfigureAwait(false) is { } value
+            && !rows.Any(row => row.Version > value.Version)
+            && !await IsPublishedAsync(topic, new(value), stop).ConfigureAwait(false)
+            ? DateTimeOffset.MaxValue
+            : rows.Where(row => !IsOverridden(open.View, row.Outbox, row.Name, row.Version))
+                .Max(row => row.DueAt);
+    }
 
     private async Task<bool> IsPublishedAsync(
         TopicRef topic, Schedule schedule, CancellationToken stop)

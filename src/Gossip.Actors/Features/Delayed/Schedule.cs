@@ -89,8 +89,8 @@ internal sealed class Schedule(LatestValue<ReadOnlyMemory<byte>> stored)
     /// Returns the version of a schedule that replaces another. It also beats the deletion of that
     /// one, which a node may be publishing at this moment.
     /// </summary>
-    public static long VersionAfter(long? replaced, DateTimeOffset now) =>
-        Math.Max(LatestWrite.VersionAt(now), (replaced ?? -2) + 2);
+    public static long VersionAfter(long? replaced, long now) =>
+        Math.Max(now, (replaced ?? -2) + 2);
 
     /// <summary>Keeps the version, so that a retry cannot undo a concurrent cancellation.</summary>
     /// <param name="shift">Milliseconds by which the due time and the expiry move.</param>

@@ -1,5 +1,6 @@
 using Gossip.Actors;
 using Gossip.Actors.Delayed;
+using Gossip.Actors.Packages;
 using Gossip.Actors.Protocol;
 using Gossip.AspNetCore.Contracts;
 using static Gossip.AspNetCore.Api.JsonAnswer;
@@ -32,18 +33,32 @@ internal sealed class DelayedRoutes(GossipNode node)
             message.HeaderOf(Payload.SubjectHeader), message.Data.Length);
     }
 
+    /// <summary>A row has no author yet, and this node is one of those that may publish it.
+    /// </summary>
+    private DelayedMessageShape Shape(OutboxTimer row) => new(
+        row.Name, row.DueAt!.Value.ToUnixTimeMilliseconds(), $"{node.Did}", row.Subject, row.Bytes);
+
     private async Task<DelayedPageShape> ListAsync(HttpContext context)
     {
         var limit = RequestParameters.Limit(context, PageDefault, PageMax);
         var topic = node.GetTopic(RequestParameters.Topic(context));
         var (after, stop) = ((string?)context.Request.Query["after-id"], context.RequestAborted);
         var recurring = await node.DelayedMessages.Recurring.ListAsync(topic.Id, stop);
-        var stored =
-            await node.DelayedMessages.ListAsync(topic, after, limit + 1 + recurring.Count, stop);
-        var found = Array.FindAll(stored, schedule => !schedule.IsRecurring);
-        return new(
-            [.. found.Take(limit).Select(Shape)],
-            found.Length > limit ? found[limit - 1].Name : null)
+        var rows = (await node.DelayedMessages.ListRowsAsync(topic, stop))
+            .ToLookup(row => row.Name, StringComparer.Ordinal);
+        var count = limit + 1 + recurring.Count + rows.Count;
+        var stored = await node.DelayedMessages.ListAsync(topic, after, count, stop);
+
+        // A schedule with the name of a row is older than that, and is about to be deleted.
+        DelayedMessageShape[] found =
+        [
+            .. stored.Where(each => !each.IsRecurring && !rows.Contains(each.Name)).Select(Shape)
+                .Concat(rows.SelectMany(all => all).Where(row => row.DueAt is not null)
+                    .Where(row => string.CompareOrdinal(row.Name, after) > 0).Select(Shape))
+                .OrderBy(message => message.MessageId, StringComparer.Ordinal).Take(limit + 1),
+        ];
+        var next = found.Length > limit ? found[limit - 1].MessageId : null;
+        return new([.. found.Take(limit)], next)
         {
             Recurring = string.IsNullOrEmpty(after) ? [.. recurring.Select(RecurringShape.Of)] : [],
         };

@@ -107,7 +107,7 @@ internal sealed class BatchWriter(MessageTypes types, GossipLimitOptions sizes, 
     private OutgoingBatch Complete(TopicName topic, OutgoingBatch batch, bool isOneEntry = false)
     {
         PublishValidator.Check(topic, batch.Options.WritesSchedules);
-        PublishValidator.Check(batch.Options);
+        PublishValidator.Check(batch.Options, batch.Messages.Length);
         AddIds(batch);
         MarkDelayed(batch);
         if (topic.IsInMemory && Array.Exists(batch.Messages, message => message.IsDelayed))
@@ -135,14 +135,6 @@ internal sealed class BatchWriter(MessageTypes types, GossipLimitOptions sizes, 
     /// <summary>A delayed message always has an id, by which it is stored and canceled.</summary>
     private static void MarkDelayed(OutgoingBatch batch)
     {
-        if (batch is { Options.DelayKey: not null, Messages.Length: > 1 })
-        {
-            throw new GossipException(
-                "delay-invalid",
-                "A call with a delay key can have only one message, because each would replace "
-                + "the one before it. Give each message its own key.");
-        }
-
         // A topic actor publishes with a key, and must not fail at a header that it passes on.
         if (batch.Options.Key is not null || batch.Options.WritesSchedules)
         {

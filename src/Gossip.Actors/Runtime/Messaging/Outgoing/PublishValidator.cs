@@ -89,8 +89,23 @@ internal static class PublishValidator
     /// <exception cref="GossipException">
     /// acks-timeout-invalid, delay-invalid, message-id-invalid, subject-invalid, ttl-invalid.
     /// </exception>
-    public static void Check(PublishOptions options)
+    public static void Check(PublishOptions options, int messages = 1)
     {
+        if (options.DelayKey is not null && messages > 1)
+        {
+            throw new GossipException(
+                "delay-invalid",
+                "A call with a delay key can have only one message, because each would replace "
+                + "the one before it. Give each message its own key.");
+        }
+
+        if (options.Delay == Timeout.InfiniteTimeSpan || options.Delay == TimeSpan.MaxValue)
+        {
+            throw new GossipException(
+                "delay-invalid",
+                "A delay cannot be infinite. To stop a timer, cancel it with CancelDelayedAsync.");
+        }
+
         if (options.MessageId is { } id && !PublishKey.IsValid(id))
         {
             throw new GossipException(
