@@ -216,10 +216,17 @@ public sealed class Message<T>
     public Task AcknowledgeAsync(CancellationToken cancellationToken = default) =>
         OnAcknowledge?.Invoke(Position, cancellationToken) ?? Task.CompletedTask;
 
+    /// <summary>
+    /// The idempotency key that release 0.6.0 gives to an occurrence of a recurring message; null
+    /// for any other message.
+    /// </summary>
+    internal string? KeyOfContent { get; init; }
+
     /// <summary>Copies a message that the node has read, for code that takes any type.</summary>
     internal Message<object> AsObject() => new(Value, _origin, _index, _headers, _sharedKey)
     {
         Attempt = Attempt,
         ExpiresAt = _expiresAt,
+        KeyOfContent = KeyOfContent,
     };
 }

@@ -79,15 +79,22 @@ public sealed class RecurringCommandTests(Browser browser) : IClassFixture<Brows
     }
 
     [Fact]
-    public async Task The_check_accepts_a_pasted_expression_with_a_warning()
+    [Row("G54")]
+    public async Task The_check_refuses_a_pasted_expression_until_it_is_translated()
     {
-        await File.WriteAllTextAsync(
-            PathOf("node.conf"), $"{Key} = [{{ name = a, topic = b, cron = \"0 14 * * ? *\" }}]");
+        var (code, error) = await CheckAsync("0 14 * * ? *");
 
-        var (code, _, error) = await InProcess.RunAsync(["check", PathOf("node.conf")]);
+        Assert.NotEqual(0, code);
+        Assert.Matches(@"(?s)EventBridge.*'0 14 \* \* \*'", error);
+        Assert.Equal(0, (await CheckAsync("0 14 * * *")).Code);
 
-        Assert.Equal(0, code);
-        Assert.Matches(@"EventBridge.*'0 14 \* \* \*'", error);
+        async Task<(int Code, string Error)> CheckAsync(string cron)
+        {
+            await File.WriteAllTextAsync(
+                PathOf("node.conf"), $"{Key} = [{{ name = a, topic = b, cron = \"{cron}\" }}]");
+            var (exit, _, text) = await InProcess.RunAsync(["check", PathOf("node.conf")]);
+            return (exit, text);
+        }
     }
 
     [Fact]

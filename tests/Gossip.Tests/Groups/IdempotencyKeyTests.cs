@@ -31,6 +31,22 @@ public sealed class IdempotencyKeyTests
     }
 
     [Fact]
+    [Row("G54")]
+    public void An_occurrence_keeps_its_key_in_a_retry_of_its_dead_letter_but_is_no_copy_there()
+    {
+        var topic = TopicId.OfPublic(new("jobs"));
+        var first = new Payload(
+            "a"u8.ToArray(),
+            [new("partition-key", "job"), new("message-id", "job@2027-01-02T03:00:00Z")]);
+        var retry = RepublishedMessage.Of(
+            first with { Data = "b"u8.ToArray() }, "1:0", new(topic, "billing"));
+
+        Assert.Equal(
+            IdempotencyKeys.SharedBy(topic, first), IdempotencyKeys.SharedBy(topic, retry));
+        Assert.Null(OccurrenceId.Of(retry));
+    }
+
+    [Fact]
     public async Task Only_messages_with_one_topic_message_id_and_content_share_a_key()
     {
         await using var cluster = new Cluster(onDisk: false);

@@ -85,16 +85,21 @@ public sealed class CronScheduleTests
     [InlineData("0 0 12 ? * 6#3", "Quartz", "0 0 12 * * FRI#3")]
     [InlineData("0 0 12 ? * 2/2", "Quartz", "0 0 12 * * MON-SAT/2")]
     [InlineData("0 12 ? * 2", "Quartz or", "0 12 * * MON")]
-    public void A_pasted_expression_keeps_its_meaning_and_has_a_warning(
+    [Row("G54")]
+    public void A_pasted_expression_is_refused_and_both_remedies_are_accepted(
         string pasted, string origin, string right)
     {
-        var cron = new CronSchedule(pasted, TimeZoneInfo.Utc);
-        var plain = new CronSchedule(pasted.Replace('?', '*'), TimeZoneInfo.Utc);
+        var plain = pasted.Replace('?', '*');
 
-        Assert.Contains($"comes from {origin}", cron.Warning, StringComparison.Ordinal);
-        Assert.Contains($"write '{right}'", cron.Warning, StringComparison.Ordinal);
-        Assert.Equal(plain.DescribeNext(0, 3), cron.DescribeNext(0, 3));
-        Assert.Null(plain.Warning);
+        var error = Assert.Throws<FormatException>(() => Next(pasted));
+
+        Assert.Contains($"comes from {origin}", error.Message, StringComparison.Ordinal);
+        Assert.Contains($"write '{right}'", error.Message, StringComparison.Ordinal);
+        Assert.Contains($"write '{plain}'", error.Message, StringComparison.Ordinal);
+        Assert.NotEqual(Next(plain), Next(right));
+
+        static string Next(string cron) =>
+            new CronSchedule(cron, TimeZoneInfo.Utc).DescribeNext(0, 5);
     }
 
     [Theory]
@@ -105,8 +110,8 @@ public sealed class CronScheduleTests
     [InlineData("0 0 12 ? * 0-4")]
     [InlineData("0 12 * * ?")]
     [InlineData("@daily")]
-    public void An_expression_that_has_no_other_meaning_has_no_warning(string cron) =>
-        Assert.Null(new CronSchedule(cron, TimeZoneInfo.Utc).Warning);
+    public void An_expression_that_has_no_other_meaning_is_accepted(string cron) =>
+        Assert.Equal(cron, new CronSchedule(cron, TimeZoneInfo.Utc).Expression);
 
     [Fact]
     public void Only_the_latest_occurrences_of_a_long_backlog_are_due()

@@ -51,20 +51,19 @@ public sealed class RecurringMessageTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task The_start_logs_the_next_times_and_warns_of_a_pasted_expression()
+    public async Task The_start_logs_the_next_times()
     {
         using var logs = new LoggedWarnings { Level = LogLevel.Information };
         await using var cluster = new Cluster { Logs = logs };
         var node = await cluster.StartAsync("a", null);
         var tokyo = new RecurringMessageOptions { TimeZone = CronSchedule.FindZone("Asia/Tokyo") };
 
-        await node.DeclareRecurringMessageAsync("quartz", "0 0 12 ? * 2", Topic, Describe, tokyo);
+        await node.DeclareRecurringMessageAsync("weekly", "0 0 12 * * 2", Topic, Describe, tokyo);
         await node.DeclareRecurringMessageAsync("own", Nightly, Topic, Describe);
 
-        Assert.Matches("'quartz'.*Quartz.*'0 0 12 . . MON'", Assert.Single(logs.With("probably")));
         Assert.Collection(
             logs.With("next times"),
-            line => Assert.Matches(@"'quartz'.*Asia/Tokyo(.*Tue \S+ 12:00:00 \+09:00){3}", line),
+            line => Assert.Matches(@"'weekly'.*Asia/Tokyo(.*Tue \S+ 12:00:00 \+09:00){3}", line),
             line => Assert.Matches(@"'own'.*UTC(.* 02:00:00 \+00:00){3}", line));
     }
 
@@ -182,17 +181,6 @@ public sealed class RecurringMessageTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task A_message_that_depends_on_more_than_its_time_causes_a_warning()
-    {
-        var (node, calls) = (await _cluster.StartAsync("a", null), 0);
-        await node.DeclareRecurringMessageAsync("job", Nightly, Topic, _ => $"{++calls}");
-
-        await AdvanceAsync(Day, node);
-
-        await UntilAsync(() => _logs.With("with other content") is [_]);
-    }
-
-    [Fact]
     public async Task A_message_that_cannot_be_published_is_overdue_until_it_is()
     {
         var (clock, isBroken) = (new ShiftedClock(), false);
@@ -237,7 +225,8 @@ public sealed class RecurringMessageTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task Both_sides_of_a_partition_publish_it_with_the_same_idempotency_key()
+    [Row("G54")]
+    public async Task Copies_that_differ_have_one_idempotency_key_and_are_not_repeated()
     {
         var brief = TimeSpan.FromSeconds(1);
         await using var cluster = await TestCluster.StartAsync(2, options: new()
@@ -246,7 +235,7 @@ public sealed class RecurringMessageTests : IAsyncLifetime, IDisposable
         });
         cluster.Timeout = Patience;
         _midnight = MoveToNoon(cluster.Clock);
-        await cluster.DeclareRecurringMessageAsync("job", Nightly, Topic, Describe);
+        await cluster.DeclareRecurringMessageAsync("job", Nightly, Topic, _ => $"{Guid.NewGuid()}");
         await cluster.WaitUntilIdleAsync();
 
         cluster.Partition(0);
@@ -256,6 +245,31 @@ public sealed class RecurringMessageTests : IAsyncLifetime, IDisposable
 
         Assert.NotEqual(copies[0].Author, copies[1].Author);
         Assert.Equal(copies[0].IdempotencyKey, copies[1].IdempotencyKey);
+        cluster.Heal();
+        await cluster.WaitForConvergenceAsync();
+        var handled = new ConcurrentQueue<string>();
+        await cluster[0].JoinGroupAsync<string>(
+            Topic, "jobs", async (message, _) => handled.Enqueue(message.Value));
+        await cluster.WaitForGroupAsync(Topic, "jobs");
+
+        Assert.Equal(2, (await Cluster.ReadAllAsync(cluster[0].Node)).Count);
+        Assert.Equal([copies[0].Value], handled);
+        Assert.Equal([copies[1].Value], await ReadAsync(cluster[1].Node, Topic));
+    }
+
+    [Fact]
+    [Row("G54")]
+    public async Task Messages_that_pass_on_the_headers_of_an_occurrence_are_not_its_copies()
+    {
+        var node = await StartAsync("a", Nightly);
+        await AdvanceAsync(Day, node);
+        var occurrence = await node.SubscribeAsync<string>(Topic).FirstAsync();
+
+        await node.PublishManyAsync(
+            "tasks", ["a", "b"], new PublishOptions { Headers = occurrence.Headers });
+
+        var tasks = await node.SubscribeAsync<string>("tasks").Take(2).ToListAsync();
+        Assert.Distinct(tasks.Select(task => task.IdempotencyKey));
     }
 
     [Fact]
@@ -295,6 +309,10 @@ public sealed class RecurringMessageTests : IAsyncLifetime, IDisposable
         return new(clock.GetUtcNow().Date, TimeSpan.Zero);
     }
 
+    private static ValueTask<List<string>> ReadAsync(GossipNode node, string topic) => node
+        .SubscribeAsync<string>(topic, new() { StopAtEnd = true })
+        .Select(message => message.Value).ToListAsync();
+
     private static Task UntilAsync(Func<bool> condition) =>
         Cluster.UntilAsync(() => Task.FromResult(condition()), () => "The condition is not met.");
 
@@ -332,8 +350,7 @@ public sealed class RecurringMessageTests : IAsyncLifetime, IDisposable
             await node.WaitUntilIdleAsync(Patience);
         }
 
-        var read = await nodes[^1].SubscribeAsync<string>(Topic, new() { StopAtEnd = true })
-            .Select(message => message.Value).ToListAsync();
+        var read = await ReadAsync(nodes[^1], Topic);
         return string.Join(' ', read.Order(StringComparer.Ordinal));
     }
 }

@@ -1,3 +1,5 @@
+using System.Text;
+
 namespace Gossip.Actors.Protocol;
 
 /// <summary>Computes the key that the copies of a retried publish share.</summary>
@@ -13,11 +15,25 @@ internal static class IdempotencyKeys
     /// letter that was published again, and the copy of a withdrawn message, have the key of their
     /// original.
     /// </summary>
-    public static string? SharedBy(TopicId topic, Payload payload)
+    public static string? SharedBy(TopicId topic, Payload payload) =>
+        OccurrenceId.Of(RepublishedMessage.OriginalOf(payload, topic)) is { } id
+            ? KeyOf("gossip/occurrence-key/1", topic, Encoding.UTF8.GetBytes(id))
+            : OfContent(topic, payload);
+
+    /// <summary>
+    /// Returns the key that release 0.6.0 gives to an occurrence of a recurring message, and null
+    /// for any other message.
+    /// </summary>
+    public static string? OfOccurrenceContent(TopicId topic, Payload payload) =>
+        OccurrenceId.Of(RepublishedMessage.OriginalOf(payload, topic)) is null
+            ? null
+            : OfContent(topic, payload);
+
+    private static string? OfContent(TopicId topic, Payload payload)
     {
         if (WithdrawnCopy.OriginalIdOf(payload, topic) is { } id)
         {
-            return SharedBy(topic, WithdrawnCopy.OriginalOf(payload, id)) ?? id.ToString();
+            return OfContent(topic, WithdrawnCopy.OriginalOf(payload, id)) ?? id.ToString();
         }
 
         if (payload.HeaderOf(Payload.MessageIdHeader) is null)
@@ -27,8 +43,9 @@ internal static class IdempotencyKeys
 
         // The content includes the message id, which is a header.
         var content = PublishKeyMarks.ContentOf([RepublishedMessage.OriginalOf(payload, topic)]);
-        var key = Hash.Of(
-            "gossip/idempotency-key/1", [.. topic.Hash.ToArray(), .. content.ToArray()]);
-        return $"{key.Prefix:x32}";
+        return KeyOf("gossip/idempotency-key/1", topic, content.ToArray());
     }
+
+    private static string KeyOf(string purpose, TopicId topic, byte[] source) =>
+        $"{Hash.Of(purpose, [.. topic.Hash.ToArray(), .. source]).Prefix:x32}";
 }

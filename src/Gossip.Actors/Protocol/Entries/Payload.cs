@@ -60,8 +60,9 @@ public sealed record Payload(
     }
 
     /// <summary>Replaces an id that was copied with the headers of another message.</summary>
-    internal Payload WithMessageId(string id) => this with
-    {
-        Headers = Headers.RemoveAll(h => h.Key == MessageIdHeader).Add(new(MessageIdHeader, id)),
-    };
+    internal Payload WithMessageId(string id) =>
+        this with { Headers = WithoutMessageId().Headers.Add(new(MessageIdHeader, id)) };
+
+    internal Payload WithoutMessageId() =>
+        this with { Headers = Headers.RemoveAll(header => header.Key == MessageIdHeader) };
 }

@@ -76,7 +76,7 @@ internal static class ConfigCommand
             return result.Errors.Count == 0 ? ExitCode.Done : ExitCode.Usage;
         }
 
-        foreach (var note in NotesOf(result))
+        foreach (var note in result.Notes.Concat(result.Missing))
         {
             terminal.Note(note);
         }
@@ -114,13 +114,6 @@ internal static class ConfigCommand
                     error.Location.Source.HasLines ? error.Location.Column : null,
                     error.Message)),
             ],
-            NotesOf(configured));
+            [.. configured.Notes, .. configured.Missing]);
     }
-
-    /// <summary>The notes leave out what a node logs itself: doubtful schedules.</summary>
-    private static string[] NotesOf(ConfigurationResult result) =>
-    [
-        .. result.Notes, .. result.Missing,
-        .. result.Settings.RecurringMessages.Select(one => one.Declared.Warning).OfType<string>(),
-    ];
 }

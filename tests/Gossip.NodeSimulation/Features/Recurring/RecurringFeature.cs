@@ -49,7 +49,8 @@ internal sealed class RecurringFeature : Feature
         {
             message.Declarations.Add(new(instance, period, maxMissed));
             gossip.WithRecurringMessage(
-                message.Name, Every(period), Topic, Format, CreateOptions(message, maxMissed));
+                message.Name, Every(period), Topic, at => Format(at, instance),
+                CreateOptions(message, maxMissed));
         }
     }
 
@@ -97,7 +98,8 @@ internal sealed class RecurringFeature : Feature
 
     private static string Every(int period) => $"*/{period} * * * * *";
 
-    private static string Format(DateTimeOffset at) => $"{at:O}";
+    /// <summary>The copies of an occurrence differ, and must still count as one.</summary>
+    private static string Format(DateTimeOffset at, Instance instance) => $"{at:O} {instance}";
 
     private static RecurringMessageOptions CreateOptions(OccurrenceChecks message, int missed) =>
         new()
@@ -109,7 +111,8 @@ internal sealed class RecurringFeature : Feature
 
     /// <summary>Returns the time of the story that a message names.</summary>
     private static TimeSpan OccurrenceOf(Message<string> message) =>
-        DateTimeOffset.Parse(message.Value, CultureInfo.InvariantCulture) - EventLoop.Origin;
+        DateTimeOffset.Parse(message.Value.Split(' ')[0], CultureInfo.InvariantCulture)
+        - EventLoop.Origin;
 
     private OccurrenceChecks ChecksOf(Message<string> message) =>
         message.Subject == _solo.Name ? _solo : _tick;
@@ -119,16 +122,25 @@ internal sealed class RecurringFeature : Feature
         var missed = step.Number("missed");
         _solo.Declarations.Add(new(instance, SoloPeriod, missed));
         await instance.Node.DeclareRecurringMessageAsync(
-            _solo.Name, Every(SoloPeriod), Topic, Format, CreateOptions(_solo, missed));
+            _solo.Name, Every(SoloPeriod), Topic, at => Format(at, instance),
+            CreateOptions(_solo, missed));
         _solo.RecordAcceptance(instance);
     }
 
     private async Task FollowAsync(Instance instance)
     {
+        HashSet<string?> seen = [];
         await foreach (var message in
             instance.Node.SubscribeAsync<string>(Topic, new(), instance.Stopping))
         {
             ChecksOf(message).CheckPublication(instance, OccurrenceOf(message), message);
+
+            // A fork withdraws the first copy, and a wrong clock or a new disk forgets a member.
+            if (!seen.Add(message.MessageId)
+                && !World.Accidents.Include(FaultKinds.DiskLoss | FaultKinds.Clock))
+            {
+                Fail("copy-delivered", $"{instance} has read {message.MessageId} twice.");
+            }
         }
     }
 }

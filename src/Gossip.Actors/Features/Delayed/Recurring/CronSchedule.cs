@@ -15,12 +15,21 @@ internal sealed class CronSchedule
     private readonly ZoneClock _clock;
     private readonly bool _isInterval;
 
-    /// <exception cref="FormatException">The expression is invalid, or never occurs.</exception>
+    /// <exception cref="FormatException">
+    /// The expression is invalid, never occurs, or means something else in another scheduler.
+    /// </exception>
     public CronSchedule(string expression, TimeZoneInfo zone)
     {
         var fields = expression.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries);
         Expression = string.Join(' ', fields);
         _cron = Parse(Expression);
+        if (FindAdvice(Expression, _cron) is { } advice)
+        {
+            throw new FormatException(
+                $"The cron expression '{Expression}' is ambiguous. {advice} For the meaning that "
+                + $"it has in Gossip, write '{Expression.Replace('?', '*')}'.");
+        }
+
         (_zone, _clock, _isInterval) = (zone, new(zone), IsInterval(fields));
         if (FindNext(0) == ProtocolLimits.TimeMax)
         {
@@ -29,13 +38,6 @@ internal sealed class CronSchedule
     }
 
     public string Expression { get; }
-
-    /// <summary>Null unless the expression means something else where it seems to come from.
-    /// </summary>
-    public string? Warning => FindAdvice(Expression, _cron) is { } advice
-        ? $"The cron expression '{Expression}' may not mean what you intend. {advice} If it is "
-            + "right as it is, replace ? with * to remove this warning."
-        : null;
 
     /// <summary>The same on Windows and on Linux, where that is possible.</summary>
     public string ZoneName =>
@@ -52,9 +54,8 @@ internal sealed class CronSchedule
                 + "container, install the package tzdata, or copy /usr/share/zoneinfo into the "
                 + "image.");
 
-    /// <summary>Message ids contain this text, so it must never change.</summary>
     public static string FormatUtc(long instant) => DateTimeOffset.FromUnixTimeMilliseconds(instant)
-        .ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture);
+        .ToString(OccurrenceId.TimeFormat, CultureInfo.InvariantCulture);
 
     /// <summary>Returns <see cref="ProtocolLimits.TimeMax"/> if there is no later occurrence.
     /// </summary>

@@ -3,12 +3,9 @@ using Microsoft.Extensions.Logging;
 
 namespace Gossip.Actors.Delayed;
 
-/// <summary>Publishes the occurrences of a recurring message, and warns if copies differ.</summary>
+/// <summary>Publishes the occurrences of a recurring message.</summary>
 internal sealed partial class OccurrencePublisher(ScheduleParts parts, Recurrence declared)
 {
-    private string _comparedKey = "";
-    private bool _hasWarned;
-
     /// <summary>The last occurrence that is published, but waits for a peer; 0 if none does.
     /// </summary>
     public long UnconfirmedThrough { get; private set; }
@@ -53,31 +50,13 @@ internal sealed partial class OccurrencePublisher(ScheduleParts parts, Recurrenc
         return record with { Through = latest, Next = cron.FindNext(latest) };
     }
 
-    /// <summary>
-    /// Creates the last message again, so that a factory which uses more than its argument is found
-    /// before a partition makes that matter.
-    /// </summary>
-    public void CompareWithLast(TopicRef topic, RecurrenceRecord record)
-    {
-        if (record.Last is not { } last || record.LastKey == _comparedKey)
-        {
-            return;
-        }
-
-        _comparedKey = record.LastKey;
-        var own = Serialize(last);
-        if (KeyOf(topic, own) != record.LastKey)
-        {
-            WarnOfDifference(own);
-        }
-    }
-
     /// <exception cref="GossipException">The message could not be published.</exception>
     public SerializedMessage Serialize(long at) =>
         parts.Node.Serialize(declared.Topic, declared.CreateMessage(at));
 
     private static string KeyOf(TopicRef topic, SerializedMessage message) =>
-        IdempotencyKeys.SharedBy(topic.Id, new(message.Data, [.. message.Headers]))!;
+        IdempotencyKeys.OfOccurrenceContent(topic.Id, new(message.Data, [.. message.Headers]))
+        ?? "";
 
     /// <summary>A factory that fails for one time must not hold back all later ones.</summary>
     private SerializedMessage? SerializeOrSkip(long at)
@@ -105,24 +84,9 @@ internal sealed partial class OccurrencePublisher(ScheduleParts parts, Recurrenc
         catch (GossipException e)
             when (e.Code is GossipErrorCodes.MessageIdConflict or GossipErrorCodes.KeyConflict)
         {
-            WarnOfDifference(message);
+            // The occurrence is published already, with other content.
         }
     }
-
-    private void WarnOfDifference(SerializedMessage message)
-    {
-        if (!_hasWarned)
-        {
-            _hasWarned = true;
-            LogDifference(parts.Node.Logger, message.MessageId!, declared.Topic);
-        }
-    }
-
-    [LoggerMessage(951, LogLevel.Warning,
-        "The recurring message '{id}' of topic '{topic}' was published with other content than "
-        + "this instance creates for it. If two instances publish different copies, both are "
-        + "handled. Create the message only from the time that the function is given.")]
-    private static partial void LogDifference(ILogger logger, string id, string topic);
 
     [LoggerMessage(954, LogLevel.Error,
         "The recurring message '{name}' cannot be created for {at}. The node skips that "

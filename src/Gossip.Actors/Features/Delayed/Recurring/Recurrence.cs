@@ -11,11 +11,6 @@ internal sealed record Recurrence(
     /// </summary>
     public const int BacklogMax = 1000;
 
-    /// <inheritdoc cref="CronSchedule.Warning"/>
-    public string? Warning => Cron.Warning is { } warning
-        ? $"Check the recurring message '{Name}' of topic '{Topic}'. {warning}"
-        : null;
-
     /// <exception cref="GossipException">options-invalid, topic-in-memory.</exception>
     public static Recurrence Create<T>(
         string name, string cron, string topic, Func<DateTimeOffset, T> create,

@@ -27,7 +27,7 @@ internal sealed record RecurrenceRecord(
     /// <summary>The last occurrence that was published.</summary>
     public long? Last { get; init; }
 
-    /// <summary>The idempotency key of that message, which depends on its content.</summary>
+    /// <summary>Release 0.6.0 warns unless this is the key of that message's content.</summary>
     public string LastKey { get; init; } = "";
 
     /// <summary>For how many days nodes have run without one that declares it.</summary>

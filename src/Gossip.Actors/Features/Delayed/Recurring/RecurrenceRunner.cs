@@ -111,11 +111,6 @@ internal sealed class RecurrenceRunner
 
         var clock = _parts.Context.Clock.Judge();
         var runningSince = UpdateRunningSince(clock);
-        if (record.Last > runningSince)
-        {
-            _publisher.CompareWithLast(topic, record);
-        }
-
         var before = _through;
         _through = FindThrough(record, runningSince);
         var next = _declared.Cron.FindNext(_through);

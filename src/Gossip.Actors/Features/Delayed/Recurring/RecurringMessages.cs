@@ -145,11 +145,6 @@ internal sealed partial class RecurringMessages(ScheduleParts parts, ScheduleTop
 
     private void LogSchedule(Recurrence declared, TopicName topic)
     {
-        if (declared.Warning is { } warning)
-        {
-            LogDoubtfulExpression(_node.Logger, warning);
-        }
-
         var cron = declared.Cron;
         var times = cron.DescribeNext(parts.Context.Now.UnixMilliseconds, LoggedTimes);
         LogDeclared(_node.Logger, declared.Name, topic, cron.Expression, cron.ZoneName, times);
@@ -160,9 +155,6 @@ internal sealed partial class RecurringMessages(ScheduleParts parts, ScheduleTop
         + "zone {zone}. Its next times are {times}.")]
     private static partial void LogDeclared(
         ILogger logger, string name, TopicName topic, string cron, string zone, string times);
-
-    [LoggerMessage(956, LogLevel.Warning, "{warning}")]
-    private static partial void LogDoubtfulExpression(ILogger logger, string warning);
 
     [LoggerMessage(953, LogLevel.Information,
         "The record of the recurring message '{name}' of topic '{topic}' was deleted, because no "

@@ -108,7 +108,14 @@ internal sealed class MessageIdIndex(
         }
 
         var topicId = entry.SignedHeader.Topic;
-        var content = IdentifiedMessage.ContentOf(RepublishedMessage.OriginalOf(payload, topicId));
+        var original = RepublishedMessage.OriginalOf(payload, topicId);
+        if (OccurrenceId.Of(original) is not null)
+        {
+            // Its id is never used again.
+            return 0;
+        }
+
+        var content = IdentifiedMessage.ContentOf(original);
         try
         {
             var found = await Store
@@ -134,6 +141,20 @@ internal sealed class MessageIdIndex(
         var name = topics.NameOf(topic);
         return storage.AskAsync(_ => Store!.FindCopiesAsync(
             topic, log, slots, (time, copy) => Counts(name, time, copy), stop));
+    }
+
+    /// <summary>Returns the messages with the id of an occurrence, of any content and age.
+    /// </summary>
+    /// <exception cref="GossipException">store-…, stopped.</exception>
+    public async Task<IdentifiedMessage[]> FindOccurrenceAsync(
+        TopicId topic, string id, CancellationToken stop)
+    {
+        var name = topics.NameOf(topic);
+        var found = await storage.AskAsync(_ => Store!.FindIdsAsync(
+                topic, [IdentifiedMessage.HashOf(topic, id)],
+                other => Counts(name, other.Receipt.Dot.Log.Author, other.Time), stop))
+            .ConfigureAwait(false);
+        return found[0];
     }
 
     /// <summary>Finds the original of a copy; null if there is none on this node.</summary>

@@ -88,10 +88,10 @@ internal sealed class MessageReader<T>(MessageTypes types)
 
         var payload = _payloads[index];
         var value = ReadValue(payload, out var reason);
-        error = reason is null ? null : new(
-            reason,
-            MessageTypes.NameOf(payload),
-            new(payload.Data, _origin, index, payload.Headers, SharedKey()));
+        var topicId = entry.Entry.SignedHeader.Topic;
+        error = reason is null
+            ? null
+            : new(reason, MessageTypes.NameOf(payload), Create(payload.Data, _origin, attempt: 1));
         if (value is not T selected)
         {
             return null;
@@ -99,15 +99,25 @@ internal sealed class MessageReader<T>(MessageTypes types)
 
         var origin = _missed == 0 ? _origin : _origin with { MissedEntries = _missed };
         _missed = 0;
-        if (WithdrawnCopy.IsCopy(payload, entry.Entry.SignedHeader.Topic))
+        if (WithdrawnCopy.IsCopy(payload, topicId))
         {
             origin = origin with { IsLate = true };
         }
 
-        return new(selected, origin, index, payload.Headers, SharedKey()) { Attempt = attempt };
+        return Create(selected, origin, attempt);
 
-        // Computed now, because a message that an application keeps must not keep its entry.
-        string? SharedKey() => IdempotencyKeys.SharedBy(entry.Entry.SignedHeader.Topic, payload);
+        // The keys are computed now, because a message that is kept must not keep its entry.
+        Message<TValue> Create<TValue>(TValue content, MessageOrigin from, int attempt)
+            where TValue : notnull
+        {
+            var key = IdempotencyKeys.SharedBy(topicId, payload);
+            return new(content, from, index, payload.Headers, key)
+            {
+                Attempt = attempt,
+                KeyOfContent =
+                    key is null ? null : IdempotencyKeys.OfOccurrenceContent(topicId, payload),
+            };
+        }
     }
 
     /// <summary>Decodes a body. The result is selected if it is a <typeparamref name="T"/>.

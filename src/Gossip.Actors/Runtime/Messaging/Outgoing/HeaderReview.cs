@@ -60,6 +60,12 @@ internal sealed class HeaderReview(ILogger logger)
             };
         }
 
+        // Messages that pass on the id of an occurrence would be taken for copies of each other.
+        if (options.MessageId is null && OccurrenceId.Of(payload) is not null)
+        {
+            payload = payload.WithoutMessageId();
+        }
+
         var hasEmpty = false;
         foreach (var header in payload.Headers)
         {

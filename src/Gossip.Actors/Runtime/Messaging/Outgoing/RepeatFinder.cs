@@ -134,8 +134,7 @@ internal sealed class RepeatFinder(
         }
 
         // With its id, subscriptions would hide the write as a copy, and keep the other value.
-        var headers = message.Payload.Headers.RemoveAll(h => h.Key == Payload.MessageIdHeader);
-        message.Payload = message.Payload with { Headers = headers };
+        message.Payload = message.Payload.WithoutMessageId();
         return true;
     }
 }

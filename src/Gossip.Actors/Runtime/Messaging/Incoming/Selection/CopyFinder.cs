@@ -22,8 +22,8 @@ internal sealed class CopyFinder(
     /// <summary>Returns the copies of each message of an entry; null if none has any.</summary>
     /// <exception cref="GossipException">store-…, stopped.</exception>
     public ValueTask<ILookup<int, MessageCopy>?> FindAsync(
-        DeliveredEntry entry, CancellationToken stop) =>
-        index.MayHaveIds(topic, entry.Entry) ? LookUpAsync(entry, stop) : default;
+        DeliveredEntry entry, ImmutableArray<Payload> messages, CancellationToken stop) =>
+        index.MayHaveIds(topic, entry.Entry) ? LookUpAsync(entry, messages, stop) : default;
 
     /// <summary>Returns the withdrawn originals of the messages of an entry, by their index.
     /// </summary>
@@ -42,7 +42,7 @@ internal sealed class CopyFinder(
     }
 
     private async ValueTask<ILookup<int, MessageCopy>?> LookUpAsync(
-        DeliveredEntry entry, CancellationToken stop)
+        DeliveredEntry entry, ImmutableArray<Payload> messages, CancellationToken stop)
     {
         var (log, seq) = entry.Entry.Dot;
         if (!_answers.TryGetValue(log, out var answer) || entry.Position > answer.Through
@@ -61,26 +61,38 @@ internal sealed class CopyFinder(
                 await index.FindCopiesAsync(topic, log, slots, stop).ConfigureAwait(false));
         }
 
-        if (answer.Copies.Count == 0)
+        if (answer.Copies.Count == 0 && messages.All(message => OccurrenceId.Of(message) is null))
         {
             return null;
         }
 
         List<(int Index, MessageCopy Copy)> copies = [];
-        Dictionary<EntryId, long> positions = [];
-        for (var i = 0; i < entry.Entry.PayloadCount; i++)
+        Dictionary<EntryId, (long Position, Entry? Entry)> places = [];
+        for (var i = 0; i < messages.Length; i++)
         {
-            foreach (var other in answer.Copies[new(seq, i)].Select(copy => copy.Receipt))
+            var others = answer.Copies[new(seq, i)].Select(copy => copy.Receipt);
+            var occurrence = OccurrenceId.Of(messages[i]);
+            if (occurrence is not null)
             {
-                if (!positions.TryGetValue(other.Entry, out var position))
+                var all = await index.FindOccurrenceAsync(topic, occurrence, stop)
+                    .ConfigureAwait(false);
+                others = others
+                    .Concat(all.Select(copy => copy.Receipt).Where(copy => copy.Dot.Log != log))
+                    .DistinctBy(copy => (copy.Dot, copy.Index));
+            }
+
+            foreach (var other in others)
+            {
+                if (!places.TryGetValue(other.Entry, out var place))
                 {
-                    position = await PositionOfAsync(other.Entry, stop).ConfigureAwait(false);
-                    positions.Add(other.Entry, position);
+                    place = await LocateAsync(other.Entry, stop).ConfigureAwait(false);
+                    places.Add(other.Entry, place);
                 }
 
-                if (position > 0)
+                if (place.Entry is { } held && (occurrence is null
+                    || OccurrenceId.Of(held.Payloads[other.Index]) == occurrence))
                 {
-                    copies.Add((i, new(other.Dot, other.Index, position)));
+                    copies.Add((i, new(other.Dot, other.Index, place.Position)));
                 }
             }
         }
@@ -89,16 +101,16 @@ internal sealed class CopyFinder(
     }
 
     /// <summary>
-    /// Returns 0 for an entry that was deleted, erased or is not delivered. A reader may have gone
-    /// past such an entry without getting its messages.
+    /// Returns no entry if it was deleted, erased or is not delivered. A reader may have gone past
+    /// such an entry without getting its messages.
     /// </summary>
-    private async Task<long> PositionOfAsync(EntryId entry, CancellationToken stop) =>
+    private async Task<(long, Entry?)> LocateAsync(EntryId entry, CancellationToken stop) =>
         await storage.AskAsync(store => store.LocateAsync(entry, entry, 1, stop))
                 .ConfigureAwait(false) is [{ Position: > 0 and var position }]
         && await new TopicReader(storage, watermarks, topic).FindAsync(position, stop)
-            .ConfigureAwait(false) is { IsErased: false }
-            ? position
-            : 0;
+            .ConfigureAwait(false) is { IsErased: false } found
+            ? (position, found)
+            : default;
 
     /// <summary>The copies for some slots, as of the time when a position was the newest.</summary>
     private sealed record Answer(

@@ -57,7 +57,8 @@ internal sealed class MessageSelection(
         }
 
         return policy.FindsCopies
-            && await finder!.FindAsync(entry, stop).ConfigureAwait(false) is { } copies
+            && await finder!.FindAsync(entry, selected.Payloads, stop).ConfigureAwait(false)
+                is { } copies
             ? selected with { Copies = copies }
             : selected;
     }
