@@ -65,6 +65,9 @@ public abstract class TopicActor : ReceiveActor
     /// <summary>Whether saving its state writes nothing, so that it can be done often.</summary>
     internal virtual bool SavesCheaply => true;
 
+    /// <summary>Whether it gets single messages, of which a second copy can be left out.</summary>
+    internal virtual bool HidesCopies => false;
+
     /// <summary>Whether each entry is noted in the actor's <see cref="Bookmark"/>.</summary>
     internal virtual bool IsBookmarked => true;
 
@@ -286,7 +289,7 @@ public abstract class TopicActor : ReceiveActor
     private void Add(TopicName topic, Payload payload, bool joins) =>
         (_published ?? throw new InvalidOperationException(
             "A topic actor can publish only while it handles a message of its topic."))
-        .Add(topic, payload, joins, _isLate);
+        .Add(topic, payload, joins, _index, _isLate);
 
     private void Begin(TopicActorMessage.Begin begin)
     {
@@ -302,6 +305,7 @@ public abstract class TopicActor : ReceiveActor
         _context.Feed.Tell(new TopicActorMessage.Begun(_state is not null, refusal, NeedsWholePast)
         {
             SavesCheaply = SavesCheaply,
+            HidesCopies = HidesCopies,
             Types = types,
         });
     }
@@ -318,7 +322,7 @@ public abstract class TopicActor : ReceiveActor
         var bookmark = IsBookmarked ? _context.Bookmark : null;
         bookmark?.Enter(entry);
         IsReplaying = bookmark?.HasHandled(entry.Position, null) is true;
-        var output = new TopicActorOutput(_context, IsReplaying);
+        var output = new TopicActorOutput(_context, entry, IsReplaying);
         (_published, _unknown) = (output, null);
 
         // An actor that replays its past handles what was traced long ago.
@@ -333,7 +337,7 @@ public abstract class TopicActor : ReceiveActor
             if (!output.IsEmpty)
             {
                 bookmark?.AwaitNode();
-                await output.PublishAsync(entry.Entry.Id, _current.Late).ConfigureAwait(true);
+                await output.PublishAsync(_current.Late).ConfigureAwait(true);
             }
 
             _position = entry.Position;

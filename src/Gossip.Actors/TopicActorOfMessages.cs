@@ -25,6 +25,8 @@ public abstract class TopicActor<T> : TopicActor
     /// <summary>Entry that holds the current message, with its author and time.</summary>
     protected DeliveredEntry Entry { get; private set; } = null!;
 
+    internal sealed override bool HidesCopies => true;
+
     private protected sealed override IEnumerable<string> ReadableTypes =>
         MessageKinds.ReadableAs(typeof(T), Messages);
 

@@ -54,6 +54,14 @@ internal sealed class LocalTopics(
 
     public TopicAudience AudienceOf(TopicName topic) => default;
 
+    public MessageSelection? SelectFirstCopies(TopicId topic) => null;
+
+    /// <summary>There is one instance, so its outputs need no ids.</summary>
+    public Task<Payload?[]> IdentifyAsync(
+        string actor, TopicName topic, IReadOnlyList<ActorOutput> outputs,
+        CancellationToken stop) =>
+        Task.FromResult<Payload?[]>([.. outputs.Select(output => output.Payload)]);
+
     public Task<IActorRef> SpawnAsync(
         TopicId topic, Props props, string name, CancellationToken stop) =>
         Task.FromResult(system.ActorOf(props));

@@ -23,7 +23,7 @@ public sealed class AllReadersTests : IAsyncLifetime, IDisposable
         [Reader.Subscriber, Reader.Durable, Reader.Group, Reader.Actor];
 
     private static readonly Reader[] WithoutCopies =
-        [Reader.Subscriber, Reader.Durable, Reader.Group, Reader.CursorStream];
+        [Reader.Subscriber, Reader.Durable, Reader.Group, Reader.CursorStream, Reader.Actor];
 
     private readonly CancellationTokenSource _stop = new(GossipProcess.Deadline);
     private readonly Channel<Message<string>> _got = Channel.CreateUnbounded<Message<string>>();
@@ -65,7 +65,7 @@ public sealed class AllReadersTests : IAsyncLifetime, IDisposable
 
     [Theory]
     [MemberData(nameof(Readers))]
-    public async Task Only_topic_actors_and_readers_of_entries_get_a_second_copy(Reader reader)
+    public async Task Only_readers_of_entries_get_a_second_copy(Reader reader)
     {
         var paid = Text("paid", Payload.MessageIdHeader, "order-1");
         await PublishAsync(Text("first"), paid);

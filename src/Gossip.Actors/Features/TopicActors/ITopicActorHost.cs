@@ -15,6 +15,17 @@ internal interface ITopicActorHost
 
     TopicAudience AudienceOf(TopicName topic);
 
+    /// <summary>Returns a selection that hides later copies; null if there are none.</summary>
+    MessageSelection? SelectFirstCopies(TopicId topic);
+
+    /// <summary>
+    /// Returns the outputs of an actor for one entry with their message ids, and null for each that
+    /// must not be published again.
+    /// </summary>
+    /// <exception cref="GossipException">topic-unknown, store-…, stopped.</exception>
+    Task<Payload?[]> IdentifyAsync(
+        string actor, TopicName topic, IReadOnlyList<ActorOutput> outputs, CancellationToken stop);
+
     Task PublishAsync(
         TopicName topic, ImmutableArray<Payload> payloads, PublishOptions options,
         CancellationToken stop);

@@ -80,21 +80,21 @@ internal sealed class TopicActorContext(
         PublishValidator.Check([payload], parts.Node.Options.Sizes);
     }
 
-    /// <summary>
-    /// Publishes with a key, so that it is safe to retry while a disk is full or a topic restarts.
-    /// </summary>
+    /// <inheritdoc cref="ITopicActorHost.IdentifyAsync"/>
+    public Task<Payload?[]> IdentifyAsync(TopicName to, IReadOnlyList<ActorOutput> outputs) =>
+        RetryAsync(to, () => parts.Host.IdentifyAsync(Registration.Name, to, outputs, stop));
+
+    /// <summary>Publishes with a key, so that it is safe to retry.</summary>
     /// <returns>False if other content was published for this cause, and so this was not.</returns>
     /// <exception cref="GossipException">The publish is refused permanently.</exception>
-    public async Task<bool> PublishAsync(
-        TopicName to, ImmutableArray<Payload> payloads, string cause)
+    public Task<bool> PublishAsync(TopicName to, ImmutableArray<Payload> payloads, string cause)
     {
         parts.Stored.Record(Registration);
         var options = new PublishOptions { Key = new($"actor/{Registration.Name}/{cause}") };
-        while (true)
+        return RetryAsync(to, async () =>
         {
             try
             {
-                await parts.Host.JoinAsync(to, stop).ConfigureAwait(false);
                 await parts.Host.PublishAsync(to, payloads, options, stop).ConfigureAwait(false);
                 return true;
             }
@@ -102,14 +102,7 @@ internal sealed class TopicActorContext(
             {
                 return false;
             }
-            catch (GossipException e)
-                when (e.Code is GossipErrorCodes.TopicBusy or GossipErrorCodes.TopicFailed
-                || e.Code.StartsWith("store-", StringComparison.Ordinal))
-            {
-                await Task.Delay(parts.Node.Options.Times.ActorRetry, parts.Node.Time, stop)
-                    .ConfigureAwait(false);
-            }
-        }
+        });
     }
 
     public Task PersistAsync(long position, Payload payload)
@@ -154,6 +147,27 @@ internal sealed class TopicActorContext(
         {
             parts.Node.Logger.SnapshotFailed(Registration.Name, reason);
             return new(asked, null, reason);
+        }
+    }
+
+    /// <summary>Joins a topic, and repeats a call while a disk is full or the topic restarts.
+    /// </summary>
+    private async Task<T> RetryAsync<T>(TopicName topic, Func<Task<T>> call)
+    {
+        while (true)
+        {
+            try
+            {
+                await parts.Host.JoinAsync(topic, stop).ConfigureAwait(false);
+                return await call().ConfigureAwait(false);
+            }
+            catch (GossipException e)
+                when (e.Code is GossipErrorCodes.TopicBusy or GossipErrorCodes.TopicFailed
+                || e.Code.StartsWith("store-", StringComparison.Ordinal))
+            {
+                await Task.Delay(parts.Node.Options.Times.ActorRetry, parts.Node.Time, stop)
+                    .ConfigureAwait(false);
+            }
         }
     }
 }

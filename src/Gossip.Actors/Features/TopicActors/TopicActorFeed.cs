@@ -26,6 +26,7 @@ internal sealed class TopicActorFeed : ReceivePersistentActor
     private readonly TopicActorProgress _progress;
     private readonly TopicActorBeginning _beginning;
     private readonly TopicActorSource _source;
+    private readonly ITopicActorHost _host;
     private readonly SnapshotCheck _snapshotCheck;
     private readonly ReplayPlanner _planner;
     private readonly ActorRecovery _recovery;
@@ -40,6 +41,7 @@ internal sealed class TopicActorFeed : ReceivePersistentActor
     private ImmutableArray<LogClosure> _closuresTold = [];
     private IActorRef _actor = ActorRefs.Nobody;
     private TopicActorMessage.Save _last = new(0, default);
+    private MessageSelection? _copySelection;
     private long _goal;
     private long _newestAtRead;
     private long? _retried;
@@ -59,7 +61,7 @@ internal sealed class TopicActorFeed : ReceivePersistentActor
     public TopicActorFeed(
         TopicActorParts parts, TopicActorProgress progress, TopicActorBeginning beginning)
     {
-        (_node, _persistence) = (parts.Node, parts.Persistence);
+        (_node, _persistence, _host) = (parts.Node, parts.Persistence, parts.Host);
         (_progress, _beginning, _retried) = (progress, beginning, progress.Now.FailedAt);
         _planner = new(parts, progress);
         _recovery = new(progress, beginning, _node.Logger);
@@ -131,7 +133,10 @@ internal sealed class TopicActorFeed : ReceivePersistentActor
     protected override void OnPersistRejected(Exception cause, object @event, long sequenceNr)
     {
         _persistence.RenewConnections();
-        _persisting?.TrySetException(EventRefused(cause));
+        if (_persisting?.TrySetException(EventRefused(cause)) != true)
+        {
+            Self.Tell(new TopicActorMessage.Failed(cause));
+        }
     }
 
     private void Start(TopicActorMessage.Start start)
@@ -203,6 +208,7 @@ internal sealed class TopicActorFeed : ReceivePersistentActor
     {
         (_hasState, _source.NeedsWholePast) = (begun.HasState, begun.NeedsWholePast);
         _progress.HasSnapshots = begun.HasState;
+        _copySelection = begun.HidesCopies ? _host.SelectFirstCopies(_progress.Topic) : null;
         if (_recovery.Check(begun) is { } refusal)
         {
             Restart(refusal);
@@ -249,10 +255,42 @@ internal sealed class TopicActorFeed : ReceivePersistentActor
         {
             _isBusy = true;
             _newestAtRead = _source.Newest;
-            var past = _recovery.Past;
-            _source.ReadAsync(_progress.Position, past.History, past.Disturbances)
-                .PipeTo(Self, failure: TopicActorMessage.Failed.Of);
+            ReadAsync(_recovery.Past).PipeTo(Self, failure: TopicActorMessage.Failed.Of);
         }
+    }
+
+    private async Task<TopicActorSource.Page> ReadAsync(SnapshotCheck.Past past)
+    {
+        var page = await _source.ReadAsync(_progress.Position, past.History, past.Disturbances)
+            .ConfigureAwait(false);
+        return _copySelection is null ? page : page with
+        {
+            NewCopies = await _progress.Copies
+                .FindNewAsync(page, _copySelection, _progress.Bookmark.Reached)
+                .ConfigureAwait(false),
+        };
+    }
+
+    /// <summary>Takes the page again when its copies are durable.</summary>
+    private void StoreCopies(TopicActorSource.Page page)
+    {
+        if (_persistence.FindFileFault() is { } fault)
+        {
+            throw fault;
+        }
+
+        _isBusy = true;
+        var stored = 0;
+        PersistAll(page.NewCopies.Select(copy => copy.ToByteArray()), _ =>
+        {
+            _progress.Copies.Add(page.NewCopies[stored++]);
+            if (stored == page.NewCopies.Length)
+            {
+                _persistence.ConfirmAsync(PersistenceId, LastSequenceNr).PipeTo(
+                    Self, success: () => page with { NewCopies = [] },
+                    failure: TopicActorMessage.Failed.Of);
+            }
+        });
     }
 
     private void Take(TopicActorSource.Page page)
@@ -261,6 +299,12 @@ internal sealed class TopicActorFeed : ReceivePersistentActor
         if (page.TakenBack != _recovery.Past.History.TakenBack)
         {
             Restart("entries that it had received were withdrawn");
+            return;
+        }
+
+        if (!page.NewCopies.IsEmpty)
+        {
+            StoreCopies(page);
             return;
         }
 
@@ -359,7 +403,9 @@ internal sealed class TopicActorFeed : ReceivePersistentActor
             if (!_progress.Skipped.Contains(next.Position))
             {
                 (_isBusy, _messages) = (true, next.Entry.PayloadCount);
-                _actor.Tell(new TopicActorMessage.Entry(next, _progress.SkippedMessages)
+                var skipped = _progress.SkippedMessages
+                    .Union(_progress.Copies.In(next, _recovery.Past.History.TakenBack));
+                _actor.Tell(new TopicActorMessage.Entry(next, skipped)
                 {
                     Late = _planner.LateAt(next.Position),
                 });
@@ -508,6 +554,7 @@ internal sealed class TopicActorFeed : ReceivePersistentActor
         }
 
         _planner.NoteSnapshot();
+        _progress.Copies.ForgetThrough(_saving?.Position ?? 0);
         EndSave();
     }
 

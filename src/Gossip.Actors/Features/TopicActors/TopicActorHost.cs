@@ -6,8 +6,8 @@ namespace Gossip.Actors.Runtime;
 
 /// <summary>Connects topic actors to the topics of their node.</summary>
 internal sealed class TopicActorHost(
-    CarriedTopics topics, TopicAdministration administration, OutgoingPipeline outgoing,
-    TrustGatePolicies policies, SignalRouter router)
+    CarriedTopics topics, TopicAdministration administration, MessagingParts messaging,
+    ActorOutputIds ids, TrustGatePolicies policies, SignalRouter router)
     : ITopicActorHost
 {
     public TopicId IdOf(TopicName topic) => topics.IdOf(topic);
@@ -26,10 +26,17 @@ internal sealed class TopicActorHost(
     public TopicAudience AudienceOf(TopicName topic) =>
         new(topics.ScopeOf(IdOf(topic)), policies.Of(IdOf(topic)));
 
+    public MessageSelection SelectFirstCopies(TopicId topic) =>
+        messaging.Incoming.SelectionOf(topic, ReadPolicy.Copies);
+
+    public Task<Payload?[]> IdentifyAsync(
+        string actor, TopicName topic, IReadOnlyList<ActorOutput> outputs,
+        CancellationToken stop) => ids.IdentifyAsync(actor, new(IdOf(topic), topic), outputs, stop);
+
     public Task PublishAsync(
         TopicName topic, ImmutableArray<Payload> payloads, PublishOptions options,
-        CancellationToken stop) =>
-        outgoing.PublishAsync(new(IdOf(topic), topic), OutgoingBatch.Of(payloads, options), stop);
+        CancellationToken stop) => messaging.Outgoing
+        .PublishAsync(new(IdOf(topic), topic), OutgoingBatch.Of(payloads, options), stop);
 
     public Task<IActorRef> SpawnAsync(
         TopicId topic, Props props, string name, CancellationToken stop) =>

@@ -29,6 +29,9 @@ internal abstract record TopicActorMessage : IDeadLetterSuppression
         /// <inheritdoc cref="TopicActor.SavesCheaply"/>
         public bool SavesCheaply { get; init; }
 
+        /// <inheritdoc cref="TopicActor.HidesCopies"/>
+        public bool HidesCopies { get; init; }
+
         /// <summary>The message types that the actor can read.</summary>
         public IReadOnlySet<string> Types { get; init; } = ImmutableHashSet<string>.Empty;
     }

@@ -80,6 +80,8 @@ internal sealed class TopicActorProgress(
     /// <summary>Single messages that are skipped, of entries with several.</summary>
     public volatile ImmutableHashSet<MessagePosition> SkippedMessages = [];
 
+    public HiddenCopies Copies { get; } = new();
+
     /// <summary>Whether this entry, or with an index this message, is skipped.</summary>
     public bool Skips(long position, int? index) => index is { } message
         ? SkippedMessages.Contains(new(position, message))
@@ -112,11 +114,19 @@ internal sealed class TopicActorProgress(
             .. snapshot.SkippedMessages
                 .Select(message => new MessagePosition((long)message.Position, (int)message.Index)),
         ];
+        foreach (var copy in snapshot.Copies)
+        {
+            Copies.Add(copy);
+        }
     }
 
     public void RecallSkip(ActorEvent skip)
     {
-        if (skip.HasIndex)
+        if (skip.HasCopyIn)
+        {
+            Copies.Add(skip);
+        }
+        else if (skip.HasIndex)
         {
             SkippedMessages = SkippedMessages.Add(new((long)skip.Position, (int)skip.Index));
         }
@@ -134,6 +144,7 @@ internal sealed class TopicActorProgress(
             Position = (ulong)message.Position,
             Index = (uint)message.Index,
         }));
+        snapshot.Copies.Add(Copies.After((long)snapshot.Position));
         return snapshot;
     }
 

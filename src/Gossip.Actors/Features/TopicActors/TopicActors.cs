@@ -29,11 +29,12 @@ internal sealed class TopicActors(TopicActorParts parts) : IDisposable
 
     public static TopicActors Build(
         NodeFrame frame, MessagingParts messaging, TopicAdministration administration,
-        ISeatCatchUp? seats)
+        TopicConditions conditions, ISeatCatchUp? seats)
     {
         var (node, outputs, lifecycle) = (frame.Node, frame.Outputs, frame.Lifecycle);
         var host = new TopicActorHost(
-            frame.Topics, administration, messaging.Outgoing, frame.Facts.Policies, frame.Router);
+            frame.Topics, administration, messaging, new(node, messaging.Ids, conditions),
+            frame.Facts.Policies, frame.Router);
         var persistence = new ActorPersistence(node.Options, frame.System, frame.Files)
         {
             Seat = node.Options.HasSeat ? frame.Storage.Features.Database : null,

@@ -55,7 +55,7 @@ internal sealed class NodeCore : IVacantSeatNode
         Gates = ActionGates.Build(frame, Conditions, _seatCatchUp, AwaitsCopies);
 
         // The features.
-        TopicActors = TopicActors.Build(frame, Messaging, topics, _seatCatchUp);
+        TopicActors = TopicActors.Build(frame, Messaging, topics, Conditions, _seatCatchUp);
         Latest = LatestTopics.Build(frame, Conditions, Gates, publisher, TopicActors.AreIn);
         Withdrawals = NodeWithdrawals.Build(
             frame, Messaging, topic => Latest.Find(topic)?.Compactor.Options.KeepDeletions);

@@ -21,11 +21,11 @@ internal sealed class ActorAudit(ActorsFeature feature, Instance instance, Actor
         var output = await ReadAllAsync(ActorsFeature.OutputTopic);
         World.Ledger.Count(
             Outlived, instance.CreatedAt > feature.Keep && Counted.Except(stored).Any());
-        var letters = feature.HasDeadLetters ? await ReadOwnLettersAsync() : null;
+        var letters = feature.HasDeadLetters ? await ReadAllAsync(ActorsFeature.DeadTopic) : null;
         return
         [
             .. CompareWithReceipts(), .. CompareWithTopic(stored), .. CompareOutput(output),
-            .. CompareOutputOrder(output),
+            .. CompareOutputOrder(output), .. CompareSharedOutput(output),
             .. letters is null ? [] : CompareLetters(stored, letters),
         ];
     }
@@ -35,18 +35,24 @@ internal sealed class ActorAudit(ActorsFeature feature, Instance instance, Actor
         .Select(delivery => delivery.Value)
         .ToListAsync();
 
-    private ValueTask<List<string>> ReadOwnLettersAsync() => instance.Node
-        .SubscribeAsync<string>(ActorsFeature.DeadTopic, new() { StopAtEnd = true })
-        .Where(delivery => delivery.Author == instance.Node.Did.ToString())
-        .Select(delivery => delivery.Value)
-        .ToListAsync(instance.Stopping);
-
+    /// <summary>A letter names one copy of its message, and instances can get different ones.
+    /// </summary>
     private IEnumerable<Finding> CompareLetters(List<string> stored, List<string> letters) =>
         from marker in stored.Except(Counted)
         where !World.Accidents.Include(FaultKinds.DiskLoss)
         let count = letters.Count(marker.Equals)
-        where count != 1
+        where count == 0
+            || (count > 1 && !feature.Inputs[marker].IsRetried && !feature.MayMissCopies)
         select feature.Describe("dead-letter", $"{instance} has {count} letters for {marker}.");
+
+    /// <summary>A message that is published again after a fork gets its output again.</summary>
+    private IEnumerable<Finding> CompareSharedOutput(List<string> output) =>
+        from marker in Counted
+        where !World.Accidents.Include(FaultKinds.DiskLoss | FaultKinds.Clock)
+        let count = output.Count(history.SharedOutputFor(marker).Equals)
+        where count != 1
+        select feature.Describe(
+            "shared-output", $"{instance} reads the output for {marker} {count} times.");
 
     private IEnumerable<Finding> CompareWithReceipts() =>
         from input in feature.Inputs.Values

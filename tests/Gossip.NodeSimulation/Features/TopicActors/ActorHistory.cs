@@ -32,6 +32,8 @@ internal sealed class ActorHistory(ActorsFeature feature, StoreId store)
     /// <summary>The output has no marker, because it is not a copy of the message.</summary>
     public string OutputFor(Change change) => $"{store} {change.Id}";
 
+    public string SharedOutputFor(string marker) => feature.Inputs[marker].SharedOutput;
+
     public bool IsOwnOutput(string text) => text.StartsWith($"{store} ", StringComparison.Ordinal);
 
     public bool HasHandled(string marker) => _handled.Any(change => change.Marker == marker);
@@ -145,12 +147,15 @@ internal sealed class ActorHistory(ActorsFeature feature, StoreId store)
     private bool HasSuffered(FaultKinds kinds) =>
         Machines.Any(machine => World.Accidents.Include(kinds, machine));
 
-    /// <summary>Several nodes can publish a withdrawn message again, each with a new id.</summary>
+    /// <summary>A republished message can arrive before its original is withdrawn.</summary>
     private void CheckRepeats(IReadOnlyList<Change> state)
     {
-        var distinct = World.Accidents.Include(FaultKinds.Fork)
-            ? state.Distinct()
-            : state.DistinctBy(change => change.Marker);
+        var distinct = state.DistinctBy(change => (
+            change.Marker, change.IsRepublished,
+            feature.MayMissCopies && change.Id is not null
+            && (change.IsRepublished || feature.Inputs[change.Marker].IsRetried)
+                ? change.Id
+                : null));
         if (distinct.Count() < state.Count)
         {
             feature.Fail("counted-twice", $"The state at {store} is {List(state)}.");

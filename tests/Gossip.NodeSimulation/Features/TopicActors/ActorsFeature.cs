@@ -31,6 +31,12 @@ internal sealed class ActorsFeature : Feature
     /// <summary>Null for the default. Retention would not wait for the others.</summary>
     public string? Policy => Keep is null ? Settings.Find("on-failure") : null;
 
+    /// <summary>
+    /// A wrong clock can part two copies by more than the window of ids, and retention can delete
+    /// the first before the second arrives.
+    /// </summary>
+    public bool MayMissCopies => Keep is not null || World.Accidents.Include(FaultKinds.Clock);
+
     public bool StaysParked => Policy == "park";
 
     public bool HasDeadLetters => Policy == "dead-letter";
@@ -53,8 +59,13 @@ internal sealed class ActorsFeature : Feature
             var fails = plan.Maybe(0.12, $"fails={dice.Pick(1, 3, failuresMax)}");
             var relapses = plan.Maybe(0.03, $"fails-replay={failuresMax}");
             var wait = plan.Maybe(0.3, $"wait={plan.PickMember()}");
-            var publish = $"publish at={node} n={plan.NextNumber()} {plan.Maybe(0.2, "batch")}";
-            plan.Add(at, $"{publish} {work} {fails} {relapses} {wait}");
+            var (number, kind) = (plan.NextNumber(), dice.Pick("batch", "id", "id", "", ""));
+            plan.Add(at, $"publish at={node} n={number} {kind} {work} {fails} {relapses} {wait}");
+            if (kind == "id")
+            {
+                var retryAt = at + dice.Pick(0.0001, 0.0001, 2);
+                plan.Add(retryAt, $"retry at={plan.PickMember()} n={number}");
+            }
         }
 
         foreach (var at in plan.PickMoments(6, 14))
@@ -105,6 +116,7 @@ internal sealed class ActorsFeature : Feature
     public override void Execute(Command step) => StartAt(step, step.Verb switch
     {
         "publish" => instance => PublishAsync(instance, step),
+        "retry" => instance => RetryAsync(instance, MarkerOf(step)),
         "query" => instance => TryAskAsync(instance, new ListActor.Query()),
         "persist" => instance => TryAskAsync(instance, new ListActor.Persist(MarkerOf(step))),
         _ => throw step.Unknown(),
@@ -143,6 +155,9 @@ internal sealed class ActorsFeature : Feature
     private static bool IsParking(NodeProblem problem) =>
         problem is { Code: NodeProblemCodes.ActorParked, Topic: Topic };
 
+    private static PublishOptions OptionsFor(ActorInput input) =>
+        new() { MessageId = input.IsRetried ? $"input-{input.Step.Text("n")}" : null };
+
     private static async Task<bool> TryAskAsync(Instance instance, object request)
     {
         var actor = instance.Services.GetRequiredService<IRequiredActor<ListActor>>().ActorRef;
@@ -175,11 +190,16 @@ internal sealed class ActorsFeature : Feature
     {
         var main = new ActorInput(MarkerOf(step), step, World.Now, step.Number("fails"));
         ActorInput[] inputs = step.Has("batch") ? [Plain("first"), main, Plain("last")] : [main];
-        Array.ForEach(inputs, input => Inputs.Add(input.Marker, input));
+        foreach (var input in inputs)
+        {
+            input.SharedOutput = $"all {Inputs.Count}";
+            Inputs.Add(input.Marker, input);
+        }
+
         var error = await Calls.TryAsync(async () =>
         {
             var markers = inputs.Select(input => input.Marker);
-            var receipts = await instance.Node.PublishManyAsync(Topic, markers);
+            var receipts = await instance.Node.PublishManyAsync(Topic, markers, OptionsFor(main));
             Array.ForEach(inputs, input => input.AcknowledgedAt = HistoryOf(instance));
             if (step.Find("wait") is { } name && World.Balance(name).Serving is { } waiter)
             {
@@ -190,6 +210,16 @@ internal sealed class ActorsFeature : Feature
 
         ActorInput Plain(string part) => new(
             Markers.Of($"{Name}-{part}", step.Number("n")), new(part, ["batch"]), World.Now, 0);
+    }
+
+    private async Task RetryAsync(Instance instance, string marker)
+    {
+        if (Inputs.GetValueOrDefault(marker) is { IsRetried: true } input)
+        {
+            var error = await Calls.TryAsync(
+                () => instance.Node.PublishAsync(Topic, marker, OptionsFor(input)));
+            instance.Note($"retried {marker}: {error.Result()}");
+        }
     }
 
     private async Task WaitAsync(Instance instance, string marker, PublishReceipt receipt)

@@ -29,9 +29,10 @@ internal sealed class ListActor : TopicActor<string>
     protected override async Task OnMessageAsync(string message, CancellationToken stop)
     {
         // The state changes first, so that the node must undo a failed or interrupted attempt.
-        var change = new Change(message, CurrentMessage.Id);
+        var change = new Change(message, CurrentMessage.Id, CurrentMessage.IsLate);
         _changes = _changes.Add(change);
         PublishMessage(ActorsFeature.OutputTopic, _history.OutputFor(change));
+        PublishMessage(ActorsFeature.OutputTopic, _history.SharedOutputFor(message));
 
         var (work, fails) = _history.Failures.BeginAttempt(_instance, message, IsReplaying);
         await Task.Delay(work, _instance.Process.Clock, stop);
@@ -55,7 +56,7 @@ internal sealed class ListActor : TopicActor<string>
     }
 
     /// <summary>A message with its id, or an event of the actor itself, which has none.</summary>
-    public sealed record Change(string Marker, string? Id);
+    public sealed record Change(string Marker, string? Id, bool IsRepublished = false);
 
     public sealed record Query;
 

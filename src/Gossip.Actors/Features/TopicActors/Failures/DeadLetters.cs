@@ -45,7 +45,12 @@ internal sealed class DeadLetters(
             };
             var letter =
                 DeadLetterFormat.LetterOf(payloads[i], failure, target, sizes.PayloadBytesMax);
-            await host.PublishAsync(target, [letter], options, stop).ConfigureAwait(false);
+            var input = new ConsumedMessage(actor.Topic, entry.Entry, i, payloads[i]);
+            if (await host.IdentifyAsync(actor.Name, target, [new(input, letter)], stop)
+                .ConfigureAwait(false) is [{ } identified])
+            {
+                await host.PublishAsync(target, [identified], options, stop).ConfigureAwait(false);
+            }
         }
     }
 

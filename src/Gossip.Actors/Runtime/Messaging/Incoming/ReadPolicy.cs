@@ -26,11 +26,14 @@ internal sealed record ReadPolicy
     public static readonly ReadPolicy PositionStream = new() { HidesExpired = true };
 
     /// <summary>
-    /// A topic actor gets all copies, because the first one may be deleted before a replay, and the
-    /// replay must lead to the same state. For the same reason, it gets expired messages.
+    /// A topic actor gets expired messages, because a replay must lead to the same state. For the
+    /// same reason, its feed finds copies by <see cref="Copies"/>, and stores what it has found.
     /// </summary>
     public static readonly ReadPolicy TopicActor =
         new() { HidesGroupRetries = true, HidesSnapshots = true };
+
+    /// <summary>Hides only the later copies of a message.</summary>
+    public static readonly ReadPolicy Copies = new() { FindsCopies = true };
 
     /// <summary>
     /// What a consumer group may pass over depends on the progress and the filters of its other

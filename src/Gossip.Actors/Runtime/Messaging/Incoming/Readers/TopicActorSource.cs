@@ -49,5 +49,9 @@ internal sealed class TopicActorSource(
     /// <param name="TakenBack">The value in the history, read before the entries.</param>
     public sealed record Page(
         ImmutableArray<DeliveredEntry> Entries, Task Moved, long Disturbances, long TakenBack)
-        : IDeadLetterSuppression;
+        : IDeadLetterSuppression
+    {
+        /// <summary>The events about copies that must be stored before the actor gets it.</summary>
+        public ImmutableArray<Wire.Proto.ActorEvent> NewCopies { get; init; } = [];
+    }
 }
