@@ -36,6 +36,10 @@ public sealed partial class GossipNode
     internal void ThrowIfActorsAreStarting(TopicName topic) =>
         _node.TopicActors.ThrowIfStarting(topic);
 
+    /// <summary>Whether a connected or absent peer runs release 0.6.0.</summary>
+    internal bool KnowsFormerPeer => _node.Outputs.Facts is var facts
+        && facts.Connected.Concat(facts.Absent).Any(peer => peer.Level == 1);
+
     /// <exception cref="GossipException">topic-unknown.</exception>
     internal EntityTopic EntityTopicOf(TopicName topic) => new(
         GetTopic(topic), Did, _node.StoreAccess, _node.Outputs, _node.Messaging.Publisher,

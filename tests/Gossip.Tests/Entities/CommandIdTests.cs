@@ -1,10 +1,16 @@
 using System.Collections.Immutable;
 using Gossip.Actors.Entities;
+using Gossip.Actors.Entities.History;
 using Gossip.Actors.Entities.Runtime;
+using Gossip.Actors.Entities.Testing;
 using Gossip.Actors.Protocol;
+using Gossip.Tests.Hostile;
+using Gossip.Tests.Nodes;
 using Counter = Gossip.Actors.Entities.Counter;
 using Model = Gossip.Actors.Entities.Testing.ModelNode<
     long, Gossip.Actors.Entities.KeyCounter.Added, Gossip.Actors.Entities.Counter>;
+using Stamping = Gossip.Actors.Entities.Testing.ModelNode<
+    string, Gossip.Tests.Entities.CommandIdTests.Stamped, Gossip.Actors.Entities.Counter>;
 
 namespace Gossip.Tests.Entities;
 
@@ -26,6 +32,60 @@ public sealed class CommandIdTests
         ann.Publish(Add(ann, 1, isFirstMarked), time: 1);
         ben.Publish(Add(ben, second, isSecondMarked), time: 2);
         Assert.Equal((sum, sum), Exchange(ann, ben));
+    }
+
+    [Theory]
+    [Row("G54")]
+    [InlineData(false, false, 1)]
+    [InlineData(false, true, 1)]
+    [InlineData(true, false, 2)]
+    public void Events_that_differ_in_times_and_GUIDs_count_once_unless_a_peer_would_disagree(
+        bool hasFormerPeer, bool hasCheckpoint, long sum)
+    {
+        using Stamping ann = new(0, _ => new Stamper()), ben = new(1, _ => new Stamper());
+        ann.Entities.Replica.HasFormerPeer = hasFormerPeer;
+        ben.Publish(Stamp(ben, "pay"), time: 1);
+        ann.Publish(Stamp(ann, "pay"), time: 2);
+        if (hasCheckpoint)
+        {
+            ann.Checkpoint(3);
+            ann.Entities.Passivate("c");
+        }
+
+        Assert.Equal((sum, sum), Exchange(ann, ben));
+    }
+
+    [Theory]
+    [Row("G54")]
+    [InlineData(1, false)]
+    [InlineData(2, true)]
+    public async Task Times_are_ignored_unless_a_peer_has_the_level_of_release_0_6_0(
+        uint level, bool ignoresTimes)
+    {
+        await using var cluster = new Cluster(onDisk: false);
+        var node = await cluster.StartAsync("a", null);
+        var entities = await node.AttachEntitiesAsync(Cluster.Topic, new Stamper(), default);
+        await using var peer =
+            await HostilePeer.MeetAsync(node.Address!, with: hello => hello with { Level = level });
+        await Cluster.UntilAsync(
+            () => Task.FromResult(node.Peers().Any(other => other.IsConnected)),
+            () => "the peer is not connected");
+
+        await entities.AskAsync<Counter>(
+            new EntityCommand("c", "pay") { CommandId = "x" }, default);
+
+        var stored = Assert.Single(await node.ReadAsync(Cluster.Topic, 0, 1, default)).Payloads[0];
+        Assert.Equal(ignoresTimes, CommandMark.Parse(stored.HeaderOf("command-mark")).IgnoresTimes);
+    }
+
+    [Fact]
+    [Row("G54")]
+    public void Neither_of_two_different_commands_with_one_id_and_similar_events_is_lost()
+    {
+        using Stamping ann = new(0, _ => new Stamper()), ben = new(1, _ => new Stamper());
+        ann.Publish(Stamp(ann, "pay"), time: 1);
+        ben.Publish(Stamp(ben, "tip"), time: 2);
+        Assert.Equal((2, 2), Exchange(ann, ben));
     }
 
     [Fact]
@@ -86,13 +146,45 @@ public sealed class CommandIdTests
         return node.Entities.Decide(new("c", number) { CommandId = "x" })!;
     }
 
-    private static (long, long) Exchange(Model one, Model other)
+    private static Payload Stamp(Stamping node, string command)
+    {
+        node.Entities.Replica.CountsCommandsOnce = true;
+        return node.Entities.Decide(new("c", command) { CommandId = "x" })!;
+    }
+
+    private static (long, long) Exchange<TCommand, TEvent>(
+        ModelNode<TCommand, TEvent, Counter> one, ModelNode<TCommand, TEvent, Counter> other)
+        where TCommand : notnull
+        where TEvent : notnull
     {
         one.Receive(other.Delivered);
         other.Receive(one.Delivered);
         return (SumOf(one), SumOf(other));
 
-        static long SumOf(Model node) => (long)node.Entities.FoldOf("c").State.Sum;
+        static long SumOf(ModelNode<TCommand, TEvent, Counter> node) =>
+            (long)node.Entities.FoldOf("c").State.Sum;
+    }
+
+    [EventName("stamped")]
+    internal sealed record Stamped(DateTimeOffset At, long Milliseconds, Guid Id, string Number);
+
+    /// <summary>Each decision gives other values.</summary>
+    internal sealed class Stamper : ReplicatedEntity<string, Stamped, Counter>
+    {
+        private static int _decisions;
+
+        protected internal override Counter Empty => default;
+
+        protected internal override Decision Decide(Counter state, string command)
+        {
+            var at = DateTimeOffset.UnixEpoch.AddYears(57)
+                .AddMilliseconds(Interlocked.Increment(ref _decisions));
+            return Store(new Stamped(
+                at, at.ToUnixTimeMilliseconds(), Guid.NewGuid(), $"INV-{Guid.NewGuid():N}"));
+        }
+
+        protected internal override Counter Apply(
+            Counter state, Stamped change, EventContext context) => state.Add(1);
     }
 
     private sealed record Tag(HashSet<string> Tags);

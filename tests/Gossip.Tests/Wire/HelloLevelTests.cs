@@ -42,7 +42,7 @@ public sealed class HelloLevelTests
 
         var hello = FrameOf(Own).Hello;
 
-        Assert.Equal((1u, 1u), (hello.Version, hello.Level));
+        Assert.Equal((1u, 2u), (hello.Version, hello.Level));
         Assert.All(flags, flag => Assert.True(
             (bool)Proto.Hello.Descriptor.FindFieldByNumber(flag).Accessor.GetValue(hello)));
     }

@@ -13,7 +13,7 @@ internal static class ProtocolLimits
     /// How much of the protocol a node implements. A change that peers must know of raises it, and
     /// is used only with peers that have the new level. Release 0.6.0 has level 1.
     /// </summary>
-    internal const uint Level = 1;
+    internal const uint Level = 2;
 
     /// <summary>No option lets a node take larger frames.</summary>
     public const int FrameBytesMost = 16 * 1024 * 1024;

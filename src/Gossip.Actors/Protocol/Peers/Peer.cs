@@ -15,6 +15,9 @@ internal sealed record Peer(Did Did, ulong Instance, string ListenAddress, strin
     /// <inheritdoc cref="GossipMessage.Hello.Name"/>
     internal string? Name { get; init; }
 
+    /// <inheritdoc cref="ProtocolLimits.Level"/>
+    internal uint Level { get; init; }
+
     /// <summary>Whether its connection proved that it is a cluster member.</summary>
     internal bool IsMember { get; init; }
 

@@ -366,6 +366,7 @@ internal sealed class PeerSession(
             Region = hello.Region,
             Clock = _clock.Sample,
             Name = hello.Name,
+            Level = hello.Level,
             IsMember = isMember,
             HasSeatHere = HasSeatHere,
             Service = Service,

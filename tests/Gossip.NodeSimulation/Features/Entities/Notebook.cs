@@ -18,7 +18,7 @@ internal sealed class Notebook(EntitiesFeature feature, Instance instance)
         }
 
         feature.Events.RecordDecision(line.Marker, state);
-        return Store(command.Tick!, line);
+        return Store(command.Tick!, line with { DecidedAt = instance.Process.Clock.GetUtcNow() });
     }
 
     protected internal override Page Apply(Page state, Change change, EventContext context) =>
@@ -62,7 +62,11 @@ internal sealed class Notebook(EntitiesFeature feature, Instance instance)
     /// <summary>Commands can share a commit only if their lines need no id.</summary>
     [EventName("appended")]
     public sealed record Appended(string Marker, bool NeedsId, bool Closes, bool IsInvalid)
-        : Change;
+        : Change
+    {
+        /// <summary>It differs if a command is retried on another node.</summary>
+        public DateTimeOffset DecidedAt { get; init; }
+    }
 
     public sealed record Line(string Marker, bool IsConcurrent, EventId? Id, int LinesSeen);
 

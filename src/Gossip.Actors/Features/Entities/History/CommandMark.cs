@@ -12,11 +12,18 @@ namespace Gossip.Actors.Entities.History;
 /// <param name="CountsOnce">Whether it is skipped if another node stored the same events.</param>
 internal readonly record struct CommandMark(ulong Content, bool RepliesWithState, bool CountsOnce)
 {
+    /// <summary>Whether the events may differ; see <see cref="CommandEvents.LooseHashOf"/>.
+    /// </summary>
+    public bool IgnoresTimes { get; init; }
+
     /// <summary>Unknown words are ignored, so that a later version can add some.</summary>
     public static CommandMark Parse(string? text) => text?.Split(' ') is [var hash, .. var words]
         && ulong.TryParse(
             hash, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var content)
             ? new(content, words.Contains("state"), words.Contains("once"))
+            {
+                IgnoresTimes = words.Contains("loose"),
+            }
             : default;
 
     /// <summary>Whether two hashes are known to be of different commands.</summary>
@@ -25,5 +32,6 @@ internal readonly record struct CommandMark(ulong Content, bool RepliesWithState
     /// <summary>Returns null for the default mark.</summary>
     public string? ToText() => this == default
         ? null
-        : $"{Content:x}{(RepliesWithState ? " state" : "")}{(CountsOnce ? " once" : "")}";
+        : $"{Content:x}{(RepliesWithState ? " state" : "")}{(CountsOnce ? " once" : "")}"
+            + (IgnoresTimes ? " loose" : "");
 }

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using Gossip.Actors.Protocol;
 
 namespace Gossip.Actors.Entities.History;
 
@@ -98,7 +97,7 @@ internal sealed class EntityFold<TEvent, TState>
         }
 
         var bytes = _rules.EventsOf(change);
-        UInt128 sharedEvents = 0;
+        (UInt128 Exact, UInt128 Loose) sharedEvents = default;
         try
         {
             var events = placed.Decoded as ImmutableArray<TEvent>?;
@@ -109,13 +108,13 @@ internal sealed class EntityFold<TEvent, TState>
             }
 
             placed.Decoded ??= change.Events is null ? null : events;
-            var hash = change.Mark.CountsOnce
-                ? Hash.Of("gossip/command-events/1", bytes.Span).Prefix
-                : 0;
-            if (!IsRepeat(change, hash))
+            var hashes = (
+                CommandEvents.ExactHashOf(change.Mark, bytes.Span),
+                CommandEvents.LooseHashOf(change.Mark, bytes.Span));
+            if (!IsRepeat(change, hashes))
             {
                 (State, var usesAuthor) = Apply(placed, events.Value);
-                sharedEvents = usesAuthor ? 0 : hash;
+                sharedEvents = usesAuthor ? default : hashes;
             }
         }
 #pragma warning disable CA1031 // Not swallowed: it is reported, and fails on every node alike.
@@ -130,12 +129,14 @@ internal sealed class EntityFold<TEvent, TState>
 
     /// <summary>
     /// An author's own id always counts once. No writer may annul a different command of another,
-    /// so across authors the events must be equal too, and the first must have been applied without
+    /// so across authors the events must match too, and the first must have been applied without
     /// regard to who wrote them. Readers compute the hash; a writer's claim would prove nothing.
     /// </summary>
-    private bool IsRepeat(EntityChange change, UInt128 events) =>
+    private bool IsRepeat(EntityChange change, (UInt128 Exact, UInt128 Loose) events) =>
         change.CommandId is { } id && _commandIds.Any(known => known.Id == id
-            && (known.Author.Equals(change.Author) || (events != 0 && known.Events == events)));
+            && (known.Author.Equals(change.Author)
+                || (events.Exact != 0 && known.Events == events.Exact)
+                || (events.Loose != 0 && known.LooseEvents == events.Loose)));
 
     private (TState State, bool UsesAuthor) Apply(
         PlacedChange placed, ImmutableArray<TEvent> events)
@@ -152,7 +153,7 @@ internal sealed class EntityFold<TEvent, TState>
         return (state, usesAuthor);
     }
 
-    private void Remember(PlacedChange placed, UInt128 sharedEvents)
+    private void Remember(PlacedChange placed, (UInt128 Exact, UInt128 Loose) sharedEvents)
     {
         var change = placed.Change;
 
@@ -162,13 +163,14 @@ internal sealed class EntityFold<TEvent, TState>
             : new(change.Entry, change.Log, change.Seq, placed.Place.Stamp);
         Count++;
         Digest += placed.Digest;
-        if (change.CommandId is { } id && !IsRepeat(change, events: 0))
+        if (change.CommandId is { } id && !IsRepeat(change, events: default))
         {
             _commandIds.Enqueue(new(change.Author, id)
             {
                 Content = change.Mark.Content,
                 RepliesWithState = change.Mark.RepliesWithState,
-                Events = sharedEvents,
+                Events = sharedEvents.Exact,
+                LooseEvents = sharedEvents.Loose,
             });
             if (_commandIds.Count > CommandIdsMax)
             {

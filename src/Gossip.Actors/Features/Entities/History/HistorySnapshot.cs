@@ -40,6 +40,10 @@ internal readonly record struct AuthorCommand(Did Author, string Id)
     /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public UInt128 Events { get; init; }
+
+    /// <summary>The same for <see cref="CommandEvents.LooseHashOf"/>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public UInt128 LooseEvents { get; init; }
 }
 
 /// <summary>A change that could not be applied, and why.</summary>

@@ -173,6 +173,7 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState>
                 + "Upgrade the application again.");
         }
 
+        _replica.HasFormerPeer = command.CommandId is not null && _host.Node.KnowsFormerPeer;
         var payload = _replica.Write(command, now, decision.Events, decision.RepliesWithState);
         payload = _effects is null
             ? payload

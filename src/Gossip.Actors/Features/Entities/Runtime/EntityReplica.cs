@@ -29,6 +29,12 @@ internal sealed class EntityReplica<TCommand, TEvent, TState>(
     /// <inheritdoc cref="GossipEntityOptions.CountCommandsOnce"/>
     public bool CountsCommandsOnce { get; set; }
 
+    /// <summary>
+    /// Whether a peer runs release 0.6.0, which would compute another state from two events with
+    /// <see cref="CommandMark.IgnoresTimes"/>.
+    /// </summary>
+    public bool HasFormerPeer { get; set; }
+
     /// <summary>What the newest checkpoint contains. When it changes, all histories do.</summary>
     public Frontier Settled => index.Checkpoints.Current.Frontier;
 
@@ -147,7 +153,10 @@ internal sealed class EntityReplica<TCommand, TEvent, TState>(
             namesSlots: !topic.Name.IsPublic,
             command.CommandId is null
                 ? default
-                : new(CommandContent.HashOf(command), repliesWithState, CountsCommandsOnce));
+                : new(CommandContent.HashOf(command), repliesWithState, CountsCommandsOnce)
+                {
+                    IgnoresTimes = CountsCommandsOnce && !HasFormerPeer,
+                });
 
     /// <inheritdoc cref="GossipEntityOptions.ForgetDeleted"/>
     public TimeSpan ForgetDeleted { get; set; }
