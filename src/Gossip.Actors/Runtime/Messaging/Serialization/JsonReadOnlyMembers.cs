@@ -203,7 +203,7 @@ internal sealed class JsonReadOnlyMembers
 
         // A constant such as "Kind { get; } = Kind.Placed" may be compared by reference.
         if (SetMethodOf(member) is null && field is { FieldType.IsValueType: false }
-            && (read.Kind == JsonTypeInfoKind.Object || type == typeof(object)))
+            && read.Kind == JsonTypeInfoKind.Object)
         {
             return new(member, type, (owner, value) =>
             {
