@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Gossip.Actors;
+using Gossip.Actors.Packages;
 using Microsoft.EntityFrameworkCore;
 
 namespace Gossip.EntityFrameworkCore;
@@ -108,7 +109,7 @@ public static class GossipDbContextExtensions
         ArgumentNullException.ThrowIfNull(message);
         ArgumentException.ThrowIfNullOrEmpty(message.IdempotencyKey);
         ArgumentNullException.ThrowIfNull(handle);
-        var inbox = new InboxTransaction(db, consumer, message.IdempotencyKey);
+        var inbox = new InboxTransaction(db, consumer, InboxKeys.Of(message));
         return db.ChangeTracker.HasChanges()
             ? throw new InvalidOperationException(
                 "The context has unsaved changes, which a repeated message would make again. Make "

@@ -92,6 +92,31 @@ public sealed class InboxTests(PostgresServer server) : DatabaseTests(server)
     }
 
     [Theory, On(Provider.Sqlite)]
+    [Row("G54")]
+    public async Task An_occurrence_is_not_repeated_with_other_content_or_by_another_release(
+        Provider provider)
+    {
+        await using var shop = await CreateShopAsync(provider);
+        var clock = new ShiftedClock();
+        var app = await shop.StartAsync(services: clock.AddTo);
+        var options =
+            new PublishOptions { MessageId = "job@2027-01-02T03:00:00Z", PartitionKey = "job" };
+        await app.Node.PublishAsync("jobs", "one", options);
+        clock.Skip(TimeSpan.FromDays(2));
+        await app.Node.PublishAsync("jobs", "other", options);
+        var copies = await app.ReadAsync<string>(2, "jobs");
+
+        // Release 0.6.0 computes the key from the content.
+        var former = new Message<string>("one") { IdempotencyKey = copies[0].KeyOfContent! };
+        await using var db = app.Open();
+        Assert.True(await db.HandleOnceAsync("billing", copies[0], () => Bill(db)));
+        Assert.False(await db.HandleOnceAsync("billing", copies[1], () => Bill(db)));
+        Assert.False(await db.HandleOnceAsync("billing", former, () => Bill(db)));
+        Assert.True(await db.HandleOnceAsync("mail", former, () => Bill(db)));
+        Assert.False(await db.HandleOnceAsync("mail", copies[0], () => Bill(db)));
+    }
+
+    [Theory, On(Provider.Sqlite)]
     public async Task A_retried_dead_letter_is_handled_only_if_it_was_not_committed(
         Provider provider)
     {

@@ -46,7 +46,7 @@ internal sealed class InboxMiddleware<TContext> : IInnermostMiddleware
             {
                 await RespondAsync(() => next(context), stop).ConfigureAwait(false);
             }
-            else if (!await new InboxTransaction(_db, group, context.Message.IdempotencyKey)
+            else if (!await new InboxTransaction(_db, group, InboxKeys.Of(context.Message))
                 .RunAsync(() => next(context), stop).ConfigureAwait(false) && before.HasChanges)
             {
                 // The run that has recorded the message has saved the changes of outer middleware.

@@ -4,7 +4,7 @@ using Microsoft.EntityFrameworkCore;
 namespace Gossip.EntityFrameworkCore;
 
 /// <summary>Commits the record of a message together with the changes of its handler.</summary>
-internal sealed class InboxTransaction(DbContext db, string consumer, string key)
+internal sealed class InboxTransaction(DbContext db, string consumer, string[] keys)
 {
     // A nested call would take the outer call's record for a repeat, and skip the work.
     private readonly DbOutbox _outbox = db.Database.CurrentTransaction is null
@@ -57,24 +57,28 @@ internal sealed class InboxTransaction(DbContext db, string consumer, string key
         await using (transaction.ConfigureAwait(false))
         {
             // The record comes first, so that a second worker waits here for the outcome.
-            var record = new InboxRecord
+            var records = Array.ConvertAll(keys, key => new InboxRecord
             {
                 Consumer = consumer,
                 IdempotencyKey = key,
                 HandledAt = handledAt,
-            };
-            await db.InsertAsync(record, stop).ConfigureAwait(false);
+            });
+            foreach (var record in records)
+            {
+                await db.InsertAsync(record, stop).ConfigureAwait(false);
+            }
+
             _hasInserted = true;
 
             await handle().ConfigureAwait(false);
             if (!published.IsEmpty || db.ChangeTracker.HasChanges())
             {
                 // After a rollback, a server would commit these changes by themselves.
-                await ConfirmAsync(record, stop).ConfigureAwait(false);
+                await ConfirmAsync(records[0], stop).ConfigureAwait(false);
             }
 
             await published.SaveAllAsync(stop).ConfigureAwait(false);
-            await ConfirmAsync(record, stop).ConfigureAwait(false);
+            await ConfirmAsync(records[0], stop).ConfigureAwait(false);
             await transaction.CommitAsync(stop).ConfigureAwait(false);
         }
 
@@ -107,7 +111,8 @@ internal sealed class InboxTransaction(DbContext db, string consumer, string key
             + "the statement that may fail and roll back to it.";
         try
         {
-            if ((await FindAsync(stop).ConfigureAwait(false))?.HandledAt != record.HandledAt)
+            var found = await FindAsync(record.IdempotencyKey, stop).ConfigureAwait(false);
+            if (found?.HandledAt != record.HandledAt)
             {
                 throw new InvalidOperationException(Ended);
             }
@@ -120,7 +125,12 @@ internal sealed class InboxTransaction(DbContext db, string consumer, string key
 
     private async Task<bool> IsRecordedAsync(CancellationToken stop)
     {
-        var record = await FindAsync(stop).ConfigureAwait(false);
+        InboxRecord? record = null;
+        foreach (var key in keys)
+        {
+            record ??= await FindAsync(key, stop).ConfigureAwait(false);
+        }
+
         return record is null || record.Consumer == consumer
             ? record is not null
             : throw new InvalidOperationException(
@@ -128,6 +138,7 @@ internal sealed class InboxTransaction(DbContext db, string consumer, string key
                 + "Give them names that differ by more than case and accents.");
     }
 
-    private Task<InboxRecord?> FindAsync(CancellationToken stop) => db.Rows<InboxRecord>()
+    private Task<InboxRecord?> FindAsync(string key, CancellationToken stop) => db
+        .Rows<InboxRecord>()
         .FirstOrDefaultAsync(row => row.Consumer == consumer && row.IdempotencyKey == key, stop);
 }
