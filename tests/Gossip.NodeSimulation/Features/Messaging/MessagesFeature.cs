@@ -1,3 +1,4 @@
+using Gossip.Actors;
 using Gossip.Actors.Protocol;
 
 namespace Gossip.NodeSimulation;
@@ -13,9 +14,10 @@ internal sealed class MessagesFeature : TopicFeature
         new("seats: an instance had the messages of a vacant seat");
 
     private readonly WorkerGroup _group;
+    private readonly RivalGroups _rivals;
     private readonly Dictionary<Machine, Inbox> _stored = [];
 
-    public MessagesFeature() => _group = new(this);
+    public MessagesFeature() => (_group, _rivals) = (new(this), new(this));
 
     public override string Name => "messages";
 
@@ -60,6 +62,8 @@ internal sealed class MessagesFeature : TopicFeature
                 plan.Add(at, $"publish at={plan.PickMember()} n={plan.NextNumber()} {handling}");
             }
         }
+
+        RivalGroups.Plan(plan);
     }
 
     public override void OnStarted(Instance instance)
@@ -67,6 +71,7 @@ internal sealed class MessagesFeature : TopicFeature
         base.OnStarted(instance);
         instance.Start(new CurrencyWatch(this, _group, instance).RunAsync);
         _group.Start(instance);
+        _rivals.Start(instance);
         if (World.Database is not null)
         {
             instance.Start(() => Calls.TryAsync(() => CheckReadinessInSeatAsync(instance)));
@@ -85,6 +90,12 @@ internal sealed class MessagesFeature : TopicFeature
         {
             case "retry-letters":
                 StartAt(step, _group.RetryDeadLettersAsync);
+                break;
+            case "contest":
+                _rivals.Contest(step);
+                break;
+            case "rename":
+                _rivals.Rename(step);
                 break;
             case "select":
                 StartAt(step, instance => Calls.TryAsync(
@@ -113,11 +124,19 @@ internal sealed class MessagesFeature : TopicFeature
             select Describe(
                 acknowledged.Contains(message) ? "lost" : "diverged",
                 $"{node.Key} does not deliver {message}.");
-        return lacking.Concat(base.FindUnmet()).Concat(_group.FindUnmet());
+        return lacking.Concat(base.FindUnmet()).Concat(_group.FindUnmet())
+            .Concat(_rivals.FindUnmet());
     }
 
     public override bool ExpectsWarning(string name, string text) =>
-        name == "DeadLetterWritten" || text.Contains(WorkerGroup.Failure, StringComparison.Ordinal);
+        name == "DeadLetterWritten" || text.Contains(WorkerGroup.Failure, StringComparison.Ordinal)
+        || RivalGroups.IsExpected(text);
+
+    public override bool ExpectsProblem(Instance instance, NodeProblem problem) =>
+        RivalGroups.IsExpected(problem);
+
+    public override Task? StartRemedy(Instance instance, NodeProblem problem) =>
+        _rivals.StartRemedy(instance, problem);
 
     protected override string PlanHandling(Planner plan) => string.Join(
         ' ',
