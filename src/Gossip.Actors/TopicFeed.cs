@@ -105,6 +105,7 @@ public sealed class TopicFeed : ReceiveActor
     {
         TopicText.Validate(topic);
         var next = options ?? new();
+        next = next with { OnUnreadable = next.ActionAtUnreadable };
         if (next.Start is StartAt.Next or StartAt.BeforeEnd)
         {
             // Otherwise a retry would start at a later "now", and skip the messages in between.

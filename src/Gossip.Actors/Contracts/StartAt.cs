@@ -16,6 +16,9 @@ public abstract record StartAt
     /// <summary>Starts with the next message that arrives after the first read begins.</summary>
     public static StartAt Now { get; } = new Next();
 
+    /// <summary>Whether the application saves how far it has read, also in its first run.</summary>
+    internal bool IsSaved => this is AfterCursor or AfterPosition or Oldest { AwaitsCursor: true };
+
     /// <summary>Starts after a message. A position is valid on one node only.</summary>
     [OverloadResolutionPriority(1)]
     public static StartAt After(MessagePosition position) => new AfterPosition(position);
@@ -27,7 +30,7 @@ public abstract record StartAt
     /// A <see cref="Message{T}.Cursor"/> of the same topic. Null or empty starts at the beginning.
     /// </param>
     public static StartAt After(string? cursor) =>
-        string.IsNullOrEmpty(cursor) ? Beginning : new AfterCursor(cursor);
+        string.IsNullOrEmpty(cursor) ? new Oldest(AwaitsCursor: true) : new AfterCursor(cursor);
 
     /// <summary>
     /// Starts with each author's first message that has this <see cref="Message{T}.Time"/> or a
@@ -46,7 +49,7 @@ public abstract record StartAt
         return new BeforeEnd(count);
     }
 
-    internal sealed record Oldest : StartAt;
+    internal sealed record Oldest(bool AwaitsCursor = false) : StartAt;
 
     internal sealed record Next : StartAt;
 

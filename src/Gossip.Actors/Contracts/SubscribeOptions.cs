@@ -29,9 +29,9 @@ public sealed record SubscribeOptions
     public MessageSelector? Filter { get; init; }
 
     /// <summary>
-    /// What the reader does at a message that it cannot read. If null, a durable subscription
-    /// waits, so that it never passes a type that only the next version knows, and a reader without
-    /// a name skips. Choose <see cref="UnreadableAction.Wait"/> if you store positions yourself.
+    /// What the reader does at a message that it cannot read. If null, a durable subscription and
+    /// a reader that starts after a cursor or a position wait, so that they never pass a type that
+    /// only the next version knows. Other readers skip.
     /// </summary>
     public UnreadableAction? OnUnreadable { get; init; }
 
@@ -51,6 +51,11 @@ public sealed record SubscribeOptions
         get;
         init => field = ReaderProgress.CheckStuckAfter(value);
     } = ReaderProgress.DefaultStuckAfter;
+
+    /// <summary>A reader that retries from another start keeps the action of its first one.
+    /// </summary>
+    internal UnreadableAction ActionAtUnreadable => OnUnreadable
+        ?? (Name is not null || Start.IsSaved ? UnreadableAction.Wait : UnreadableAction.Skip);
 
     /// <summary>Tells a reader without a name where it has started, so that it can retry.</summary>
     internal Action<StartAt>? OnStarted { get; init; }

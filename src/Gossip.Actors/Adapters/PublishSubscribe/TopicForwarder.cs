@@ -40,7 +40,12 @@ internal sealed class TopicForwarder(GossipNode node, Subscribe request, StartAt
         await node.WaitUntilJoinedAsync(_topic, stop).ConfigureAwait(false);
         try
         {
-            var options = new SubscribeOptions { Start = _start, Progress = progress };
+            var options = new SubscribeOptions
+            {
+                Start = _start,
+                OnUnreadable = UnreadableAction.Skip,
+                Progress = progress,
+            };
             await foreach (var message in
                 node.SubscribeAsync<object>(_topic.Value, options, stop).ConfigureAwait(false))
             {

@@ -69,14 +69,12 @@ internal sealed record ReadPolicy
 
     private bool SkipsUnknownTypes { get; init; }
 
-    /// <summary>A durable subscription waits by default, because its skips are permanent.</summary>
     /// <exception cref="ArgumentException">The filter is not valid.</exception>
     public static ReadPolicy Of(SubscribeOptions options) => Messages with
     {
         Filter = options.Filter?.ToFilter(),
         PageBytes = options.PageBytes ?? TopicReader.DefaultPageBytes,
-        OnUnreadable = options.OnUnreadable
-            ?? (options.Name is null ? UnreadableAction.Skip : UnreadableAction.Wait),
+        OnUnreadable = options.ActionAtUnreadable,
     };
 
     public static ReadPolicy Of(ConsumerGroupOptions options) =>

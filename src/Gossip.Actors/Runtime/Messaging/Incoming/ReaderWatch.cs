@@ -102,7 +102,10 @@ internal sealed class ReaderWatch(DeliveryWatermarks watermarks, TimeProvider ti
             { BlockedAt: { } at } => Describe(
                 NodeProblemCodes.MessageUnreadable,
                 $"is waiting at an unreadable message, at position {at.Position}.{at.Index}.",
-                "Deploy a version that can read it, or skip it as the log explains.",
+                progress.Kind.IsUnnamed
+                    ? "Deploy a version that can read it, start the reader after it as the log "
+                        + "explains, or set SubscribeOptions.OnUnreadable to Skip."
+                    : "Deploy a version that can read it, or skip it as the log explains.",
                 LogLevel.None),
             var now when _standstill is { IsReported: true } last && last.Steps == now.Steps
                 && hasWork() => Describe(

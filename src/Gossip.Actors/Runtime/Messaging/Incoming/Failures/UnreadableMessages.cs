@@ -92,10 +92,14 @@ internal sealed class UnreadableMessages(
     private void LogWaiting(UnreadableMessageException error)
     {
         var (topic, (position, index)) = (error.RawMessage.Topic, error.RawMessage.Position);
+        var saved = options.Start is StartAt.AfterPosition
+            ? $"position {position}.{index}"
+            : $"cursor {error.RawMessage.Cursor}";
         var skip = options.Name is { } name
             ? "run: " + ShellCommand.Format(
                 "gossip subscription reset", [topic, name, $"{position}.{index}"])
-            : "set SubscribeOptions.OnUnreadable to Skip.";
+            : $"start the reader after the {saved} once it has handled the earlier messages. To "
+                + "skip all such messages, set SubscribeOptions.OnUnreadable to Skip.";
         node.Logger.ReaderWaits(
             MessageLog.NameOf(options.Name), topic, error.RawMessage.Id, error.ReasonForLog, skip);
     }

@@ -77,6 +77,7 @@ internal sealed class PatternSubscription<T>(
             var resumed = options with
             {
                 Start = last is null ? start : StartAt.After(last.Cursor),
+                OnUnreadable = options.ActionAtUnreadable,
                 OnStarted = found => start = start is StartAt.AtTime ? start : found,
                 Progress = progress,
                 PageBytes = PageBytes,
