@@ -20,8 +20,9 @@ public sealed partial class GossipNode
     /// <param name="options">How long old messages stay, and whether reads wait.</param>
     /// <param name="cancellationToken">Cancels the wait for the stored values.</param>
     /// <exception cref="GossipException">
-    /// latest-topic-conflict: the topic has entities or topic actors; message-type-unknown,
-    /// options-invalid, topic-in-memory, topic-unknown, store-…, stopped.
+    /// force-required: the topic has messages without a key; latest-topic-conflict: it has entities
+    /// or topic actors; message-type-unknown, options-invalid, topic-in-memory, topic-unknown,
+    /// store-…, stopped.
     /// </exception>
     public async Task<ILatestValues<T>> OpenLatestAsync<T>(
         string topic, LatestOptions? options = null, CancellationToken cancellationToken = default)
@@ -33,12 +34,14 @@ public sealed partial class GossipNode
         DurableFeature.LatestValues.ThrowIfInMemory(topic);
         Replayed.Add(topic);
         var name = await UseAsync(topic, cancellationToken).ConfigureAwait(false);
-        var open = await Latest.OpenAsync(GetTopic(name), options, cancellationToken)
+        var open = await Latest
+            .EnableAsync(GetTopic(name), options, waits: false, cancellationToken)
             .ConfigureAwait(false);
-        await open.Follower.CatchUpAsync(cancellationToken).ConfigureAwait(false);
+
+        // The node's own features decide for themselves when they know enough to act.
         return HubTopics.IsValues(name)
             ? new OneSiteValues<T>(this, name.Value, options, open)
-            : new LatestValues<T>(this, open, options.WaitForCatchUp);
+            : new LatestValues<T>(this, open, name.IsInternal ? false : options.ChosenWait);
     }
 
     /// <summary>As <see cref="OpenLatestAsync{T}"/>, with all values as bytes.</summary>

@@ -8,11 +8,14 @@ using Gossip.Actors.Runtime;
 namespace Gossip.Actors;
 
 /// <summary>A latest-value topic as one caller uses it, with values of one type.</summary>
-internal sealed class LatestValues<T>(GossipNode node, LatestTopic topic, bool waitsForCatchUp)
+/// <param name="node">The node that has the values.</param>
+/// <param name="topic">The open topic.</param>
+/// <param name="waitsForCatchUp">See <see cref="LatestOptions.ChosenWait"/>.</param>
+internal sealed class LatestValues<T>(GossipNode node, LatestTopic topic, bool? waitsForCatchUp)
     : ILatestValues<T>, IWinningWrites
     where T : notnull
 {
-    private volatile bool _mustWait = waitsForCatchUp;
+    private volatile bool _mustWait = waitsForCatchUp != false;
     private long _unreadable;
 
     public string Topic { get; } = topic.Topic.Name.Value;
@@ -20,7 +23,8 @@ internal sealed class LatestValues<T>(GossipNode node, LatestTopic topic, bool w
     /// <inheritdoc cref="PublishOptions.SkipsCatchUp"/>
     private bool SkipsCatchUp { get; init; }
 
-    public LatestValues<T> WithoutCatchUp() => new(node, topic, _mustWait) { SkipsCatchUp = true };
+    public LatestValues<T> WithoutCatchUp() =>
+        new(node, topic, waitsForCatchUp) { SkipsCatchUp = true };
 
     public Task<PublishReceipt> PutAsync(
         string key, T value, PublishOptions? options = null,
@@ -132,7 +136,7 @@ internal sealed class LatestValues<T>(GossipNode node, LatestTopic topic, bool w
         await node.ReaderOf(topic.Topic.Name)
             .WaitBeyondAsync(message.Position.Position - 1, cancellationToken)
             .ConfigureAwait(false);
-        await topic.Follower.CatchUpAsync(cancellationToken).ConfigureAwait(false);
+        await PrepareReadAsync(cancellationToken).ConfigureAwait(false);
         return topic.View.FindWinner(key) is { } winner && winner.Dot == message.Origin.Dot
             && winner.Index == message.Position.Index;
     }
@@ -155,13 +159,6 @@ internal sealed class LatestValues<T>(GossipNode node, LatestTopic topic, bool w
         var hasCaughtUp = await node.WaitForFirstCatchUpAsync(topic.Topic.Id, cancellationToken)
             .ConfigureAwait(false);
         var status = await GetStatusAsync(cancellationToken).ConfigureAwait(false);
-
-        // After a timeout, reads must wait again when a member begins to send the topic.
-        if (hasCaughtUp)
-        {
-            _mustWait = false;
-        }
-
         return hasCaughtUp && !status.IsIncomplete;
     }
 
@@ -213,7 +210,7 @@ internal sealed class LatestValues<T>(GossipNode node, LatestTopic topic, bool w
         }
 
         // Waiting also for later entries would cost a busy reader one read for each message.
-        if (!topic.Follower.HasApplied(message.Position.Position)
+        if ((_mustWait || !topic.Follower.HasApplied(message.Position.Position))
             && await IsCurrentAsync(message, stop).ConfigureAwait(false))
         {
             return null;
@@ -234,12 +231,21 @@ internal sealed class LatestValues<T>(GossipNode node, LatestTopic topic, bool w
 
     /// <summary>A write gets its version after the node has the values of the other seats.
     /// </summary>
-    private Task<TResult> WriteInOrderAsync<TResult>(
-        PublishOptions? options, Func<Task<TResult>> write, CancellationToken stop) =>
-        !SkipsCatchUp && options?.SkipsCatchUp != true && node.KeyOrder is { } order
-        && order.MustWait(topic.Topic.Id, hasKey: true)
+    private async Task<TResult> WriteInOrderAsync<TResult>(
+        PublishOptions? options, Func<Task<TResult>> write, CancellationToken stop)
+    {
+        // Other nodes would take this write as proof that the topic is meant for latest values.
+        await topic.Check.ThrowIfRefusedAsync(waitsForCatchUp != false, stop).ConfigureAwait(false);
+        if (SkipsCatchUp || options?.SkipsCatchUp == true)
+        {
+            return await write().ConfigureAwait(false);
+        }
+
+        await topic.Stamper.WaitForClockAsync(stop).ConfigureAwait(false);
+        return await (node.KeyOrder is { } order && order.MustWait(topic.Topic.Id, hasKey: true)
             ? order.WriteAsync(topic.Topic.Id, hasKey: true, write, stop)
-            : write();
+            : write()).ConfigureAwait(false);
+    }
 
     private async Task<IReadOnlyList<PublishReceipt>> WriteNowAsync(
         LatestWrite[] all, PublishOptions? options, CancellationToken cancellationToken)
@@ -325,8 +331,22 @@ internal sealed class LatestValues<T>(GossipNode node, LatestTopic topic, bool w
         return new(key, value) { IsInitial = isInitial, Error = error };
     }
 
-    private ValueTask PrepareReadAsync(CancellationToken stop) =>
-        _mustWait ? new(WaitForCatchUpAsync(stop)) : topic.Follower.CatchUpAsync(stop);
+    private async ValueTask PrepareReadAsync(CancellationToken stop)
+    {
+        if (_mustWait)
+        {
+            // After a timeout, reads must wait again when a member begins to send the topic.
+            var report = await node.Conditions.WaitWhileAsync(topic.Topic.Id, Delays, stop)
+                .ConfigureAwait(false);
+            _mustWait = !report.HasCaughtUp;
+        }
+
+        await topic.Check.ThrowIfRefusedAsync(waits: false, stop).ConfigureAwait(false);
+        await topic.Follower.CatchUpAsync(stop).ConfigureAwait(false);
+    }
+
+    private bool Delays(FitnessReport report) =>
+        waitsForCatchUp == true ? report.IsFirstWait : node.Conditions.DelaysAnswers(report);
 
     private LatestValue<T>? Decode(KeyedWrite write, out GossipException? error) =>
         new MessageReader<T>(node.Messages).ReadValue(write.Content, out error) is T value

@@ -14,7 +14,7 @@ internal sealed class OneSiteValues<T>(
     where T : notnull
 {
     private volatile Opened? _opened =
-        open is null ? null : new(open, new(node, open, options.WaitForCatchUp));
+        open is null ? null : new(open, new(node, open, options.ChosenWait));
 
     public string Topic => _opened?.Values.Topic ?? topic;
 
@@ -161,7 +161,7 @@ internal sealed class OneSiteValues<T>(
         var name = await node.UseAsync(topic, stop).ConfigureAwait(false);
         var latest = await node.Latest.OpenAsync(node.GetTopic(name), options, stop)
             .ConfigureAwait(false);
-        return _opened = new(latest, new(node, latest, options.WaitForCatchUp));
+        return _opened = new(latest, new(node, latest, options.ChosenWait));
     }
 
     private bool IsCurrent(LatestTopic latest) => node.Find(latest.Topic.Name) == latest.Topic

@@ -166,14 +166,17 @@ internal sealed partial class ListenerParts : IConnectionFactory
     {
         var (node, options, _, _) = context;
         var access = new AccessControl(options, context.Time, context.Reports.Logger);
-        var retention = new LatestOptions { Keep = options.Keep, KeepBytes = options.KeepBytes };
+
+        // The listener has its own rules for catching up.
+        var own = new LatestOptions { WaitForCatchUp = false, AllowMessagesWithoutKey = true };
+        var retention = own with { Keep = options.Keep, KeepBytes = options.KeepBytes };
 
         // A client's writes catch up with a shared database only once, when it connects.
         var messages = NodeSeats.WithoutCatchUp(
             await node.OpenLatestAsync(options.Topic, retention, stop).ConfigureAwait(false));
         MqttHooks.Of(node).NoteTopic(messages.Topic);
         var memory = MemoryRoute.Create(context, messages.Topic);
-        var expiry = new LatestOptions { KeepDeletions = SessionStore.KeepExpired };
+        var expiry = own with { KeepDeletions = SessionStore.KeepExpired };
         var records = NodeSeats.WithoutCatchUp(
             await node.OpenLatestAsync(options.ClientsTopic, expiry, stop).ConfigureAwait(false));
         var steps = new IrreversibleSteps(context, records.Topic);

@@ -116,7 +116,7 @@ internal sealed class HostedLatestValues<T>(
 
     private Task<TResult> ReadAsync<TResult>(
         Func<ILatestValues<T>, CancellationToken, Task<TResult>> read, CancellationToken stop) =>
-        CallAsync(read, waitsForTopic: latestOptions is { WaitForCatchUp: true }, stop);
+        CallAsync(read, waitsForTopic: latestOptions is { ChosenWait: true }, stop);
 
     private Task<TResult> ChangeAsync<TResult>(
         Func<ILatestValues<T>, CancellationToken, Task<TResult>> write, CancellationToken stop) =>

@@ -57,6 +57,10 @@ internal sealed class NodeClock
     /// <summary>The same without <see cref="Advance"/>, for timeouts.</summary>
     public ClockReading RealNow => Correct(Read(out var reading).Verdict.Error, reading);
 
+    /// <summary>The version of a write that is made now, unless its key has a later one.</summary>
+    public DateTimeOffset VersionTime =>
+        Time.GetUtcNow() + TimeSpan.FromMilliseconds(Judge().VersionCorrection);
+
     /// <summary>It reads no clock once the answer is no, so every message can ask.</summary>
     public bool AwaitsWitness => _state.Verdict.AwaitsWitness && Judge().AwaitsWitness;
 

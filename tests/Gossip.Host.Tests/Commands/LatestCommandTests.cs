@@ -113,6 +113,27 @@ public sealed class LatestCommandTests : IAsyncLifetime
         Task<(int, string)> PutAsync(string rest) => SendAsync(HttpMethod.Put, $"{Values}/{rest}");
     }
 
+    [Fact]
+    [Row("G54")]
+    public async Task A_new_node_answers_after_its_first_catch_up_unless_told_not_to_wait()
+    {
+        await _rig.DisposeAsync();
+        _rig = await ApiRig.StartAsync(new(), with: options => options with
+        {
+            Bootstrap = [Ports.FindAddress()],
+            Times = options.Times with { CatchUpTimeout = TimeSpan.FromHours(1) },
+        });
+        await RunAsync("enable", "prices", "--force");
+        var waiting = RunAsync("get", "prices", "apple");
+        Assert.Equal(1, (await TryAsync("get", "prices", "apple", "--wait", "false")).Code);
+
+        await using var holder = await ApiRig.StartAsync(new(), listen: "127.0.0.1:0");
+        await (await holder.Node.OpenLatestAsync<string>("prices")).PutAsync("apple", "1");
+        _rig.Node.Discover(holder.Node.Address!);
+
+        Assert.Equal("1\n", await waiting);
+    }
+
     private async Task<(int, string)> SendAsync(HttpMethod method, string path)
     {
         using var response = await _rig.Client().SendAsync(new(method, path));

@@ -306,7 +306,7 @@ public sealed class LatestValuesTests
             new GossipOptions { Listen = null, Cluster = false, AllowInMemory = true })
             .AddMessage<Price>("price").AddLatest<Price>("prices").AddLatest<Price>("offers");
         using var host = builder.Build();
-        var prices = host.Services.GetRequiredService<ILatestValues<Price>>();
+        var prices = host.Services.GetRequiredKeyedService<ILatestValues<Price>>("prices");
         var offers = host.Services.GetRequiredKeyedService<ILatestValues<Price>>("offers");
         await host.StartAsync();
 

@@ -22,11 +22,22 @@ public sealed record LatestOptions
     public TimeSpan? KeepDeletions { get; init; }
 
     /// <summary>
-    /// Whether reads through the returned object first wait as
-    /// <see cref="ILatestValues{T}.WaitForCatchUpAsync"/> does, so that a new node does not return
-    /// old values while it fetches the topic.
+    /// Whether calls through the returned object wait for the node's first catch-up, so that a new
+    /// node does not return old values while it fetches the topic. The default is true, except that
+    /// a node that has neither peers nor settings for cluster members waits only if you set it.
     /// </summary>
-    public bool WaitForCatchUp { get; init; }
+    public bool WaitForCatchUp
+    {
+        get => ChosenWait ?? true;
+        init => ChosenWait = value;
+    }
+
+    /// <summary>
+    /// Enables latest values even if the topic has messages without a key, which are then deleted.
+    /// </summary>
+    public bool AllowMessagesWithoutKey { get; init; }
+
+    internal bool? ChosenWait { get; private init; }
 
     /// <exception cref="GossipException">options-invalid.</exception>
     internal void Check()

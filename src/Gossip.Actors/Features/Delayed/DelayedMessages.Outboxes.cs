@@ -35,7 +35,7 @@ internal sealed partial class DelayedMessages
     public long NextVersion(TopicRef? topic, string name, long? replaced = null)
     {
         var known = FindOpen(topic)?.View.FindWinner(name)?.Version;
-        var now = LatestWrite.VersionAt(_parts.Context.Clock.Time.GetUtcNow());
+        var now = LatestWrite.VersionAt(_parts.Context.Clock.VersionTime);
         lock (_versionGate)
         {
             // The values follow the node's writes with a delay, and a clock can stand still.

@@ -158,9 +158,13 @@ internal sealed partial class DelayedMessages : IScheduleStore
 
     /// <summary>A write must replace what another instance has just written for its id or key.
     /// </summary>
-    private Task CatchUpAsync(TopicRef topic) =>
-        _node.Seats?.CatchUp.CatchUpAsync(CompanionTopics.SchedulesOf(topic.Id).Id)
-        ?? Task.CompletedTask;
+    private async Task CatchUpAsync(TopicRef topic)
+    {
+        await (FindOpen(topic)?.Stamper.WaitForClockAsync(default) ?? default)
+            .ConfigureAwait(false);
+        await (_node.Seats?.CatchUp.CatchUpAsync(CompanionTopics.SchedulesOf(topic.Id).Id)
+            ?? Task.CompletedTask).ConfigureAwait(false);
+    }
 
     /// <summary>
     /// Returns the time before which a cancellation stops a message, or null if none waits. The

@@ -13,6 +13,7 @@ internal sealed class LatestMarks(IEntryStore store, TopicId topic)
     private const string Prefix = "\tlatest/";
     private const string OptionsPrefix = LatestHolds.OptionsPrefix;
     private const string SnapshotPrefix = Prefix + "snapshot/";
+    private const string CheckPrefix = Prefix + "check/";
 
     /// <summary>After a crash during a change, both versions exist and the larger limits apply.
     /// </summary>
@@ -47,6 +48,13 @@ internal sealed class LatestMarks(IEntryStore store, TopicId topic)
 
     public Task WriteSnapshotsAsync(IEnumerable<SnapshotPlace> places) =>
         ReplaceAsync(SnapshotPrefix, [.. places.Select(TextOf)]);
+
+    /// <summary>Returns whether the <see cref="LatestCheck"/> is pending.</summary>
+    public async Task<bool> ReadCheckAsync() =>
+        (await ReadAsync(CheckPrefix).ConfigureAwait(false)).Length > 0;
+
+    public Task WriteCheckAsync(bool isPending) =>
+        ReplaceAsync(CheckPrefix, isPending ? ["pending"] : []);
 
     public Task RemoveAllAsync() => ReplaceAsync(Prefix, []);
 

@@ -42,6 +42,9 @@ internal sealed class LatestReader
 
     public CoverRelease Release { get; }
 
+    /// <summary>Gets each entry that is read, in some cases more than once.</summary>
+    public Action<DeliveredEntry>? OnRead { get; set; }
+
     public long Malformed { get; private set; }
 
     /// <summary>The last entry that had a malformed message.</summary>
@@ -126,6 +129,7 @@ internal sealed class LatestReader
                 .ConfigureAwait(false);
             foreach (var entry in page.TakeWhile(entry => entry.Position <= delivery.Position))
             {
+                OnRead?.Invoke(entry);
                 Apply(state, entry);
             }
 

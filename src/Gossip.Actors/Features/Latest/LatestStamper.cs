@@ -1,12 +1,13 @@
 using System.Globalization;
 using Gossip.Actors.Protocol;
-using Gossip.Actors.Threading;
 
 namespace Gossip.Actors.Runtime;
 
 /// <summary>Checks this node's writes, and gives them their key and version. Thread-safe.</summary>
-internal sealed class LatestStamper(LatestReader reader, NodeClock clock)
+internal sealed class LatestStamper(LatestParts parts, TopicRef topic, LatestReader reader)
 {
+    private static readonly TimeSpan ClockCheckInterval = TimeSpan.FromMilliseconds(10);
+
     private static readonly string[] StampHeaders =
         [LatestHeaders.Key, LatestHeaders.Version, LatestHeaders.Deleted, SnapshotPart.Header];
 
@@ -29,18 +30,33 @@ internal sealed class LatestStamper(LatestReader reader, NodeClock clock)
         return copy;
     }
 
+    /// <summary>
+    /// Waits briefly while a wrong clock could decide between two writes, because a version cannot
+    /// be taken back. It never waits for members that cannot be reached.
+    /// </summary>
+    public async ValueTask WaitForClockAsync(CancellationToken stop)
+    {
+        var (node, patience) = (parts.Node, parts.Node.Options.Times.HandshakeTimeout);
+        var begun = node.Now.Elapsed;
+        while (node.Now.Elapsed - begun < patience && IsClockUnsettled(patience))
+        {
+            await Task.Delay(ClockCheckInterval, node.Time, stop).ConfigureAwait(false);
+            parts.Storage.ThrowIfStopping();
+        }
+    }
+
     /// <exception cref="GossipException">latest-….</exception>
     public PublishOptions Stamp(string key, bool isDeletion, PublishOptions options)
     {
         Check(key);
-        var version = NextVersion(key, LatestWrite.VersionAt(clock.Time.GetUtcNow()));
+        var version = NextVersion(key, LatestWrite.VersionAt(parts.Node.Clock.VersionTime));
         return options with { Headers = HeadersOf(key, version, isDeletion, options.Headers) };
     }
 
     /// <exception cref="GossipException">latest-….</exception>
     public List<OutgoingMessage> Stamp(IEnumerable<LatestWrite> writes)
     {
-        var now = LatestWrite.VersionAt(clock.Time.GetUtcNow());
+        var now = LatestWrite.VersionAt(parts.Node.Clock.VersionTime);
         var messages = new List<OutgoingMessage>();
 
         // A write without a version must also win over the earlier ones of its batch. An equal
@@ -97,6 +113,27 @@ internal sealed class LatestStamper(LatestReader reader, NodeClock clock)
                 "A version is a time in microseconds since 1970, from 0 to "
                 + $"{KeyedWrite.GivenVersionMax}, not {version}.");
         }
+    }
+
+    /// <summary>
+    /// A node that has just started is about to hear the clocks of those that it dials. In a
+    /// dispute, its versions may be too low, so it must first have the writes that they replace.
+    /// </summary>
+    private bool IsClockUnsettled(TimeSpan patience)
+    {
+        var clock = parts.Node.Clock.Judge();
+        if (!clock.AwaitsWitness)
+        {
+            // A node begins a topic of schedules as new if it has not heard of the members' yet.
+            return clock.IsDisputed && (parts.Conditions.Check(topic.Id).IsSyncing
+                || (CompanionTopics.SourceOfSchedules(topic.Name) is { } source
+                    && parts.Conditions.Check(source).IsSyncing));
+        }
+
+        var dials = parts.Facts.Peers;
+        var contact = parts.Facts.Contact.Read(parts.Node.Clock.Pauses);
+        return clock.Reading.Elapsed - contact.ResumedAt < patience
+            && (dials.IsEmpty || dials.Any(dial => dial is { IsDialed: true, Attempts: 0 }));
     }
 
     private long NextVersion(string key, long now)

@@ -23,7 +23,8 @@ internal sealed class LatestTopic : IAsyncDisposable
     private long _loggedMalformed;
 
     public LatestTopic(
-        LatestParts parts, TopicRef topic, LatestOptions options, SnapshotPlace[] reliedOn)
+        LatestParts parts, TopicRef topic, LatestOptions options, SnapshotPlace[] reliedOn,
+        bool isUnchecked)
     {
         var node = parts.Node;
         var release = new CoverRelease(node.Options.Retention.Grace, reliedOn);
@@ -33,10 +34,12 @@ internal sealed class LatestTopic : IAsyncDisposable
         var share = new LatestMemory.Share(parts.Memory);
         _reader = new(parts.Storage.Store, topic.Id, release, () => node.Now.Elapsed, share);
         Follower = new(parts, topic.Id, _reader, _closing.Token);
+        Check = new(parts, topic, Follower, isUnchecked);
+        _reader.OnRead = Check.Note;
         Compactor = new(parts, topic, _reader, Follower) { Options = options };
         View = new(node, _reader, Follower, _closing.Token);
         _undated = new(parts, topic, _reader);
-        Stamper = new(_reader, node.Clock);
+        Stamper = new(parts, topic, _reader);
         Limit = new(topic.Name, _reader, Compactor, share);
         var upkeep = Describe("update its state", UpdateAsync) with
         {
@@ -48,6 +51,8 @@ internal sealed class LatestTopic : IAsyncDisposable
     public TopicRef Topic { get; }
 
     public LatestFollower Follower { get; }
+
+    public LatestCheck Check { get; }
 
     public LatestCompactor Compactor { get; }
 
@@ -100,7 +105,7 @@ internal sealed class LatestTopic : IAsyncDisposable
         lock (_reader.Gate)
         {
             NodeProblem?[] found =
-                [gap, _reader.State.UsesWithdrawn ? Withdrawn : null, Limit.Refusal];
+                [Check.Problem, gap, _reader.State.UsesWithdrawn ? Withdrawn : null, Limit.Refusal];
             return found.OfType<NodeProblem>().Select(
                 problem => problem with { Topic = Topic.Name.Value, Area = ProblemArea.Topic });
         }
@@ -121,6 +126,7 @@ internal sealed class LatestTopic : IAsyncDisposable
     /// <inheritdoc cref="ILatestValues{T}.SnapshotAsync"/>
     public async Task SnapshotAsync(bool acceptGap, CancellationToken cancellationToken)
     {
+        await Check.ThrowIfRefusedAsync(waits: true, cancellationToken).ConfigureAwait(false);
         if (await Compactor.TrySnapshotAsync(false, cancellationToken).ConfigureAwait(false))
         {
             return;
@@ -160,17 +166,21 @@ internal sealed class LatestTopic : IAsyncDisposable
     private async Task UpdateAsync(CancellationToken stop)
     {
         await Follower.ApplyNewAsync(stop).ConfigureAwait(false);
+        await Check.UpdateAsync(stop).ConfigureAwait(false);
         await _undated.CorrectAsync(stop).ConfigureAwait(false);
         if (!_compactionDue.IsCompleted)
         {
             return;
         }
 
-        await Compactor.ReleaseAsync(stop).ConfigureAwait(false);
-        if (_snapshot is null or { Ended.IsCompleted: true } && Compactor.IsSnapshotDue)
+        if (!Check.Objects)
         {
-            var snapshot = Describe("write a snapshot", Compactor.SnapshotIfDueAsync);
-            _snapshot = _parts.Jobs.Start(snapshot with { Owner = "snapshot" }, _closing.Token);
+            await Compactor.ReleaseAsync(stop).ConfigureAwait(false);
+            if (_snapshot is null or { Ended.IsCompleted: true } && Compactor.IsSnapshotDue)
+            {
+                var snapshot = Describe("write a snapshot", Compactor.SnapshotIfDueAsync);
+                _snapshot = _parts.Jobs.Start(snapshot with { Owner = "snapshot" }, _closing.Token);
+            }
         }
 
         var node = _parts.Node;

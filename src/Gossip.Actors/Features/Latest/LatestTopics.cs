@@ -68,10 +68,37 @@ internal sealed class LatestTopics(LatestParts parts, Func<TopicName, bool> hasA
         TopicRef topic, LatestOptions options, CancellationToken stop) =>
         Find(topic.Id) is { Compactor.Options: var current } open
         && Merge(current, options) == current
+        && !(options.AllowMessagesWithoutKey && open.Check.IsPending)
             ? open
             : await parts.Topics
                 .ChangeAsync(topic.Id, () => OpenInTurnAsync(topic, options, stop), stop)
                 .ConfigureAwait(false);
+
+    /// <summary>Opts in for a caller, and takes that back if the topic has ordinary messages.
+    /// </summary>
+    /// <param name="topic">A joined topic.</param>
+    /// <param name="options">The caller's options.</param>
+    /// <param name="waits">Whether to wait until the node has enough of the topic to tell.</param>
+    /// <param name="stop">Cancels the wait.</param>
+    /// <exception cref="GossipException">force-required, latest-topic-conflict, store-…, stopped.
+    /// </exception>
+    public async Task<LatestTopic> EnableAsync(
+        TopicRef topic, LatestOptions options, bool waits, CancellationToken stop)
+    {
+        var isNew = Find(topic.Id) is null;
+        var open = await OpenAsync(topic, options, stop).ConfigureAwait(false);
+        try
+        {
+            await open.Follower.CatchUpAsync(stop).ConfigureAwait(false);
+            await open.Check.ThrowIfRefusedAsync(waits, stop).ConfigureAwait(false);
+            return open;
+        }
+        catch (GossipException e) when (isNew && e.Code == GossipErrorCodes.ForceRequired)
+        {
+            await OptOutAsync(topic.Id, CancellationToken.None).ConfigureAwait(false);
+            throw;
+        }
+    }
 
     /// <summary>Makes a topic an ordinary one again.</summary>
     /// <exception cref="GossipException">store-…, stopped.</exception>
@@ -123,6 +150,9 @@ internal sealed class LatestTopics(LatestParts parts, Func<TopicName, bool> hasA
             var marks = new LatestMarks(store, topic.Id);
             var options = Merge(await marks.ReadOptionsAsync().ConfigureAwait(false), given);
             await marks.WriteOptionsAsync(options).ConfigureAwait(false);
+            var isUnchecked = !given.AllowMessagesWithoutKey
+                && (isNew ? NeedsCheck(topic) : await marks.ReadCheckAsync().ConfigureAwait(false));
+            await marks.WriteCheckAsync(isUnchecked).ConfigureAwait(false);
             if (isNew)
             {
                 await store.WriteReaderAsync(topic.Id, new(LatestHolds.Name, 0), default)
@@ -131,10 +161,21 @@ internal sealed class LatestTopics(LatestParts parts, Func<TopicName, bool> hasA
             }
 
             var reliedOn = await marks.ReadSnapshotsAsync().ConfigureAwait(false);
-            var open = _open.GetOrAdd(topic.Id, _ => new(parts, topic, options, reliedOn));
+            var open =
+                _open.GetOrAdd(topic.Id, _ => new(parts, topic, options, reliedOn, isUnchecked));
             open.Compactor.Options = options;
+            if (!isUnchecked)
+            {
+                open.Check.Pass();
+            }
+
             return open;
         });
+
+    /// <summary>A hub creates thousands of empty topics, which are spared the mark.</summary>
+    private bool NeedsCheck(TopicRef topic) => LatestCheck.AppliesTo(topic.Name)
+        && !(parts.Conditions.CheckOnceStarted(topic.Id).HasCaughtUp
+            && parts.Watermarks.Of(topic.Id) == 0);
 
     /// <summary>It is news only if it puts messages at risk that the user has published.</summary>
     private void LogEnabled(TopicRef topic)

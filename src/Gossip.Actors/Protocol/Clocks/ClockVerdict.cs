@@ -59,6 +59,26 @@ internal readonly record struct ClockVerdict(ClockReading Reading)
     /// <summary>The time that the node trusts.</summary>
     public long Now => Reading.UnixMilliseconds + Correction;
 
+    /// <summary>Whether members contradict the clock, and neither a majority nor a hub decides.
+    /// </summary>
+    public bool IsDisputed => IsTimeUnknown && !Dissenters.IsEmpty;
+
+    /// <summary>
+    /// What is added to <see cref="Now"/> for the version of a write. All sides of a dispute use
+    /// the earliest clock that has been set, so that their writes keep their order. The latest one
+    /// could put a key's version years ahead, where it would stay.
+    /// </summary>
+    public long VersionCorrection
+    {
+        get
+        {
+            var error = Error;
+            return !IsDisputed ? 0 : Dissenters
+                .Where(dissenter => !ClockJudge.WasNeverSet(dissenter.Witness.Sample.Origin))
+                .Select(dissenter => dissenter.Offset - error).Append(0).Min();
+        }
+    }
+
     /// <summary>The time from which a time to live is counted.</summary>
     public long Latest => Now + Lead;
 

@@ -251,6 +251,24 @@ internal sealed class TopicConditions(
         }
     }
 
+    /// <summary>As <see cref="Check"/>, for a caller that may run before the node connects.
+    /// </summary>
+    public FitnessReport CheckOnceStarted(TopicId topic)
+    {
+        lock (_gate)
+        {
+            return _startedAt is null ? WhileJoining : Check(topic);
+        }
+    }
+
+    /// <summary>
+    /// Whether latest values and entities wait by default. A lone node without settings for members
+    /// is usually a developer's, which would otherwise wait for the timeout in each new store.
+    /// </summary>
+    public bool DelaysAnswers(FitnessReport report) => report.IsFirstWait
+        && (report.Cause != FitnessCause.Searching || node.Options.RecognizesMembers
+            || peers.KnowsOrSeeksPeers);
+
     /// <summary>Returns the first report of a topic for which a condition is false.</summary>
     /// <exception cref="GossipException">topic-unknown: it was left; stopped.</exception>
     public async Task<FitnessReport> WaitWhileAsync(

@@ -9,10 +9,6 @@ namespace Gossip.AspNetCore.Api;
 /// <summary>Routes with which an operator enables and maintains a latest-value topic.</summary>
 internal sealed class LatestTopicRoutes(GossipNode node)
 {
-    /// <summary>Enough to recognize a topic of ordinary messages without reading all of it.
-    /// </summary>
-    private const int EntriesChecked = 100;
-
     public void Map(IEndpointRouteBuilder routes)
     {
         routes.MapGet("/topics/{name}/latest", Json(StatusAsync)).Needs(Scope.Read);
@@ -28,11 +24,12 @@ internal sealed class LatestTopicRoutes(GossipNode node)
     /// Returns the values of a request's topic. It never opts the node in, because that makes the
     /// node delete messages, which only an administrator may decide.
     /// </summary>
-    public Task<ILatestValues<ReadOnlyMemory<byte>>> OpenAsync(HttpContext context)
+    public Task<ILatestValues<ReadOnlyMemory<byte>>> OpenAsync(
+        HttpContext context, LatestOptions? options = null)
     {
         var topic = DurableTopicOf(context);
         return IsEnabled(topic)
-            ? node.OpenLatestAsync(topic.Value, null, context.RequestAborted)
+            ? node.OpenLatestAsync(topic.Value, options, context.RequestAborted)
             : throw new ApiException(StatusCodes.Status409Conflict, "latest-not-enabled",
                 $"This node does not keep the latest values of topic '{topic}'. Add the topic to "
                 + "the setting latest-topics, or run: "
@@ -57,28 +54,12 @@ internal sealed class LatestTopicRoutes(GossipNode node)
 
     private async Task<LatestStatusShape> EnableAsync(HttpContext context)
     {
-        var topic = node.GetTopic(DurableTopicOf(context)).Name;
-        if (!RequestParameters.Flag(context, "force") && !IsEnabled(topic)
-            && await HasOrdinaryMessagesAsync(topic, context.RequestAborted))
-        {
-            throw new GossipException(
-                GossipErrorCodes.ForceRequired,
-                $"Topic '{topic}' has messages without a key, which a latest-value topic deletes. "
-                + "Use another topic, or accept this with force=true or with: "
-                + ShellCommand.Format("gossip latest enable", [topic.Value], " --force"));
-        }
-
-        await node.OpenLatestAsync(topic.Value, null, context.RequestAborted);
+        var topic = node.GetTopic(DurableTopicOf(context));
+        var isForced = RequestParameters.Flag(context, "force");
+        await node.Latest.EnableAsync(
+            topic, new() { AllowMessagesWithoutKey = isForced }, waits: true,
+            context.RequestAborted);
         return await StatusAsync(context);
-    }
-
-    private async Task<bool> HasOrdinaryMessagesAsync(TopicName topic, CancellationToken stop)
-    {
-        var newest = await node.ReaderOf(topic)
-            .ReadBeforeAsync(node.NewestOf(topic) + 1, EntriesChecked, stop);
-        return newest.SelectMany(entry => entry.Payloads).Any(payload =>
-            payload.HeaderOf(LatestHeaders.Key) is null
-            && payload.HeaderOf(SnapshotPart.Header) is null);
     }
 
     private async Task<LatestStatusShape> SnapshotAsync(HttpContext context)

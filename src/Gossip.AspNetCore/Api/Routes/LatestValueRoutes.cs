@@ -170,14 +170,16 @@ internal sealed class LatestValueRoutes(
 
     private async Task<ILatestValues<ReadOnlyMemory<byte>>> OpenForReadingAsync(HttpContext context)
     {
-        var values = await topics.OpenAsync(context);
-        return !RequestParameters.Flag(context, "wait")
-            || await values.WaitForCatchUpAsync(context.RequestAborted)
+        var insists = RequestParameters.Flag(context, "wait");
+        var values = await topics.OpenAsync(
+            context,
+            context.Request.Query.ContainsKey("wait") ? new() { WaitForCatchUp = insists } : null);
+        return !insists || await values.WaitForCatchUpAsync(context.RequestAborted)
             ? values
             : throw new GossipException(
                 GossipErrorCodes.NotCaughtUp,
                 $"This node lacks entries of '{values.Topic}', so its values may be outdated. "
-                + "Try again later, or read without waiting.");
+                + "Try again later, or read with wait=false.");
     }
 
     private static string PrefixOf(HttpContext context) =>

@@ -76,7 +76,7 @@ internal static class LatestCommand
             topic, key, wait,
         }.Asks(async call =>
         {
-            var path = $"{PathOf(call.Result, topic, key)}?wait={call.Result.GetValue(wait)}";
+            var path = PathOf(call.Result, topic, key) + WaitQuery(call.Result, wait, '?');
             try
             {
                 await call.ShowAsync<LatestValueShape>(
@@ -201,7 +201,13 @@ internal static class LatestCommand
         OptionalArgument("PREFIX", "Only the keys that begin with this text.");
 
     private static Option<bool> Wait() =>
-        Flag("--wait", "First wait until the node has caught up with the topic once.");
+        Flag("--wait",
+            "Fail unless the node has caught up once. With false, do not wait for that.");
+
+    private static string WaitQuery(ParseResult result, Option<bool> wait, char separator) =>
+        result.GetResult(wait) is { Implicit: false }
+            ? $"{separator}wait={result.GetValue(wait)}"
+            : "";
 
     private static Option<long?> Version() => Option<long?>("--at", "VERSION",
         "The version of the write, in Unix microseconds. The highest one wins. Default: now.");
@@ -214,7 +220,7 @@ internal static class LatestCommand
     private static string QueryOf(
         ParseResult result, Argument<string?> prefix, Option<bool> wait) =>
         $"?prefix={Uri.EscapeDataString(result.GetValue(prefix) ?? "")}"
-        + $"&wait={result.GetValue(wait)}";
+        + WaitQuery(result, wait, '&');
 
     private static string LineOf(LatestChangeShape change, Terminal terminal) =>
         terminal.IsJson ? ApiJson.Text(change)

@@ -32,6 +32,8 @@ internal sealed class ValueWrite(string marker, Command step, Instance instance,
 
     public DateTimeOffset EarliestTime => Clocks.Min(clock => clock.Time) - Imprecision;
 
+    public DateTimeOffset EarliestVersion => Clocks.Min(clock => clock.EarliestTime) - Imprecision;
+
     public DateTimeOffset LatestTime => Clocks.Max(clock => clock.Time) + Imprecision;
 
     public TimeSpan? AcknowledgedAt { get; set; }

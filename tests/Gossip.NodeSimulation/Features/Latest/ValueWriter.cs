@@ -138,7 +138,7 @@ internal sealed class ValueWriter(LatestFeature latest)
 
     /// <summary>
     /// A version is the node's corrected time, unless another write has raised it. That makes the
-    /// later of two concurrent writes win.
+    /// later of two concurrent writes win. Members that disagree use the earliest clock.
     /// </summary>
     private void CheckVersion(ValueWrite write)
     {
@@ -152,7 +152,7 @@ internal sealed class ValueWriter(LatestFeature latest)
 
         var highest = Writes.Where(other => other.Key == write.Key).Max(
             other => other.HasGivenVersion ? other.Version + 0.001.Seconds() : other.LatestTime);
-        if (write.Version < write.EarliestTime || write.Version > highest)
+        if (write.Version < write.EarliestVersion || write.Version > highest)
         {
             latest.Fail(
                 "wrong-version",
