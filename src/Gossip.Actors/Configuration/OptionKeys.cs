@@ -178,7 +178,7 @@ internal static class OptionKeys
         new("fleet.common-topic", Switch),
         new("fleet.site-memory-topics", Switch),
         new("fleet.offline-warning", Duration("0", "365 d")),
-        new("entities.wait-for-peers", Switch),
+        new("entities.wait-for-peers", Switch.OrNull("they wait for the first catch-up")),
         new("entities.count-commands-once", Switch),
         new("entities.verify", Switch),
         new("entities.forget-deleted", Age("0", "36500 d")),

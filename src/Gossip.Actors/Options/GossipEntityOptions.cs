@@ -4,10 +4,10 @@ namespace Gossip.Actors;
 public sealed record GossipEntityOptions
 {
     /// <summary>
-    /// Whether commands and watchers wait after a start until a round has found the topic equal
-    /// with a peer's. Off: a node that starts alone takes commands too, on the state that it has.
+    /// Whether commands and watchers wait after each start until a round has found the topic equal
+    /// with a peer's. If null, they wait only for the node's first catch-up. If false, never.
     /// </summary>
-    public bool WaitForPeers { get; init; }
+    public bool? WaitForPeers { get; init; }
 
     /// <summary>
     /// Whether each event is applied twice, to find an <c>Apply</c> that is no pure function. Off,

@@ -14,7 +14,7 @@ public interface IReplicatedEntities<T>
     /// command-refused: the entity's class refused it. command-known: this command was stored
     /// before, and its reply cannot be repeated. command-conflict: a different command has this id.
     /// entity-behind, entity-busy, entity-deleted, entity-id, entity-incomplete,
-    /// entity-newer, actor-parked; store-…, stopped,
+    /// entity-newer, entity-unreadable, actor-parked; store-…, stopped,
     /// entity-restarted: nothing was stored, or it is unknown: retry with the same command id.
     /// </exception>
     Task<TReply> AskAsync<TReply>(EntityCommand command, CancellationToken stop = default);

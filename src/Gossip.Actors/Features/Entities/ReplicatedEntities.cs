@@ -81,10 +81,12 @@ public static class ReplicatedEntities
     /// </summary>
     /// <exception cref="GossipException">entity-restarted: there was no answer in time.</exception>
     internal static async Task<T> AskAsync<T>(
-        GossipNode node, IActorRef actor, object message, CancellationToken stop)
+        GossipNode node, IActorRef actor, object message, CancellationToken stop,
+        bool awaitsCatchUp = false)
     {
         // Acknowledgements may take one such time; the second is for all else.
-        var most = 2 * node.Options.Times.AcksTimeout;
+        var times = node.Options.Times;
+        var most = (2 * times.AcksTimeout) + (awaitsCatchUp ? times.CatchUpTimeout : default);
         try
         {
             return await actor.Ask<T>(message, most, stop).ConfigureAwait(false);
@@ -126,12 +128,14 @@ internal sealed class ReplicatedEntities<T>(EntityHost host, IActorRef actor)
     public IActorRef Actor => actor;
 
     public Task<TReply> AskAsync<TReply>(EntityCommand command, CancellationToken stop = default) =>
-        ReplicatedEntities.AskAsync<TReply>(host.Node, actor, command, stop);
+        ReplicatedEntities.AskAsync<TReply>(
+            host.Node, actor, command, stop, host.AwaitsFirstCatchUp());
 
     public bool TryRead<TState>(string id, [MaybeNullWhen(false)] out TState state)
     {
         // An inspection wakes an entity even before the node has caught up.
-        if (host.IsCaughtUp && host.States.TryGetValue(id, out var found))
+        if (host.IsCaughtUp && !host.AwaitsFirstCatchUp()
+            && host.States.TryGetValue(id, out var found))
         {
             state = (TState)found;
             return true;
@@ -146,6 +150,11 @@ internal sealed class ReplicatedEntities<T>(EntityHost host, IActorRef actor)
     {
         while (true)
         {
+            // The actor would give up after a while, which suits only a command.
+            await host.Node.Conditions
+                .WaitWhileAsync(host.Log.Id, _ => host.AwaitsFirstCatchUp(), stop)
+                .ConfigureAwait(false);
+
             // It ends when the actor restarts; a new one gives the state again.
             var states = Channel.CreateBounded<object>(
                 new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropOldest });

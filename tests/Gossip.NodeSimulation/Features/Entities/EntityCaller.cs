@@ -45,7 +45,8 @@ internal sealed class EntityCaller(EntitiesFeature feature)
             ? [feature.Describe("miscounted", $"{machine} has {ticks} of {_ticksStored} ticks.")]
             : [];
 
-    /// <summary>A node takes commands also when it is alone, unless they need a peer.</summary>
+    /// <summary>A node takes commands also when it is alone, unless they need a peer or it is still
+    /// fetching the topic for the first time.</summary>
     private bool HasCause(Instance instance, Command step, GossipException error)
     {
         var isRare = step.Find("entity") == EntitiesFeature.Rare;
@@ -56,7 +57,8 @@ internal sealed class EntityCaller(EntitiesFeature feature)
                 GossipErrorCodes.CommandRefused => step.Has("invalid"),
                 GossipErrorCodes.CommandConflict => step.Verb == "conflict",
                 GossipErrorCodes.EntityDeleted => isRare && feature.MayBeDeleted,
-                GossipErrorCodes.EntityBehind => isDisturbed && step.Verb == "read",
+                GossipErrorCodes.EntityBehind => isDisturbed && (step.Verb == "read"
+                    || error.Message.Contains("has not caught up", StringComparison.Ordinal)),
                 GossipErrorCodes.EntityIncomplete => isDisturbed && feature.Owned is not null,
                 GossipErrorCodes.AcksMissing => isDisturbed && step.Has("acks"),
                 GossipErrorCodes.EntityRestarted =>

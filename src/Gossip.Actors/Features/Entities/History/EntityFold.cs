@@ -29,6 +29,7 @@ internal sealed class EntityFold<TEvent, TState>
     {
         (_rules, State, Last) = (rules, saved.State, saved.Last);
         (Count, Digest, Failed) = (saved.Count, saved.Digest, saved.Failed);
+        Unreadable = saved.Unreadable;
         _newest = saved.Newest.ToDictionary(newest => newest.Log);
         (_unknown, _commandIds) = ([.. saved.UnknownIn], new(saved.CommandIds));
     }
@@ -37,6 +38,7 @@ internal sealed class EntityFold<TEvent, TState>
     {
         (_rules, State, Last) = (other._rules, other.State, other.Last);
         (Count, Digest, Failed) = (other.Count, other.Digest, other.Failed);
+        Unreadable = other.Unreadable;
         _newest = new(other._newest);
         _unknown = [.. other._unknown];
         _commandIds = new(other._commandIds);
@@ -57,6 +59,10 @@ internal sealed class EntityFold<TEvent, TState>
     /// <summary>The last change that could not be applied, and why.</summary>
     public FailedChange? Failed { get; private set; }
 
+    /// <summary>The first change that this program cannot read, so the state may be wrong.
+    /// </summary>
+    public UnreadableChange? Unreadable { get; private set; }
+
     /// <summary>The newest change of each log.</summary>
     public IEnumerable<NewestChange> Newest => _newest.Values;
 
@@ -76,7 +82,10 @@ internal sealed class EntityFold<TEvent, TState>
     /// the program that made it.
     /// </summary>
     public FoldSnapshot<TState> Save() => new(
-        State, Last, Count, Digest, [.. Newest], [.. _commandIds], [.. _unknown], Failed);
+        State, Last, Count, Digest, [.. Newest], [.. _commandIds], [.. _unknown], Failed)
+    {
+        Unreadable = Unreadable,
+    };
 
     /// <summary>Whether the writer of the next change did not know all that is applied.</summary>
     public bool IsConcurrent(PlacedChange next) => _newest.Values.Any(
@@ -98,12 +107,13 @@ internal sealed class EntityFold<TEvent, TState>
 
         var bytes = _rules.EventsOf(change);
         (UInt128 Exact, UInt128 Loose) sharedEvents = default;
+        var events = placed.Decoded as ImmutableArray<TEvent>?;
         try
         {
-            var events = placed.Decoded as ImmutableArray<TEvent>?;
             if (events is null && !_rules.TryRead(bytes, out events))
             {
                 _unknown.Add(change.Log);
+                Unreadable ??= new(change with { Events = null }, null);
                 return;
             }
 
@@ -122,6 +132,7 @@ internal sealed class EntityFold<TEvent, TState>
 #pragma warning restore CA1031
         {
             Failed = new(change with { Events = null }, $"{e.GetType().Name}: {e.Message}");
+            Unreadable ??= events is null ? new(Failed.Change, e.Message) : null;
         }
 
         Remember(placed, sharedEvents);

@@ -20,7 +20,14 @@ internal sealed record HistorySnapshot<TState>(
 internal sealed record FoldSnapshot<TState>(
     TState State, ChangePlace? Last, long Count, UInt128 Digest,
     ImmutableArray<NewestChange> Newest, ImmutableArray<AuthorCommand> CommandIds,
-    ImmutableArray<UInt128> UnknownIn, FailedChange? Failed);
+    ImmutableArray<UInt128> UnknownIn, FailedChange? Failed)
+{
+    /// <inheritdoc cref="EntityFold{TEvent, TState}.Unreadable"/>
+    public UnreadableChange? Unreadable { get; init; }
+}
+
+/// <summary>A change that cannot be decoded. Without an error, it has an unknown event.</summary>
+internal sealed record UnreadableChange(EntityChange Change, string? Error);
 
 /// <summary>The last change of a log that was applied: its entry, slot and stamp.</summary>
 internal readonly record struct NewestChange(UInt128 Entry, UInt128 Log, long Seq, ulong Stamp);

@@ -1,4 +1,5 @@
 using System.Runtime.ExceptionServices;
+using System.Text.Json;
 using Akka.Actor;
 using Gossip.Actors.Entities.History;
 using Gossip.Actors.Protocol;
@@ -55,6 +56,12 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState>
             return;
         }
 
+        if (now.Unreadable is { } unreadable && !_entity.IsDeleted(now.State))
+        {
+            RefuseAsync(live.Id, unreadable).PipeTo(asked.Sender);
+            return;
+        }
+
         var before = batch.Payloads.Count;
         Func<TState, object> answer;
         try
@@ -74,6 +81,28 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState>
         batch.Commands.Add(new(
             asked, answer, batch.State, batch.Payloads.Count - 1, batch.Payloads.Count > before));
     }
+
+    /// <summary>The index is read before the first await, while the actor still runs this method.
+    /// </summary>
+    private async Task<Status.Failure> RefuseAsync(string id, UnreadableChange unreadable)
+    {
+        var (change, error) = unreadable;
+        var advice = error is not null
+            ? $"{error} Change the event's class so that it reads the stored JSON, for example by "
+                + "giving a new field a default value."
+            : $"It does not know the name of {NamesIn(change)}. Upgrade this node, or send the "
+                + "command to one that is upgraded.";
+        var entry = await _host.Log.FindIdAsync(change).ConfigureAwait(false);
+        return new(new GossipException(
+            error is null ? GossipErrorCodes.EntityNewer : GossipErrorCodes.EntityUnreadable,
+            $"{_host.Type}/{id} accepts no commands, because this node cannot read one of its "
+            + $"events. {advice} If the event is invalid, erase it on the node that wrote it "
+            + $"({change.Author}) with: gossip erase {entry?.ToString() ?? "ENTRY-ID"}"));
+    }
+
+    private string NamesIn(EntityChange change) => string.Join(" or ", JsonElement
+        .Parse(_replica.Rules.EventsOf(change).Span).EnumerateArray()
+        .Select(item => item[0].GetRawText()).Distinct());
 
     /// <summary>Answers a command whose id was stored before; false if the id is new.</summary>
     private bool TryRepeat(
@@ -163,14 +192,6 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState>
             return decision.Refusal is { } refusal
                 ? throw new GossipException("command-refused", refusal)
                 : decision.Answer;
-        }
-
-        if (_ownLog is { } own && now.UnknownIn.Contains(own))
-        {
-            throw new GossipException(
-                "entity-newer",
-                $"A newer version of the application wrote {_host.Type}/{command.Id} on this node. "
-                + "Upgrade the application again.");
         }
 
         _replica.HasFormerPeer = command.CommandId is not null && _host.Node.KnowsFormerPeer;

@@ -10,8 +10,12 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState>
     /// <summary>Last position of the topic when it was first found equal with a peer's.</summary>
     private long? _comparedPosition;
 
-    private bool IsBehind(AskedCommand asked) =>
-        !_host.IsCaughtUp || (asked.Command.After is { } after && (!Has(after) || IsIncomplete));
+    /// <summary>It changes only together with taking the waiting commands, to keep their order.
+    /// </summary>
+    private bool _isFirstWait;
+
+    private bool IsBehind(AskedCommand asked) => _isFirstWait || !_host.IsCaughtUp
+        || (asked.Command.After is { } after && (!Has(after) || IsIncomplete));
 
     private bool Has(EventId id) => _index.Checkpoints.Read.Contains(id.Log, id.Seq)
         || _replica.Settled.Contains(id.Log, id.Seq);
@@ -19,8 +23,20 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState>
     private void Wait(AskedCommand asked)
     {
         _behind.Add(asked);
+        var times = _host.Node.Options.Times;
         Timers.StartSingleTimer(
-            asked, new EntityMessage.WaitOver(asked), _host.Node.Options.Times.AcksTimeout);
+            asked, new EntityMessage.WaitOver(asked),
+            times.AcksTimeout + (_isFirstWait ? times.CatchUpTimeout : default));
+    }
+
+    private void Accept(AskedCommand asked)
+    {
+        if (!_isFirstWait && _host.AwaitsFirstCatchUp())
+        {
+            FollowCatchUp(new(IsCaughtUp: false));
+        }
+
+        Guard(asked.Sender, () => Take(asked));
     }
 
     private void TakeCaughtUp()
@@ -36,8 +52,8 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState>
     private void GiveUp(EntityMessage.WaitOver over)
     {
         _behind.Remove(over.Asked);
-        var lack = _host.IsCaughtUp
-            ? $"does not have {over.Asked.Command.After}"
+        var lack = _isFirstWait ? $"has not caught up with '{_host.Topic}'"
+            : _host.IsCaughtUp ? $"does not have {over.Asked.Command.After}"
             : "has not caught up with a peer (entities.wait-for-peers)";
         over.Asked.Fail(new GossipException(
             "entity-behind", $"This node {lack} yet. Try again, or use another node."));
@@ -57,8 +73,9 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState>
     private void FollowCatchUp(EntityMessage.CatchUpChecked result)
     {
         _host.IsCaughtUp |= result.IsCaughtUp;
+        _isFirstWait = _host.AwaitsFirstCatchUp();
         TakeCaughtUp();
-        if (!_host.IsCaughtUp)
+        if (_isFirstWait || !_host.IsCaughtUp)
         {
             Timers.StartSingleTimer(
                 nameof(EntityMessage.CatchUpDue), new EntityMessage.CatchUpDue(), ShowDelay);

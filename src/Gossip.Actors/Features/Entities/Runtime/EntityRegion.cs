@@ -53,14 +53,13 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState> : TopicActo
         Release(Frontier.Empty); // From now on the hold is not reported as one without a class.
         State(Save, Restore);
         ReceiveAsync<EntityMessage.ErasuresDue>(EraseAsync);
-        Receive<EntityCommand>(command => Guard(Sender, () => Take(new(command, Sender))));
+        Receive<EntityCommand>(command => Accept(new(command, Sender)));
         Receive<EntityMessage.WaitOver>(GiveUp);
         Receive<EntityMessage.CatchUpDue>(_ => CheckCatchUp());
         Receive<EntityMessage.CatchUpChecked>(FollowCatchUp);
         Receive<EntityMessage.PagePublished>(page => WriteCheckpoint(page.Fault));
         Receive<EntityMessage.Stored>(Finish);
-        Receive<EntityMessage.Watch>(
-            watch => Guard(Sender, () => Take(new(new(watch.Id, watch), Sender))));
+        Receive<EntityMessage.Watch>(watch => Accept(new(new(watch.Id, watch), Sender)));
         Receive<EntityMessage.Unwatch>(Unwatch);
         Receive<EntityMessage.Inspect>(asked => Guard(Sender, () => Sender.Tell(Report(asked.Id))));
         Receive<EntityMessage.SweepDue>(_ => Sweep());

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Gossip.Actors.Entities.Checkpoints;
+using Gossip.Actors.Entities.History;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Runtime;
 using Gossip.Actors.Storage;
@@ -16,6 +17,8 @@ internal sealed class EntityTopic(
 {
     private readonly TopicId _id = topic.Id;
     private Successions? _successions;
+
+    public TopicId Id => _id;
 
     public IEntryStore Store => storage.Store;
 
@@ -67,6 +70,18 @@ internal sealed class EntityTopic(
             .AskAsync(store => store.ReadAsync(_id, log, new(seq, seq), 1, int.MaxValue, stop))
             .ConfigureAwait(false);
         return found.FirstOrDefault(entry => entry.Id == erasure.Entry);
+    }
+
+    /// <summary>Finds the whole id of a change's entry, of which the index has only the start.
+    /// </summary>
+    public async Task<EntryId?> FindIdAsync(EntityChange change)
+    {
+        var log = outputs.Facts.HoldingsOf(_id)?.Table.Values.Select(row => row.Log)
+            .FirstOrDefault(log => EventId.LogOf(log) == change.Log);
+        var found = log is null ? [] : await storage.AskAsync(store => store
+            .ReadAsync(_id, log, new(change.Seq, change.Seq), 1, int.MaxValue, default))
+            .ConfigureAwait(false);
+        return found.FirstOrDefault()?.Id;
     }
 
     public Task<DeliveryHistory> HistoryAsync(CancellationToken stop) =>
