@@ -15,9 +15,13 @@ internal sealed class EntityEffects(EntitiesFeature feature)
 
     public void Perform(Instance instance, StoredEvent<Notebook.Change, Notebook.Page> stored)
     {
-        _keys.TryAdd(stored.Event, stored.Key);
-        _changes.TryAdd(stored.Key, stored.Event);
-        if (_keys[stored.Event] != stored.Key || _changes[stored.Key] != stored.Event)
+        // The nodes that have accepted one command have decided it at different times.
+        var change = stored.Event is Notebook.Appended appended
+            ? appended with { DecidedAt = default }
+            : stored.Event;
+        _keys.TryAdd(change, stored.Key);
+        _changes.TryAdd(stored.Key, change);
+        if (_keys[change] != stored.Key || _changes[stored.Key] != change)
         {
             feature.Fail("effect-key-changed", $"{stored.Event} has no single key of its own.");
         }
