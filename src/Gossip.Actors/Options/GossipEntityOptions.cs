@@ -22,8 +22,9 @@ public sealed record GossipEntityOptions
     public TimeSpan ForgetDeleted { get; init; }
 
     /// <summary>
-    /// Whether a command that two nodes store with the same id and the same events counts once. It
-    /// applies only if it was on for both nodes when they wrote the events.
+    /// Whether a command that two nodes store with the same id counts once, if its events differ
+    /// at most in times and GUIDs. It applies only if it was on for both nodes when they wrote the
+    /// events.
     /// </summary>
     public bool CountCommandsOnce { get; init; } = true;
 }
