@@ -54,6 +54,47 @@ public sealed class MissingKeyTests
         Assert.Null(ProblemOf(consumer, Missing));
     }
 
+    [Fact]
+    public async Task Corrected_types_leave_room_for_the_report_of_another()
+    {
+        await using var apps = new Deployments();
+        Action<GossipBuilder> types = Register;
+        List<Placed> corrected = [];
+        Add<byte>();
+        Add<short>();
+        Add<int>();
+        Add<long>();
+        Add<bool>();
+        Add<char>();
+        Add<float>();
+        Add<double>();
+        var consumer = await apps.StartAsync("a", "billing", types + (gossip => gossip
+            .PartitionBy<Placed>(order => order.Customer)
+            .WithConsumerGroup<Biller, Placed>(Topic, "g", GroupRig.Options)));
+        var publisher = await apps.StartAsync("b", "ordering", types, consumer);
+        await PublishAsync(corrected, key: null);
+        await PublishAsync(corrected, "ada");
+        Assert.Null(ProblemOf(consumer, Missing));
+
+        await PublishAsync([new("ada")], key: null);
+
+        Assert.NotNull(ProblemOf(consumer, Missing));
+
+        void Add<T>()
+        {
+            types += gossip => gossip.AddMessage<Variant<T>>(typeof(T).Name);
+            corrected.Add(new Variant<T>("ada"));
+        }
+
+        async Task PublishAsync(List<Placed> orders, string? key)
+        {
+            var handled = apps.Handled.Count + orders.Count;
+            await Task.WhenAll(orders.Select(order =>
+                publisher.PublishAsync(Topic, order, new PublishOptions { PartitionKey = key })));
+            await apps.UntilHandledAsync("billing", handled);
+        }
+    }
+
     private static void Register(GossipBuilder gossip) => gossip.AddMessage<Placed>("placed");
 
     /// <summary>The function throws for an empty name.</summary>
@@ -65,7 +106,9 @@ public sealed class MissingKeyTests
         "a", "billing",
         gossip => RegisterWithKey(gossip.WithConsumerGroup<Biller, Placed>(Topic, "g", options)));
 
-    internal sealed record Placed(string? Customer);
+    internal record Placed(string? Customer);
+
+    internal sealed record Variant<T>(string? Customer) : Placed(Customer);
 
     internal sealed class Biller(Deployments apps) : IMessageHandler<Placed>
     {

@@ -31,7 +31,8 @@ internal sealed class MissingKeys(NodeContext node)
         // Buckets run side by side, so the position tells which message is the last.
         var source = (delivery.Entry.Entry.Header.Log.Author, value.GetType());
         var seen = new Last(delivery.Entry.Position, hasKey, node.Now.Elapsed);
-        if (_last.ContainsKey(source) || (!hasKey && _last.Count < PublishersMax))
+        if (_last.ContainsKey(source)
+            || (!hasKey && _last.Count(each => !each.Value.HasKey) < PublishersMax))
         {
             _last.AddOrUpdate(source, seen, (_, old) => old.Position > seen.Position ? old : seen);
             _hasAny = true;
