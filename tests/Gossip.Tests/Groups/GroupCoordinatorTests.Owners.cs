@@ -81,6 +81,40 @@ public sealed partial class GroupCoordinatorTests
         Assert.Equal(WorkerRole.Joining, OwnStatus(Wait(1)).Role);
     }
 
+    [Theory]
+    [InlineData(-1, true, true), InlineData(1, true, false), InlineData(-1, false, false)]
+    [Row("G54")]
+    public void An_idle_group_waits_only_if_it_was_founded_after_the_one_with_its_handler(
+        int otherSince, bool isFounder, bool waits)
+    {
+        var idle = GroupState.None.Create(GroupStart.AtOldest(Billing.Time));
+        Tell(new GroupSignal.Restored(Group, idle with { Owner = isFounder ? Billing : null }));
+        Tell(JoinAs("billing"));
+
+        // Another process has finished the topic's first message in a group of its own.
+        var other = StateUpTo(1) with { Owner = Billing with { Time = Billing.Time + otherSince } };
+        Tell(Heard(StatusOfPeer(1) with { Group = "other", State = other }));
+
+        var view = Wait(5).OfType<GroupEffect.Changed>().Last(each => each.View.Id == Group).View;
+        Assert.Equal(waits ? new WorkerHold.Renamed("other") : null, view.Hold);
+    }
+
+    [Fact]
+    [Row("G54")]
+    public void A_group_moves_if_its_worker_meets_the_former_application_after_it_has_begun()
+    {
+        var (join, payment) = (Join(), new GroupOwner("payment", 1));
+        var moving = payment with { Former = "billing" };
+        Tell(join with { Settings = join.Settings with { Owner = moving } });
+
+        Tell(Heard(StatusOfPeer(1) with { State = StateUpTo(1) with { Owner = Billing } }));
+
+        // The next deployment no longer names the former application.
+        var owner = StateOf(Wait(5)).Owner!;
+        Assert.True(owner.Admits(payment));
+        Assert.True(owner.Admits(Billing));
+    }
+
     private static GroupCall.Join JoinAs(string application) =>
         Join() with { Settings = Join().Settings with { Owner = new(application, 1) } };
 }

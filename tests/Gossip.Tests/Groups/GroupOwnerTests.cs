@@ -56,7 +56,8 @@ public sealed class GroupOwnerTests(PostgresServer server) : IClassFixture<Postg
 
         node = await apps.StartAsync("a", "shipping", Group(Name));
         await node.PublishAsync(Topic, "0010");
-        await ProblemAsync(node, Foreign);
+        var problem = await ProblemAsync(node, Foreign);
+        Assert.Contains("set ApplicationName to 'billing'", problem.Remedy);
         await apps.StopAsync(node);
 
         // The class of the handler may change.

@@ -40,9 +40,9 @@ internal static class GroupProblemText
                 NodeProblemCodes.GroupOtherApplication,
                 $"The group belongs to the application '{owner}', so this worker of '{own}' waits. "
                 + "Otherwise, each application would get only some of the messages.",
-                "Give this application's group another name. If both are one service, give them "
-                + $"the same ApplicationName. If '{own}' replaces '{owner}', set the group's "
-                + $"option FormerApplicationName to '{owner}'."),
+                $"If '{own}' replaces '{owner}', set the group's option FormerApplicationName to "
+                + $"'{owner}'. If both are one service, set ApplicationName to '{owner}'. "
+                + "Otherwise, give this application's group another name. It then begins anew."),
             WorkerHold.Renamed(var former) => (
                 NodeProblemCodes.GroupRenamed,
                 $"The group is new, and has the handler of the group '{former}', which this "

@@ -424,6 +424,12 @@ internal sealed class GroupReplica(
         if (worker.Role == WorkerRole.Working)
         {
             UpdateGroupTypes(queue.OtherTypes, now, outbox);
+
+            // The record of the former application can arrive after the worker has begun.
+            if (worker.Settings.Owner is { } own && _state.Owner?.Admits(own.Application) == false)
+            {
+                _state = _state with { Owner = _state.Owner.UpdatedBy(own) };
+            }
         }
 
         worker.ReadSeatsIfNeeded(draw, outbox);

@@ -24,12 +24,12 @@ internal abstract record WorkerHold
         // A node that reached no member in time has created the group at the oldest message. Until
         // that group has handled something, it is not too late, but a start no longer applies.
         var isUndecided = state.Exists
-            ? state.Progress.IsEmpty && state.Epoch.Start is { Id: 0 }
+            ? state is { Progress.IsEmpty: true, Epoch.Start.Id: 0, Owner.IsFounder: true }
                 && (worker.HasStart || !worker.IsStartGiven)
             : !worker.IsStartGiven;
         return !isUndecided ? null : unregistered()
             .Where(group => HasHandlerOf(own, group.State)
-                && !(state.Exists && group.State.Progress.IsEmpty))
+                && (!state.Exists || Precedes(group.State, state)))
             .Select(group => new Renamed(group.Name))
             .FirstOrDefault();
     }
@@ -37,6 +37,10 @@ internal abstract record WorkerHold
     /// <summary>Services that share a library can each have a group with its handler.</summary>
     public static bool HasHandlerOf(GroupOwner worker, GroupState group) =>
         group.Owner is { } owner && owner.Handler == worker.Handler && owner.Admits(worker);
+
+    /// <summary>A later group is no former name, even if it finishes a message first.</summary>
+    private static bool Precedes(GroupState former, GroupState group) =>
+        !former.Progress.IsEmpty && former.Owner?.Time < group.Owner?.Time;
 
     public sealed record OtherApplication(string Owner, string Own) : WorkerHold;
 
