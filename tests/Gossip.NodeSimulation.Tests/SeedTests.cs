@@ -26,6 +26,20 @@ public sealed class SeedTests(SharedWorker worker)
         Assert.True(campaign.FindUnrepeatable(worker.Other) is [], output.ToString());
     }
 
+    [Theory]
+    [Row("G54")]
+    [InlineData(1, "handlers")]
+    [InlineData(3, "handlers", "seats")]
+    public void The_attempts_of_handlers_take_effect_whole(long seed, params string[] features)
+    {
+        using var output = new StringWriter();
+        var campaign = new Campaign(worker.Simulator, new(features, []), output);
+
+        campaign.Run(seed);
+
+        Assert.True(campaign.Failures is [], output.ToString());
+    }
+
     [Fact]
     public void The_fixed_seeds_use_every_feature_and_every_fault()
     {

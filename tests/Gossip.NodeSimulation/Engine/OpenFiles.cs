@@ -25,6 +25,9 @@ internal sealed class OpenFiles
         foreach (var database in _databases.Where(database => !database.IsClosed))
         {
             raw.sqlite3_db_config(database, raw.SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, out _);
+
+            // Closing rolls an open transaction back, of which the driver must not be told.
+            raw.sqlite3_rollback_hook(database, null, null);
         }
 
         _statements.ForEach(statement => statement.Dispose());

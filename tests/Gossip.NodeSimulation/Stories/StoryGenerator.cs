@@ -113,14 +113,18 @@ internal sealed record StoryGenerator(IReadOnlyList<string> Features, IReadOnlyL
 
         var hasSites = dice.Chance(0.15) && given is [];
         var count = dice.Pick(2, 3, 4, 5, 6, all.Count);
-        var loads = all.Where(
-            one => one is { IsForSites: false } and not (DeploymentFeature or ServicesFeature));
+        var loads = all.Where(one => one is { IsForSites: false }
+            and not (DeploymentFeature or ServicesFeature or HandlersFeature));
         var chosen = dice.PickSeveral(loads, count);
         var deployment = given is [var only] ? only.Name : hasSites ? "" : dice.Pick(Deployments);
         var hasSeats = deployment == SeatsFeature.FeatureName;
         var hasServices = hasSeats && dice.Chance(0.33);
+
+        // Handlers crash their nodes, which excuses much in other features, so they are rarer.
+        var hasHandlers = dice.Chance(0.15);
         return all.FindAll(feature => feature.IsForSites ? hasSites
             : feature is ServicesFeature ? hasServices
+            : feature is HandlersFeature ? hasHandlers
             : feature.Name == deployment
                 || (chosen.Contains(feature) && (feature.WorksInSeats || !hasSeats)));
     }

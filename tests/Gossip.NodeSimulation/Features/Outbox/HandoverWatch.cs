@@ -23,7 +23,8 @@ internal sealed class HandoverWatch(OutboxFeature outbox, Instance instance)
         LogLevel logLevel, EventId eventId, TState state, Exception? exception,
         Func<TState, Exception?, string> formatter)
     {
-        if (eventId.Name is not ("HandoverTimedOut" or "HandoverSkipped"))
+        if (eventId.Name is not ("HandoverTimedOut" or "HandoverSkipped")
+            || !formatter(state, null).Contains(nameof(SharedDatabase), StringComparison.Ordinal))
         {
             return;
         }

@@ -17,12 +17,18 @@ internal sealed class SharedDatabase(DbContextOptions<SharedDatabase> options) :
     private static readonly MemoryCache Queries =
         new(new MemoryCacheOptions { ExpirationScanFrequency = TimeSpan.MaxValue });
 
-    public static void Configure(DbContextOptionsBuilder builder, World world) =>
-        builder.UseSqlite($"Data Source={world.PathOf("shared.db")}").UseMemoryCache(Queries);
+    public static void Configure(
+        DbContextOptionsBuilder builder, World world, string file = "shared.db") =>
+        builder.UseSqlite($"Data Source={world.PathOf(file)}").UseMemoryCache(Queries);
 
     public static void Create(World world)
     {
         using var database = Open(world);
+        CreateTables(database);
+    }
+
+    public static void CreateTables(DbContext database)
+    {
         database.Database.EnsureCreated();
 
         // Without a pool, each poll would create and delete the write-ahead log.
