@@ -22,7 +22,8 @@ public static class GossipInboxExtensions
         where TContext : DbContext
     {
         Cover(gossip, null);
-        return gossip.UseMiddleware<InboxMiddleware<TContext>>();
+        return gossip.UseMiddleware<MiddlewareReset<TContext>>()
+            .UseMiddleware<InboxMiddleware<TContext>>();
     }
 
     /// <summary>Does what <see cref="UseInbox{TContext}"/> does, for one class.</summary>
@@ -34,7 +35,8 @@ public static class GossipInboxExtensions
         where THandler : class
     {
         Cover(gossip, typeof(THandler));
-        return gossip.UseMiddleware<InboxMiddleware<TContext>, THandler>();
+        return gossip.UseMiddleware<MiddlewareReset<TContext>, THandler>()
+            .UseMiddleware<InboxMiddleware<TContext>, THandler>();
     }
 
     /// <summary>

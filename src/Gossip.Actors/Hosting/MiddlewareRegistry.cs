@@ -21,13 +21,14 @@ internal sealed class MiddlewareRegistry
     }
 
     /// <summary>Returns the middleware of a handler, beginning with the outermost.</summary>
-    public Type[] Around(Type handler) =>
-    [
-        .. from use in _uses
-           where (use.Handler ?? handler) == handler
-           orderby use.Middleware.IsAssignableTo(typeof(IInnermostMiddleware))
-           select use.Middleware,
-    ];
+    public Type[] Around(Type handler)
+    {
+        var all = from use in _uses where (use.Handler ?? handler) == handler select use.Middleware;
+        var separating = all.Where(typeof(ISeparatingMiddleware).IsAssignableFrom).ToList();
+        var innermost = all.Where(typeof(IInnermostMiddleware).IsAssignableFrom).ToList();
+        var own = all.Where(type => !separating.Contains(type) && !innermost.Contains(type));
+        return [.. own.SelectMany(separating.Append).Skip(separating.Count), .. innermost];
+    }
 
     /// <summary>A mistaken class would leave a handler without its inbox, for example.</summary>
     public void ThrowIfHandlerIsUnknown()

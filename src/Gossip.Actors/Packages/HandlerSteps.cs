@@ -6,6 +6,9 @@ namespace Gossip.Actors.Packages;
 /// </summary>
 internal interface IInnermostMiddleware : IMessageMiddleware;
 
+/// <summary>Middleware that runs between each two of the application's own.</summary>
+internal interface ISeparatingMiddleware : IMessageMiddleware;
+
 /// <summary>A service that runs around all middleware of each handler and responder.</summary>
 internal interface IHandlerReview
 {

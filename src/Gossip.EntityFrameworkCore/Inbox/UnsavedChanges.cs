@@ -16,6 +16,10 @@ internal sealed class UnsavedChanges : IHandlerReview
     /// </summary>
     private static readonly AsyncLocal<StrongBox<ImmutableList<DbOutbox>>?> Used = new();
 
+    /// <summary>Whether such a context has tracked something for the current message.</summary>
+    public static bool HasTracked(Type context) =>
+        Used.Value?.Value!.Exists(outbox => outbox.ContextType == context) == true;
+
     /// <summary>A handler may catch the failure of a save, for example for a duplicate key.
     /// </summary>
     public static void NoteSaving(DbContext db)

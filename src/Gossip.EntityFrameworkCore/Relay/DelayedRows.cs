@@ -22,8 +22,6 @@ internal sealed class DelayedRows(DbOutbox outbox, string topic)
     public async Task<List<OutboxMessage>> ResolveAsync(
         DbContext db, List<OutboxMessage> batch, CancellationToken stop)
     {
-        await RowVersions.SupersedeAsync(outbox, topic, batch.Where(r => r.NotBefore == 0), stop)
-            .ConfigureAwait(false);
         var rest = await ResolveRivalsAsync(db, batch, stop).ConfigureAwait(false);
         var timers = rest.Where(row => row.NotBefore > 0 && !PublishedMark.IsOn(row))
             .Where(row => row.Failures == 0 || RowVersions.IsStamped(row.Headers))
