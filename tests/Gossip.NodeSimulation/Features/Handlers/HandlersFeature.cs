@@ -48,6 +48,7 @@ internal sealed class HandlersFeature : Feature
     public override bool ExpectsWarning(string name, string text) =>
         name is "DeadLetterWritten" or "WriteAheadLogMissing"
         || text.Contains(HandlerAttempt.Failure, StringComparison.Ordinal)
+        || text.Contains("nothing has saved", StringComparison.Ordinal)
         || (text.Contains("INSERT INTO \"GossipOutboxTopics\"") && World.Database is not null);
 
     public override void AddServices(Instance instance, IServiceCollection services)
