@@ -168,6 +168,9 @@ internal sealed class TopicRelay
             return Next.Continue;
         }
 
+        // The node's timers do not wait for a handover, so the rows that stop them cannot either.
+        await RowVersions.SupersedeAsync(_outbox, _topic, rows.Where(r => r.NotBefore == 0), stop)
+            .ConfigureAwait(false);
         if (await _lease.ReadIfFreeAsync(db, stop).ConfigureAwait(false) is not { } state)
         {
             await _published.RecordAllAsync(db, stop).ConfigureAwait(false);
@@ -180,9 +183,6 @@ internal sealed class TopicRelay
             await NodeSeats.CatchUpAsync(_outbox.Node, _topic, stop).ConfigureAwait(false);
         }
 
-        // The node's timers do not wait for a handover, so the rows that stop them cannot either.
-        await RowVersions.SupersedeAsync(_outbox, _topic, rows.Where(r => r.NotBefore == 0), stop)
-            .ConfigureAwait(false);
         await _handover.WaitAsync(db, state, stop).ConfigureAwait(false);
         if (!await _lease.TryAcquireAsync(db, state, stop).ConfigureAwait(false))
         {
