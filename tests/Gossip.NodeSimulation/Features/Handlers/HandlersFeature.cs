@@ -49,7 +49,7 @@ internal sealed class HandlersFeature : Feature
         name is "DeadLetterWritten" or "WriteAheadLogMissing"
         || text.Contains(HandlerAttempt.Failure, StringComparison.Ordinal)
         || text.Contains("nothing has saved", StringComparison.Ordinal)
-        || (text.Contains("INSERT INTO \"GossipOutboxTopics\"") && World.Database is not null);
+        || text.Contains("INSERT INTO \"GossipOutboxTopics\"", StringComparison.Ordinal);
 
     public override void AddServices(Instance instance, IServiceCollection services)
     {
