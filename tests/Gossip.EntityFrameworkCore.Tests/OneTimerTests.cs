@@ -12,6 +12,8 @@ namespace Gossip.EntityFrameworkCore.Tests;
 [Row("G54")]
 public sealed class OneTimerTests(PostgresServer server) : DatabaseTests(server)
 {
+    private static readonly TopicRef Orders = TopicRef.Public(new("orders"));
+
     private static readonly PublishOptions Tomorrow =
         new() { Delay = TimeSpan.FromDays(1), DelayKey = "unpaid/17" };
 
@@ -94,6 +96,36 @@ public sealed class OneTimerTests(PostgresServer server) : DatabaseTests(server)
 
         await shop.WaitForRowsAsync(0);
         await AssertPublishedAsync(app, "committed last");
+    }
+
+    [Fact]
+    public async Task A_row_does_not_give_way_to_its_own_deletion_when_the_database_has_moved()
+    {
+        await using var shop = await CreateShopAsync(Provider.Sqlite);
+        var app = shop.Add(FastPolling);
+        await app.SaveAsync("reminder", Overdue);
+        var row = Assert.Single(await app.Node.DelayedMessages.ListRowsAsync(Orders, default));
+        await app.Node.DelayedMessages.SupersedeAsync(
+            Orders, "at its former address", new() { [row.Name] = row.Version!.Value }, default);
+
+        await app.StartAsync();
+
+        await shop.WaitForRowsAsync(0);
+        await app.SaveAsync("later");
+        await AssertPublishedAsync(app, "reminder", "later");
+    }
+
+    [Theory, On(Provider.Postgres)]
+    public async Task The_publisher_cancels_its_timer_while_the_database_is_down(Provider provider)
+    {
+        await using var shop = await CreateShopAsync(provider);
+        var app = await shop.StartAsync();
+        await app.Node.PublishAsync("orders", "reminder", Tomorrow);
+
+        await shop.InterruptDatabaseAsync(
+            async () => Assert.True(await app.Node.CancelDelayedAsync("orders", "unpaid/17")));
+
+        Assert.Empty(await ListAsync(app));
     }
 
     [Fact]
@@ -184,9 +216,8 @@ public sealed class OneTimerTests(PostgresServer server) : DatabaseTests(server)
 
     private static async Task<string[]> ListAsync(ShopInstance app)
     {
-        var (timers, topic) = (app.Node.DelayedMessages, TopicRef.Public(new("orders")));
-        var rows = await timers.ListRowsAsync(topic, default);
-        var schedules = await timers.ListAsync(topic, null, 100, default);
+        var rows = await app.Node.DelayedMessages.ListRowsAsync(Orders, default);
+        var schedules = await app.Node.DelayedMessages.ListAsync(Orders, null, 100, default);
         return
         [
             .. schedules.Select(schedule => $"node {schedule.Name}"),

@@ -16,6 +16,7 @@ internal sealed class InboxPublishes : AttemptOutbox, IDisposable
     private readonly DbContext _db;
     private readonly DbOutbox _outbox;
     private readonly ContextState _state;
+    private int _checked;
     private bool _joinsEverySave;
     private bool _hasEnded;
 
@@ -42,12 +43,6 @@ internal sealed class InboxPublishes : AttemptOutbox, IDisposable
     public override PublishReceipt[]? TryAdd(
         string topic, IEnumerable<(OutgoingMessage Message, PublishOptions Options)> messages)
     {
-        // A task that has outlived its handler must not touch the context.
-        if (Volatile.Read(ref _hasEnded))
-        {
-            return null;
-        }
-
         // A row stays until it is acknowledged, so no time limit applies.
         var added = messages.Select(each => Prepare(
             topic, each.Message, each.Options with { AcksTimeout = null }, RowInstructions.None));
@@ -70,12 +65,16 @@ internal sealed class InboxPublishes : AttemptOutbox, IDisposable
     /// </summary>
     public void PrepareSave()
     {
+        // The keys are checked only now, because a publish must not touch the context.
+        var all = List();
+        PendingKeys.ThrowIfMissingIn(all.Skip(_checked).Select(each => each.Row), _db);
+        _checked = all.Length;
         if (!_joinsEverySave && _state.Topics.Count == 0)
         {
             return;
         }
 
-        foreach (var each in List().Where(each => !each.IsSaved))
+        foreach (var each in all.Where(each => !each.IsSaved))
         {
             if (each.Tracked is null || _db.Entry(each.Tracked).State == EntityState.Detached)
             {
@@ -94,6 +93,21 @@ internal sealed class InboxPublishes : AttemptOutbox, IDisposable
         {
             (each.IsSaved, each.Tracked) = (false, null);
         }
+    }
+
+    /// <summary>Returns an action that takes back the publishes and saves from now on.</summary>
+    public Action Capture()
+    {
+        var before = Array.ConvertAll(List(), each => each with { });
+        return () =>
+        {
+            lock (_gate)
+            {
+                _all.Clear();
+                _all.AddRange(before.Select(each => each with { }));
+                _checked = Math.Min(_checked, before.Length);
+            }
+        };
     }
 
     /// <summary>Saves the context with all rows, and takes no more.</summary>
@@ -136,7 +150,7 @@ internal sealed class InboxPublishes : AttemptOutbox, IDisposable
     private Published Prepare(
         string topic, OutgoingMessage message, PublishOptions options, RowInstructions instructions)
     {
-        var row = OutboxWriter.Prepare(_db, _outbox, topic, message, options, instructions);
+        var row = OutboxWriter.Prepare(_outbox, topic, message, options, instructions);
         return new(row, options.Delay > TimeSpan.Zero || options.DelayKey is not null)
         {
             Cancels = instructions.Cancels,

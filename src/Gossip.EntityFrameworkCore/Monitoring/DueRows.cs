@@ -60,7 +60,7 @@ internal sealed class DueRows(DbOutbox outbox) : IOutboxBacklog
         {
             return await reading.ConfigureAwait(false);
         }
-        catch (DbException) when (name is not null)
+        catch (Exception e) when (name is not null && e is not OperationCanceledException)
         {
             // A cancellation works without the row, and needs it only to report that it has waited.
             return [];

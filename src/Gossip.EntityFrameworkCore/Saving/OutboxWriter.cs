@@ -19,7 +19,8 @@ internal static class OutboxWriter
         DbContext db, string topic, OutgoingMessage message, PublishOptions options,
         RowInstructions instructions)
     {
-        var row = Prepare(db, DbOutbox.Of(db), topic, message, options, instructions);
+        var row = Prepare(DbOutbox.Of(db), topic, message, options, instructions);
+        PendingKeys.ThrowIfMissingIn([row], db);
         Track(db, row);
     }
 
@@ -28,8 +29,8 @@ internal static class OutboxWriter
 
     /// <summary>Returns the row of a valid message, which the context does not track yet.</summary>
     public static OutboxMessage Prepare(
-        DbContext db, DbOutbox outbox, string topic, OutgoingMessage message,
-        PublishOptions options, RowInstructions instructions)
+        DbOutbox outbox, string topic, OutgoingMessage message, PublishOptions options,
+        RowInstructions instructions)
     {
         RefuseUnsupported(options);
         if (outbox.Monitor.Refusal is { CorruptsRows: true } refusal)
@@ -45,9 +46,7 @@ internal static class OutboxWriter
             instructions = instructions with { Replaces = options.DelayKey is not null };
         }
 
-        var row = CreateRow(outbox, topic, message, options, instructions);
-        PendingKeys.ThrowIfMissingIn(row.Data, db);
-        return row;
+        return CreateRow(outbox, topic, message, options, instructions);
     }
 
     public static void Track(DbContext db, OutboxMessage row)

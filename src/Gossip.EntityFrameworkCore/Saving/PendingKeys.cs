@@ -1,3 +1,4 @@
+using System.Text;
 using System.Text.Json;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Metadata;
@@ -11,10 +12,23 @@ namespace Gossip.EntityFrameworkCore;
 /// </remarks>
 internal static class PendingKeys
 {
+    /// <summary>As in OrderId, OrderIds, and the Id in a list of Orders.</summary>
+    private static readonly string[] Endings = ["Id", "Ids", "sId"];
+
+    /// <summary>How a zero can begin in compact and in indented JSON.</summary>
+    private static readonly byte[][] Zeros =
+        [.. from before in ":[, " from quote in new[] { "", "\"" }
+            select Encoding.ASCII.GetBytes($"{before}{quote}0")];
+
     /// <exception cref="InvalidOperationException">The message has such a key.</exception>
-    public static void ThrowIfMissingIn(byte[] message, DbContext db)
+    public static void ThrowIfMissingIn(IEnumerable<OutboxMessage> rows, DbContext db)
     {
-        if (FindZeroIds(message) is not { } names)
+        // The model rules out most names, and is much cheaper to search than a full context.
+        var names = rows.SelectMany(row => FindZeroIds(row.Data) ?? []).Distinct()
+            .Where(name => db.Model.GetEntityTypes().Any(type =>
+                type.FindPrimaryKey()?.Properties.Any(key => Names(name, type, key)) == true))
+            .ToList();
+        if (names.Count == 0)
         {
             return;
         }
@@ -43,7 +57,9 @@ internal static class PendingKeys
         string[] candidates =
         [
             "Id", key.Name,
-            .. type.GetAllBaseTypesInclusive().Select(each => $"{each.ClrType.Name}Id"),
+            .. from entity in type.GetAllBaseTypesInclusive()
+               from ending in Endings
+               select entity.ClrType.Name + ending,
         ];
         return candidates.Contains(plain, StringComparer.OrdinalIgnoreCase);
     }
@@ -51,10 +67,8 @@ internal static class PendingKeys
     /// <summary>Returns null if there are none, or if the message is not a JSON object.</summary>
     private static List<string>? FindZeroIds(byte[] message)
     {
-        // Nearly every message is ruled out by one quick search.
-        var text = message.AsSpan();
-        if (text is not [(byte)'{', ..] || (text.IndexOf(":0"u8) < 0 && text.IndexOf(":\"0"u8) < 0
-            && text.IndexOf(": 0"u8) < 0 && text.IndexOf(": \"0"u8) < 0))
+        // Most messages are ruled out by one quick search.
+        if (message is not [(byte)'{', ..] || !Array.Exists(Zeros, z => message.IndexOf(z) >= 0))
         {
             return null;
         }
@@ -92,7 +106,7 @@ internal static class PendingKeys
                 Collect(property.Value, inner, names);
             }
         }
-        else if (name.EndsWith("Id", StringComparison.OrdinalIgnoreCase)
+        else if (name.TrimEnd('s').EndsWith("Id", StringComparison.OrdinalIgnoreCase)
             && value.ToString() is "0" or "00000000-0000-0000-0000-000000000000")
         {
             names.Add(name);

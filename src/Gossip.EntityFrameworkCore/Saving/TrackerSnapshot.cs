@@ -17,8 +17,13 @@ internal sealed class TrackerSnapshot : IDisposable
 {
     private readonly DbContext _db;
     private Tracked[]? _entities;
+    private Action? _restorePublishes;
 
-    private TrackerSnapshot(DbContext db) => (_db, _entities) = (db, Capture(db));
+    private TrackerSnapshot(DbContext db)
+    {
+        (_db, _entities) = (db, Capture(db));
+        _restorePublishes = ContextState.Of(db).Publishes?.Capture();
+    }
 
     public bool HasChanges =>
         Array.Exists(_entities ?? [], entity => entity.State != EntityState.Unchanged);
@@ -30,12 +35,18 @@ internal sealed class TrackerSnapshot : IDisposable
         return snapshot;
     }
 
-    public void Retake() => _entities = _entities is null ? null : Capture(_db);
+    /// <summary>If the context was empty, a repeated run loads all that it needs again.</summary>
+    public void Retake()
+    {
+        _entities = _entities is null or [] ? _entities : Capture(_db);
+        _restorePublishes = ContextState.Of(_db).Publishes?.Capture();
+    }
 
     /// <summary>Forgets all other entities, and undoes the changes to these.</summary>
     public void Restore()
     {
         _db.ChangeTracker.Clear();
+        _restorePublishes?.Invoke();
 
         // An entity that is tracked again finds the others through its navigations and keys, so all
         // of them get their values first.

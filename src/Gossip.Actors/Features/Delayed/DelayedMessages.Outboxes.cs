@@ -53,30 +53,22 @@ internal sealed partial class DelayedMessages
         _parts.Permissions.ThrowUnlessWriter(topic, _node.Did);
         await _topics.OpenAsync(topic).ConfigureAwait(false);
         var view = (await ReadAsync(topic, stop).ConfigureAwait(false))!;
-        var newer = versions.Where(row => !(view.FindWinner(row.Key)?.Version >= row.Value));
-        try
-        {
-            await DeleteAsync([.. newer]).ConfigureAwait(false);
-        }
-        catch (GossipException e) when (e.Code == GossipErrorCodes.LatestFull)
-        {
-            // Deleting a schedule needs no room, but remembering an unknown name does.
-            await DeleteAsync([.. newer.Where(row => view.FindValue(row.Key) is not null)], false)
-                .ConfigureAwait(false);
-        }
 
-        async Task DeleteAsync(KeyValuePair<string, long>[] rows, bool marks = true)
-        {
-            UInt128[] hashes = [.. rows.Select(row => IdentifiedMessage.HashOf(topic.Id, row.Key))];
-            using var held = await _parts.Locks.AcquireAsync(hashes, stop).ConfigureAwait(false);
-            LatestWrite[] writes =
-            [
-                .. from row in rows
-                   from key in marks ? new[] { MarkOf(outbox, row.Key), row.Key } : [row.Key]
-                   select LatestWrite.Delete(key) with { Version = row.Value },
-            ];
-            await WriteAsync(CompanionTopics.SchedulesOf(topic.Id), writes).ConfigureAwait(false);
-        }
+        // Deleting a schedule needs no room, but remembering another name does. An outbox can have
+        // any number of names, so they must not take the memory of other latest values.
+        var hasRoom = _node.Latest.MemoryUsed < _node.Latest.MemoryLimit / 2;
+        var rows = versions.Where(row => view.FindWinner(row.Key) is { } write
+            ? write.Version < row.Value
+            : hasRoom).ToList();
+        UInt128[] hashes = [.. rows.Select(row => IdentifiedMessage.HashOf(topic.Id, row.Key))];
+        using var held = await _parts.Locks.AcquireAsync(hashes, stop).ConfigureAwait(false);
+        LatestWrite[] writes =
+        [
+            .. from row in rows
+               from key in hasRoom ? new[] { MarkOf(outbox, row.Key), row.Key } : [row.Key]
+               select LatestWrite.Delete(key) with { Version = row.Value },
+        ];
+        await WriteAsync(CompanionTopics.SchedulesOf(topic.Id), writes).ConfigureAwait(false);
     }
 
     /// <summary>Returns a test of whether a later write has replaced or canceled a row.</summary>
@@ -129,7 +121,7 @@ internal sealed partial class DelayedMessages
         write.IsDeletion && view.FindWinner(MarkOf(outbox, write.Key))?.Version == write.Version;
 
     private static bool IsOverridden(LatestView? view, string outbox, string name, long? version) =>
-        view?.FindWinner(name) is { } write && write.Version >= version
+        view?.FindWinner(name) is { } write && write.Version > version
         && !IsOwn(view, outbox, write);
 
     private LatestTopic? FindOpen(TopicRef? topic) =>

@@ -81,7 +81,9 @@ internal sealed partial class DelayedMessages : IScheduleStore
             if (Schedule.KeyOf(payload) is { } key)
             {
                 var replaced = await values.GetVersionAsync(key).ConfigureAwait(false);
-                write = write with { Version = NextVersion(topic, key, replaced) };
+
+                // It also beats a row that has replaced the same write, and has yet to be relayed.
+                write = write with { Version = NextVersion(topic, key, replaced + 1) };
             }
             else if (await values.GetAsync(write.Key!).ConfigureAwait(false) is { } waiting)
             {
@@ -135,10 +137,15 @@ internal sealed partial class DelayedMessages : IScheduleStore
     /// <summary>Says whether a cancellation would now find a message that waits.</summary>
     public async Task<bool> IsWaitingAsync(TopicRef topic, string id, CancellationToken stop)
     {
-        var rows = await ReadRows(topic.Name, id, stop).ConfigureAwait(false);
         await ReadAsync(topic, stop).ConfigureAwait(false);
-        return await FindWaitAsync(topic, id, rows, stop).ConfigureAwait(false)
-            > _node.Time.GetUtcNow();
+        var until = await FindWaitAsync(topic, id, [], stop).ConfigureAwait(false);
+        if (until is null)
+        {
+            var rows = await ReadRows(topic.Name, id, stop).ConfigureAwait(false);
+            until = await FindWaitAsync(topic, id, rows, stop).ConfigureAwait(false);
+        }
+
+        return until > _node.Time.GetUtcNow();
     }
 
     /// <summary>Returns a page of the waiting messages in the order of their names.</summary>
