@@ -173,7 +173,7 @@ public sealed class RepeatedBlockTests : IAsyncLifetime
         public int Id { get; init; }
     }
 
-    private sealed class RetryAtOnce(ExecutionStrategyDependencies parts)
+    internal sealed class RetryAtOnce(ExecutionStrategyDependencies parts)
         : ExecutionStrategy(parts, 5, TimeSpan.Zero)
     {
         protected override bool ShouldRetryOn(Exception exception) => exception is IOException;

@@ -97,6 +97,34 @@ public sealed class WholeAttemptTests(PostgresServer server) : DatabaseTests(ser
     }
 
     [Fact]
+    public async Task A_block_that_a_responder_repeats_announces_only_its_last_run()
+    {
+        await using var shop = await CreateShopAsync(Provider.Sqlite);
+        var app = shop.Add(services: all => all.ConfigureDbContext<ShopContext>(db => db.UseSqlite(
+            sql => sql.ExecutionStrategy(parts => new RepeatedBlockTests.RetryAtOnce(parts)))));
+        app.Registrations.UseInbox<ShopContext>().WithResponder<Cashier, string, string>("desk");
+        await app.StartAsync();
+
+        await app.Node.RequestAsync<string, string>(
+            "desk", "charge", new GossipRequestOptions { Timeout = TimeSpan.FromMinutes(5) });
+
+        await using var db = shop.Open();
+        await AssertPublishedAsync(app, "before", $"{Assert.Single(db.Letters).OrderId}");
+    }
+
+    [Fact]
+    public async Task The_publisher_cannot_announce_a_key_that_is_not_generated_yet()
+    {
+        await using var shop = await CreateShopAsync(Provider.Sqlite);
+        var app = await HandleAsync(
+            shop, gossip => gossip.UseInbox<ShopContext>().AddMessage<Billed>("billed"),
+            (db, direct, _) =>
+                direct.PublishAsync("orders", new Billed(db.Invoices.Add(new()).Entity.Id, 1)));
+
+        Assert.Contains("'InvoiceId' is zero", Assert.Single(await ReadErrorsAsync(app)));
+    }
+
+    [Fact]
     public async Task Memory_topics_and_latest_values_are_written_at_once()
     {
         await using var shop = await CreateShopAsync(Provider.Sqlite);
@@ -189,10 +217,7 @@ public sealed class WholeAttemptTests(PostgresServer server) : DatabaseTests(ser
         var refusal = Assert.Throws<InvalidOperationException>(
             () => db.Publish("orders", new Billed(invoice.Id, 1)));
         Assert.Throws<InvalidOperationException>(() => db.Publish("orders", invoice));
-        Assert.Throws<InvalidOperationException>(() => db.Publish("orders", new Listed([invoice])
-        {
-            Invoice = invoice,
-        }));
+        Assert.Throws<InvalidOperationException>(() => db.Publish("orders", new Listed([invoice])));
         db.Publish("other", new Billed(7, LetterId: 0));
 
         Assert.Contains("'InvoiceId' is zero", refusal.Message);
@@ -292,9 +317,24 @@ public sealed class WholeAttemptTests(PostgresServer server) : DatabaseTests(ser
 
     internal sealed record Billed(long InvoiceId, long LetterId);
 
-    internal sealed record Listed(List<Invoice> All)
+    internal sealed record Listed(List<Invoice> Invoices);
+
+    internal sealed class Cashier(ShopContext db, IGossipPublisher publisher)
+        : IGossipResponder<string, string>
     {
-        public Invoice? Invoice { get; init; }
+        public async Task<string> RespondAsync(
+            Message<string> request, CancellationToken cancellationToken)
+        {
+            var runs = 0;
+            await publisher.PublishAsync("orders", "before", cancellationToken);
+            await db.Database.CreateExecutionStrategy().ExecuteAsync(async () =>
+            {
+                await using var transaction = await db.Database.BeginTransactionAsync();
+                await ChargeAsync(db, publisher, ++runs);
+                await transaction.CommitAsync();
+            });
+            return "done";
+        }
     }
 
     internal sealed class Scripted(ShopContext db, IGossipPublisher publisher, Script script)

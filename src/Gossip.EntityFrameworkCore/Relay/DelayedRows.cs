@@ -23,9 +23,15 @@ internal sealed class DelayedRows(DbOutbox outbox, string topic)
         DbContext db, List<OutboxMessage> batch, CancellationToken stop)
     {
         var rest = await ResolveRivalsAsync(db, batch, stop).ConfigureAwait(false);
-        var timers = rest.Where(row => row.NotBefore > 0 && !PublishedMark.IsOn(row))
-            .Where(row => row.Failures == 0 || RowVersions.IsStamped(row.Headers))
-            .Select(row => new Rival(row.Id, row.MessageId, true, row.Headers));
+
+        // That includes the rows that have only now begun to wait, because no sweep has seen them.
+        var timers =
+            from row in batch
+            let timer = new Rival(row.Id, row.MessageId, IsWaiting: true, row.Headers)
+            where !PublishedMark.IsOn(row)
+            where timer.Instructions.Replaces
+                || (row.NotBefore > 0 && (row.Failures == 0 || RowVersions.IsStamped(row.Headers)))
+            select timer;
         var gone = await DeleteOverriddenAsync(db, [.. timers], stop).ConfigureAwait(false);
         return gone.Count == 0 ? rest : rest.FindAll(row => !gone.Contains(row.Id));
     }
