@@ -140,6 +140,17 @@ public sealed class MessageRefusalTests
         AssertArrives(new Box<Named>(new Card("visa")));
     }
 
+    [Fact]
+    public void A_computed_member_may_have_a_derived_type()
+    {
+        var sent = new Drawing(new(2), new());
+        var types = new MessageTypes().Add<Drawing>("drawing");
+
+        AssertArrives(sent);
+        Assert.Equal(JsonSerializer.SerializeToUtf8Bytes(sent), types.Write(sent).Data.ToArray());
+        AssertPublishRefused(sent with { Paid = new Cash() }, "$.Paid", "Cash");
+    }
+
     private static void AssertPublishRefused<T>(T message, params string[] parts)
         where T : notnull
     {
@@ -246,6 +257,15 @@ public sealed class MessageRefusalTests
     private sealed record Cash : Plain;
 
     private sealed record Circle(int Radius) : IShape, IListedShape;
+
+    private sealed record Drawing(Circle Circle, Plain Paid)
+    {
+        public IShape Shape => Circle;
+
+        public IEnumerable<IShape> Shapes => [Circle];
+
+        public Plain? Refund => Circle.Radius > 1 ? new Cash() : null;
+    }
 
     private sealed class Page : List<int>
     {

@@ -32,6 +32,7 @@ internal sealed class JsonMessageOptions
             TypeInfoResolver = JsonTypeInfoResolver.Combine(
                 given.TypeInfoResolver, new DefaultJsonTypeInfoResolver()),
         };
+        Writing.MakeReadOnly();
         _anyCase = Create(anyCase: true, isStrict: true);
         _exactCase = Create(anyCase: false, isStrict: true);
         _lenientExactCase = Create(anyCase: false, isStrict: false);

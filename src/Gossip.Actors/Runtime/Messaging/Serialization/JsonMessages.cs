@@ -17,7 +17,8 @@ internal sealed class JsonMessages
         Options = new(given);
         _writing = new(Options.Writing)
         {
-            TypeInfoResolver = Options.Writing.TypeInfoResolver!.WithAddedModifier(Watch),
+            TypeInfoResolver = Options.Writing.TypeInfoResolver!
+                .WithAddedModifier(Watch).WithAddedModifier(SpareComputedMembers),
         };
         _writing.MakeReadOnly();
     }
@@ -120,5 +121,40 @@ internal sealed class JsonMessages
                     + (isCollection ? "put it beside the collection" : ListingOf(declared, actual))
                     + ".");
         };
+    }
+
+    /// <summary>
+    /// Readers compute a member such as <c>IPayment Payment =&gt; Card</c> themselves, so nothing
+    /// of its value can be lost.
+    /// </summary>
+    private void SpareComputedMembers(JsonTypeInfo contract)
+    {
+        if (contract.Kind != JsonTypeInfoKind.Object || contract.NumberHandling is not null)
+        {
+            return;
+        }
+
+        // A converter cannot be combined with number handling.
+        var plain = Options.Writing;
+        var computed = new JsonReadOnlyMembers(plain.GetTypeInfo(contract.Type)).Unread
+            .Where(member => member is
+                { CustomConverter: null, NumberHandling: null, IsExtensionData: false })
+            .Where(member => plain.GetTypeInfo(member.PropertyType).Kind != JsonTypeInfoKind.None)
+            .Select(member => member.Name).ToHashSet();
+        foreach (var member in contract.Properties.Where(member => computed.Contains(member.Name)))
+        {
+            member.CustomConverter = (JsonConverter)Activator.CreateInstance(
+                typeof(Unwatched<>).MakeGenericType(member.PropertyType), plain)!;
+        }
+    }
+
+    private sealed class Unwatched<T>(JsonSerializerOptions plain) : JsonConverter<T>
+    {
+        public override T Read(
+            ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
+            throw new NotSupportedException();
+
+        public override void Write(Utf8JsonWriter writer, T value, JsonSerializerOptions options) =>
+            JsonSerializer.Serialize(writer, value, plain);
     }
 }

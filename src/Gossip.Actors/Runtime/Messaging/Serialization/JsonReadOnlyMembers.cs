@@ -64,8 +64,7 @@ internal sealed class JsonReadOnlyMembers
     }
 
     /// <summary>The members that hold data and cannot be set.</summary>
-    public IEnumerable<JsonPropertyInfo> Lost =>
-        _readOnly.Where(member => !_setters.ContainsKey(member.Name) && HoldsData(member));
+    public IEnumerable<JsonPropertyInfo> Lost => Unread.Where(HoldsData);
 
     /// <summary>Whether a member gets its value from the JSON, in the contract that has it.
     /// </summary>
@@ -73,6 +72,10 @@ internal sealed class JsonReadOnlyMembers
         && (member.Set is not null
             || member.ObjectCreationHandling == JsonObjectCreationHandling.Populate
             || (_usesParameters && member.AssociatedParameter is not null));
+
+    /// <summary>The members that are written and not read.</summary>
+    public IEnumerable<JsonPropertyInfo> Unread =>
+        _readOnly.Where(member => !_setters.ContainsKey(member.Name));
 
     /// <summary>
     /// Finds the fields whose values are missed: public ones that are not written, all if nothing
