@@ -8,6 +8,7 @@ using Gossip.Actors.Packages;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Runtime;
 using Gossip.TestKit;
+using Gossip.Tests.Nodes;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using NodaTime;
@@ -143,6 +144,21 @@ public sealed partial class JsonOptionsTests
         Assert.Equal(opened, Read(new MessageTypes(ByName).Add<Opened>("m"), before));
         Assert.Throws<JsonException>(
             () => Read(new MessageTypes(ByName).Add<Stamped>("m"), """{"State":1,"At":{}}"""));
+    }
+
+    [Fact]
+    public void An_event_that_was_stored_without_its_value_is_replayed_with_the_converter()
+    {
+        var types = new MessageTypes(ByName).Add<Stamped>("m");
+        using var log = new LoggedWarnings();
+        types.WarnThrough(log);
+        var stored = PayloadOf(JsonSerializer.Serialize(Paid));
+
+        Assert.Equal(Paid with { At = default }, types.Read(stored));
+        Assert.Equal(Paid with { At = default }, types.Find("m")!.ReadIncomplete!(stored.Data));
+        Assert.Single(log.With("Stamped was read incompletely"));
+        Assert.Throws<GossipException>(() => types.Read(PayloadOf("""{"at":"noon"}""")));
+        Assert.Throws<GossipException>(() => types.Read(PayloadOf("""{"at":{"other":1}}""")));
     }
 
     [Fact]

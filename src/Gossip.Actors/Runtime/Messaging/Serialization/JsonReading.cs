@@ -124,10 +124,14 @@ internal sealed class JsonReading
         }
         catch (Exception error) when (error is not OutOfMemoryException)
         {
-            // The type's own code may refuse the members that it now gets.
-            if (TryRead(json, type, Standard, out var value))
+            // The type's own code may refuse the members that it now gets. A converter refuses
+            // what was written without it, such as the {} that release 0.6.0 stored for an Instant.
+            foreach (var options in _earlier.Select(one => one._tolerant).Prepend(Standard))
             {
-                return value;
+                if (TryRead(json, type, options, out var value))
+                {
+                    return value;
+                }
             }
 
             throw;

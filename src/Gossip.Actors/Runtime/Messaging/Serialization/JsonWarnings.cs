@@ -8,7 +8,7 @@ internal sealed partial class JsonWarnings(ILogger logger)
 {
     private readonly ConcurrentDictionary<Type, bool> _incomplete = new();
 
-    /// <summary>Reports that a value was read without some read-only members.</summary>
+    /// <summary>Reports that a value was read without some of its members.</summary>
     public void OnIncomplete(Type type, Exception reason)
     {
         if (_incomplete.TryAdd(type, true))
@@ -18,7 +18,7 @@ internal sealed partial class JsonWarnings(ILogger logger)
     }
 
     [LoggerMessage(211, LogLevel.Warning,
-        "A {type} was read incompletely, because the JSON of a member without a public setter does "
-        + "not fit. This is logged once for each type. {reason}")]
+        "A {type} was read incompletely, because the JSON of a member does not fit. This is logged "
+        + "once for each type. {reason}")]
     private static partial void LogIncomplete(ILogger logger, string type, string reason);
 }
