@@ -8,10 +8,15 @@ namespace Gossip.Crash.Tests;
 /// <summary>Three faults. The others take too long, and need the command.
 /// </summary>
 [Row("G43")]
+[Row("G54")]
 [Slow]
 public sealed class SeatTrialTests
 {
-    private static readonly string[] Required = ["order", "cancellation", "latest_value"];
+    private static readonly string[] Required =
+    [
+        "order", "cancellation", "latest_value",
+        "inbox_output", "plain_output", "timer_fires", "timer_stops",
+    ];
 
     [PostgresTheory]
     [InlineData(1)]

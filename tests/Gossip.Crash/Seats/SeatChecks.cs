@@ -26,6 +26,22 @@ internal enum SeatCheck
     /// <summary>A committed sale has exactly one invoice, and no other sale has one.</summary>
     Inbox,
 
+    /// <summary>With the inbox, one run commits, and exactly its outputs arrive.</summary>
+    InboxOutput,
+
+    /// <summary>Without the inbox, each publish that has returned arrives.</summary>
+    PlainOutput,
+
+    /// <summary>A handler's timer fires if nothing has canceled or replaced it.</summary>
+    TimerFires,
+
+    /// <summary>A handler's timer that was canceled or replaced in time does not fire.</summary>
+    TimerStops,
+
+    /// <summary>That also holds if the last release has set it directly, and a handler of this
+    /// build calls the publisher inside the inbox.</summary>
+    TimerUpgrade,
+
     /// <summary>No occurrence of the recurring message is left out.</summary>
     Recurring,
 

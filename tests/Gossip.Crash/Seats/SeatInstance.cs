@@ -272,6 +272,9 @@ internal sealed class SeatInstance : IAsyncDisposable
                 ledger.RecordHandling(
                     new(Service, topic, Parse(number)), new(new(Parse(time)), this));
                 break;
+            case ["script", .. var words]:
+                _rig.Scripts.Hear(this, words);
+                break;
             case ["threw"]:
                 ledger.Count("handler_failures");
                 break;

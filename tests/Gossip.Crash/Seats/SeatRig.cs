@@ -38,6 +38,8 @@ internal sealed class SeatRig
 
     public SeatTimeline Timeline { get; } = new();
 
+    public ScriptLog Scripts { get; } = new();
+
     public NodeLog Log { get; } = new();
 
     public SeatChecks Checks { get; }

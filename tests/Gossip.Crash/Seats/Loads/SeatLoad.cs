@@ -22,7 +22,7 @@ internal abstract class SeatLoad(SeatRig rig, Random seeds)
         new OrderLoad(rig, seeds), new SaleLoad(rig, seeds), new JobLoad(rig, seeds),
         new CancellationLoad(rig, seeds), new RecurringLoad(rig, seeds), new ValueLoad(rig, seeds),
         new RequestLoad(rig, seeds), new BroadcastLoad(rig, seeds), new CacheLoad(rig, seeds),
-        new SessionLoad(rig, seeds), new WillLoad(rig, seeds),
+        new SessionLoad(rig, seeds), new WillLoad(rig, seeds), new ScriptLoad(rig, seeds),
         .. rig.Separate is null ? [] : new SeatLoad[] { new CopyLoad(rig, seeds) },
     ];
 

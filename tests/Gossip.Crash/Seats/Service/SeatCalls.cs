@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text.Json;
 using Gossip.Actors;
 using Gossip.EntityFrameworkCore;
 using Microsoft.AspNetCore.SignalR;
@@ -48,6 +49,9 @@ internal sealed class SeatCalls(IServiceProvider services)
                 return "";
             case ["save", var topic, var number]:
                 await SaveAsync(topic, ToMessage(number));
+                return "";
+            case ["script", var topic, var json]:
+                await Publisher.PublishAsync(topic, JsonSerializer.Deserialize<SeatScript>(json)!);
                 return "";
             case ["put", var key, var number]:
                 await Values.PutAsync(key, ToMessage(number));

@@ -10,6 +10,7 @@ internal sealed class SeatContext(DbContextOptions<SeatContext> options) : DbCon
     {
         modelBuilder.AddGossipTables();
         modelBuilder.Entity<Row>().ToTable("records");
+        modelBuilder.Entity<ScriptRun>().ToTable("runs");
     }
 
     /// <summary>Its number is not unique, so only the inbox prevents a second row.</summary>
@@ -18,5 +19,15 @@ internal sealed class SeatContext(DbContextOptions<SeatContext> options) : DbCon
         public long Id { get; init; }
 
         public long Number { get; init; }
+    }
+
+    /// <summary>A run of a <see cref="SeatScript"/> whose changes were committed.</summary>
+    internal sealed class ScriptRun
+    {
+        public long Id { get; init; }
+
+        public long Script { get; init; }
+
+        public long Run { get; init; }
     }
 }

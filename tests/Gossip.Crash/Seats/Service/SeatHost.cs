@@ -90,10 +90,15 @@ internal sealed record SeatHost(
             {
                 gossip.WithConsumerGroup<SeatInboxHandler, SeatMessage>(topic, Service, Persistent);
             }
-            else
+            else if (topic is not (Scripts or InboxScripts))
             {
                 gossip.WithConsumerGroup<SeatHandler, SeatMessage>(topic, Service, Persistent);
             }
+        }
+
+        if (Service == Shop)
+        {
+            SeatScriptHandler.Register(builder.Services, gossip, Persistent);
         }
 
         if (WithTables.Contains(Service))

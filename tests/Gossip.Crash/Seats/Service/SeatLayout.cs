@@ -19,6 +19,14 @@ internal static class SeatLayout
     /// <summary>The recurring message, whose number is its Unix time.</summary>
     public const string Ticks = "ticks";
 
+    /// <summary>The scripts whose handler has no <c>UseInbox</c>.</summary>
+    public const string Scripts = "scripts";
+
+    public const string InboxScripts = "inbox-scripts";
+
+    /// <summary>What the scripts publish, including their timers.</summary>
+    public const string Outputs = "outputs";
+
     public const string Quotes = "quotes";
     public const string HubPath = "/hub";
     public const int TickSeconds = 3;
@@ -31,7 +39,7 @@ internal static class SeatLayout
     /// <summary>The consumer groups. Each has the name of its service.</summary>
     public static readonly (string Service, string Topic)[] Groups =
     [
-        (Shop, Orders), (Shop, JobsOf(Shop)),
+        (Shop, Orders), (Shop, JobsOf(Shop)), (Shop, Scripts), (Shop, InboxScripts),
         (Billing, Orders), (Billing, Sales), (Billing, JobsOf(Billing)),
         (Mail, Invoices), (Mail, Ticks), (Mail, JobsOf(Billing)),
     ];
