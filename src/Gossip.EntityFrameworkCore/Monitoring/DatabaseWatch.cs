@@ -20,8 +20,8 @@ internal sealed class DatabaseWatch
     private volatile Place? _last;
     private volatile string? _relayed;
 
-    /// <summary>Tells this outbox from others; null until the relay has read its table.</summary>
-    public string? Identity { get; private set; }
+    /// <summary>Tells this outbox from others; empty until the relay has read its table.</summary>
+    public string Identity { get; private set; } = "";
 
     /// <summary>Returns why the context's rows must not be saved, or null.</summary>
     /// <remarks>Its connection must be open, because an interceptor can choose the database.

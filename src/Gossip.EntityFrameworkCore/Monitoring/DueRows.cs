@@ -44,7 +44,7 @@ internal sealed class DueRows(DbOutbox outbox) : IOutboxBacklog
     public async Task<OutboxTimer[]> ListTimersAsync(
         TopicName topic, string? name, CancellationToken stop)
     {
-        if (outbox.Monitor.Refusal is not null || outbox.Databases.Identity is null)
+        if (outbox.Monitor.Refusal is not null)
         {
             return [];
         }

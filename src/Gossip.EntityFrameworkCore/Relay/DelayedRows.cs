@@ -16,7 +16,7 @@ internal sealed class DelayedRows(DbOutbox outbox, string topic)
 
     private TimerSweep _sweep = new();
 
-    private string Identity => outbox.Databases.Identity ?? "";
+    private string Identity => outbox.Databases.Identity;
 
     /// <summary>Returns the rows of a batch that are to be published now.</summary>
     public async Task<List<OutboxMessage>> ResolveAsync(

@@ -70,9 +70,10 @@ internal static class RowVersions
             .Select(row => (row.MessageId, Version: Of(RowContent.Parse(row.Headers))))
             .Where(row => row.Version is not null).GroupBy(row => row.MessageId)
             .ToDictionary(named => named.Key, named => named.Max(row => row.Version!.Value));
-        return versions.Count == 0 || outbox.Databases.Identity is not { } identity
+        return versions.Count == 0
             ? Task.CompletedTask
-            : OutboxTimers.SupersedeAsync(outbox.Node, topic, identity, versions, stop);
+            : OutboxTimers.SupersedeAsync(
+                outbox.Node, topic, outbox.Databases.Identity, versions, stop);
     }
 
     private static bool HasStamp(RowContent content) =>
