@@ -1,11 +1,16 @@
+using System.Text.Json.Nodes;
 using Akka.Hosting;
+using Gossip.Actors;
 using Gossip.Actors.Entities;
 using Gossip.Actors.Hosting;
 using Gossip.Actors.Storage;
 using Gossip.AspNetCore.Tests.Embedded;
+using Gossip.EntityFrameworkCore;
 using Gossip.Host.Contracts;
 using Gossip.Tests;
 using Microsoft.AspNetCore.Builder;
+using Microsoft.EntityFrameworkCore;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace Gossip.Host.Tests.Embedded;
 
@@ -65,5 +70,54 @@ public sealed class EmbeddedCommandTests(SharedNode shared) : IClassFixture<Shar
         Assert.Contains(
             "\"key\":\"a/b%41\",\"value\":\"on\"",
             await app.TextAsync("GET /gossip/topics/settings/keys/a%2Fb%2541"));
+    }
+
+    [Fact]
+    [Row("G54")]
+    public async Task The_timers_of_an_outbox_are_listed_and_canceled_with_those_of_the_node()
+    {
+        var connection = $"Data Source={Path.Combine(_folder, "shop.db")};Pooling=False";
+        var options = new DbContextOptionsBuilder<Shop>().UseSqlite(connection).Options;
+        await using (var empty = new Shop(options))
+        {
+            await empty.Database.EnsureCreatedAsync();
+        }
+
+        await using var app = await Application.StartAsync(
+            services => services.AddDbContext<Shop>(db => db.UseSqlite(connection))
+                .AddGossipOutbox<Shop>().AddGossip(Application.Options),
+            a => a.MapGossip());
+        await using var scope = app.App.Services.CreateAsyncScope();
+        var publisher = scope.ServiceProvider.GetRequiredService<IGossipPublisher>();
+        var shop = scope.ServiceProvider.GetRequiredService<Shop>();
+        await publisher.PublishAsync("reminders", "direct", Tomorrow("b"));
+        await publisher.PublishAsync("reminders", "replaced", Tomorrow("c"));
+        shop.Publish("reminders", "row", Tomorrow("a"));
+        shop.Publish("reminders", "row", Tomorrow("c"));
+        await shop.SaveChangesAsync();
+
+        var cancel = await InProcess.RunAsync(
+            "delayed", "cancel", "reminders", "a", "--api", $"{app.Address}/gossip");
+
+        Assert.True(cancel.Code == ExitCode.Done, cancel.Error);
+        Assert.Equal("b 6 bytes, then b", await ReadPageAsync("limit=1"));
+        Assert.Equal("c 3 bytes, then ", await ReadPageAsync("after-id=b"));
+
+        static PublishOptions Tomorrow(string key) =>
+            new() { Delay = TimeSpan.FromDays(1), DelayKey = key };
+
+        async Task<string> ReadPageAsync(string query)
+        {
+            var page = JsonNode.Parse(
+                await app.TextAsync($"GET /gossip/topics/reminders/delayed?{query}"))!;
+            var message = Assert.Single(page["messages"]!.AsArray())!;
+            return $"{message["message_id"]} {message["bytes"]} bytes, then {page["next"]}";
+        }
+    }
+
+    internal sealed class Shop(DbContextOptions<Shop> options) : DbContext(options)
+    {
+        protected override void OnModelCreating(ModelBuilder modelBuilder) =>
+            modelBuilder.AddGossipTables();
     }
 }
