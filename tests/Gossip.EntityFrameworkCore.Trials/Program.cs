@@ -14,6 +14,12 @@ if (args is [StartingService.Command, var database, var hasGossip])
     return 0;
 }
 
+if (args is [InboxService.Command, var tables, var folder])
+{
+    await InboxService.RunAsync(tables, folder);
+    return 0;
+}
+
 var postgres = new Option<bool>("--postgres")
 {
     Description = "Start a PostgreSQL server instead of using SQLite.",
@@ -29,6 +35,8 @@ Add("one-caller", "The same with a single caller.", "--seconds", 10,
 Add("latency", "Compare the outbox with a direct publish.", "--messages", 200, Latency.RunAsync);
 Add("service-start", "Compare a start with and without Gossip.", "--pairs", 10,
     ServiceStart.RunAsync);
+Add("inbox", "Compare handlers with the inbox with the last release.", "--pairs", 9,
+    InboxComparison.RunAsync);
 return await root.Parse(args).InvokeAsync();
 
 void Add<T>(string name, string help, string flag, int full, Func<Shop, int, Task<T>> run)

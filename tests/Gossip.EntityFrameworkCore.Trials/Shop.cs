@@ -36,6 +36,9 @@ internal sealed class Shop(PostgresServer? server) : IAsyncDisposable
         return shop;
     }
 
+    /// <summary>Creates another database of the same kind.</summary>
+    public Task<Shop> CreateSiblingAsync() => CreateAsync(server);
+
     public string PathOf(string name) => Path.Combine(_folder.FullName, name);
 
     /// <summary>Opens a context that belongs to no instance.</summary>
