@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Gossip.Actors;
 using Gossip.Actors.Delayed;
+using Gossip.Actors.Protocol;
 using Gossip.TestKit;
 using Gossip.Tests.Nodes;
 using Microsoft.Extensions.Logging;
@@ -270,6 +271,24 @@ public sealed class RecurringMessageTests : IAsyncLifetime, IDisposable
 
         var tasks = await node.SubscribeAsync<string>("tasks").Take(2).ToListAsync();
         Assert.Distinct(tasks.Select(task => task.IdempotencyKey));
+    }
+
+    [Fact]
+    [Row("G54")]
+    public async Task An_imported_copy_of_a_withdrawn_occurrence_keeps_its_id()
+    {
+        const string Id = "job@2027-01-02T03:00:00Z";
+        var node = await _cluster.StartAsync("a", null);
+        var occurrence =
+            new Payload("a"u8.ToArray(), [new("partition-key", "job"), new("message-id", Id)]);
+        var topic = TopicId.OfPublic(Cluster.Topic);
+        var copy = WithdrawnCopy.Of(occurrence, new(new EntryId(topic.Hash), 0), topic);
+
+        // The second message only passes on the headers of the copy.
+        await node.PublishAsync(Cluster.Topic, [copy, copy with { Data = "b"u8.ToArray() }]);
+
+        var entry = Assert.Single(await node.ReadAsync(Cluster.Topic, 0, 10, default));
+        Assert.Equal([Id, null], entry.Payloads.Select(read => read.HeaderOf("message-id")));
     }
 
     [Fact]

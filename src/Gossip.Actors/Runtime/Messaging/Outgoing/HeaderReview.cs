@@ -17,10 +17,6 @@ internal sealed class HeaderReview(ILogger logger)
         "A delayed message has the id of an earlier one, so it counts as a retry and sets no new "
         + "time. To reset a timer, or to set it again, use a DelayKey instead of a message id.";
 
-    private const string InfiniteDelayWarning =
-        "A Delay of Timeout.InfiniteTimeSpan is negative, so the message is published at once. To "
-        + "stop a timer, cancel its message.";
-
     /// <summary>With it, a publisher could hide a message from all but one group.</summary>
     private const string RetryCheckHeader = "dead-letter-retry-check";
 
@@ -33,27 +29,22 @@ internal sealed class HeaderReview(ILogger logger)
     /// <summary>Warnings contain no input, so a topic can have only a few.</summary>
     private readonly ConcurrentDictionary<(TopicName, string), bool> _logged = new();
 
-    public void Apply(TopicName topic, OutgoingPayload message)
+    public void Apply(TopicRef topic, OutgoingPayload message)
     {
         if (message.HadFalseContentType)
         {
-            Warn(topic, ContentTypeCorrection.Warning, message.Options);
-        }
-
-        if (message.Options.Delay == Timeout.InfiniteTimeSpan)
-        {
-            Warn(topic, InfiniteDelayWarning, message.Options);
+            Warn(topic.Name, ContentTypeCorrection.Warning, message.Options);
         }
 
         message.Payload = Apply(topic, message.Payload, message.Options);
     }
 
     /// <summary>Returns the payload to write: the same one if it has not changed.</summary>
-    public Payload Apply(TopicName topic, Payload payload, PublishOptions options)
+    public Payload Apply(TopicRef topic, Payload payload, PublishOptions options)
     {
         if (payload.HeaderOf(RetryCheckHeader) is not null)
         {
-            Warn(topic, RetryCheckWarning, options);
+            Warn(topic.Name, RetryCheckWarning, options);
             payload = payload with
             {
                 Headers = payload.Headers.RemoveAll(header => header.Key == RetryCheckHeader),
@@ -61,7 +52,9 @@ internal sealed class HeaderReview(ILogger logger)
         }
 
         // Messages that pass on the id of an occurrence would be taken for copies of each other.
-        if (options.MessageId is null && OccurrenceId.Of(payload) is not null)
+        // An imported copy of a withdrawn occurrence is that occurrence, and keeps its id.
+        if (options.MessageId is null && OccurrenceId.Of(payload) is not null
+            && !WithdrawnCopy.IsCopy(payload, topic.Id))
         {
             payload = payload.WithoutMessageId();
         }
@@ -72,7 +65,7 @@ internal sealed class HeaderReview(ILogger logger)
             hasEmpty |= IsEmptyKey(header);
             if (WarningAbout(header, options) is { } warning)
             {
-                Warn(topic, warning, options);
+                Warn(topic.Name, warning, options);
             }
         }
 

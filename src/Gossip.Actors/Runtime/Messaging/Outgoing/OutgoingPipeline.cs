@@ -46,7 +46,7 @@ internal sealed class OutgoingPipeline(
         // An id from a handler would later count as the caller's, and could then conflict.
         var batch = writer.WriteEach(topic, [message], PublishOptions.Default, handler: null);
         var written = batch.Messages[0];
-        headers.Apply(topic, written);
+        headers.Apply(new(default, topic), written);
         var payload = headers.AddTrace(topic, [written.Payload], PublishOptions.Default)[0];
         var all = payload.Headers.DistinctBy(header => header.Key).ToDictionary();
         if (written.IdSource == IdSource.None)
@@ -60,13 +60,13 @@ internal sealed class OutgoingPipeline(
 
     /// <summary>The fast path for one validated payload without options.</summary>
     public Task<Receipt> PublishAsync(TopicRef topic, Payload payload, CancellationToken stop) =>
-        CommitOneAsync(topic, headers.Apply(topic.Name, payload, PublishOptions.Default), stop);
+        CommitOneAsync(topic, headers.Apply(topic, payload, PublishOptions.Default), stop);
 
     /// <summary>The same for a message; see <see cref="OutgoingBatch.FitsFastPath"/>.</summary>
     public Task<Receipt> PublishAsync(
         TopicRef topic, OutgoingPayload message, CancellationToken stop)
     {
-        headers.Apply(topic.Name, message);
+        headers.Apply(topic, message);
         return CommitOneAsync(topic, message.Payload, stop);
     }
 
@@ -132,7 +132,7 @@ internal sealed class OutgoingPipeline(
         {
             foreach (var message in batch.Messages)
             {
-                headers.Apply(topic.Name, message);
+                headers.Apply(topic, message);
             }
 
             var mustWait =
