@@ -1,9 +1,11 @@
 using System.Collections.Immutable;
 using Akka.Actor;
 using Gossip.Actors;
+using Gossip.Actors.Keys;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Storage;
 using Gossip.TestKit;
+using Gossip.Tests.Hostile;
 
 namespace Gossip.Tests.Nodes;
 
@@ -164,6 +166,30 @@ public sealed class ActorCopyTests
         await PublishCopyAsync(node, "new");
 
         Assert.Equal("old old new", await RunAsync(node, () => new Lister()));
+    }
+
+    [Fact]
+    public async Task A_hidden_copy_is_handled_when_the_first_one_is_withdrawn()
+    {
+        await using var cluster = new Cluster();
+        var keys = P256Signer.Generate();
+        var node = await cluster.StartAsync("a", o => o with { Members = [keys.Self] });
+        await using var author = await HostilePeer.MeetAsync(node, keys);
+        var (forge, now) = (new Forge(keys), TimeProvider.System.GetUtcNow());
+        var first = EntryFormat.EncodePayloads([node.Messages.Write("paid").WithMessageId("paid")]);
+        await author.PushAsync(forge.Write(
+            1, EntryId.None, first, header => header with { Time = now.ToUnixTimeMilliseconds() }));
+        await Cluster.ConvergeAsync(1, node);
+        await node.PublishAsync("news", "other");
+        await PublishCopyAsync(node, "paid");
+        var actor = await node.AttachAsync("news", Name, () => new Lister());
+        Assert.Equal("paid other", await ListAsync(node, actor));
+
+        await author.PushAsync(forge.Write(1, EntryId.None, "other branch"));
+        await Cluster.UntilAsync(
+            async () => await node.Withdrawn.ListAsync() is [_], () => "nothing is withdrawn");
+
+        Assert.Equal("other paid", await ListAsync(node, actor));
     }
 
     /// <summary>The node does not look for an id that is given as a header.</summary>
