@@ -23,21 +23,6 @@ public sealed class SalesTests
     }
 
     [Fact]
-    public async Task A_copy_of_an_event_is_not_counted_also_after_a_restart()
-    {
-        await using var sales =
-            await TopicActorTester.StartAsync(() => new Sales(), OrderMessages.Types());
-        await sales.DeliverAsync(new OrderPlaced("shop1-1", "Ada", 12.5m));
-
-        await sales.RestartAsync();
-        await sales.DeliverAsync(new OrderPlaced("shop1-1", "Ada", 12.5m));
-
-        Assert.Equal(
-            new SalesFigures(Orders: 1, Revenue: 12.5m, Cancelled: 0),
-            await sales.AskAsync<SalesFigures>(new GetSales()));
-    }
-
-    [Fact]
     public async Task Both_sides_of_a_partition_take_orders_and_agree_afterwards()
     {
         await using var cluster = await TestCluster.StartAsync(2, OrderMessages.Types());

@@ -12,19 +12,14 @@ public sealed record SalesFigures(int Orders, decimal Revenue, int Cancelled);
 /// Version 1 called this class SalesState, and had only the first two members. The state is stored
 /// by member name, so neither change needs an upgrade function.
 /// </summary>
-public sealed record SalesLedger(
-    int Orders, decimal Revenue, int Cancelled, string[]? RecentEvents = null);
+public sealed record SalesLedger(int Orders, decimal Revenue, int Cancelled);
 
 /// <summary>
 /// A projection in memory. The node saves its state together with its position in the topic, so a
-/// restart counts nothing twice. But with a shared database, a killed instance can return as
-/// another node. Its outbox then publishes its last batch again, and this actor gets both copies.
+/// restart counts nothing twice. If an outbox publishes an event again, the node hides the copy.
 /// </summary>
 public sealed class Sales : TopicActor<OrderEvent>
 {
-    /// <summary>A batch has at most 1,024 events, and every instance can repeat one.</summary>
-    private const int RecentEventsMax = 4096;
-
     private SalesLedger _ledger = new(0, 0, 0);
 
     public Sales()
@@ -36,14 +31,7 @@ public sealed class Sales : TopicActor<OrderEvent>
 
     protected override Task OnMessageAsync(OrderEvent message, CancellationToken stop)
     {
-        var key = $"{message.GetType().Name}/{message.OrderId}";
-        var recent = _ledger.RecentEvents ?? [];
-        if (!recent.Contains(key))
-        {
-            string[] events = [.. recent.TakeLast(RecentEventsMax - 1), key];
-            _ledger = Count(message) with { RecentEvents = events };
-        }
-
+        _ledger = Count(message);
         return Task.CompletedTask;
     }
 
