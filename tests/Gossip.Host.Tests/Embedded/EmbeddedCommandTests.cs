@@ -111,7 +111,7 @@ public sealed class EmbeddedCommandTests(SharedNode shared) : IClassFixture<Shar
             var page = JsonNode.Parse(
                 await app.TextAsync($"GET /gossip/topics/reminders/delayed?{query}"))!;
             var message = Assert.Single(page["messages"]!.AsArray())!;
-            return $"{message["message_id"]} {message["bytes"]} bytes, then {page["next"]}";
+            return $"{message["messageId"]} {message["bytes"]} bytes, then {page["next"]}";
         }
     }
 
