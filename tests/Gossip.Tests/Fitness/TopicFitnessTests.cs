@@ -246,7 +246,7 @@ public sealed class TopicFitnessTests
     public void A_store_that_fails_never_ends_the_first_catch_up()
     {
         Assert.True(Judge(99, With(Fetched) with { CannotStore = true })
-            is { Condition: TopicCondition.CannotStore, IsFirstWait: true });
+            is { Condition: TopicCondition.CannotStore, IsFirstWait: true, HasCaughtUp: false });
         Assert.False(_fitness.HasCaughtUp);
     }
 

@@ -21,7 +21,7 @@ internal readonly record struct FitnessReport(FitnessCause Cause)
     public bool HasGivenUp { get; init; }
 
     /// <summary>Whether the node has had all that its members have of the topic.</summary>
-    public bool HasCaughtUp => !IsIncomplete && !HasGivenUp;
+    public bool HasCaughtUp => !IsIncomplete && !IsFirstWait && !HasGivenUp;
 
     /// <summary>Whether the first catch-up is under way, and has not timed out.</summary>
     public bool IsFirstWait { get; init; }
