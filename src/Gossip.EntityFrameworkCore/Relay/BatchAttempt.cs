@@ -81,7 +81,8 @@ internal sealed class BatchAttempt(
             or GossipErrorCodes.MessageIdInvalid or GossipErrorCodes.PayloadHeaderInvalid
             or GossipErrorCodes.PayloadTooLarge or GossipErrorCodes.PayloadsTooMany
             or GossipErrorCodes.LatestFull or GossipErrorCodes.LatestKeyInvalid
-            or GossipErrorCodes.LatestVersionInvalid or GossipErrorCodes.LatestTopicConflict;
+            or GossipErrorCodes.LatestVersionInvalid or GossipErrorCodes.LatestTopicConflict
+            or GossipErrorCodes.ForceRequired;
 
     /// <summary>A job that has saved the row may not have the options of the service.</summary>
     private int PeersOf(OutboxMessage row) => Math.Max(row.Peers, outbox.Options.Acks.PeerCount);
