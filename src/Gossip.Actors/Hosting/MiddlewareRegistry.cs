@@ -20,10 +20,14 @@ internal sealed class MiddlewareRegistry
         _handlers.UnionWith(other._handlers);
     }
 
-    /// <summary>Returns the middleware of a handler, beginning with the outermost.</summary>
+    /// <summary>
+    /// Returns the middleware of a handler, beginning with the outermost. A class that several
+    /// modules have registered runs once, at its first place.
+    /// </summary>
     public Type[] Around(Type handler)
     {
-        var all = from use in _uses where (use.Handler ?? handler) == handler select use.Middleware;
+        var all = _uses.Where(use => (use.Handler ?? handler) == handler)
+            .Select(use => use.Middleware).Distinct().ToList();
         var separating = all.Where(typeof(ISeparatingMiddleware).IsAssignableFrom).ToList();
         var innermost = all.Where(typeof(IInnermostMiddleware).IsAssignableFrom).ToList();
         var own = all.Where(type => !separating.Contains(type) && !innermost.Contains(type));

@@ -70,6 +70,25 @@ public sealed class MiddlewareTests
             .UseMiddleware<ChoosingTenant, Invoicer>();
     }
 
+    [Fact, Row("G54")]
+    public async Task Middleware_that_several_modules_register_runs_once()
+    {
+        using var host = Build(services =>
+        {
+            services.AddGossip(Alone).AddMessage<Placed>("placed").UseMiddleware<Watching>();
+            services.AddGossip(Alone).UseMiddleware<Watching>().UseMiddleware<Watching, Desk>()
+                .WithResponder<Desk, Placed, string>("stock");
+        });
+        await host.StartAsync();
+
+        await host.Services.GetRequiredService<GossipNode>()
+            .RequestAsync<Placed, string>("stock", new(2), Patient);
+
+        Assert.Equal(
+            ["stock  Desk placed Placed { Id = 2 } 1", "replied 2 for nobody"], _journal.Lines);
+        await host.StopAsync();
+    }
+
     [Fact]
     public async Task Middleware_can_take_the_place_of_a_responder_but_must_give_a_reply()
     {

@@ -52,7 +52,8 @@ public sealed class SeveralModulesTests
         Assert.Equal("names", host.Services.GetRequiredService<ILatestValues<string>>().Topic);
         Assert.Equal("last", host.Services.GetRequiredService<ILatestValues<Order>>().Topic);
         Assert.Null(host.Services.GetService<NodelessSerializer>());
-        var health = await host.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync();
+        var checks = host.Services.GetRequiredService<HealthCheckService>();
+        var health = await checks.CheckHealthAsync();
         Assert.Equal(["gossip", "gossip-caught-up"], health.Entries.Keys.Order());
         await host.StopAsync();
     }
