@@ -263,7 +263,8 @@ public sealed class GossipBuilder
 
     /// <summary>
     /// Runs a class of replicated entities, whose constructor takes services. Inject
-    /// <see cref="IReplicatedEntities{T}"/> to send commands.
+    /// <see cref="IReplicatedEntities{T}"/> to send commands. If the class has several topics, name
+    /// one as the key of that service.
     /// </summary>
     /// <param name="topic">The topic that carries the events.</param>
     public GossipBuilder WithReplicatedEntity<T>(string topic)
@@ -271,14 +272,21 @@ public sealed class GossipBuilder
     {
         DurableFeature.Entities.ThrowIfInMemory(topic);
         _actorTopics.Add(topic);
+
+        // This comes first, because a handler may send a command before the other topics start.
+        _actors.Insert(0, (node, _, _) =>
+        {
+            AttachedEntities.In(node.System).Register<T>(topic);
+            return Task.CompletedTask;
+        });
         _actors.Add(async (node, services, stop) =>
         {
             var entity = ActivatorUtilities.CreateInstance<T>(services);
             await node.AttachEntitiesAsync(new(topic), entity, stop).ConfigureAwait(false);
 
-            // A class that runs in several topics is found by the first one.
-            var first = AttachedEntities.In(node.System).Get<T>();
-            ActorRegistry.For(node.System).TryRegister<T>(first.Actor);
+            // Akka's registry has one actor for each class, which is that of its first topic.
+            var entities = AttachedEntities.In(node.System).Get<T>(topic);
+            ActorRegistry.For(node.System).TryRegister<T>(entities.Actor);
         });
         return this;
     }

@@ -84,7 +84,7 @@ public static class GossipServiceCollectionExtensions
             () => GossipSetup.Get(SystemOf(provider)).Node,
             () => AkkaNode.TryStartAsync(SystemOf(provider))))
         .AddSingleton(provider => new HostedSystem(() => SystemOf(provider)))
-        .AddSingleton(typeof(IReplicatedEntities<>), typeof(HostedEntities<>));
+        .AddEntities();
 
     /// <summary>
     /// Lets services inject <see cref="ILatestValues{T}"/>, which opens its topic at the first
@@ -113,6 +113,14 @@ public static class GossipServiceCollectionExtensions
         services.TryAddKeyedSingleton<ISiteValues<T>>(set, (p, _) => new HostedSiteValues<T>(
             p.GetRequiredService<HostedMessaging>(), set, options));
         return services.AddUnkeyed<ISiteValues<T>>($"ISiteValues<{typeof(T).Name}>");
+    }
+
+    private static IServiceCollection AddEntities(this IServiceCollection services)
+    {
+        var type = typeof(IReplicatedEntities<>);
+        services.TryAddSingleton(type, typeof(HostedEntities<>));
+        services.TryAddKeyedSingleton(type, KeyedService.AnyKey, typeof(KeyedEntities<>));
+        return services;
     }
 
     /// <summary>Lets services leave out the key of a service, as long as it has only one.</summary>
@@ -185,7 +193,7 @@ public static class GossipServiceCollectionExtensions
         // An application may also have an actor system, whose registrations take precedence.
         services.TryAddSingleton(
             p => new HostedSystem(() => p.GetRequiredService<GossipService>().System));
-        services.TryAddSingleton(typeof(IReplicatedEntities<>), typeof(HostedEntities<>));
+        services.AddEntities();
         services.TryAddSingleton(typeof(IRequiredActor<>), typeof(HostedActor<>));
 
         // Health checks need loggers, and a service collection without a host has none.

@@ -66,7 +66,44 @@ public sealed class HostingParityTests
         Assert.Equal(
             host.Services.GetRequiredService<GossipNode>().Supervisor,
             await host.Services.GetRequiredService<IRequiredActor<GossipNode>>().GetAsync());
+
+        // A request over HTTP can do this, so it must not make the injection ambiguous.
+        await host.Services.GetRequiredService<GossipNode>()
+            .AttachEntitiesAsync(new("other"), new KeyCounter());
+        Assert.Equal(counter.Add(1), await counters.AskAsync<Counter>(new("a", 1L), default));
         await host.StopAsync();
+    }
+
+    [Theory, Row("G54")]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Entities_in_two_topics_must_be_injected_with_a_key(bool usesAkkaHosting)
+    {
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        if (usesAkkaHosting)
+        {
+            builder.Services.AddGossipNode().AddAkka("shop", akka => akka.WithGossip(Options, Add));
+        }
+        else
+        {
+            Add(builder.Services.AddGossip(Options));
+        }
+
+        builder.Services.AddSingleton<Counters>();
+        using var host = builder.Build();
+        var (unkeyed, views, likes) = host.Services.GetRequiredService<Counters>();
+        await host.StartAsync();
+
+        var error = await Assert.ThrowsAsync<InvalidOperationException>(
+            () => unkeyed.AskAsync<Counter>(new("a", 1L), default));
+        Assert.Contains("'likes' and 'views'", error.Message);
+        Assert.Contains("[FromKeyedServices(", error.Message);
+        Assert.Equal(default(Counter).Add(2), await views.AskAsync<Counter>(new("a", 2L), default));
+        Assert.Equal(default(Counter).Add(3), await likes.AskAsync<Counter>(new("a", 3L), default));
+        await host.StopAsync();
+
+        static void Add(GossipBuilder gossip) => gossip
+            .WithReplicatedEntity<KeyCounter>("views").WithReplicatedEntity<KeyCounter>("likes");
     }
 
     [Theory]
@@ -88,4 +125,9 @@ public sealed class HostingParityTests
         Assert.Equal("akka://shop/user/own", actor.Path.ToString());
         await host.StopAsync();
     }
+
+    private sealed record Counters(
+        IReplicatedEntities<KeyCounter> Unkeyed,
+        [FromKeyedServices("views")] IReplicatedEntities<KeyCounter> Views,
+        [FromKeyedServices("likes")] IReplicatedEntities<KeyCounter> Likes);
 }

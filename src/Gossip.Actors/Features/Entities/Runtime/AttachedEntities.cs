@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Collections.Immutable;
 using Akka.Actor;
 using Gossip.Actors.Protocol;
 
@@ -10,6 +11,7 @@ internal sealed class AttachedEntities : IExtension
     private readonly ConcurrentDictionary<Type, object> _classes = new();
     private readonly ConcurrentDictionary<(TopicName, string), IActorRef> _actors = new();
     private readonly ConcurrentDictionary<(TopicName, Type), object> _byTopic = new();
+    private readonly ConcurrentDictionary<Type, ImmutableList<string>> _registered = new();
 
     /// <summary>Topics in which a class of keys has events, with one such class.</summary>
     public ConcurrentDictionary<TopicName, string> WithKeys { get; } = new();
@@ -17,7 +19,14 @@ internal sealed class AttachedEntities : IExtension
     public static AttachedEntities In(ActorSystem system) =>
         system.WithExtension<AttachedEntities, Provider>();
 
-    /// <summary>A class that runs in several topics is found by the first one.</summary>
+    /// <summary>
+    /// Notes a topic that the host has for a class. Only these can make an injection ambiguous,
+    /// because a request over HTTP can attach a built-in class to any other topic.
+    /// </summary>
+    public void Register<T>(string topic)
+        where T : ReplicatedEntity =>
+        _registered.AddOrUpdate(typeof(T), [topic], (_, all) => all.Remove(topic).Add(topic));
+
     public void Add<T>(EntityHost host, ReplicatedEntities<T> entities)
         where T : ReplicatedEntity
     {
@@ -47,14 +56,27 @@ internal sealed class AttachedEntities : IExtension
     public IActorRef? Find(TopicName topic, string type) =>
         _actors.GetValueOrDefault((topic, type));
 
+    /// <summary>Returns the entities of a class in a topic, or else in its only topic.</summary>
     /// <exception cref="GossipException">not-started.</exception>
-    public ReplicatedEntities<T> Get<T>()
-        where T : ReplicatedEntity => _classes.TryGetValue(typeof(T), out var entities)
-        ? (ReplicatedEntities<T>)entities
-        : throw new GossipException(
+    /// <exception cref="InvalidOperationException">The class has several topics.</exception>
+    public ReplicatedEntities<T> Get<T>(string? topic = null)
+        where T : ReplicatedEntity
+    {
+        if (topic is null && _registered.GetValueOrDefault(typeof(T)) is [_, _, ..] topics)
+        {
+            throw new InvalidOperationException(
+                $"IReplicatedEntities<{typeof(T).Name}> is ambiguous, because the class is "
+                + $"registered for '{string.Join("' and '", topics.Order(StringComparer.Ordinal))}"
+                + "'. Choose one with the attribute [FromKeyedServices(\"TOPIC\")] on the "
+                + "parameter.");
+        }
+
+        var entities = topic is null ? _classes.GetValueOrDefault(typeof(T)) : Find<T>(new(topic));
+        return (ReplicatedEntities<T>?)entities ?? throw new GossipException(
             "not-started",
-            $"No entities of {typeof(T).Name} are running. Register them with "
-            + "WithReplicatedEntity, and start the host.");
+            $"No entities of {typeof(T).Name} are running{(topic is null ? "" : $" in '{topic}'")}"
+            + ". Register them with WithReplicatedEntity, and start the host.");
+    }
 
     private sealed class Provider : ExtensionIdProvider<AttachedEntities>
     {
