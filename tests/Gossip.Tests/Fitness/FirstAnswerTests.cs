@@ -1,6 +1,7 @@
 using Gossip.Actors;
 using Gossip.Actors.Entities;
 using Gossip.Simulation.Scenarios;
+using Gossip.Tests.Fleets;
 using Gossip.Tests.Latest;
 using Gossip.Tests.Nodes;
 
@@ -11,6 +12,7 @@ namespace Gossip.Tests.Fitness;
 /// timeout is an hour, so only an answer can end a wait.
 /// </summary>
 [Row("G54")]
+[Slow]
 public sealed class FirstAnswerTests : IAsyncLifetime
 {
     private static readonly TimeSpan Deadline = TimeSpan.FromMinutes(2);
@@ -109,6 +111,30 @@ public sealed class FirstAnswerTests : IAsyncLifetime
         }
 
         await Task.WhenAll(answers);
+    }
+
+    [Fact]
+    public async Task An_offline_site_answers_and_sets_timers()
+    {
+        var hub = await _cluster.StartHubAsync();
+        var site = await _cluster.EnrolAsync("oslo", hub);
+        var options = Patient(FleetNodes.SiteOptions(hub));
+        await hub.Fleet.OpenValuesAsync<string>(SiteValuesChecks.Readings);
+        var readings = await SiteValuesChecks.OpenOwnAsync(site);
+        await readings.PutAsync("door", "open").WaitAsync(Deadline);
+        Assert.True(await readings.WaitForCatchUpAsync().WaitAsync(Deadline));
+        await _cluster.StopAsync(site);
+        await _cluster.StopAsync(hub);
+
+        site = await _cluster.StartAsync(
+            "oslo", given => options with { DataDirectory = given.DataDirectory });
+
+        await AssertAnswersAsync(site);
+        readings = await SiteValuesChecks.OpenOwnAsync(site);
+        await readings.PutAsync("t1", "4").WaitAsync(Deadline);
+        Assert.Equal("door=open t1=4", await readings.ShowAsync().WaitAsync(Deadline));
+        var timer = new PublishOptions { Delay = TimeSpan.FromDays(1), DelayKey = "door" };
+        await site.PublishAsync("alarms", "still open", timer).WaitAsync(Deadline);
     }
 
     private static GossipOptions Patient(GossipOptions options) => options with

@@ -7,6 +7,7 @@ namespace Gossip.Tests.Latest;
 
 /// <summary>Enabling latest values does not delete a topic of events by mistake.</summary>
 [Row("G54")]
+[Slow]
 public sealed class FirstEnablingTests : IAsyncLifetime
 {
     private const string Refused = GossipErrorCodes.ForceRequired;

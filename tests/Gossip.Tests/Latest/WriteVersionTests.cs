@@ -8,6 +8,7 @@ namespace Gossip.Tests.Latest;
 
 /// <summary>A node that starts with a wrong clock does not decide the order of writes.</summary>
 [Row("G54")]
+[Slow]
 public sealed class WriteVersionTests : IAsyncLifetime
 {
     private const string Key = "order-17";

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Gossip.Actors;
+using Gossip.Actors.Entities;
 using Gossip.Actors.Protocol;
 using Gossip.Tests.Nodes;
 using Gossip.Tests.Storage;
@@ -64,6 +65,26 @@ public sealed class SeatCatchUpTests(PostgresServer server) : IClassFixture<Post
         await first.PutAsync("coffee", new(3));
 
         Assert.Equal(new(2), (await first.GetAsync("tea"))?.Value);
+    }
+
+    [StoreFact, Row("G54")]
+    public async Task A_new_instance_answers_with_the_values_and_entities_of_another()
+    {
+        await using var shop = await CreateAsync(server);
+
+        Assert.Equal<(int?, int)>((null, 1), await VisitAsync(1));
+        Assert.Equal<(int?, int)>((1, 3), await VisitAsync(2));
+
+        async Task<(int? Price, int Visits)> VisitAsync(int number)
+        {
+            var node = await shop.StartAsync(Apart);
+            var prices = await node.OpenLatestAsync<Order>("prices");
+            var counters = await node.AttachEntitiesAsync(new("counts"), new KeyCounter());
+            var counted = counters.AskAsync<Actors.Entities.Counter>("visits", (long)number);
+            var price = await prices.GetAsync("tea");
+            await prices.PutAsync("tea", new(number));
+            return (price?.Value.Number, (int)(await counted).Sum);
+        }
     }
 
     [StoreFact]
