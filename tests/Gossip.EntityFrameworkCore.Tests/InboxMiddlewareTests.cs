@@ -42,6 +42,24 @@ public sealed class InboxMiddlewareTests(PostgresServer server) : DatabaseTests(
         await AssertPublishedAsync(app, "billed", "billed");
     }
 
+    [Fact, Row("G54")]
+    public async Task Several_modules_can_each_ask_for_the_inbox_of_one_context()
+    {
+        await using var shop = await CreateShopAsync(Provider.Sqlite);
+        var app = await StartAsync(shop, Provider.Sqlite, gossip => gossip
+            .UseInbox<ShopContext>()
+            .UseInbox<ShopContext>()
+            .UseInbox<ShopContext, Biller>()
+            .WithConsumerGroup<Biller, string>("sales", "billing", Prompt));
+
+        await app.Node.PublishAsync("sales", "sold");
+        await app.Node.Groups.WaitUntilIdleAsync("sales", "billing");
+
+        await using var db = shop.Open();
+        Assert.Equal(1, await db.Invoices.CountAsync());
+        await AssertPublishedAsync(app, "billed");
+    }
+
     [Fact]
     public async Task The_changes_of_a_responder_are_saved_without_a_record()
     {

@@ -107,4 +107,24 @@ public sealed class TimerAndValueTests(PostgresServer server) : DatabaseTests(se
         Assert.Equal([("apple", "1.30")], values.Select(value => (value.Key, value.Value)));
         Assert.Throws<GossipException>(() => one.PutLatest("prices", "", "no key"));
     }
+
+    [Fact, Row("G54")]
+    public async Task A_value_for_a_topic_of_events_waits_without_holding_up_the_events()
+    {
+        await using var shop = await CreateShopAsync(Provider.Sqlite);
+        var app = await shop.StartAsync(FastPolling);
+        await app.Node.PublishAsync("orders", "first");
+        await using var db = app.Open();
+
+        db.PutLatest("orders", "apple", "1.20");
+        db.Publish("orders", "second");
+        await db.SaveChangesAsync();
+
+        await AssertPublishedAsync(app, "first", "second");
+        await shop.WaitForRowsAsync(1);
+        var values = await app.Node
+            .OpenLatestAsync<string>("orders", new() { AllowMessagesWithoutKey = true });
+        await shop.WaitForRowsAsync(0);
+        Assert.Equal("1.20", (await values.GetAsync("apple"))?.Value);
+    }
 }
