@@ -470,8 +470,9 @@ internal sealed class TopicActorFeed : ReceivePersistentActor
     {
         if (_progress.Position == _last.Position
             && (_planner.NeedsSnapshot
-                || Math.Max(_last.Position - _savedAt, LastSequenceNr - _savedEvents)
-                    >= _node.Options.Sizes.ActorSnapshotEvery))
+                || (Math.Max(_last.Position - _savedAt, LastSequenceNr - _savedEvents)
+                    >= _node.Options.Sizes.ActorSnapshotEvery
+                    && !_progress.Copies.BurdenSnapshotAt(_last.Position))))
         {
             Save();
         }

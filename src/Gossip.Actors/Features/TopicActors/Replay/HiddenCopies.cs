@@ -11,12 +11,25 @@ namespace Gossip.Actors.Runtime;
 /// </summary>
 internal sealed class HiddenCopies
 {
+    /// <summary>So many add about 250 kB to a snapshot.</summary>
+    private const int FewMax = 10_000;
+
+    private long _lastPosition;
     private volatile ImmutableDictionary<MessagePosition, ActorEvent> _all =
         ImmutableDictionary<MessagePosition, ActorEvent>.Empty;
 
     /// <summary>Adds a stored event. Only the actor's feed calls this.</summary>
-    public void Add(ActorEvent copy) =>
+    public void Add(ActorEvent copy)
+    {
         _all = _all.SetItem(new((long)copy.Position, (int)copy.Index), copy);
+        _lastPosition = Math.Max(_lastPosition, (long)copy.Position);
+    }
+
+    /// <summary>
+    /// Whether a snapshot at a position should wait. In a long replay, each one would repeat all
+    /// the copies that are still to come.
+    /// </summary>
+    public bool BurdenSnapshotAt(long position) => _all.Count > FewMax && _lastPosition > position;
 
     /// <summary>Returns the events that a replay from a snapshot needs.</summary>
     public IEnumerable<ActorEvent> After(long position) =>
