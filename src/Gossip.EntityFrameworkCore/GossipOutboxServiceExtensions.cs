@@ -42,12 +42,12 @@ public static class GossipOutboxServiceExtensions
         services.AddSingleton<IHostedService>(all => new HostBridge(OutboxIn(all).Copies));
         services.AddSingleton<IOutboxBacklog>(all => new DueRows(OutboxIn(all)));
         services.TryAddSingleton<IHandlerReview, UnsavedChanges>();
+#pragma warning disable EF1001 // The listener says why it needs this service.
         services.ConfigureDbContext<TContext>((all, context) => RestoringStrategies.AddTo(context)
             .AddInterceptors(OutboxIn(all).Commits)
-#pragma warning disable EF1001 // See the class.
             .ReplaceService<ILocalViewListener, UnsavedChanges.Listener>()
-#pragma warning restore EF1001
             .ReplaceService<ICommandBatchPreparer, OutboxLastPreparer>());
+#pragma warning restore EF1001
         services.AddLogging().AddHealthChecks().Add(new HealthCheckRegistration(
             $"gossip-outbox-{name}", all => OutboxIn(all).Monitor, null, ["gossip"]));
         return services;

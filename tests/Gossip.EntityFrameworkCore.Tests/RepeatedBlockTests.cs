@@ -1,4 +1,3 @@
-using Gossip.Actors;
 using Gossip.Actors.Hosting;
 using Gossip.Tests;
 using Microsoft.Data.Sqlite;

@@ -180,7 +180,8 @@ public sealed class CommandIdTests
             var at = DateTimeOffset.UnixEpoch.AddYears(57)
                 .AddMilliseconds(Interlocked.Increment(ref _decisions));
             return Store(new Stamped(
-                at, at.ToUnixTimeMilliseconds(), Guid.NewGuid(), $"INV-{Guid.NewGuid():N}"));
+                at, at.ToUnixTimeMilliseconds(), Guid.CreateVersion7(),
+                $"INV-{Guid.CreateVersion7():N}"));
         }
 
         protected internal override Counter Apply(

@@ -47,7 +47,9 @@ public sealed partial class GroupCoordinatorTests
         var states = Array.ConvertAll(owners, owner => StateUpTo(1) with { Owner = owner });
 
         Assert.All(
-            from one in states from two in states from three in states
+            from one in states
+            from two in states
+            from three in states
             select new[] { one, two, three },
             some => Assert.Equal(
                 some[0].Merge(some[1]).Merge(some[2]).Owner,

@@ -1,6 +1,5 @@
 using Gossip.Actors;
 using Gossip.Actors.Hosting;
-using Gossip.Actors.Protocol;
 using Gossip.Actors.Storage;
 using Gossip.Actors.Wire;
 using Gossip.Tests.Storage;

@@ -1,5 +1,4 @@
 using Gossip.Actors;
-using Gossip.Actors.Protocol;
 using Gossip.Tests.Fitness;
 using Gossip.Tests.Nodes;
 

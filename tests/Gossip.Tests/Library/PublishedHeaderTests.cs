@@ -1,6 +1,5 @@
 using Gossip.Actors;
 using Gossip.Actors.Protocol;
-using Gossip.Actors.Runtime;
 using Gossip.Tests.Nodes;
 
 namespace Gossip.Tests.Library;

@@ -236,7 +236,8 @@ public sealed class RecurringMessageTests : IAsyncLifetime, IDisposable
         });
         cluster.Timeout = Patience;
         _midnight = MoveToNoon(cluster.Clock);
-        await cluster.DeclareRecurringMessageAsync("job", Nightly, Topic, _ => $"{Guid.NewGuid()}");
+        await cluster.DeclareRecurringMessageAsync(
+            "job", Nightly, Topic, _ => $"{Guid.CreateVersion7()}");
         await cluster.WaitUntilIdleAsync();
 
         cluster.Partition(0);

@@ -167,8 +167,11 @@ internal sealed partial class DelayedMessages : IScheduleStore
     /// </summary>
     private async Task CatchUpAsync(TopicRef topic)
     {
-        await (FindOpen(topic)?.Stamper.WaitForClockAsync(default) ?? default)
-            .ConfigureAwait(false);
+        if (FindOpen(topic) is { } open)
+        {
+            await open.Stamper.WaitForClockAsync(default).ConfigureAwait(false);
+        }
+
         await (_node.Seats?.CatchUp.CatchUpAsync(CompanionTopics.SchedulesOf(topic.Id).Id)
             ?? Task.CompletedTask).ConfigureAwait(false);
     }

@@ -24,9 +24,11 @@ public sealed partial class JsonOptionsTests
     private static readonly GossipOptions InMemory = new() { Listen = null, AllowInMemory = true };
     private static readonly Stamped Paid = new(State.Paid, Instant.FromUtc(2027, 1, 8, 12, 0));
 
-    private static readonly JsonSerializerOptions ByName = new JsonSerializerOptions(
-        JsonSerializerDefaults.Web) { Converters = { new JsonStringEnumConverter() } }
-        .ConfigureForNodaTime(DateTimeZoneProviders.Tzdb);
+    private static readonly JsonSerializerOptions ByName =
+        new JsonSerializerOptions(JsonSerializerDefaults.Web)
+        {
+            Converters = { new JsonStringEnumConverter() },
+        }.ConfigureForNodaTime(DateTimeZoneProviders.Tzdb);
 
     private static readonly JsonSerializerOptions Snake = new()
     {

@@ -63,7 +63,9 @@ internal static class Wrappers
 
         public static IReadOnlyList<T> ReadOnlyList<T>(T a, T b) => [a, b];
 
+#pragma warning disable CA1859 // The declared type is what the test is about.
         public static IReadOnlySet<T> ReadOnlySet<T>(T a, T b) => new HashSet<T> { a, b };
+#pragma warning restore CA1859
 
         public static ImmutableArray<T> ImmutableArray<T>(T a, T b) => [a, b];
 

@@ -137,8 +137,8 @@ internal sealed class JsonMessages
         // A converter cannot be combined with number handling.
         var plain = Options.Writing;
         var computed = new JsonReadOnlyMembers(plain.GetTypeInfo(contract.Type)).Unread
-            .Where(member => member is
-                { CustomConverter: null, NumberHandling: null, IsExtensionData: false })
+            .Where(member => member is { CustomConverter: null, NumberHandling: null })
+            .Where(member => !member.IsExtensionData)
             .Where(member => plain.GetTypeInfo(member.PropertyType).Kind != JsonTypeInfoKind.None)
             .Select(member => member.Name).ToHashSet();
         foreach (var member in contract.Properties.Where(member => computed.Contains(member.Name)))
