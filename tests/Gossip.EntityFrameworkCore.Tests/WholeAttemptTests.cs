@@ -121,7 +121,7 @@ public sealed class WholeAttemptTests(PostgresServer server) : DatabaseTests(ser
             (db, direct, _) =>
                 direct.PublishAsync("orders", new Billed(db.Invoices.Add(new()).Entity.Id, 1)));
 
-        Assert.Contains("'InvoiceId' is zero", Assert.Single(await ReadErrorsAsync(app)));
+        Assert.Contains("'InvoiceId' has a zero", Assert.Single(await ReadErrorsAsync(app)));
     }
 
     [Fact]
@@ -212,15 +212,24 @@ public sealed class WholeAttemptTests(PostgresServer server) : DatabaseTests(ser
         await app.StartAsync();
         await using var db = app.Open();
         db.Publish("other", new Billed(0, 0));
+        await db.SaveChangesAsync();
+        db.Publish("orders", new Billed(0, 1));
+        db.Invoices.Add(new());
+        await Assert.ThrowsAsync<InvalidOperationException>(() => db.SaveChangesAsync());
+        db.ChangeTracker.Clear();
         var invoice = db.Invoices.Add(new()).Entity;
 
         var refusal = Assert.Throws<InvalidOperationException>(
             () => db.Publish("orders", new Billed(invoice.Id, 1)));
         Assert.Throws<InvalidOperationException>(() => db.Publish("orders", invoice));
         Assert.Throws<InvalidOperationException>(() => db.Publish("orders", new Listed([invoice])));
-        db.Publish("other", new Billed(7, LetterId: 0));
+        Assert.Throws<InvalidOperationException>(
+            () => db.Publish("orders", "billed", new() { MessageId = $"billed/{invoice.Id}" }));
+        Assert.Throws<InvalidOperationException>(
+            () => db.Publish("orders", "pay", new() { DelayKey = $"{invoice.Id}:unpaid" }));
+        db.Publish("other", new Billed(7, LetterId: 0), new() { MessageId = "line/7/0" });
 
-        Assert.Contains("'InvoiceId' is zero", refusal.Message);
+        Assert.Contains("'InvoiceId' has a zero", refusal.Message);
         await using (var transaction = await db.Database.BeginTransactionAsync())
         {
             await db.SaveChangesAsync();

@@ -28,7 +28,7 @@ internal sealed class DatabaseWatch
     /// </remarks>
     public InvalidOperationException? FindRefusal(DbContext db) =>
         _relayed is { } own && Describe(db) is { } place && place != own
-        && TrackedRows.HasUnsaved(db)
+        && TrackedRows.ListUnsaved(db).Any()
             ? new(
                 $"Messages that are saved to {place} would never be published, because the relay "
                 + $"reads only {own}. Nothing was saved. Keep all messages in one database, or "

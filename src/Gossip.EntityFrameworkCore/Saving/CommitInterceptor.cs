@@ -44,6 +44,9 @@ internal sealed class CommitInterceptor(DbOutbox outbox)
         {
             // An application can accept the changes of a save some time after it.
             TrackedRows.DetachSaved(db);
+
+            // The entity may have been added after the message.
+            PendingKeys.ThrowIfMissingIn(TrackedRows.ListUnsaved(db), db);
             if (db.Database.IsRelational()
                 && db.Database.GetDbConnection().State == ConnectionState.Open
                 && outbox.Databases.FindRefusal(db) is { } refusal)

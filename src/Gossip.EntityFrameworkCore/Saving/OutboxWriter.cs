@@ -112,6 +112,7 @@ internal static class OutboxWriter
             Data = serialized.Data.ToArray(),
             CallNumber = Interlocked.Increment(ref _calls),
             AddedIn = StrategyAttempt.Current,
+            ZeroIds = instructions.Cancels ? [] : PendingKeys.ListZeroIds(serialized.Data, options),
         };
     }
 

@@ -1,5 +1,7 @@
 using System.Text;
 using System.Text.Json;
+using System.Text.RegularExpressions;
+using Gossip.Actors;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Metadata;
 
@@ -10,8 +12,11 @@ namespace Gossip.EntityFrameworkCore;
 /// <remarks>
 /// It reads the JSON, which also covers nested objects, lists and keys with a type of their own.
 /// </remarks>
-internal static class PendingKeys
+internal static partial class PendingKeys
 {
+    private const string IdOption = "PublishOptions.MessageId";
+    private const string KeyOption = "PublishOptions.DelayKey";
+
     /// <summary>As in OrderId, OrderIds, and the Id in a list of Orders.</summary>
     private static readonly string[] Endings = ["Id", "Ids", "sId"];
 
@@ -20,11 +25,23 @@ internal static class PendingKeys
         [.. from before in ":[, " from quote in new[] { "", "\"" }
             select Encoding.ASCII.GetBytes($"{before}{quote}0")];
 
+    /// <summary>Returns the names of the ids in a message and its options that are zero.</summary>
+    public static string[] ListZeroIds(ReadOnlyMemory<byte> message, PublishOptions options)
+    {
+        List<string> names = FindZeroIds(message) ?? [];
+        names.AddRange(IsZero(options.MessageId) ? [IdOption] : []);
+        names.AddRange(IsZero(options.DelayKey) ? [KeyOption] : []);
+        return [.. names];
+
+        // Beside another number, a zero is more likely an index.
+        static bool IsZero(string? text) => text is not null && LoneZero().IsMatch(text);
+    }
+
     /// <exception cref="InvalidOperationException">The message has such a key.</exception>
     public static void ThrowIfMissingIn(IEnumerable<OutboxMessage> rows, DbContext db)
     {
         // The model rules out most names, and is much cheaper to search than a full context.
-        var names = rows.SelectMany(row => FindZeroIds(row.Data) ?? []).Distinct()
+        var names = rows.SelectMany(row => row.ZeroIds).Distinct()
             .Where(name => db.Model.GetEntityTypes().Any(type =>
                 type.FindPrimaryKey()?.Properties.Any(key => Names(name, type, key)) == true))
             .ToList();
@@ -44,12 +61,15 @@ internal static class PendingKeys
         if (waiting.FirstOrDefault() is ({ } entity, var property))
         {
             throw new InvalidOperationException(
-                $"The message's '{property}' is zero, because the database has not yet generated "
+                $"The message's '{property}' has a zero, because the database has yet to generate "
                 + $"the key of the new {entity}. Call SaveChanges before you create the message, "
                 + "and again after you publish it. Outside the inbox, do both in one transaction. "
                 + "Alternatively, create the key yourself, for example with Guid.CreateVersion7.");
         }
     }
+
+    [GeneratedRegex(@"^(\D*[\W_])?0([\W_]\D*)?$")]
+    private static partial Regex LoneZero();
 
     private static bool Names(string name, IEntityType type, IProperty key)
     {
@@ -61,14 +81,16 @@ internal static class PendingKeys
                from ending in Endings
                select entity.ClrType.Name + ending,
         ];
-        return candidates.Contains(plain, StringComparer.OrdinalIgnoreCase);
+        return name is IdOption or KeyOption
+            || candidates.Contains(plain, StringComparer.OrdinalIgnoreCase);
     }
 
     /// <summary>Returns null if there are none, or if the message is not a JSON object.</summary>
-    private static List<string>? FindZeroIds(byte[] message)
+    private static List<string>? FindZeroIds(ReadOnlyMemory<byte> message)
     {
         // Most messages are ruled out by one quick search.
-        if (message is not [(byte)'{', ..] || !Array.Exists(Zeros, z => message.IndexOf(z) >= 0))
+        if (message.Span is not [(byte)'{', ..]
+            || !Array.Exists(Zeros, zero => message.Span.IndexOf(zero) >= 0))
         {
             return null;
         }
@@ -100,7 +122,7 @@ internal static class PendingKeys
             // Both Order.Id and OrderId.Value stand for OrderId.
             foreach (var property in value.EnumerateObject())
             {
-                var inner = Is(property.Name, "Id") ? name + property.Name
+                var inner = Is(property.Name, "Id") ? $"{name}.{property.Name}".TrimStart('.')
                     : Is(property.Name, "Value") ? name
                     : property.Name;
                 Collect(property.Value, inner, names);

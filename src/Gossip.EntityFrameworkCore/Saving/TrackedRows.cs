@@ -17,8 +17,8 @@ internal static class TrackedRows
         saved.ForEach(entry => entry.State = EntityState.Detached);
     }
 
-    public static bool HasUnsaved(DbContext db) =>
-        ListOwn(db).Exists(entry => entry.State == EntityState.Added);
+    public static IEnumerable<OutboxMessage> ListUnsaved(DbContext db) =>
+        ListOwn(db).Where(entry => entry.State == EntityState.Added).Select(entry => entry.Entity);
 
     /// <summary>
     /// Removes the unsaved row that a failed attempt of an execution strategy has added for the

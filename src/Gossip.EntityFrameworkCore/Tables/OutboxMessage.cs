@@ -58,5 +58,8 @@ public class OutboxMessage : ImmutableRow
     /// </summary>
     internal StrategyAttempt? AddedIn { get; init; }
 
+    /// <summary>The ids that may be keys which are not generated yet. It is not stored.</summary>
+    internal string[] ZeroIds { get; init; } = [];
+
     internal OutboxMessage Copy() => (OutboxMessage)MemberwiseClone();
 }

@@ -48,12 +48,13 @@ internal static class GroupProblemText
                 $"The group is new, and has the handler of the group '{former}', which this "
                 + "process does not register. It waits, because it would handle all messages "
                 + "again.",
-                $"If you have renamed the group, restore the name '{former}'. Otherwise, "
+                $"If you have renamed the group, restore the name '{former}', which keeps its "
+                + "progress. Otherwise, "
                 + (view.State.Exists
                     ? "choose its first message with 'gossip group reset'. "
-                    : "set its option Start, for example to StartAt.Now or StartAt.Beginning. ")
-                + "It also begins with the oldest message if you run: gossip group delete "
-                + $"{topic} {former}"),
+                    : "set its option Start. StartAt.Now skips all messages that wait. ")
+                + "From the beginning, it handles every message again, even with an inbox. It also "
+                + $"begins there if you run: gossip group delete {topic} {former}"),
             _ => (
                 NodeProblemCodes.GroupStuck,
                 string.Join(' ', stalls.Select(stall => stall.Message)),

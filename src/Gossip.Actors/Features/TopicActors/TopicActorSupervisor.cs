@@ -156,7 +156,9 @@ internal sealed class TopicActorSupervisor : UntypedActor, IWithUnboundedStash, 
         var changed = _parts.Stored.NextChange;
         if (_parts.Stored.FormerNameOf(Registration) is { } former)
         {
-            _progress.Now = new(TopicActorState.Parked, 0, null, $"It resembles '{former}'.")
+            var reason = $"It appears to be '{former}' under a new name, so restore that name. If "
+                + "you resume it, it starts without that state, and repeats all work and output.";
+            _progress.Now = new(TopicActorState.Parked, 0, null, reason)
             {
                 FormerName = former,
             };

@@ -275,8 +275,9 @@ internal sealed class TopicActors(TopicActorParts parts) : IDisposable
                 NodeProblemCodes.ActorRenamed,
                 $"is new, and resembles '{former}', which has stored data but is not attached. It "
                 + "is parked, because it would start without that state and repeat all work.",
-                $"If you have renamed it, restore the name '{former}', which is the TypeName of an "
-                + "entity class. Otherwise, keep both for one deployment, or run on this instance: "
+                $"If you have renamed it, restore the name '{former}'. An entity class sets its "
+                + "name in TypeName. If it is new, and is to handle and publish everything from "
+                + "the beginning, keep both for one deployment, or run on this instance: "
                 + $"gossip actor resume {topic} {name}");
         }
 

@@ -93,11 +93,13 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState>
             : $"It does not know the name of {NamesIn(change)}. Upgrade this node, or send the "
                 + "command to one that is upgraded.";
         var entry = await _host.Log.FindIdAsync(change).ConfigureAwait(false);
-        return new(new GossipException(
-            error is null ? GossipErrorCodes.EntityNewer : GossipErrorCodes.EntityUnreadable,
+        var text =
             $"{_host.Type}/{id} accepts no commands, because this node cannot read one of its "
             + $"events. {advice} If the event is invalid, erase it on the node that wrote it "
-            + $"({change.Author}) with: gossip erase {entry?.ToString() ?? "ENTRY-ID"}"));
+            + $"({change.Author}) with: gossip erase {entry?.ToString() ?? "ENTRY-ID"}";
+        return new(error is null
+            ? new GossipException(GossipErrorCodes.EntityNewer, text)
+            : new GossipException(GossipErrorCodes.EntityUnreadable, text));
     }
 
     private string NamesIn(EntityChange change) => string.Join(" or ", JsonElement

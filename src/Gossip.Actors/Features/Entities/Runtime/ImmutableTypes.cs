@@ -94,7 +94,9 @@ internal static class ImmutableTypes
             var name = field.Name.Split('<', '>') is [_, var property, ..] ? property : field.Name;
             if (type.GetProperty(name)?.GetMethod?.IsPublic is not true)
             {
-                return $"{path}.{name} is private, and would not be stored; make it a property";
+                return $"{path}.{name} is private, and would not be stored; make it a property, "
+                    + "or mark a property that has a readonly struct of a library with a "
+                    + "[JsonConverter]";
             }
 
             if (!field.IsInitOnly)
@@ -102,7 +104,8 @@ internal static class ImmutableTypes
                 return $"{path}.{name} can be set; make it readonly";
             }
 
-            if (Refuse(field.FieldType, $"{path}.{name}", seen) is { } refusal)
+            if (!IsConvertedValue(type.GetProperty(name)!)
+                && Refuse(field.FieldType, $"{path}.{name}", seen) is { } refusal)
             {
                 return refusal;
             }
@@ -110,4 +113,11 @@ internal static class ImmutableTypes
 
         return null;
     }
+
+    /// <summary>An example is NodaTime's Instant, whose converter stores its fields.</summary>
+    private static bool IsConvertedValue(PropertyInfo property) =>
+        property.IsDefined(typeof(JsonConverterAttribute))
+        && (Nullable.GetUnderlyingType(property.PropertyType) ?? property.PropertyType)
+            is { IsGenericType: false } value
+        && value.IsDefined(typeof(IsReadOnlyAttribute));
 }

@@ -158,6 +158,7 @@ internal sealed class JsonLosses(JsonSerializerOptions standard, JsonSerializerO
         var members = new JsonReadOnlyMembers(standard.GetTypeInfo(contract.Type));
         string[] lost = [.. members.Lost.Select(NameOf)];
         var fields = members.FindLostFields().ToLookup(field => field.IsPublic, JsonTypes.NameOf);
+        var ifForeign = $"If you cannot change the type, add a converter for {name}. Otherwise,";
         if (fields[true].Any())
         {
             _found.Add(
@@ -167,15 +168,15 @@ internal sealed class JsonLosses(JsonSerializerOptions standard, JsonSerializerO
         else if (lost.Length > 0)
         {
             _found.Add(
-                $"{subject} is read back without {string.Join(", ", lost)}. Give such a property a "
-                + "setter, mark the field behind it with [JsonInclude], list the derived types of "
-                + $"an abstract one with [JsonDerivedType], or add a converter for {name}.");
+                $"{subject} is read back without {string.Join(", ", lost)}. {ifForeign} give such "
+                + "a property a setter, mark the field behind it with [JsonInclude], or list the "
+                + "derived types of an abstract one with [JsonDerivedType].");
         }
         else if (fields[false].Any())
         {
             _found.Add(
                 $"{subject} is read back without its private {string.Join(", ", fields[false])}. "
-                + $"Mark such a member with [JsonInclude], or add a converter for {name}.");
+                + $"{ifForeign} mark such a member with [JsonInclude].");
         }
 
         foreach (var member in contract.Properties)
