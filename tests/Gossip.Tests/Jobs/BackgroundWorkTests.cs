@@ -61,6 +61,10 @@ public sealed partial class BackgroundWorkTests
         [
             ("AspNetCore/SignalR/Clients/BatchWriter.cs", 1),
         ]),
+        ("Its caller awaits it, and only leaves its tenant and its transaction behind.",
+        [
+            ("EntityFrameworkCore/Monitoring/DueRows.cs", 1),
+        ]),
         ("A job gets its exception.",
         [
             ("EntityFrameworkCore/Relay/CopyCheck.cs", 1),

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using Gossip.Actors;
 using Gossip.Actors.Protocol;
 using Gossip.Tests.Groups;
@@ -266,6 +267,7 @@ public sealed class PublishBatchTests : IAsyncLifetime
     private IGossipPublisher PublisherOf(bool isDecorated) =>
         isDecorated ? new Decorator(_node) : _node;
 
+    [JsonDerivedType(typeof(RushOrder), "rush")]
     private record Order(string Customer);
 
     private sealed record RushOrder(string Customer) : Order(Customer);
