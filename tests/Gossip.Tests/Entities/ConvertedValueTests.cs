@@ -29,21 +29,22 @@ public sealed class ConvertedValueTests
 
     private sealed class Visits : ReplicatedEntity<int, Visited, Visited>
     {
-        protected override Visited Empty { get; } = new(default(Instant));
+        protected internal override Visited Empty { get; } = new(default(Instant));
 
-        protected override Decision Decide(Visited state, int command) =>
+        protected internal override Decision Decide(Visited state, int command) =>
             Store(new Visited(Instant.FromUnixTimeSeconds(command)));
 
-        protected override Visited Apply(Visited state, Visited change, EventContext context) =>
-            change;
+        protected internal override Visited Apply(
+            Visited state, Visited change, EventContext context) => change;
     }
 
     private sealed class Careless : ReplicatedEntity<int, Seen, Seen>
     {
-        protected override Seen Empty { get; } = new(default(Instant));
+        protected internal override Seen Empty { get; } = new(default(Instant));
 
-        protected override Decision Decide(Seen state, int command) => Reply(state);
+        protected internal override Decision Decide(Seen state, int command) => Reply(state);
 
-        protected override Seen Apply(Seen state, Seen change, EventContext context) => change;
+        protected internal override Seen Apply(Seen state, Seen change, EventContext context) =>
+            change;
     }
 }
