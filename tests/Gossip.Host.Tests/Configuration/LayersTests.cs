@@ -317,7 +317,7 @@ public sealed class LayersTests : IDisposable
         _ when key.LastWord == "memory-topic" => ("memory:x", "\"memory:x\""),
         _ when key.LastWord is "topic" or "clients-topic" => ("x", "\"x\""),
         _ when key.IsList => ("x:1,y:2", "[\"x:1\", \"y:2\"]"),
-        _ when key.LastWord == "admit-invited" => ("off", "false"),
+        _ when key.LastWord is "admit-invited" or "wait-for-peers" => ("off", "false"),
         "true or false" when key.LastWord == "loopback-limited" => ("on", "true"),
         "true or false" or "auto, true or false" => ("off", "false"),
         "a score, 0 to 1" => ("0.3", "0.3"),
