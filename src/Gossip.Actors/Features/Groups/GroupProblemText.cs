@@ -42,7 +42,7 @@ internal static class GroupProblemText
                 + "Otherwise, each application would get only some of the messages.",
                 $"If '{own}' replaces '{owner}', set the group's option FormerApplicationName to "
                 + $"'{owner}'. If both are one service, set ApplicationName to '{owner}'. "
-                + "Otherwise, give this application's group another name. It then begins anew."),
+                + "Otherwise, give this application's group another name. It then starts over."),
             WorkerHold.Renamed(var former) => (
                 NodeProblemCodes.GroupRenamed,
                 $"The group is new, and has the handler of the group '{former}', which this "

@@ -15,7 +15,7 @@ internal static partial class CommandEvents
         mark.CountsOnce ? Hash.Of("gossip/command-events/1", events).Prefix : 0;
 
     /// <summary>
-    /// Leaves out what each node makes anew: times, GUIDs and numbers of ten digits or more, which
+    /// Leaves out what each node generates: times, GUIDs and numbers of ten digits or more, which
     /// are often times too. The hash of the command takes their place, so that two commands that
     /// differ in such a value both count. Returns 0 if the writer did not ask for the comparison.
     /// </summary>
