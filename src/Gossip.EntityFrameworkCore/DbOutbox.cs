@@ -112,6 +112,7 @@ internal sealed class DbOutbox
     /// <summary>Runs background work with a context of its own.</summary>
     public async Task<T> UseContextAsync<T>(Func<DbContext, Task<T>> work)
     {
+        QuietLogs.Begin();
         var scope = _services.CreateAsyncScope();
         await using (scope.ConfigureAwait(false))
         {

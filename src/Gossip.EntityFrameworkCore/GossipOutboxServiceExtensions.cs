@@ -2,11 +2,13 @@ using Gossip.Actors.Hosting;
 using Gossip.Actors.Packages;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.ChangeTracking.Internal;
+using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Update;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
 
 namespace Gossip.EntityFrameworkCore;
 
@@ -45,6 +47,9 @@ public static class GossipOutboxServiceExtensions
 #pragma warning disable EF1001 // The listener says why it needs this service.
         services.ConfigureDbContext<TContext>((all, context) => RestoringStrategies.AddTo(context)
             .AddInterceptors(OutboxIn(all).Commits)
+            .UseLoggerFactory(new QuietLogs(
+                context.Options.FindExtension<CoreOptionsExtension>()?.LoggerFactory
+                    ?? all.GetRequiredService<ILoggerFactory>()))
             .ReplaceService<ILocalViewListener, UnsavedChanges.Listener>()
             .ReplaceService<ICommandBatchPreparer, OutboxLastPreparer>());
 #pragma warning restore EF1001

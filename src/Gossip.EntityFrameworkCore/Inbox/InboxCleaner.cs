@@ -13,6 +13,9 @@ internal sealed class InboxCleaner(DbOutbox outbox)
 
     private static readonly TimeSpan Interval = TimeSpan.FromMinutes(1);
 
+    /// <summary>An outage counts as ended only when this job works again too.</summary>
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(10);
+
     /// <summary>A time server corrects a machine's clock within this time after a boot.</summary>
     private static readonly TimeSpan SettlingTime = TimeSpan.FromMinutes(1);
 
@@ -23,7 +26,7 @@ internal sealed class InboxCleaner(DbOutbox outbox)
     public PackageJob Job => new(JobName, "delete its old records", DeleteAllOldAsync)
     {
         Interval = Interval,
-        RetryDelay = Interval,
+        RetryDelay = RetryDelay,
         LogFailure = failure => outbox.Logger.InboxNotCleaned(outbox.Name, failure),
     };
 

@@ -125,6 +125,8 @@ internal sealed class InboxTransaction(DbContext db, string consumer, string[] k
 
     private async Task<bool> IsRecordedAsync(CancellationToken stop)
     {
+        // In an outage, each attempt fails here. The group reports that, and tries again.
+        QuietLogs.Begin();
         InboxRecord? record = null;
         foreach (var key in keys)
         {
