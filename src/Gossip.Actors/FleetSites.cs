@@ -1,4 +1,5 @@
 using Gossip.Actors.Runtime;
+using Gossip.Actors.Threading;
 
 namespace Gossip.Actors;
 
@@ -40,7 +41,7 @@ public sealed class FleetSites
     /// </exception>
     public Task<int> AddAsync(
         IEnumerable<FleetSite> sites, CancellationToken cancellationToken = default) =>
-        _enrolment.AddAsync([.. sites], cancellationToken);
+        _enrolment.AddAsync([.. sites], cancellationToken).AbandonOn(cancellationToken);
 
     /// <summary>
     /// Revokes a site's nodes in all topics of the fleet. The messages that this node has
@@ -56,7 +57,8 @@ public sealed class FleetSites
     public Task<int> RemoveAsync(
         string name, IEnumerable<string>? nodes = null,
         CancellationToken cancellationToken = default) =>
-        _enrolment.RemoveAsync(name, nodes?.ToArray(), cancellationToken);
+        _enrolment.RemoveAsync(name, nodes?.ToArray(), cancellationToken)
+            .AbandonOn(cancellationToken);
 
     /// <inheritdoc cref="SiteEnrolment.WarningForRemoval"/>
     internal string? WarningForRemoval(string name, IEnumerable<string>? nodes) =>
@@ -69,7 +71,7 @@ public sealed class FleetSites
     /// <returns>The number of topics that were taken over.</returns>
     /// <exception cref="GossipException">policy-refused, store-…, stopped.</exception>
     public Task<int> TakeOverAsync(CancellationToken cancellationToken = default) =>
-        _enrolment.TakeOverAsync(cancellationToken);
+        _enrolment.TakeOverAsync(cancellationToken).AbandonOn(cancellationToken);
 
     /// <summary>
     /// Returns the latest values that each site has in a set. The first node of the hub gives the

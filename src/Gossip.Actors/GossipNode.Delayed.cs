@@ -1,4 +1,5 @@
 using Gossip.Actors.Delayed;
+using Gossip.Actors.Threading;
 
 namespace Gossip.Actors;
 
@@ -50,10 +51,11 @@ public sealed partial class GossipNode
             && outbox.TryCancel(topic, messageId, out var wasWaiting))
         {
             return wasWaiting ?? await DelayedMessages
-                .IsWaitingAsync(GetTopic(name), messageId, cancellationToken).ConfigureAwait(false);
+                .IsWaitingAsync(GetTopic(name), messageId, cancellationToken)
+                .AbandonOn(cancellationToken).ConfigureAwait(false);
         }
 
         return await DelayedMessages.CancelAsync(GetTopic(name), messageId, cancellationToken)
-            .ConfigureAwait(false);
+            .AbandonOn(cancellationToken).ConfigureAwait(false);
     }
 }

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Runtime;
+using Gossip.Actors.Threading;
 
 namespace Gossip.Actors;
 
@@ -31,9 +32,14 @@ public sealed partial class GossipNode
         var joined = JoinedTopic(topic);
         var leaving = Seats?.Topics.LeaveAsync(joined, force, cancellationToken)
             ?? _node.Removal.Leaving.LeaveAsync(joined, force, cancellationToken);
-        var removal = await leaving.ConfigureAwait(false);
-        Checkpoints.Forget(joined.Name);
-        return removal;
+        return await FinishAsync().AbandonOn(cancellationToken).ConfigureAwait(false);
+
+        async Task<TopicRemoval> FinishAsync()
+        {
+            var removal = await leaving.ConfigureAwait(false);
+            Checkpoints.Forget(joined.Name);
+            return removal;
+        }
     }
 
     /// <summary>
@@ -55,7 +61,7 @@ public sealed partial class GossipNode
     public async Task<TopicRemoval> PurgeTopicAsync(
         string topic, bool force = false, CancellationToken cancellationToken = default) =>
         await _node.Removal.Purge.PurgeAsync(JoinedTopic(topic), force, cancellationToken)
-            .ConfigureAwait(false);
+            .AbandonOn(cancellationToken).ConfigureAwait(false);
 
     /// <summary>
     /// Permanently ends the log that this node writes in a topic, with a last signed entry; peers
@@ -167,7 +173,7 @@ public sealed partial class GossipNode
     /// key-given, key-unwritable, store-…, topic-…, stopped.
     /// </exception>
     public Task<KeyRotation> RotateKeyAsync(CancellationToken stop = default) =>
-        _node.Administration.KeyRotation.RunAsync(stop);
+        _node.Administration.KeyRotation.RunAsync(stop).AbandonOn(stop);
 
     /// <summary>
     /// Erasing a write brings the value before it back. A node that has not opted in cannot tell a

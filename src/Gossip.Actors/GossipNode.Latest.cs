@@ -1,4 +1,5 @@
 using Gossip.Actors.Runtime;
+using Gossip.Actors.Threading;
 
 namespace Gossip.Actors;
 
@@ -36,7 +37,7 @@ public sealed partial class GossipNode
         var name = await UseAsync(topic, cancellationToken).ConfigureAwait(false);
         var open = await Latest
             .EnableAsync(GetTopic(name), options, waits: false, cancellationToken)
-            .ConfigureAwait(false);
+            .AbandonOn(cancellationToken).ConfigureAwait(false);
 
         // The node's own features decide for themselves when they know enough to act.
         return HubTopics.IsValues(name)

@@ -55,7 +55,7 @@ public sealed partial class GossipNode
     {
         foreach (var topic in topics)
         {
-            if (await _node.StoreAccess
+            if (await _node.StoreAccess.Waiting(StoreWaits, stop)
                 .AskAsync(store => store.FindReaderAsync(topic.Id, name, stop))
                 .ConfigureAwait(false) is not null)
             {

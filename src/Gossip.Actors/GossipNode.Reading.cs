@@ -14,6 +14,8 @@ public sealed partial class GossipNode : IGossipSubscriber
 
     internal IncomingPipeline Incoming => _node.Messaging.Incoming;
 
+    internal StoreWaits StoreWaits => _node.Context.StoreWaits;
+
     internal ILogger Logger => _node.Context.Logger;
 
     /// <summary>Is cancelled when the node shuts down.</summary>
@@ -108,7 +110,7 @@ public sealed partial class GossipNode : IGossipSubscriber
         CancellationToken stop)
     {
         ReaderWatch.Add(progress, GetTopic(topic), start);
-        return Incoming.ReaderOf(IdOf(topic), pageBytes)
+        return Incoming.Waiting(stop).ReaderOf(IdOf(topic), pageBytes)
             .FollowAsync(topic, start.Position, progress, stop);
     }
 
@@ -141,7 +143,7 @@ public sealed partial class GossipNode : IGossipSubscriber
     private async Task<IDurableSubscription?> JoinAsReaderAsync(
         TopicText topic, SubscribeOptions options, CancellationToken stop)
     {
-        await UseAsync(topic, stop).ConfigureAwait(false);
+        await StoreWaits.RepeatAsync(() => UseAsync(topic, stop), stop).ConfigureAwait(false);
         return await OpenIfNamedAsync(topic.Name, options, stop).ConfigureAwait(false);
     }
 

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Runtime;
+using Gossip.Actors.Threading;
 
 namespace Gossip.Actors;
 
@@ -43,10 +44,14 @@ public sealed partial class GossipNode
 
     /// <summary>Opens a named subscription. A new one begins at <paramref name="start"/>.</summary>
     internal Task<Subscription> OpenSubscriptionAsync(
-        TopicName topic, string name, StartAt start, CancellationToken stop) =>
-        Subscription.OpenAsync(
+        TopicName topic, string name, StartAt start, CancellationToken stop)
+    {
+        // After an outage, "now" would be later.
+        start = start is StartAt.Next ? new StartAt.AtOffset(new(NewestOf(topic), 0)) : start;
+        return Subscription.OpenAsync(
             this, _node.StoreAccess, _node.Outputs.Readers, IdOf(topic), topic, name,
             Subscription.NewReader(), () => FindFirstOffsetAsync(topic, start, stop), stop);
+    }
 
     /// <summary>
     /// A subscription that has lost its position in a restart looks like a new one. A start at the
@@ -121,9 +126,10 @@ public sealed partial class GossipNode
     public Task UnsubscribeAsync(TopicName topic, string name, CancellationToken stop = default)
     {
         var id = IdOf(topic);
-        return name == LatestHolds.Name
+        var removal = name == LatestHolds.Name
             ? Latest.OptOutAsync(id, stop)
             : _node.StoreAccess.DoAsync(
                 store => _node.Outputs.Holds.RemoveAsync(id, name, store, stop));
+        return removal.AbandonOn(stop);
     }
 }

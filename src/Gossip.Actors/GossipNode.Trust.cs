@@ -1,4 +1,5 @@
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Threading;
 using Gossip.Actors.Trust;
 
 namespace Gossip.Actors;
@@ -22,7 +23,7 @@ public sealed partial class GossipNode
     public Task<TrustEdge> AttestAsync(
         Did subject, double weight, string note, CancellationToken stop = default) =>
         TrustWeight.TryOf(weight, out var exact) && !exact.IsWithdrawn
-            ? _node.Trust.SayAsync(subject, exact, note, stop)
+            ? _node.Trust.SayAsync(subject, exact, note, stop).AbandonOn(stop)
             : throw new GossipException(
                 "attestation-weight",
                 FormattableString.Invariant(
@@ -34,7 +35,7 @@ public sealed partial class GossipNode
     /// attestation-unknown, attestation-of-self, trust-off, store-…, stopped.
     /// </exception>
     public Task<TrustEdge> RevokeAttestationAsync(Did subject, CancellationToken stop = default) =>
-        _node.Trust.SayAsync(subject, TrustWeight.Withdrawn, "", stop);
+        _node.Trust.SayAsync(subject, TrustWeight.Withdrawn, "", stop).AbandonOn(stop);
 
     /// <summary>Returns how far a viewpoint trusts a subject, with the edges used.</summary>
     /// <exception cref="GossipException">trust-off, trust-not-carried, stopped.</exception>

@@ -3,6 +3,7 @@ using System.Runtime.CompilerServices;
 using Akka.Actor;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Runtime;
+using Gossip.Actors.Threading;
 using Microsoft.Extensions.Logging;
 
 namespace Gossip.Actors;
@@ -162,7 +163,7 @@ public sealed partial class GossipNode : IAsyncDisposable
     {
         var joined = TopicRef.Public(topic);
         return WaitUntilStoredAsync(
-            _node.Administration.Topics.JoinAsync(joined, null, stop), joined, stop);
+            _node.Administration.Topics.JoinAsync(joined, null, stop).AbandonOn(stop), joined, stop);
     }
 
     /// <summary>
@@ -411,7 +412,8 @@ public sealed partial class GossipNode : IAsyncDisposable
     private async Task<bool> JoinForUseAsync(TopicRef topic, CancellationToken stop) =>
         _node.Topics.IsOnlyLabel(topic.Name)
             ? throw new GossipException("topic-ambiguous", _node.Topics.Labels.Advice(topic.Name))
-            : await _node.Administration.Topics.JoinAsync(topic, null, stop).ConfigureAwait(false);
+            : await _node.Administration.Topics.JoinAsync(topic, null, stop).AbandonOn(stop)
+                .ConfigureAwait(false);
 
     /// <summary>Unlike a first use, an explicit join promises that a restart remembers it.
     /// </summary>

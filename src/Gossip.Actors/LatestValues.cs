@@ -4,6 +4,7 @@ using System.Runtime.CompilerServices;
 using Gossip.Actors.Packages;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Runtime;
+using Gossip.Actors.Threading;
 
 namespace Gossip.Actors;
 
@@ -170,7 +171,7 @@ internal sealed class LatestValues<T>(GossipNode node, LatestTopic topic, bool? 
 
     public Task SnapshotAsync(
         bool acceptGap = false, CancellationToken cancellationToken = default) =>
-        topic.SnapshotAsync(acceptGap, cancellationToken);
+        topic.SnapshotAsync(acceptGap, cancellationToken).AbandonOn(cancellationToken);
 
     private static WinningWrite? Describe(KeyedWrite? write) => write is null ? null : new(
         SlotText.Format(write.Dot, write.Index), write.Version, write.IsDeletion,
@@ -277,7 +278,7 @@ internal sealed class LatestValues<T>(GossipNode node, LatestTopic topic, bool? 
 
         // The writes are stored, so the call must not fail if the values cannot be read now.
         await Task.Run(() => topic.Follower.CatchUpAsync(default).AsTask(), CancellationToken.None)
-            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            .WaitOrAbandonAsync(cancellationToken).ConfigureAwait(false);
         return
         [
             .. receipts.Select(
@@ -315,7 +316,8 @@ internal sealed class LatestValues<T>(GossipNode node, LatestTopic topic, bool? 
         string prefix, [EnumeratorCancellation] CancellationToken stop)
     {
         ArgumentNullException.ThrowIfNull(prefix);
-        await PrepareReadAsync(stop).ConfigureAwait(false);
+        await node.StoreWaits.RepeatAsync(() => PrepareReadAsync(stop).AsTask(), stop)
+            .ConfigureAwait(false);
         await foreach (var (number, batch) in
             topic.View.WatchAsync(prefix, stop).Index().ConfigureAwait(false))
         {

@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Runtime;
 using Gossip.Actors.Storage;
+using Gossip.Actors.Threading;
 
 namespace Gossip.Actors;
 
@@ -27,6 +28,7 @@ public sealed class Subscription : IDurableSubscription
     private long _position;
     private volatile int _payloads;
     private SubscriptionReaders.Lease? _lease;
+    private CancellationToken _reading;
 
     private Subscription(
         GossipNode node, StoreAccess storage, SubscriptionReaders leases, TopicId id,
@@ -81,25 +83,28 @@ public sealed class Subscription : IDurableSubscription
     async IAsyncEnumerable<IncomingEntry> IDurableSubscription.FollowAsync(
         ReadPolicy policy, ReaderProgress progress, [EnumeratorCancellation] CancellationToken stop)
     {
-        var selection = policy.HasCursors ? null : _node.Incoming.SelectionOf(_id, policy);
+        _reading = stop;
+        var incoming = _node.Incoming.Waiting(stop);
+        var selection = policy.HasCursors ? null : incoming.SelectionOf(_id, policy);
         await foreach (var entry in
             FollowAsync(progress, policy.PageBytes, stop).ConfigureAwait(false))
         {
             // Cursors depend on the start, which is known only once this reader has the lease.
-            selection ??= await OpenSelectionAsync(policy, stop).ConfigureAwait(false);
+            selection ??= await OpenSelectionAsync(incoming, policy, stop).ConfigureAwait(false);
             yield return await selection.SelectAsync(entry, stop).ConfigureAwait(false);
         }
     }
 
     private async Task<MessageSelection> OpenSelectionAsync(
-        ReadPolicy policy, CancellationToken stop)
+        IncomingPipeline incoming, ReadPolicy policy, CancellationToken stop)
     {
         var start = new ReadStart(_start)
         {
-            Withdrawn = await _withdrawals.ReadAsync(Name, stop).ConfigureAwait(false),
+            Withdrawn = await _node.StoreWaits
+                .RepeatAsync(() => _withdrawals.ReadAsync(Name, stop), stop).ConfigureAwait(false),
         };
         var session =
-            await _node.Incoming.OpenAsync(Topic, start, policy, null, stop).ConfigureAwait(false);
+            await incoming.OpenAsync(Topic, start, policy, null, stop).ConfigureAwait(false);
         return session.Selection;
     }
 
@@ -112,7 +117,7 @@ public sealed class Subscription : IDurableSubscription
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(stop, lease.Lost);
 
         // Another reader may have acknowledged entries since this was opened.
-        await ReloadAsync(stop).ConfigureAwait(false);
+        await ((IDurableSubscription)this).ReloadAsync(stop).ConfigureAwait(false);
         _lease = lease;
         _start = Offset;
         var entries = _node.FollowAsync(Topic, _start, progress, pageBytes, ended.Token)
@@ -144,14 +149,14 @@ public sealed class Subscription : IDurableSubscription
     /// position-ahead, subscription-taken (by another reader), store-…, stopped.
     /// </exception>
     public Task AcknowledgeAsync(long position, CancellationToken stop = default) =>
-        MoveAsync(position, 0, mayGoBack: false, stop);
+        UseStoreAsync(() => MoveAsync(position, 0, mayGoBack: false, stop), stop);
 
     /// <summary>Sets the position, forward or back; 0 is before the first entry.</summary>
     /// <exception cref="GossipException">
     /// position-ahead, subscription-taken (by another reader), store-…, stopped.
     /// </exception>
     public Task ResetAsync(long position, CancellationToken stop = default) =>
-        MoveAsync(position, 0, mayGoBack: true, stop);
+        UseStoreAsync(() => MoveAsync(position, 0, mayGoBack: true, stop), stop);
 
     /// <summary>
     /// Sets the position to one payload of an entry, forward or back. The later payloads of that
@@ -163,7 +168,10 @@ public sealed class Subscription : IDurableSubscription
     /// <exception cref="GossipException">
     /// position-ahead, subscription-taken (by another reader), store-…, stopped.
     /// </exception>
-    public async Task ResetAsync(long position, int index, CancellationToken stop = default)
+    public Task ResetAsync(long position, int index, CancellationToken stop = default) =>
+        UseStoreAsync(() => MoveAfterAsync(position, index, stop), stop);
+
+    private async Task MoveAfterAsync(long position, int index, CancellationToken stop)
     {
         var count = await _node.ReaderOf(Topic)
             .CountMessagesAsync(Topic, new(position, index), stop).ConfigureAwait(false);
@@ -171,12 +179,21 @@ public sealed class Subscription : IDurableSubscription
         await MoveAsync(whole, payloads, mayGoBack: true, stop).ConfigureAwait(false);
     }
 
+    /// <summary>A call without a token must not hold up a reader that was told to stop.</summary>
     Task IDurableSubscription.AcknowledgeAsync(MessageOffset offset, CancellationToken stop) =>
-        MoveAsync(offset.Position, offset.Messages, mayGoBack: false, stop);
+        _node.StoreWaits.RepeatAsync(
+            () => MoveAsync(offset.Position, offset.Messages, mayGoBack: false, stop), stop,
+            _reading);
 
     void IDurableSubscription.ThrowIfTakenOver() => _lease?.ThrowIfLost();
 
-    Task<bool> IDurableSubscription.ReloadAsync(CancellationToken stop) => ReloadAsync(stop);
+    Task<bool> IDurableSubscription.ReloadAsync(CancellationToken stop) =>
+        _node.StoreWaits.RepeatAsync(() => ReloadAsync(stop), stop);
+
+    /// <summary>A reader waits through an outage of the store. An operator gets the error.
+    /// </summary>
+    private Task UseStoreAsync(Func<Task> use, CancellationToken stop) =>
+        _reader is null ? use().AbandonOn(stop) : _node.StoreWaits.RepeatAsync(use, stop);
 
     private async Task<bool> ReloadAsync(CancellationToken stop)
     {
@@ -246,14 +263,18 @@ public sealed class Subscription : IDurableSubscription
         CheckName(reader);
         node.Options.RequireStore("A named subscription of the topic", topic.Value);
         var opened = new Subscription(node, storage, leases, id, topic, name, reader);
-        if (!await opened.LoadAsync(stop).ConfigureAwait(false))
-        {
-            var first = start is null ? default : await start().ConfigureAwait(false);
-            await opened._withdrawals.ForgetAsync(name, stop).ConfigureAwait(false);
-            await opened.WriteAsync(first.Position, first.Messages, stop).ConfigureAwait(false);
-        }
-
+        await opened.UseStoreAsync(LoadOrCreateAsync, stop).ConfigureAwait(false);
         return opened;
+
+        async Task LoadOrCreateAsync()
+        {
+            if (!await opened.LoadAsync(stop).ConfigureAwait(false))
+            {
+                var first = start is null ? default : await start().ConfigureAwait(false);
+                await opened._withdrawals.ForgetAsync(name, stop).ConfigureAwait(false);
+                await opened.WriteAsync(first.Position, first.Messages, stop).ConfigureAwait(false);
+            }
+        }
     }
 
     /// <exception cref="GossipException">subscription-name.</exception>

@@ -1,6 +1,7 @@
 using System.Text;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Runtime;
+using Gossip.Actors.Threading;
 using Gossip.Actors.Transport;
 
 namespace Gossip.Actors;
@@ -36,7 +37,7 @@ public sealed class TopicPolicies
         }
 
         Check(terms);
-        return _topics.CreateAsync(label, terms, 0, stop);
+        return _topics.CreateAsync(label, terms, 0, stop).AbandonOn(stop);
     }
 
     /// <summary>

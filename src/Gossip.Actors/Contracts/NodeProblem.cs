@@ -45,6 +45,9 @@ public sealed record NodeProblem(string Code, string Message, string Remedy)
     /// </summary>
     internal LogLevel StartLevel { get; init; } = LogLevel.Warning;
 
+    /// <summary>Whether it is logged only as a part of an outage.</summary>
+    internal bool IsOutage { get; init; }
+
     /// <summary>Returns the message and the remedy.</summary>
     public override string ToString() => $"{Message} {Remedy}".TrimEnd();
 }

@@ -43,6 +43,9 @@ internal static class NodeProblemCodes
     /// <summary>The node cannot store the messages of a topic.</summary>
     public const string TopicNotStored = "topic-not-stored";
 
+    /// <summary>Readers are waiting for the store to work again.</summary>
+    public const string StoreUnavailable = "store-unavailable";
+
     /// <summary>A consumer or a call waits for a topic that the hub has not sent.</summary>
     public const string TopicAwaited = "topic-awaited";
 

@@ -104,8 +104,8 @@ internal sealed class HostedLatestValues<T>(
         async IAsyncEnumerable<TItem> OpenAndWatchAsync(
             [EnumeratorCancellation] CancellationToken stop)
         {
-            var values = await CallAsync(
-                (open, _) => Task.FromResult(open), waitsForTopic: true, stop)
+            var values = await messaging.CallAsync(
+                    node => node.StoreWaits.RepeatAsync(() => OpenAsync(node, stop), stop), stop)
                 .ConfigureAwait(false);
             await foreach (var item in watch(values, stop).ConfigureAwait(false))
             {
@@ -135,9 +135,11 @@ internal sealed class HostedLatestValues<T>(
                     await node.HubTopics.WaitBrieflyAsync(topic, stop).ConfigureAwait(false);
                 }
 
-                var open = _open ??=
-                    await node.OpenLatestAsync<T>(topic, latestOptions, stop).ConfigureAwait(false);
+                var open = await OpenAsync(node, stop).ConfigureAwait(false);
                 return await call(open, stop).ConfigureAwait(false);
             },
             stop);
+
+    private async Task<ILatestValues<T>> OpenAsync(GossipNode node, CancellationToken stop) =>
+        _open ??= await node.OpenLatestAsync<T>(topic, latestOptions, stop).ConfigureAwait(false);
 }

@@ -43,6 +43,14 @@ public sealed class StoreException(
     /// <summary>Whether the cause may pass by itself, so that a starting node waits.</summary>
     internal bool IsTransient { get; init; }
 
+    /// <summary>Whether only new settings, a repair or a restart can end the failure.</summary>
+    internal bool IsPermanent { get; init; }
+
+    /// <summary>Whether a reader waits. A custom store says no more than the kind of fault.
+    /// </summary>
+    internal bool CanPass => !IsPermanent
+        && fault is StoreFault.Io or StoreFault.Locked or StoreFault.Full or StoreFault.ReadOnly;
+
     internal static StoreException Newer(string store, long version, int known) => new(
         StoreFault.Newer,
         $"'{store}' has schema version {version} and was written by a newer version of Gossip. "

@@ -11,6 +11,17 @@ internal static class AbandonedTasks
         task.IgnoreFailureAsync().WaitAsync(deadline).IgnoreFailureAsync();
 
     /// <summary>
+    /// Ends only the caller's wait when the token is canceled. The work goes on and keeps its
+    /// locks, because a statement that was sent to a silent server cannot be taken back.
+    /// </summary>
+    public static Task<T> AbandonOn<T>(this Task<T> task, CancellationToken stop) =>
+        task.IsCompleted || !stop.CanBeCanceled ? task : task.ObserveFailure().WaitAsync(stop);
+
+    /// <summary>The same for work without a result.</summary>
+    public static Task AbandonOn(this Task task, CancellationToken stop) =>
+        task.IsCompleted || !stop.CanBeCanceled ? task : task.ObserveFailure().WaitAsync(stop);
+
+    /// <summary>
     /// Keeps a failure from raising <see cref="TaskScheduler.UnobservedTaskException"/>. Whoever
     /// still awaits the task gets the exception.
     /// </summary>

@@ -137,7 +137,7 @@ internal sealed partial class DelayedMessages
         }
 
         await _topics.OpenAsync(known).ConfigureAwait(false);
-        await CatchUpAsync(known).ObserveFailure().WaitAsync(stop).ConfigureAwait(false);
+        await CatchUpAsync(known).AbandonOn(stop).ConfigureAwait(false);
         var open = FindOpen(known) ?? throw CallErrors.TopicLeft;
         await open.Follower.CatchUpAsync(stop).ConfigureAwait(false);
         return open.View;

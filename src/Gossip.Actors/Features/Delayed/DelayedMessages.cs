@@ -120,7 +120,7 @@ internal sealed partial class DelayedMessages : IScheduleStore
         _parts.Permissions.ThrowUnlessWriter(topic, _node.Did);
         await _topics.OpenAsync(topic).ConfigureAwait(false);
         var rows = await ReadRows(topic.Name, id, stop).ConfigureAwait(false);
-        await CatchUpAsync(topic).ObserveFailure().WaitAsync(stop).ConfigureAwait(false);
+        await CatchUpAsync(topic).AbandonOn(stop).ConfigureAwait(false);
         UInt128[] hashes = [IdentifiedMessage.HashOf(topic.Id, id)];
         using var held = await _parts.Locks.AcquireAsync(hashes, stop).ConfigureAwait(false);
         var until = await FindWaitAsync(topic, id, rows, stop).ConfigureAwait(false);

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Threading;
 
 namespace Gossip.Actors.Entities;
 
@@ -38,7 +39,7 @@ public static class EntityCheckpoints
         this GossipNode node, TopicName topic, Did? from, CancellationToken stop = default)
     {
         ArgumentNullException.ThrowIfNull(node);
-        return node.Checkpoints.AcceptAsync(topic, from, stop);
+        return node.Checkpoints.AcceptAsync(topic, from, stop).AbandonOn(stop);
     }
 
     /// <summary>
@@ -58,6 +59,6 @@ public static class EntityCheckpoints
     {
         ArgumentNullException.ThrowIfNull(node);
         ArgumentNullException.ThrowIfNull(type);
-        return node.Checkpoints.SkipMissingAsync(topic, type, stop);
+        return node.Checkpoints.SkipMissingAsync(topic, type, stop).AbandonOn(stop);
     }
 }

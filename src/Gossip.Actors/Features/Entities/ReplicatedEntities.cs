@@ -4,6 +4,7 @@ using System.Threading.Channels;
 using Akka.Actor;
 using Gossip.Actors.Entities.Runtime;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Threading;
 
 namespace Gossip.Actors.Entities;
 
@@ -54,7 +55,7 @@ public static class ReplicatedEntities
         var actor = await node.JoinAndAttachAsync(registration, stop).ConfigureAwait(false);
         if (!topic.IsPublic && !entity.IsAttachedByReaders)
         {
-            await log.HoldAsync(host.Type, position: 0).ConfigureAwait(false);
+            await log.HoldAsync(host.Type, position: 0).AbandonOn(stop).ConfigureAwait(false);
         }
 
         var entities = new ReplicatedEntities<T>(host, actor);
@@ -160,9 +161,20 @@ internal sealed class ReplicatedEntities<T>(EntityHost host, IActorRef actor)
                 new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropOldest });
             try
             {
-                await ReplicatedEntities.AskAsync<EntityMessage.Watch>(
-                    host.Node, actor, new EntityMessage.Watch(id, states.Writer), stop)
-                    .ConfigureAwait(false);
+                try
+                {
+                    await ReplicatedEntities.AskAsync<EntityMessage.Watch>(
+                        host.Node, actor, new EntityMessage.Watch(id, states.Writer), stop)
+                        .ConfigureAwait(false);
+                }
+                catch (GossipException e) when (e.Code == GossipErrorCodes.EntityRestarted
+                    && host.Node.StoreWaits.Log.IsActive
+                    && !host.Node.Stopping.IsCancellationRequested)
+                {
+                    // The actor cannot start before the outage ends.
+                    continue;
+                }
+
                 await foreach (var state in states.Reader.ReadAllAsync(stop).ConfigureAwait(false))
                 {
                     yield return (TState)state;

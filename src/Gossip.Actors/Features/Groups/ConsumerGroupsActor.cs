@@ -122,7 +122,8 @@ internal sealed class ConsumerGroupsActor(
         {
             try
             {
-                Answer(await read().ConfigureAwait(false));
+                Answer(await Node.StoreWaits.RepeatAsync(read, CancellationToken.None)
+                    .ConfigureAwait(false));
                 return;
             }
             catch (GossipException e)

@@ -108,7 +108,8 @@ internal sealed class LatestView(
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         try
         {
-            await follower.CatchUpAsync(stop).ConfigureAwait(false);
+            await node.StoreWaits.RepeatAsync(() => follower.CatchUpAsync(stop).AsTask(), stop)
+                .ConfigureAwait(false);
             return true;
         }
         catch (GossipException e) when (e.Code == GossipErrorCodes.Stopped)

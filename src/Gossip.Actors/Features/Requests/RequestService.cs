@@ -3,6 +3,7 @@ using System.Diagnostics;
 using Gossip.Actors.Diagnostics;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Runtime;
+using Gossip.Actors.Threading;
 
 namespace Gossip.Actors.Requests;
 
@@ -85,7 +86,7 @@ internal sealed class RequestService
         var topics = await FindTopicsAsync(topic, stop).ConfigureAwait(false);
         var channels = await Task.WhenAll(
                 topics.Initial.Select(joined => _channels.OpenAsync(joined.Id, stop).AsTask()))
-            .ConfigureAwait(false);
+            .AbandonOn(stop).ConfigureAwait(false);
         _parts.Publisher.ThrowIfClosed();
         Array.ForEach(channels, channel => _node.Conditions.AddResponder(channel.Topic.Id));
 
@@ -128,7 +129,7 @@ internal sealed class RequestService
         var named = Resolve(topic);
         RequestChannels.ThrowIfReserved(named.Name);
         _parts.Publisher.ThrowIfClosed();
-        var opening = JoinAndOpenAsync(named, stop);
+        var opening = JoinAndOpenAsync(named, stop).AbandonOn(stop);
         if (!opening.IsCompleted)
         {
             await WaitForJoinAsync(opening, named.Name, deadline).ConfigureAwait(false);

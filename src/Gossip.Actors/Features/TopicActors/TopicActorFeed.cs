@@ -34,6 +34,9 @@ internal sealed class TopicActorFeed : ReceivePersistentActor
     private readonly Dictionary<LogId, long> _closed = [];
     private readonly List<TaskCompletionSource> _awaiting = [];
 
+    /// <summary>Ends the wait for a store that fails.</summary>
+    private readonly CancellationTokenSource _ending = new();
+
     /// <summary>The requests for a snapshot that wait for the replay; null once it has ended.
     /// </summary>
     private List<TopicActorMessage.SaveNow>? _afterReplay = [];
@@ -91,6 +94,7 @@ internal sealed class TopicActorFeed : ReceivePersistentActor
         Command<TopicActorMessage.Stop>(_ =>
         {
             _isStopping = true;
+            _ending.Cancel();
             Rest();
         });
         Command<TopicActorMessage.Failed>(
@@ -109,6 +113,13 @@ internal sealed class TopicActorFeed : ReceivePersistentActor
         ? new(SnapshotSelectionCriteria.None)
         : Recovery.Default;
 
+    protected override void PostStop()
+    {
+        _ending.Cancel();
+        _ending.Dispose();
+        base.PostStop();
+    }
+
     protected override void OnRecoveryFailure(Exception reason, object? message = null)
     {
         if (reason is RecoveryTimedOutException or TimeoutException or OperationCanceledException
@@ -119,7 +130,10 @@ internal sealed class TopicActorFeed : ReceivePersistentActor
         else
         {
             _persistence.RenewConnections();
-            base.OnRecoveryFailure(reason, message);
+            if (!_node.Outage.TryNote(reason))
+            {
+                base.OnRecoveryFailure(reason, message);
+            }
         }
     }
 
@@ -255,7 +269,10 @@ internal sealed class TopicActorFeed : ReceivePersistentActor
         {
             _isBusy = true;
             _newestAtRead = _source.Newest;
-            ReadAsync(_recovery.Past).PipeTo(Self, failure: TopicActorMessage.Failed.Of);
+            var past = _recovery.Past;
+            _node.StoreWaits
+                .RepeatAsync(() => ReadAsync(past), CancellationToken.None, _ending.Token)
+                .PipeTo(Self, failure: TopicActorMessage.Failed.Of);
         }
     }
 
@@ -567,7 +584,11 @@ internal sealed class TopicActorFeed : ReceivePersistentActor
 
     private void EndFailedSave(Exception cause)
     {
-        _node.Logger.SnapshotFailed(_progress.Registration.Name, cause.Message);
+        if (!_node.Outage.TryNote(cause))
+        {
+            _node.Logger.SnapshotFailed(_progress.Registration.Name, cause.Message);
+        }
+
         _persistence.RenewConnections();
         if (!_isRunning)
         {

@@ -346,7 +346,10 @@ internal sealed class TopicActorSupervisor : UntypedActor, IWithUnboundedStash, 
         }
 
         var wait = _backoff.After(_node.Time.GetElapsedTime(_born));
-        if (wait == RestartBackoff.Min)
+
+        // Without an exception, the feed has reported why its database has failed.
+        var isOutage = _fault is null ? _node.Outage.IsActive : _node.Outage.TryNote(fault);
+        if (wait == RestartBackoff.Min && !isOutage)
         {
             _node.Logger.TopicActorFailed(Registration.Name, fault);
         }

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Threading;
 
 namespace Gossip.Actors.Runtime;
 
@@ -80,7 +81,8 @@ internal sealed class NodeWithdrawals(
     public Task<T> UseAsync<T>(
         TopicName topic, Func<TopicWithdrawals, Task<T>> use, CancellationToken stop,
         bool isComplete = true) =>
-        UseAsync(Find(topics.IdOf(topic)) ?? throw CallErrors.TopicLeft, isComplete, use, stop);
+        UseAsync(Find(topics.IdOf(topic)) ?? throw CallErrors.TopicLeft, isComplete, use, stop)
+            .AbandonOn(stop);
 
     private static NodeProblem ProblemOf(Withdrawal withdrawal)
     {

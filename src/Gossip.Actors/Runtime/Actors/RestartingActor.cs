@@ -127,7 +127,8 @@ internal abstract class RestartingActor(
     private void OnFailed(Exception fault, bool isNews)
     {
         Effects.Reports.CountRestart();
-        if (isNews)
+        var isOutage = Node.Outage.TryNote(fault);
+        if (isNews && !isOutage)
         {
             // A refusal by the store is no bug, so its stack trace is not logged.
             Node.Logger.ActorFailed(
@@ -135,7 +136,11 @@ internal abstract class RestartingActor(
         }
 
         machine.Fault = fault is StoreException ? fault.Message : $"{DisplayName}: {fault.Message}";
-        machine.Started.TrySetException(fault);
+        if (!isOutage || !machine.StartsAfterOutage)
+        {
+            machine.Started.TrySetException(fault);
+        }
+
         Effects.Calls.FailAll(Id, CallErrors.Of(fault));
     }
 

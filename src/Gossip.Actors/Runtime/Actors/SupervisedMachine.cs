@@ -25,6 +25,12 @@ internal sealed class SupervisedMachine(MachineId id)
     /// <summary>Wait before the next generation starts.</summary>
     public TimeSpan Wait { get; set; }
 
+    /// <summary>
+    /// Whether <see cref="Started"/> waits through an outage. Its failure is final, which is right
+    /// only while it also fails the start of the node.
+    /// </summary>
+    public bool StartsAfterOutage { get; set; }
+
     public LoggedFaults LoggedFaults { get; } = new();
 
     public RestartBackoff Backoff { get; } = new();

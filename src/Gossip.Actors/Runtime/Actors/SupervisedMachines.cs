@@ -26,6 +26,10 @@ internal sealed class SupervisedMachines(SignalRouter router)
             .OrderBy(actor => actor.Path, StringComparer.Ordinal),
     ];
 
+    /// <summary>Returns the reason if an outage keeps a state machine from running.</summary>
+    public string? FindOutage() => _machines.Select(each => each.Value).FirstOrDefault(
+        machine => machine.Fault is not null && OutageLog.IsCause(machine.LastFault))?.Fault;
+
     /// <summary>Registers a state machine, whose id must be new.</summary>
     public SupervisedMachine Add(MachineId id)
     {

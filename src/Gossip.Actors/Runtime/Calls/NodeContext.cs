@@ -24,6 +24,11 @@ internal sealed class NodeContext(
 
     public ILogger Logger => logger;
 
+    /// <summary>Stands in for <see cref="Logger"/> when a part fails in an outage.</summary>
+    public OutageLog Outage => StoreWaits.Log;
+
+    public StoreWaits StoreWaits { get; } = new(new(logger, clock.Time), clock.Time, stopping);
+
     /// <summary>Is cancelled when the node stops, after its sessions have ended.</summary>
     public CancellationToken Stopping => stopping;
 }

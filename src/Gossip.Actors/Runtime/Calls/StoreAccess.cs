@@ -7,7 +7,7 @@ namespace Gossip.Actors.Runtime;
 /// Uses the store on behalf of a caller: turns its errors into a <see cref="GossipException"/> with
 /// a code and advice, and refuses calls once the node has begun to stop.
 /// </summary>
-internal sealed class StoreAccess(IEntryStore store)
+internal class StoreAccess(IEntryStore store)
 {
     private readonly Lock _gate = new();
     private Task? _testWrite;
@@ -18,7 +18,11 @@ internal sealed class StoreAccess(IEntryStore store)
 
     public StoreFeatures Features { get; } = StoreFeatures.Of(store);
 
-    public bool IsStopping => _isStopping;
+    public virtual bool IsStopping => _isStopping;
+
+    /// <summary>Returns an access for one reader, whose calls wait through an outage.</summary>
+    public StoreAccess Waiting(StoreWaits waits, CancellationToken stop) =>
+        new WaitingAccess(this, waits, stop);
 
     /// <summary>Refuses all later calls.</summary>
     public void BeginStop() => _isStopping = true;
@@ -33,7 +37,7 @@ internal sealed class StoreAccess(IEntryStore store)
     }
 
     /// <exception cref="GossipException">store-…, stopped.</exception>
-    public async Task<T> AskAsync<T>(Func<IEntryStore, Task<T>> ask)
+    public virtual async Task<T> AskAsync<T>(Func<IEntryStore, Task<T>> ask)
     {
         ThrowIfStopping();
         try
@@ -64,5 +68,14 @@ internal sealed class StoreAccess(IEntryStore store)
                 ? _testWrite
                 : _testWrite = store.TryWriteAsync(CancellationToken.None).ObserveFailure();
         }
+    }
+
+    private sealed class WaitingAccess(StoreAccess plain, StoreWaits waits, CancellationToken stop)
+        : StoreAccess(plain.Store)
+    {
+        public override bool IsStopping => plain.IsStopping;
+
+        public override Task<T> AskAsync<T>(Func<IEntryStore, Task<T>> ask) =>
+            waits.RepeatAsync(() => plain.AskAsync(ask), stop);
     }
 }

@@ -40,6 +40,7 @@ internal sealed class NodeFrame
         HubTopics = new(node, Topics, Facts);
 
         Problems.AddSource(Outputs.ReaderWatch.FindProblems);
+        Problems.AddSource(node.StoreWaits.FindProblems);
         foreach (var reserve in DescriptorReserve.All)
         {
             Problems.AddSource(new DescriptorShortage(reserve, node.Time).FindProblems);
@@ -54,7 +55,9 @@ internal sealed class NodeFrame
         });
         StartJobAt(StartStage.CatchUp, Job.Every(
             NodeProblems.ReadInterval, "problem-log", "The node cannot log its problems",
-            () => Problems.Read()));
+            () => node.Outage.Review(
+                Problems.Read().FirstOrDefault(problem => problem.IsOutage)?.Message
+                    ?? Machines.FindOutage())));
         lifecycle.OnStop(StopStage.Intake, lifecycle.EndIntake);
         lifecycle.OnStop(StopStage.Goodbye, _ => _stopping.CancelAsync());
         lifecycle.OnStop(StopStage.Actors, Outputs.Dismiss);

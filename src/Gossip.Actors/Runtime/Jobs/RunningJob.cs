@@ -162,7 +162,11 @@ internal sealed partial class RunningJob(
     private void ReportFailure(Exception error)
     {
         var problem = job.Package?.Describe(error) ?? Describe(error);
-        if (_problem is null && job.Package?.LogFailure is { } logFailure)
+        if (OutageLog.IsCause(error))
+        {
+            problem = problem with { IsOutage = true };
+        }
+        else if (_problem is null && job.Package?.LogFailure is { } logFailure)
         {
             logFailure(error);
             problem = problem with { StartLevel = LogLevel.None };

@@ -9,6 +9,7 @@ internal sealed class NodeActors
 {
     private readonly ActorParts _parts;
     private readonly SupervisedMachines _machines;
+    private volatile bool _hasStarted;
 
     public NodeActors(
         ActorSystem system, NodeLifecycle lifecycle, SupervisedMachines machines, ActorParts parts)
@@ -30,6 +31,7 @@ internal sealed class NodeActors
             "trust-gates",
             "The node cannot manage the invitations of trust-gated topics",
             parts.Trust.KeepGatesAsync));
+        lifecycle.OnStart(StartStage.CatchUp, () => { _hasStarted = true; });
         lifecycle.OnStop(StopStage.Goodbye, EndSessionsAsync);
         lifecycle.OnStop(
             StopStage.Actors,
@@ -77,6 +79,7 @@ internal sealed class NodeActors
     private async Task StartAsync(MachineId id)
     {
         var machine = _machines.Add(id);
+        machine.StartsAfterOutage = _hasStarted;
 
         // An actor that is stopped while it starts never reports a result.
         using var stopping = _parts.Node.Stopping.Register(

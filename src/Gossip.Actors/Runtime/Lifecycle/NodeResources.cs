@@ -296,7 +296,7 @@ internal sealed class NodeResources : IAsyncDisposable
                         () => PostgresStore.OpenAsync(
                             database, directory, hasRunBefore, time, parts.StartLogger,
                             parts.Copies, stop),
-                        parts.DatabaseWait, parts.StartLogger, stop)
+                        store => store.DisposeAsync(), parts.DatabaseWait, parts.StartLogger, stop)
                     .ConfigureAwait(false)
                 : throw new GossipException(
                     "directory-unusable",

@@ -19,9 +19,16 @@ internal static class SeatSetup
         ThrowIfStoreExists(options, parts);
         var user = UserOf(options, parts);
         SharedDatabase? database = null;
-        return PostgresStart.RetryAsync(TryOpenAsync, parts.DatabaseWait, parts.StartLogger, stop);
+        return PostgresStart.RetryAsync(
+            TryOpenAsync, CloseAsync, parts.DatabaseWait, parts.StartLogger, stop);
 
-        async Task<(SeatLease, SqlStore)> TryOpenAsync()
+        static async ValueTask CloseAsync((SeatLease Lease, SqlStore Store) opened)
+        {
+            await opened.Store.DisposeAsync().ConfigureAwait(false);
+            await opened.Lease.DisposeAsync().ConfigureAwait(false);
+        }
+
+        async Task<(SeatLease Lease, SqlStore Store)> TryOpenAsync()
         {
             var registry = parts.CreateSeatRegistry?.Invoke(user) ?? new PostgresSeatRegistry(
                 database ??= Describe(options, parts, user), user, LatestHolds.OptionsPrefix, time,
@@ -55,7 +62,7 @@ internal static class SeatSetup
 
         var user = UserOf(options, parts);
         var (_, list) = await PostgresStart
-            .RetryAsync(PeekAsync, parts.DatabaseWait, parts.StartLogger, stop)
+            .RetryAsync(PeekAsync, _ => default, parts.DatabaseWait, parts.StartLogger, stop)
             .ConfigureAwait(false);
         return (!list.Seats.IsEmpty, list.Seats.Any(seat => seat.Application == user.Application));
 

@@ -16,7 +16,7 @@ internal sealed class NodeProblems(
     public static readonly TimeSpan ReadInterval = TimeSpan.FromSeconds(2);
 
     private readonly Lock _gate = new();
-    private readonly ProblemLog _log = new(node.Logger, isNodeStopping, makeReadable);
+    private readonly ProblemLog _log = new(node.Logger, node.Outage, isNodeStopping, makeReadable);
     private ImmutableArray<Source> _sources = [];
 
     /// <summary>Adds a function that returns its current problems quickly, from memory.</summary>
@@ -90,7 +90,7 @@ internal sealed class NodeProblems(
         {
             var known = before.GetValueOrDefault(Key.Of(problem));
             current[Key.Of(problem)] = problem with { Since = known?.Since ?? now, Error = null };
-            if (known is null)
+            if (known is null || (known.IsOutage && !problem.IsOutage))
             {
                 started.Add(problem);
             }

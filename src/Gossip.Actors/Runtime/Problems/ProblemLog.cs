@@ -4,11 +4,16 @@ namespace Gossip.Actors.Runtime;
 
 /// <summary>Logs the start and the end of problems.</summary>
 internal sealed partial class ProblemLog(
-    ILogger logger, Func<bool> isNodeStopping, Func<string, string> makeReadable)
+    ILogger logger, OutageLog outage, Func<bool> isNodeStopping, Func<string, string> makeReadable)
 {
-    public void ReportStarted(IEnumerable<NodeProblem> problems)
+    public void ReportStarted(List<NodeProblem> problems)
     {
-        var logged = problems.Where(problem => problem.StartLevel != LogLevel.None);
+        if (problems.Find(problem => problem.IsOutage) is { } failure)
+        {
+            outage.Note(makeReadable($"{failure} [{failure.Code}]"));
+        }
+
+        var logged = problems.Where(p => p is { StartLevel: not LogLevel.None, IsOutage: false });
         foreach (var (first, text) in ProblemText.Summarize(logged))
         {
             var line = makeReadable(text);
@@ -40,7 +45,8 @@ internal sealed partial class ProblemLog(
         }
 
         var lines = ProblemText.Summarize(
-            ended.Select(problem => DescribeEnd(problem, outcome)), outcomeOfMany);
+            ended.Where(problem => !problem.IsOutage).Select(one => DescribeEnd(one, outcome)),
+            outcomeOfMany);
         foreach (var (first, text) in lines)
         {
             var line = makeReadable(text);

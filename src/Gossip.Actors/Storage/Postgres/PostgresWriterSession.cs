@@ -171,6 +171,9 @@ internal sealed class PostgresWriterSession(PostgresDatabase database) : Postgre
             StoreFault.Io,
             $"'{Database.Name}' has changed unexpectedly. It lost commits, as in a failover or a "
             + "restore, or another node used it. Restart the node, and it fetches the entries from "
-            + "its peers.");
+            + "its peers.")
+        {
+            IsPermanent = true,
+        };
     }
 }

@@ -68,7 +68,10 @@ internal class SharedDatabase(PostgresConnections connections, long instance)
             StoreFault.Locked,
             $"This instance has lost its seat in the database '{Name}'. Another instance has "
             + "taken it, or the database was restored. Restart the instance.",
-            inner: e),
+            inner: e)
+        {
+            IsPermanent = true,
+        },
         PostgresException { SqlState: SeatSchema.SessionChanged } => PoolerRefusal(e),
         PostgresException { SqlState: PostgresErrorCodes.LockNotAvailable } =>
             Reword(e, "has a lock on a seat that was not released in time"),

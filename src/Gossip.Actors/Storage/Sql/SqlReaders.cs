@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Gossip.Actors.Diagnostics;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Threading;
 
 namespace Gossip.Actors.Storage;
 
@@ -46,7 +47,11 @@ internal sealed class SqlReaders(
         ReadAsync(read, needsMerge: false, stop);
 
     /// <summary>Reads on another thread than the caller's, since the disk may block it.</summary>
-    public async Task<T> ReadAsync<T>(
+    public Task<T> ReadAsync<T>(
+        Func<SqlSession, T> read, bool needsMerge, CancellationToken stop) =>
+        ReadToEndAsync(read, needsMerge, stop).AbandonOn(stop);
+
+    private async Task<T> ReadToEndAsync<T>(
         Func<SqlSession, T> read, bool needsMerge, CancellationToken stop)
     {
         T result = default!;

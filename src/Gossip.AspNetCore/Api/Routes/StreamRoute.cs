@@ -50,12 +50,15 @@ internal sealed class StreamRoute(GossipNode node, ServerSentEventWriter pump, T
             : query.UsesCursors ? StartAt.After(lastId)
             : lastId == "now" ? StartAt.Now
             : StartQuery.After(RequestParameters.After(lastId)!.Value);
-        var found = await node.Incoming.FindStartAsync(topic, start, stop);
+
+        // A browser would not connect again after an error, so the opening waits too.
+        var incoming = node.Incoming.Waiting(stop);
+        var found = await incoming.FindStartAsync(topic, start, stop);
         using var progress = new ReaderProgress(ReaderKind.HttpStream, ClientOf(context));
-        var session = await node.Incoming.OpenAsync(topic, found, policy, progress, stop);
+        var session = await incoming.OpenAsync(topic, found, policy, progress, stop);
 
         // Fails early: once a stream has begun, no HTTP status can report a refusal.
-        await node.CheckAsync(topic, found.Offset.Position, stop);
+        await incoming.ReaderOf(topic).CheckAsync(topic, found.Offset.Position, stop);
 
         // A client sends Last-Event-ID only once it has got an id. Without this one, a stream from
         // "now" that breaks before its first payload would resume at a later "now".
@@ -105,7 +108,8 @@ internal sealed class StreamRoute(GossipNode node, ServerSentEventWriter pump, T
         var after = asked == "now"
             ? ReadPosition.AfterEntry(node.NewestOf(topic))
             : RequestParameters.After(asked);
-        await node.CheckAsync(topic, after?.After ?? 0, context.RequestAborted);
+        await node.Incoming.Waiting(context.RequestAborted).ReaderOf(topic)
+            .CheckAsync(topic, after?.After ?? 0, context.RequestAborted);
         ApiCaller.CheckConsumer(context);
         RequestOrigin.RefuseEmbedded(context.Request);
         var reader = (string?)context.Request.Query["reader"] ?? ClientOf(context);

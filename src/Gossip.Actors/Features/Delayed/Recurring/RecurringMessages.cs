@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Threading;
 using Microsoft.Extensions.Logging;
 
 namespace Gossip.Actors.Delayed;
@@ -43,7 +44,7 @@ internal sealed partial class RecurringMessages(ScheduleParts parts, ScheduleTop
         _node.Options.RequireStore("A recurring message of the topic", declared.Topic);
         var topic = await _node.UseAsync(declared.Topic, stop).ConfigureAwait(false);
         var runner = new RecurrenceRunner(parts, declared, topic);
-        await schedules.OpenAsync(_node.GetTopic(topic)).ConfigureAwait(false);
+        await schedules.OpenAsync(_node.GetTopic(topic)).AbandonOn(stop).ConfigureAwait(false);
         if (!parts.Facts.DeclaredRecurrences.TryAdd((topic, declared.Name), true))
         {
             throw Recurrence.Refuse(

@@ -13,12 +13,27 @@ internal sealed class IncomingPipeline(
     NodeContext node, StoreAccess storage, CarriedTopics topics, DeliveryWatermarks watermarks,
     NodeFacts facts, MessageIdIndex ids, ReaderWatch watch, Func<TopicRef, ICursorCatchUp> catchUp)
 {
-    public ExpiryCheck Expiry { get; } = new(node.Clock, storage);
+    public ExpiryCheck Expiry { get; private init; } = new(node.Clock, storage);
 
     /// <summary>Gets what a cursor covers when a reader of a durable topic resumes.</summary>
     public Action<TopicRef, MessageFrontier>? OnResumed { get; init; }
 
-    public PatternReview Patterns { get; } = new(node.Logger);
+    public PatternReview Patterns { get; private init; } = new(node.Logger);
+
+    /// <summary>
+    /// Returns the pipeline for one subscription or stream. Each of its steps repeats a read that
+    /// fails in an outage of the store, so the reader keeps its place and sees no error.
+    /// </summary>
+    public IncomingPipeline Waiting(CancellationToken stop)
+    {
+        var waiting = storage.Waiting(node.StoreWaits, stop);
+        return new(node, waiting, topics, watermarks, facts, ids.With(waiting), watch, catchUp)
+        {
+            Expiry = new(node.Clock, waiting, Expiry),
+            OnResumed = OnResumed,
+            Patterns = Patterns,
+        };
+    }
 
     /// <summary>The last position of a topic that can be read.</summary>
     public long NewestOf(TopicName topic) => watermarks.Of(topics.IdOf(topic));

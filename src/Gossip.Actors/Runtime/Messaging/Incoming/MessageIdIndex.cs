@@ -14,6 +14,8 @@ internal sealed class MessageIdIndex(
     /// <summary>Null for a custom store, in which no id is found.</summary>
     public IMessageIdStore? Store { get; } = storage.Features.MessageIds;
 
+    public MessageIdIndex With(StoreAccess other) => new(node, other, watermarks, facts, topics);
+
     /// <summary>Returns a finder for one reader.</summary>
     public CopyFinder CopiesIn(TopicId topic) => new(this, storage, watermarks, topic);
 

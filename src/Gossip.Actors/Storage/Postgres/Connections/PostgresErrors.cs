@@ -30,6 +30,7 @@ internal sealed record PostgresError(PostgresReaction Reaction, StoreFault Fault
         inner: cause)
     {
         IsTransient = Reaction != PostgresReaction.Refuse && Fault != StoreFault.Locked,
+        IsPermanent = Reaction == PostgresReaction.Refuse,
     };
 }
 

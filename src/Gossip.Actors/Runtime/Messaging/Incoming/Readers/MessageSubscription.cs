@@ -31,7 +31,7 @@ internal sealed class MessageSubscription<T> : IAsyncDisposable
         SubscribeOptions options, Join join, ReaderProgress progress, CancellationToken stop)
     {
         _node = node;
-        _incoming = incoming;
+        _incoming = incoming.Waiting(stop);
         _topic = topic;
         _options = options;
         _join = join;

@@ -1,12 +1,14 @@
 using Gossip.Actors.Protocol;
-using Gossip.Actors.Storage;
 using Gossip.Actors.Threading;
 
 namespace Gossip.Actors.Runtime;
 
 /// <summary>Recognizes expired messages by the node's clock, and counts them. Thread-safe.
 /// </summary>
-internal sealed class ExpiryCheck(NodeClock clock, StoreAccess storage)
+/// <param name="clock">The node's clock.</param>
+/// <param name="storage">The store.</param>
+/// <param name="counter">Another check that counts for this one.</param>
+internal sealed class ExpiryCheck(NodeClock clock, StoreAccess storage, ExpiryCheck? counter = null)
 {
     private static readonly TimeSpan WitnessCheckInterval = TimeSpan.FromMilliseconds(100);
 
@@ -48,7 +50,7 @@ internal sealed class ExpiryCheck(NodeClock clock, StoreAccess storage)
             return false;
         }
 
-        Interlocked.Increment(ref _passed);
+        Interlocked.Increment(ref (counter ?? this)._passed);
         return true;
     }
 
@@ -59,15 +61,9 @@ internal sealed class ExpiryCheck(NodeClock clock, StoreAccess storage)
             await Task.Delay(WitnessCheckInterval, clock.Time, stop).ConfigureAwait(false);
         }
 
-        try
-        {
-            return await UndatedExpiry
-                .FindPostponementAsync(storage.Store, entry, clock.Now.UnixMilliseconds, stop)
-                .ConfigureAwait(false);
-        }
-        catch (StoreException e)
-        {
-            throw CallErrors.Of(e);
-        }
+        return await storage.AskAsync(async store => await UndatedExpiry
+                .FindPostponementAsync(store, entry, clock.Now.UnixMilliseconds, stop)
+                .ConfigureAwait(false))
+            .ConfigureAwait(false);
     }
 }
