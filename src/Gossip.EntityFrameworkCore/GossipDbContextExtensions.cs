@@ -109,12 +109,12 @@ public static class GossipDbContextExtensions
         ArgumentNullException.ThrowIfNull(message);
         ArgumentException.ThrowIfNullOrEmpty(message.IdempotencyKey);
         ArgumentNullException.ThrowIfNull(handle);
-        var inbox = new InboxTransaction(db, consumer, InboxKeys.Of(message));
+        var inbox = new InboxTransaction(db, consumer, [InboxKeys.Of(message)]);
         return db.ChangeTracker.HasChanges()
             ? throw new InvalidOperationException(
                 "The context has unsaved changes, which a repeated message would make again. Make "
                 + "them in the function that you pass to HandleOnceAsync.")
-            : inbox.RunAsync(handle, cancellationToken);
+            : inbox.RunAsync(_ => handle(), cancellationToken);
     }
 
     /// <inheritdoc

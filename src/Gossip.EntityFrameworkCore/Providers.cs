@@ -69,6 +69,13 @@ internal static class Providers
     public static bool HasListParameters(DbContext db) =>
         db.Database.ProviderName is Postgres or SqlServer or Sqlite;
 
+    /// <summary>
+    /// The most rows in one INSERT. SQLite finds each parameter by a linear search, SQL Server
+    /// takes 2,100 of them, and an unknown database may lack the syntax for several rows.
+    /// </summary>
+    public static int RowsInInsert(DbContext db) => HasListParameters(db)
+        || db.Database.ProviderName?.Contains("MySql", StringComparison.Ordinal) == true ? 125 : 1;
+
     /// <summary>Whether the relay and the application compete for one write lock.</summary>
     public static bool HasOneWriter(DbContext db) => db.Database.ProviderName == Sqlite;
 

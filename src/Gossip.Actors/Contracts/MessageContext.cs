@@ -1,10 +1,22 @@
 namespace Gossip.Actors;
 
-/// <summary>A message or a request, as an <see cref="IMessageMiddleware"/> sees it.</summary>
+/// <summary>
+/// A message, a batch or a request, as an <see cref="IMessageMiddleware"/> sees it.
+/// </summary>
 public sealed class MessageContext
 {
     /// <summary>The message, with its value, topic, type, headers and attempt.</summary>
-    public required Message<object> Message { get; init; }
+    /// <exception cref="InvalidOperationException">
+    /// This is a batch of several messages. The worker then passes them on one at a time.
+    /// </exception>
+    public Message<object> Message
+    {
+        get => Messages is [var only] ? only : throw RefuseBatch();
+        init => Messages = [value];
+    }
+
+    /// <summary>The messages of a batch, or else the one message.</summary>
+    public IReadOnlyList<Message<object>> Messages { get; init; } = [];
 
     /// <summary>The class of the handler or the responder.</summary>
     public required Type HandlerType { get; init; }
@@ -23,4 +35,21 @@ public sealed class MessageContext
     /// set it if it returns without the responder's reply.
     /// </summary>
     public object? Reply { get; set; }
+
+    /// <summary>What the last run of the inner middleware or of the handler has thrown.</summary>
+    internal Exception? Failure { get; set; }
+
+    /// <summary>Is kept because middleware may catch it, and continue with a default.</summary>
+    internal OneMessageException? Refusal { get; private set; }
+
+    /// <summary>The indexes of the messages that the handler gets; null for all.</summary>
+    internal IReadOnlyList<int>? Selected { get; set; }
+
+    /// <summary>
+    /// Middleware that needs the message only to report a failure is no reason to give up batches.
+    /// It will get the message at fault alone.
+    /// </summary>
+    private InvalidOperationException RefuseBatch() => Failure is null
+        ? Refusal ??= new()
+        : new InvalidOperationException(OneMessageException.Text, Failure);
 }

@@ -80,7 +80,7 @@ public static class ConsumerGroupHosting
         }
 
         Task HandleAsync(Message<TMessage> message, CancellationToken token) => handlers.RunAsync(
-            message,
+            [message.AsObject()],
             group,
             (handler, context) => handler.HandleAsync(message, context.CancellationToken),
             token);

@@ -57,7 +57,7 @@ public static class ResponderHosting
 
         async Task<TReply> RespondAsync(Message<TRequest> request, CancellationToken token)
         {
-            var reply = await responders.RunAsync(request, null, AskAsync, token)
+            var reply = await responders.RunAsync([request.AsObject()], null, AskAsync, token)
                 .ConfigureAwait(false);
             return reply is TReply valid ? valid : throw new InvalidOperationException(
                 $"{typeof(TResponder).Name} or its middleware has returned without a reply of the "

@@ -1,11 +1,13 @@
+using System.Runtime.ExceptionServices;
 using Gossip.Actors.Packages;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Gossip.Actors.Hosting;
 
 /// <summary>
-/// Runs an application's handler inside its middleware, in a service scope for each message. Each
-/// part is created only when the message reaches it, so middleware can prepare its services.
+/// Runs an application's handler inside its middleware, in a service scope for each message or
+/// batch. Each part is created only when the message reaches it, so middleware can prepare its
+/// services.
 /// </summary>
 internal sealed class ScopedHandler<THandler>
     where THandler : class
@@ -45,18 +47,16 @@ internal sealed class ScopedHandler<THandler>
     }
 
     /// <summary>Returns the context's reply. The group is null for a request.</summary>
-    public async Task<object?> RunAsync<T>(
-        Message<T> message, string? group, Func<THandler, MessageContext, Task> handle,
-        CancellationToken stop)
-        where T : notnull
+    public async Task<object?> RunAsync(
+        IReadOnlyList<Message<object>> messages, string? group,
+        Func<THandler, MessageContext, Task> handle, CancellationToken stop)
     {
-        var hasFailed = false;
         var scope = _scopes.CreateAsyncScope();
         await using (scope.ConfigureAwait(false))
         {
             var context = new MessageContext
             {
-                Message = message.AsObject(),
+                Messages = messages,
                 HandlerType = typeof(THandler),
                 Services = scope.ServiceProvider,
                 Group = group,
@@ -64,32 +64,39 @@ internal sealed class ScopedHandler<THandler>
             };
             var run = _review?.RunAsync(context.Services, () => RunAllAsync(context));
             await (run ?? RunFromAsync(0, context)).ConfigureAwait(false);
+            if (messages.Count > 1 && (context.Refusal ?? context.Failure) is { } caught)
+            {
+                // Middleware that gives up on a failed message must not drop the others with it.
+                ExceptionDispatchInfo.Throw(caught);
+            }
+
             return context.Reply;
         }
 
         async Task<bool> RunAllAsync(MessageContext context)
         {
             await RunFromAsync(0, context).ConfigureAwait(false);
-            return !hasFailed;
+            return context.Failure is null;
         }
 
         async Task RunInnerAsync(int step, MessageContext context)
         {
             try
             {
-                hasFailed = false;
+                context.Failure = null;
                 await RunFromAsync(step, context).ConfigureAwait(false);
             }
-            catch
+            catch (Exception e)
             {
-                hasFailed = true;
+                context.Failure = e;
                 throw;
             }
         }
 
         Task RunFromAsync(int step, MessageContext context)
         {
-            return step == _middleware.Length
+            return context.Refusal is { } refusal ? Task.FromException(refusal)
+                : step == _middleware.Length
                 ? _handler.UseAsync(context.Services, handler => handle(handler, context))
                 : _middleware[step].UseAsync(
                     context.Services, middleware => middleware.InvokeAsync(context, NextAsync));

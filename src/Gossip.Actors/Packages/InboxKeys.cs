@@ -1,6 +1,6 @@
 namespace Gossip.Actors.Packages;
 
-/// <summary>Lets the inbox share its records with workers of release 0.6.0.</summary>
+/// <summary>Lets the inbox recognize repeats, and keep them from a handler.</summary>
 internal static class InboxKeys
 {
     /// <summary>
@@ -11,4 +11,8 @@ internal static class InboxKeys
         where T : notnull => message.KeyOfContent is { } former
         ? [message.IdempotencyKey, former]
         : [message.IdempotencyKey];
+
+    /// <summary>Gives the handler of a batch only the messages with these indexes.</summary>
+    public static void Select(MessageContext context, IReadOnlyList<int> indexes) =>
+        context.Selected = indexes;
 }

@@ -46,8 +46,9 @@ internal sealed class InboxMiddleware<TContext> : IInnermostMiddleware
             {
                 await RespondAsync(() => next(context), stop).ConfigureAwait(false);
             }
-            else if (!await new InboxTransaction(_db, group, InboxKeys.Of(context.Message))
-                .RunAsync(() => next(context), stop).ConfigureAwait(false) && before.HasChanges)
+            else if (!await new InboxTransaction(
+                    _db, group, [.. context.Messages.Select(InboxKeys.Of)])
+                .RunAsync(HandleAsync, stop).ConfigureAwait(false) && before.HasChanges)
             {
                 // The run that has recorded the message has saved the changes of outer middleware.
                 _db.ChangeTracker.Clear();
@@ -58,6 +59,20 @@ internal sealed class InboxMiddleware<TContext> : IInnermostMiddleware
             // Outer middleware may try again or save, and must find only its own changes.
             before.Restore();
             throw;
+        }
+
+        Task HandleAsync(List<int> fresh)
+        {
+            // Nothing tells which of these changes belong to the repeats, so the batch is split.
+            if (fresh.Count < context.Messages.Count && before.HasChanges)
+            {
+                throw new InvalidOperationException(
+                    "Middleware has changed the context for a batch of which some messages are "
+                    + "repeats. The messages are passed again in smaller batches.");
+            }
+
+            InboxKeys.Select(context, fresh);
+            return next(context);
         }
     }
 

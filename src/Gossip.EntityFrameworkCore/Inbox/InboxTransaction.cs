@@ -3,8 +3,11 @@ using Microsoft.EntityFrameworkCore;
 
 namespace Gossip.EntityFrameworkCore;
 
-/// <summary>Commits the record of a message together with the changes of its handler.</summary>
-internal sealed class InboxTransaction(DbContext db, string consumer, string[] keys)
+/// <summary>Commits the records of messages together with the changes of their handler.</summary>
+/// <param name="db">The context.</param>
+/// <param name="consumer">The name under which the messages are recorded.</param>
+/// <param name="messages">The keys of each message.</param>
+internal sealed class InboxTransaction(DbContext db, string consumer, string[][] messages)
 {
     // A nested call would take the outer call's record for a repeat, and skip the work.
     private readonly DbOutbox _outbox = db.Database.CurrentTransaction is null
@@ -15,22 +18,28 @@ internal sealed class InboxTransaction(DbContext db, string consumer, string[] k
 
     private bool _hasInserted;
 
-    /// <summary>Returns false for a repeat. The context's unsaved changes join the transaction.
+    /// <summary>
+    /// Returns false if all messages are repeats. The context's unsaved changes join the
+    /// transaction. It fails if another worker has meanwhile recorded only some of the messages.
     /// </summary>
-    public Task<bool> RunAsync(Func<Task> handle, CancellationToken stop) =>
+    /// <param name="handle">Gets the indexes of the messages that are not repeats.</param>
+    /// <param name="stop">Cancels the transaction.</param>
+    public Task<bool> RunAsync(Func<List<int>, Task> handle, CancellationToken stop) =>
         new SingleAttempt(db).ExecuteAsync(() => HandleUnlessRecordedAsync(handle, stop));
 
-    private async Task<bool> HandleUnlessRecordedAsync(Func<Task> handle, CancellationToken stop)
+    private async Task<bool> HandleUnlessRecordedAsync(
+        Func<List<int>, Task> handle, CancellationToken stop)
     {
         // The insert would also find the record, but EF Core logs its failure as an error.
-        if (await IsRecordedAsync(stop).ConfigureAwait(false))
+        var fresh = await FindNewAsync(stop).ConfigureAwait(false);
+        if (fresh is [])
         {
             return false;
         }
 
         try
         {
-            await CommitAsync(handle, stop).ConfigureAwait(false);
+            await CommitAsync(fresh, () => handle(fresh), stop).ConfigureAwait(false);
             return true;
         }
         catch (Exception e)
@@ -40,7 +49,7 @@ internal sealed class InboxTransaction(DbContext db, string consumer, string[] k
 
             // Each provider reports a duplicate key differently, so this looks for the other row.
             if (e is DbException or DbUpdateException && !_hasInserted
-                && await IsRecordedAsync(stop).ConfigureAwait(false))
+                && await FindNewAsync(stop).ConfigureAwait(false) is [])
             {
                 return false;
             }
@@ -49,25 +58,26 @@ internal sealed class InboxTransaction(DbContext db, string consumer, string[] k
         }
     }
 
-    private async Task CommitAsync(Func<Task> handle, CancellationToken stop)
+    private async Task CommitAsync(List<int> fresh, Func<Task> handle, CancellationToken stop)
     {
         var handledAt = await ChooseTimeAsync(stop).ConfigureAwait(false);
         using var published = InboxPublishes.Begin(db, _outbox, hasTransaction: true);
         var transaction = await db.Database.BeginTransactionAsync(stop).ConfigureAwait(false);
         await using (transaction.ConfigureAwait(false))
         {
-            // The record comes first, so that a second worker waits here for the outcome.
-            var records = Array.ConvertAll(keys, key => new InboxRecord
-            {
-                Consumer = consumer,
-                IdempotencyKey = key,
-                HandledAt = handledAt,
-            });
-            foreach (var record in records)
-            {
-                await db.InsertAsync(record, stop).ConfigureAwait(false);
-            }
-
+            // The records come first, so that a second worker waits here for the outcome. They are
+            // sorted, so that two workers with overlapping batches never wait for each other.
+            InboxRecord[] records =
+            [
+                .. fresh.SelectMany(index => messages[index]).Order(StringComparer.Ordinal)
+                    .Select(key => new InboxRecord
+                    {
+                        Consumer = consumer,
+                        IdempotencyKey = key,
+                        HandledAt = handledAt,
+                    }),
+            ];
+            await db.InsertAllAsync(records, stop).ConfigureAwait(false);
             _hasInserted = true;
 
             await handle().ConfigureAwait(false);
@@ -111,8 +121,8 @@ internal sealed class InboxTransaction(DbContext db, string consumer, string[] k
             + "the statement that may fail and roll back to it.";
         try
         {
-            var found = await FindAsync(record.IdempotencyKey, stop).ConfigureAwait(false);
-            if (found?.HandledAt != record.HandledAt)
+            var found = await FindAsync([record.IdempotencyKey], stop).ConfigureAwait(false);
+            if (found.FirstOrDefault()?.HandledAt != record.HandledAt)
             {
                 throw new InvalidOperationException(Ended);
             }
@@ -123,24 +133,31 @@ internal sealed class InboxTransaction(DbContext db, string consumer, string[] k
         }
     }
 
-    private async Task<bool> IsRecordedAsync(CancellationToken stop)
+    /// <summary>Of several copies in one batch, only the first is new.</summary>
+    private async Task<List<int>> FindNewAsync(CancellationToken stop)
     {
         // In an outage, each attempt fails here. The group reports that, and tries again.
         QuietLogs.Begin();
-        InboxRecord? record = null;
-        foreach (var key in keys)
+        var found =
+            await FindAsync([.. messages.SelectMany(keys => keys)], stop).ConfigureAwait(false);
+        if (found.Find(record => record.Consumer != consumer) is { } other)
         {
-            record ??= await FindAsync(key, stop).ConfigureAwait(false);
+            throw new InvalidOperationException(
+                $"The database does not tell the consumer '{consumer}' from '{other.Consumer}'. "
+                + "Give them names that differ by more than case and accents.");
         }
 
-        return record is null || record.Consumer == consumer
-            ? record is not null
-            : throw new InvalidOperationException(
-                $"The database does not tell the consumer '{consumer}' from '{record.Consumer}'. "
-                + "Give them names that differ by more than case and accents.");
+        // The database may also have matched a key that is spelled differently.
+        if (messages.Length == 1)
+        {
+            return found is [] ? [0] : [];
+        }
+
+        var seen = found.Select(record => record.IdempotencyKey).ToHashSet();
+        return [.. Enumerable.Range(0, messages.Length).Where(i => messages[i].All(seen.Add))];
     }
 
-    private Task<InboxRecord?> FindAsync(string key, CancellationToken stop) => db
-        .Rows<InboxRecord>()
-        .FirstOrDefaultAsync(row => row.Consumer == consumer && row.IdempotencyKey == key, stop);
+    private Task<List<InboxRecord>> FindAsync(List<string> keys, CancellationToken stop) => db
+        .Rows<InboxRecord>().Where(row => row.Consumer == consumer).WithKeys(db, keys)
+        .ToListAsync(stop);
 }

@@ -43,33 +43,61 @@ internal static class TableAccess
     public static Task<int> DeleteOtherTopicsAsync<T>(this DbContext db, string topic) =>
         DeleteAsync<T>(db, nameof(OutboxTopic.Topic), "<> {0}", [topic], default);
 
+    public static IQueryable<InboxRecord> WithKeys(
+        this IQueryable<InboxRecord> rows, DbContext db, List<string> keys) => keys is [var key]
+        ? rows.Where(row => row.IdempotencyKey == key)
+        : Providers.HasListParameters(db)
+            ? rows.Where(row => EF.Parameter(keys).Contains(row.IdempotencyKey))
+            : rows.Where(row => keys.Contains(row.IdempotencyKey));
+
     /// <exception cref="DbException">The key exists, or the database has failed.</exception>
-    public static async Task InsertAsync<T>(this DbContext db, T row, CancellationToken stop)
+    public static Task InsertAsync<T>(this DbContext db, T row, CancellationToken stop)
+        where T : class => db.InsertAllAsync([row], stop);
+
+    /// <summary>Inserts rows in their order, with few statements.</summary>
+    /// <exception cref="DbException">A key exists, or the database has failed.</exception>
+    public static async Task InsertAllAsync<T>(this DbContext db, T[] rows, CancellationToken stop)
         where T : class
     {
         if (!db.Database.IsRelational())
         {
             // The in-memory provider of unit tests has no other way.
-            var entry = db.Add(row);
+            var entries = Array.ConvertAll(rows, db.Add);
             await db.SaveChangesAsync(stop).ConfigureAwait(false);
-            entry.State = EntityState.Detached;
+            Array.ForEach(entries, entry => entry.State = EntityState.Detached);
             return;
         }
 
         var table = db.Model.FindEntityType(typeof(T))!;
         var columns = table.GetProperties().Where(NeedsValue).ToList();
         var sql = db.GetService<ISqlGenerationHelper>();
-        using var command = db.Database.GetDbConnection().CreateCommand();
-        var parameters = columns.Select((column, index) => column.GetRelationalTypeMapping()
-            .CreateParameter(
-                command, sql.GenerateParameterName($"p{index}"), ValueOf(db, column, row),
-                column.IsNullable));
-        var statement =
+        var head =
             $"INSERT INTO {sql.DelimitIdentifier(table.GetTableName()!, table.GetSchema())} ("
             + string.Join(", ", columns.Select(c => sql.DelimitIdentifier(c.GetColumnName())))
-            + $") VALUES ({string.Join(", ", columns.Select((_, index) => $"{{{index}}}"))})";
-        await db.Database.ExecuteSqlRawAsync(statement, [.. parameters], stop)
-            .ConfigureAwait(false);
+            + ") VALUES ";
+        using var command = db.Database.GetDbConnection().CreateCommand();
+        foreach (var chunk in rows.Chunk(Providers.RowsInInsert(db)))
+        {
+            // The rows share the parameters for their equal values.
+            Dictionary<(IProperty, object?), string> places = [];
+            List<object> parameters = [];
+            var statement = head + string.Join(", ", chunk.Select(row =>
+                $"({string.Join(", ", columns.Select(c => PlaceOf(c, ValueOf(db, c, row))))})"));
+            await db.Database.ExecuteSqlRawAsync(statement, parameters, stop)
+                .ConfigureAwait(false);
+
+            string PlaceOf(IProperty column, object? value)
+            {
+                if (places.TryAdd((column, value), $"{{{parameters.Count}}}"))
+                {
+                    var name = sql.GenerateParameterName($"p{parameters.Count}");
+                    parameters.Add(column.GetRelationalTypeMapping()
+                        .CreateParameter(command, name, value, column.IsNullable));
+                }
+
+                return places[(column, value)];
+            }
+        }
     }
 
     private static Task<int> DeleteAsync<T>(
