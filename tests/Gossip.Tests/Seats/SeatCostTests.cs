@@ -1,5 +1,6 @@
 using Gossip.Actors;
 using Gossip.Actors.Protocol;
+using Gossip.Tests.Groups;
 using Gossip.Tests.Nodes;
 using Gossip.Tests.Storage;
 using Microsoft.Extensions.Logging;
@@ -135,6 +136,33 @@ public sealed class SeatCostTests(PostgresServer server) : IClassFixture<Postgre
         node = await shop.StartAsync(options => options with { Retention = kept });
         Assert.Equal(1, SeatOf(node));
         Assert.Empty(await node.GrowthWarningsAsync(default));
+    }
+
+    [PostgresTheory]
+    [Row("G55")]
+    [InlineData(1)]
+    [InlineData(1000)]
+    public async Task A_dead_letter_costs_the_same_however_many_are_retried(int perEntry)
+    {
+        await using var shop = await CreateCountedAsync();
+        var node = await shop.StartAsync();
+
+        var (few, many) = (await CountAsync(100), await CountAsync(1000));
+
+        // The indexes get one level deeper.
+        Assert.InRange(many, 1, few * 1.5);
+
+        async Task<double> CountAsync(int letters)
+        {
+            await DeadLetterCostTests.MakeAsync(node, $"t{letters}", letters, perEntry);
+            await shop.QueryAsync(Reset);
+            var retry = await node.Groups.RetryDeadLettersAsync($"t{letters}", "invoicing");
+            Assert.Equal(letters, retry.SentBack);
+            var blocks = await shop.QueryAsync(
+                "SELECT sum(shared_blks_hit + shared_blks_read)::bigint FROM pg_stat_statements "
+                + "WHERE query ~ '^SELECT.*(_entries|_message_ids)'");
+            return (long)blocks! / (double)letters;
+        }
     }
 
     /// <summary>The server loads <c>pg_stat_statements</c> only at its start.</summary>

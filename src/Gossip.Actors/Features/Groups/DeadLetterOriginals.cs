@@ -14,6 +14,9 @@ internal sealed class DeadLetterOriginals(
 {
     private const int ErasuresPerRead = 1024;
 
+    /// <summary>Each entry is read once, however many of its messages have failed.</summary>
+    private readonly Dictionary<EntryId, Original> _originals = [];
+
     private HashSet<EntryId>? _erased;
     private long _removals;
 
@@ -25,20 +28,17 @@ internal sealed class DeadLetterOriginals(
     public async Task<List<MessageRange>?> FindAsync(FailedMessage failed, CancellationToken stop)
     {
         var id = failed.Id;
-        if (await EntryOfAsync(id, stop).ConfigureAwait(false) is not { } entry
-            || !HasMessage(entry, id)
+        if (await OriginalOfAsync(id, stop).ConfigureAwait(false) is not { } entry
             || !await CanWorkersReadAsync(entry, failed, stop).ConfigureAwait(false))
         {
             return null;
         }
 
-        var slot = new MessageSlot(entry.Header.Seq, id.Index);
-        var copies = await reader.CopiesOfAsync(group.Topic, entry, id.Index, stop)
-            .ConfigureAwait(false);
+        var slot = new MessageSlot(entry.Dot.Seq, id.Index);
         return
         [
-            MessageRange.Of(LogKey.Of(entry.Header.Log), slot, entry.PayloadCount),
-            .. copies.Select(copy => copy.Range),
+            MessageRange.Of(LogKey.Of(entry.Dot.Log), slot, entry.Messages),
+            .. entry.Copies?[id.Index].Select(copy => copy.Range) ?? [],
         ];
     }
 
@@ -99,8 +99,24 @@ internal sealed class DeadLetterOriginals(
     private Task<Entry?> EntryOfAsync(MessageReference id, CancellationToken stop) =>
         storage.AskAsync(store => store.FindAsync(id.Entry, stop));
 
-    private bool HasMessage(Entry entry, MessageReference id) =>
-        entry.SignedHeader.Topic == group.Topic && id.Index < entry.PayloadCount;
+    /// <summary>Returns null unless this node has the message in the group's topic.</summary>
+    private async Task<Original?> OriginalOfAsync(MessageReference id, CancellationToken stop)
+    {
+        var removals = watermarks.RemovalsOf(group.Topic);
+        if (!_originals.TryGetValue(id.Entry, out var original) || original.Removals != removals)
+        {
+            if (await EntryOfAsync(id, stop).ConfigureAwait(false) is not { } entry
+                || entry.SignedHeader.Topic != group.Topic || entry.PayloadCount == 0)
+            {
+                return null;
+            }
+
+            var copies = await reader.CopiesOfAsync(group.Topic, entry, stop).ConfigureAwait(false);
+            _originals[id.Entry] = original = new(entry.Dot, entry.PayloadCount, copies, removals);
+        }
+
+        return id.Index < original.Messages ? original : null;
+    }
 
     private async Task<DeliveredEntry?> LetterOfAsync(FailedMessage failed, CancellationToken stop)
     {
@@ -112,7 +128,7 @@ internal sealed class DeadLetterOriginals(
 
     /// <summary>The author of the dead letter has run a worker, and may do so again.</summary>
     private async Task<bool> CanWorkersReadAsync(
-        Entry entry, FailedMessage failed, CancellationToken stop) => workers.HasWorkers
+        Original entry, FailedMessage failed, CancellationToken stop) => workers.HasWorkers
         ? await workers.CanAnyWorkerReadAsync(entry.Dot, stop).ConfigureAwait(false)
         : await LetterOfAsync(failed, stop).ConfigureAwait(false) is { } letter
             && await workers.CanNextWorkerReadAsync(entry.Dot, letter.Entry.Header.Log.Author, stop)
@@ -122,8 +138,7 @@ internal sealed class DeadLetterOriginals(
     private async Task<bool> NeedsCopyAsync(FailedMessage failed, CancellationToken stop)
     {
         var id = failed.Id;
-        var isAtRisk = await EntryOfAsync(id, stop).ConfigureAwait(false) is { } entry
-            && HasMessage(entry, id)
+        var isAtRisk = await OriginalOfAsync(id, stop).ConfigureAwait(false) is { } entry
             && (await MayDeleteBeforeRunAsync(stop).ConfigureAwait(false)
                 || !await CanWorkersReadAsync(entry, failed, stop).ConfigureAwait(false));
         if (!isAtRisk && !await HasDeletedAnyAsync(stop).ConfigureAwait(false))
@@ -137,7 +152,7 @@ internal sealed class DeadLetterOriginals(
             await catchUp.WaitAsync(group, stop).ConfigureAwait(false);
         }
 
-        var isHeld = await EntryOfAsync(id, stop).ConfigureAwait(false) is not null;
+        var needsCopy = isAtRisk || await EntryOfAsync(id, stop).ConfigureAwait(false) is null;
 
         // A message that is erased during a long retry must not look deleted.
         var removals = watermarks.RemovalsOf(group.Topic);
@@ -146,7 +161,7 @@ internal sealed class DeadLetterOriginals(
             (_erased, _removals) = (await ReadErasedAsync(stop).ConfigureAwait(false), removals);
         }
 
-        return (isAtRisk || !isHeld) && !_erased.Contains(id.Entry);
+        return needsCopy && !_erased.Contains(id.Entry);
     }
 
     /// <summary>
@@ -177,4 +192,8 @@ internal sealed class DeadLetterOriginals(
 
             return erased;
         });
+
+    /// <summary>An entry without its payloads, as of a count of the topic's removals.</summary>
+    private sealed record Original(
+        Dot Dot, int Messages, ILookup<int, MessageCopy>? Copies, long Removals);
 }

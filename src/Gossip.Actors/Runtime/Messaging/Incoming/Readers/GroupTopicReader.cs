@@ -24,14 +24,14 @@ internal sealed class GroupTopicReader(IncomingPipeline incoming, DeliveryWaterm
     public Task<GroupPage> ReadAsync(TopicId topic, long after, CancellationToken stop) =>
         ReadAsync(topic, after, isKeyless: false, stop);
 
-    /// <summary>Returns the copies of a message that this node can read.</summary>
+    /// <summary>Returns the readable copies of an entry's messages, by their index.</summary>
     /// <exception cref="GossipException">store-…, stopped.</exception>
-    public async Task<IEnumerable<MessageCopy>> CopiesOfAsync(
-        TopicId topic, Entry entry, int index, CancellationToken stop)
+    public async Task<ILookup<int, MessageCopy>?> CopiesOfAsync(
+        TopicId topic, Entry entry, CancellationToken stop)
     {
         var selected = await incoming.SelectionOf(topic, ReadPolicy.Group)
             .SelectAsync(new DeliveredEntry(0, entry), stop).ConfigureAwait(false);
-        return selected.Copies?[index] ?? [];
+        return selected.Copies;
     }
 
     /// <summary>

@@ -53,7 +53,9 @@ internal sealed class CopyFinder(
                 _answers.Clear();
             }
 
-            var last = Math.Min(Dot.SeqMax, seq + (MessagesAhead / entry.Entry.PayloadCount));
+            // An entry without a position was looked up alone, so no reader goes on from it.
+            var ahead = entry.Position == 0 ? 0 : MessagesAhead / entry.Entry.PayloadCount;
+            var last = Math.Min(Dot.SeqMax, seq + ahead);
             var (slots, through) = (new SeqRange(seq, last), watermarks.Of(topic));
             _answers[log] = answer = new(
                 slots,
