@@ -86,6 +86,9 @@ public sealed record TopicActorOptions
 /// <summary>What a node does when a topic actor keeps failing on one message.</summary>
 public sealed class FailurePolicy
 {
+    /// <summary>As long as a consumer group retries, so that an outage loses no message.</summary>
+    private static readonly TimeSpan DefaultRetryTime = TimeSpan.FromHours(12);
+
     private FailurePolicy()
     {
     }
@@ -103,26 +106,52 @@ public sealed class FailurePolicy
 
     internal TopicName? DeadLetterTopic { get; private init; }
 
+    /// <summary>Whether the application has left the time of the retries to the node.</summary>
+    internal bool HasDefaultTime { get; private set; }
+
+    /// <summary>
+    /// Retries for twelve hours, and then logs the message's position and continues without it. A
+    /// <see cref="PermanentFailureException"/> does not wait for that time.
+    /// </summary>
+    public static FailurePolicy Skip() => Skip(DefaultRetryTime).WithDefaultTime();
+
     /// <summary>Logs the message's position and continues without it.</summary>
     /// <param name="retryFor">
-    /// How long to retry first. Without it, an outage of a database skips every message that
-    /// arrives during the outage.
+    /// How long to retry first. A longer outage of a database skips messages.
     /// </param>
-    public static FailurePolicy Skip(TimeSpan retryFor = default)
+    public static FailurePolicy Skip(TimeSpan retryFor)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(retryFor, TimeSpan.Zero);
         return new() { GivesUpAfter = retryFor };
     }
+
+    /// <summary>As <see cref="Skip()"/>, but first publishes a copy of the message.</summary>
+    /// <param name="topic">A topic that no node can read that cannot read the actor's.</param>
+    /// <exception cref="FormatException">The name of the topic is invalid.</exception>
+    /// <exception cref="GossipException">topic-in-memory.</exception>
+    public static FailurePolicy DeadLetter(string topic) =>
+        DeadLetter(topic, DefaultRetryTime).WithDefaultTime();
 
     /// <summary>Publishes a copy of the message to a topic and continues without it.</summary>
     /// <param name="topic">A topic that no node can read that cannot read the actor's.</param>
     /// <param name="retryFor">How long to retry first.</param>
     /// <exception cref="FormatException">The name of the topic is invalid.</exception>
     /// <exception cref="GossipException">topic-in-memory.</exception>
-    public static FailurePolicy DeadLetter(string topic, TimeSpan retryFor = default)
+    public static FailurePolicy DeadLetter(string topic, TimeSpan retryFor)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(retryFor, TimeSpan.Zero);
         DurableFeature.ActorDeadLetters.ThrowIfInMemory(topic);
         return new() { GivesUpAfter = retryFor, DeadLetterTopic = new(topic) };
+    }
+
+    /// <summary>Returns the policy for a test, which cannot wait for hours.</summary>
+    internal FailurePolicy WithoutDefaultRetries() => this == Retry ? StayParked
+        : HasDefaultTime ? new() { GivesUpAfter = TimeSpan.Zero, DeadLetterTopic = DeadLetterTopic }
+        : this;
+
+    private FailurePolicy WithDefaultTime()
+    {
+        HasDefaultTime = true;
+        return this;
     }
 }

@@ -68,9 +68,10 @@ internal sealed class StandaloneActor : IAsyncDisposable
     public async Task StartAsync(
         Func<TopicActor> create, MessageTypes messages, CancellationToken stop)
     {
-        var options = _options.ActorOptions.OnFailure == FailurePolicy.Retry
-            ? _options.ActorOptions with { OnFailure = FailurePolicy.StayParked }
-            : _options.ActorOptions;
+        var options = _options.ActorOptions with
+        {
+            OnFailure = _options.ActorOptions.OnFailure.WithoutDefaultRetries(),
+        };
         var actors = new TopicActors(new(
             _node, new(Topics.Store), _outputs.Watermarks, _outputs.Facts, _outputs.ReaderWatch,
             _outputs.ReplayHolds, _outputs.Events, Topics, messages, new(_node, Topics.Store),

@@ -256,7 +256,7 @@ public sealed class AllReadersTests : IAsyncLifetime, IDisposable
         {
             await Node.AttachAsync(Topic, Name, () => new Handler(HandleAsync), new()
             {
-                OnFailure = FailurePolicy.DeadLetter("failed"),
+                OnFailure = FailurePolicy.DeadLetter("failed", TimeSpan.Zero),
                 StuckAfter = options.StuckAfter,
             });
         }

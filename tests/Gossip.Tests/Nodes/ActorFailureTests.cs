@@ -91,7 +91,9 @@ public sealed class ActorFailureTests
     {
         await using var cluster = NewCluster(onDisk: false);
         var node = await cluster.StartAsync("a", null);
-        var policy = hasDeadLetters ? FailurePolicy.DeadLetter("dead") : FailurePolicy.Skip();
+        var policy = hasDeadLetters
+            ? FailurePolicy.DeadLetter("dead", TimeSpan.Zero)
+            : FailurePolicy.Skip(TimeSpan.Zero);
         var script = new OrderScript
         {
             OnMessage = FailOn("+b"),
@@ -122,7 +124,7 @@ public sealed class ActorFailureTests
         var script = new OrderScript
         {
             OnMessage = FailOn("+a"),
-            Options = new() { OnFailure = FailurePolicy.DeadLetter("dead") },
+            Options = new() { OnFailure = FailurePolicy.DeadLetter("dead", TimeSpan.Zero) },
         };
         await script.AttachAsync(node);
         var message = Write("placed", "a");
@@ -170,7 +172,7 @@ public sealed class ActorFailureTests
             OnMessage = FailOn("+a"),
             Options = new OrderScript().Options with
             {
-                OnFailure = FailurePolicy.DeadLetter(target),
+                OnFailure = FailurePolicy.DeadLetter(target, TimeSpan.Zero),
             },
         };
     }
@@ -261,6 +263,64 @@ public sealed class ActorFailureTests
         Assert.Throws<ArgumentOutOfRangeException>(() => options with { RetryDelay = Seconds(0) });
 
         static TimeSpan Seconds(int count) => TimeSpan.FromSeconds(count);
+    }
+
+    [Theory]
+    [Row("G55")]
+    [InlineData(false, true)]
+    [InlineData(true, true)]
+    [InlineData(false, false)]
+    public void By_default_a_message_is_given_up_after_twelve_hours(
+        bool hasDeadLetters, bool hasSnapshots)
+    {
+        var policy = hasDeadLetters ? FailurePolicy.DeadLetter("dead") : FailurePolicy.Skip();
+        var series = new FailureSeries(new() { OnFailure = policy }, failuresMax: 3);
+        var fault = new TopicActorFault(1, new TimeoutException()) { Entry = new(1, null!) };
+        var (now, delays) = (TimeSpan.Zero, new List<TimeSpan>());
+        while (series.After(fault, hasSnapshots, now) is not FailureSeries.Reaction.GiveUp)
+        {
+            delays.Add(series.Delay);
+            now += series.Delay;
+        }
+
+        Assert.InRange(now.TotalMinutes, 720, 721);
+        Assert.Equal(hasSnapshots, delays.Max() <= TimeSpan.FromMinutes(1));
+
+        // Without snapshots, each retry replays the whole topic.
+        Assert.Equal(hasSnapshots, delays.Count > 25);
+    }
+
+    [Theory]
+    [Row("G55")]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task The_default_policy_waits_unless_the_failure_is_permanent(bool isPermanent)
+    {
+        await using var cluster = NewCluster(onDisk: false);
+        var node = await cluster.StartAsync("a", null);
+        var script = new OrderScript
+        {
+            OnMessage = isPermanent
+                ? text => text == "+b"
+                    ? throw new PermanentFailureException("It is invalid.")
+                    : Task.CompletedTask
+                : FailOn("+b"),
+            Options = new() { OnFailure = FailurePolicy.Skip() },
+        };
+        var book = await script.AttachAsync(node);
+        var receipt = await PublishAsync(node, "+a +b +c");
+        if (!isPermanent)
+        {
+            await ParkedAsync(node);
+            script.OnMessage = _ => Task.CompletedTask;
+        }
+
+        await Cluster.UntilAsync(
+            () => Task.FromResult(node.Actors()[0].State == TopicActorState.Running),
+            () => "It stays parked.");
+        await node.WaitForActorAsync("book", receipt);
+
+        Assert.Equal(isPermanent ? "a c" : "a b c", await OpenOrdersAsync(book));
     }
 
     [Fact]

@@ -101,7 +101,7 @@ public sealed class HostedActorTests
         var script = new OrderScript
         {
             OnMessage = text => text == "+b" ? throw new FormatException() : Task.CompletedTask,
-            Options = new() { OnFailure = FailurePolicy.Skip() },
+            Options = new() { OnFailure = FailurePolicy.Skip(TimeSpan.Zero) },
         };
         var letters = new ConcurrentQueue<string>();
         var options = Alone with { Bootstrap = [leaving.Address!, staying.Address!] };

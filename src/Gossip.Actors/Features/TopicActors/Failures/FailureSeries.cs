@@ -17,6 +17,7 @@ internal sealed class FailureSeries(TopicActorOptions options, int failuresMax)
 
     private (long? Position, int? Index) _place;
     private TimeSpan _since;
+    private TimeSpan? _longDelay;
     private int _count;
 
     /// <summary>The failures that led to parking, without the later retries.</summary>
@@ -26,7 +27,8 @@ internal sealed class FailureSeries(TopicActorOptions options, int failuresMax)
     public int Retries => _count - Failures;
 
     /// <summary>The time until the next retry.</summary>
-    public TimeSpan Delay => Backoff.Delay(options.RetryDelay, Retries, options.MaxRetryDelay);
+    public TimeSpan Delay =>
+        _longDelay ?? Backoff.Delay(options.RetryDelay, Retries, options.MaxRetryDelay);
 
     public void Reset() => _count = 0;
 
@@ -46,12 +48,21 @@ internal sealed class FailureSeries(TopicActorOptions options, int failuresMax)
         // A message that succeeded before is part of the state, and is not to blame.
         var mayGiveUp = fault is { Entry: not null, WasReplaying: false }
             && policy.GivesUpAfter is not null;
+        var passed = now - _since;
+        var isOver = passed >= policy.GivesUpAfter
+            || (policy.HasDefaultTime
+                && PermanentFailureException.FindIn(fault.InnerException) is not null);
+        var hasReplayedOften =
+            !hasSnapshots && fault.Position is not null && Retries >= FullReplaysMax;
+
+        // Twelve hours of short delays would repeat the side effects more than a thousand times.
+        _longDelay = hasReplayedOften && mayGiveUp && policy.HasDefaultTime && !isOver
+            ? new[] { passed, policy.GivesUpAfter!.Value - passed }.Min()
+            : null;
         return fault.IsPermanent ? Reaction.Park
             : _count < failuresMax ? Reaction.Restart
-            : mayGiveUp && now - _since >= policy.GivesUpAfter ? Reaction.GiveUp
-            : policy.IsManual ? Reaction.Park
-            : !hasSnapshots && !mayGiveUp && fault.Position is not null && Retries >= FullReplaysMax
-                ? Reaction.Park
+            : mayGiveUp && isOver ? Reaction.GiveUp
+            : policy.IsManual || (hasReplayedOften && !mayGiveUp) ? Reaction.Park
             : Reaction.ParkAndRetry;
     }
 
