@@ -1,3 +1,4 @@
+using Akka.Actor;
 using Gossip.Actors.Discovery;
 using Gossip.Actors.Keys;
 using Gossip.Actors.Protocol;
@@ -78,6 +79,10 @@ public sealed record GossipDependencies
     /// <summary>The default of <see cref="GossipOptions.ApplicationName"/>, if there is a host.
     /// </summary>
     internal string? HostName { get; init; }
+
+    /// <summary>Returns how long the host waits for its services to stop, if there is one.
+    /// </summary>
+    internal Func<ActorSystem, TimeSpan?> FindHostTime { get; init; } = _ => null;
 
     /// <summary>Null unless a host gives the application an environment.</summary>
     internal CopyGuard? Copies { get; init; }

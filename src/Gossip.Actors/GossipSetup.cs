@@ -234,7 +234,8 @@ public sealed class GossipSetup : Setup, IAsyncDisposable
 
         if (!IsOwn)
         {
-            AkkaShutdown.LengthenPhase(Options.Times.StopTimeout, system.Settings);
+            var plan = Options.Times.StopPlanIn(Parts.FindHostTime(system));
+            AkkaShutdown.LengthenPhase(plan.Longest, system.Settings);
         }
     }
 

@@ -44,6 +44,7 @@ internal sealed class AkkaNode(
         var parts = builder.PartsOf(new NoServices()) with
         {
             ConsumerStarts = registered.ConsumerStarts,
+            FindHostTime = FindHostTime,
             Copies = CopyGuard.Of(services.Where(each => !each.IsKeyedService)
                 .Select(each => each.ImplementationInstance).OfType<HostBuilderContext>()
                 .LastOrDefault()),
@@ -76,6 +77,13 @@ internal sealed class AkkaNode(
         typeof(AkkaConfigurationBuilder).GetFields(BindingFlags.Instance | BindingFlags.NonPublic)
             .Select(field => field.GetValue(akka)).OfType<IServiceCollection>().FirstOrDefault()
         ?? new ServiceCollection();
+
+    /// <summary>It runs while the system starts, and so before the system has extensions.</summary>
+    private static TimeSpan? FindHostTime(ActorSystem system) =>
+        system.Settings.Setup.Get<DependencyResolverSetup>() is { HasValue: true, Value: var setup }
+            ? HostSettings.FindShutdownTimeout(
+                setup.DependencyResolver.GetService<IServiceProvider>())
+            : null;
 
     private static IServiceProvider ServicesOf(ActorSystem system) =>
         DependencyResolver.For(system).Resolver.GetService<IServiceProvider>();

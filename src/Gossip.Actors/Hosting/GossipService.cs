@@ -152,6 +152,7 @@ internal sealed class GossipService : IHostedService, IHostedPart, IAsyncDisposa
         var parts = _builder.PartsOf(_services) with
         {
             HostName = _services.GetService<IHostEnvironment>()?.ApplicationName,
+            FindHostTime = _ => HostSettings.FindShutdownTimeout(_services),
             Copies = CopyGuard.Of(_services.GetService<HostBuilderContext>()),
             StartGate = Task.WhenAny(_prepared, _needed.Task).Unwrap().ObserveFailure(),
             ConsumerStarts = HostInspection.IsActive ? [] : [Started],

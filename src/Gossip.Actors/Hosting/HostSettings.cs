@@ -7,21 +7,18 @@ namespace Gossip.Actors.Hosting;
 /// <summary>Reads the settings of a node's .NET host.</summary>
 internal static class HostSettings
 {
-    private const string ShutdownTimeout = "ShutdownTimeout";
-
     /// <summary>Found by name, because the library depends only on the host's interfaces.</summary>
     private static readonly Type? HostOptions =
         Type.GetType("Microsoft.Extensions.Hosting.HostOptions, Microsoft.Extensions.Hosting");
 
-    /// <summary>Tells a node how long its host waits for services to stop.</summary>
-    public static void AddShutdownTimeoutTo(GossipNode node, IServiceProvider services)
-    {
-        if (Read(services, ShutdownTimeout) is TimeSpan timeout
-            && timeout != Timeout.InfiniteTimeSpan)
-        {
-            node.HandlerTimeLimits.AddHost($"HostOptions.{ShutdownTimeout}", timeout);
-        }
-    }
+    /// <summary>Returns how long a host waits for its services to stop; null without one.</summary>
+    public static TimeSpan? FindShutdownTimeout(IServiceProvider services) =>
+        Read(services, "ShutdownTimeout") is not TimeSpan timeout ? null
+        : timeout == Timeout.InfiniteTimeSpan ? TimeSpan.MaxValue
+        : timeout;
+
+    public static bool StopsAfterFailedService(IServiceProvider services) =>
+        Read(services, "BackgroundServiceExceptionBehavior")?.ToString() == "StopHost";
 
     public static bool StartsServicesConcurrently(IServiceProvider services) =>
         Read(services, "ServicesStartConcurrently") is true;

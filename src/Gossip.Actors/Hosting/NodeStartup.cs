@@ -1,6 +1,8 @@
 using System.Runtime.CompilerServices;
 using Akka.DependencyInjection;
 using Akka.Hosting;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 
 namespace Gossip.Actors.Hosting;
 
@@ -21,8 +23,12 @@ internal static class NodeStartup
     /// </summary>
     public static void ConnectToHost(GossipNode node, IServiceProvider services, bool hasResponders)
     {
-        HostSettings.AddShutdownTimeoutTo(node, services);
-        SeatLossShutdown.AddTo(node, services);
+        if (services.GetService<IHostApplicationLifetime>() is { } host)
+        {
+            host.ApplicationStopping.Register(node.Lifecycle.NoteHostStop);
+            FailureExit.AddTo(node, host, services);
+        }
+
         OutboxBacklogs.AddTo(node, services);
         if (hasResponders)
         {

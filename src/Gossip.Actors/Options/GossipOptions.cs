@@ -664,7 +664,8 @@ public sealed record GossipTimeoutOptions
     /// <summary>
     /// How long the handlers of consumer groups, responders and topic actors may run when the node
     /// stops. <see cref="StopTimeout"/> and each <c>LeaveTimeout</c> grow with it, unless they are
-    /// set. By default, handlers get a quarter of <see cref="StopTimeout"/>.
+    /// set. By default, handlers get half of the shutdown timeout of a .NET host. Without a host,
+    /// or if <see cref="StopTimeout"/> is set, they get a quarter of that setting.
     /// </summary>
     public TimeSpan? HandlerStopTimeout { get; init; }
 
@@ -681,4 +682,10 @@ public sealed record GossipTimeoutOptions
     }
 
     internal StopPlan StopPlan => new(StopTimeout, HandlerStopTimeout);
+
+    /// <summary>Follows the host only if the application has set neither time.</summary>
+    internal StopPlan StopPlanIn(TimeSpan? hostTime) =>
+        hostTime is { } time && (_stopTimeout ?? HandlerStopTimeout) is null
+            ? StopPlan.Within(time)
+            : StopPlan;
 }

@@ -17,11 +17,17 @@ internal readonly record struct StopPlan(TimeSpan Total, TimeSpan? HandlersMax =
     /// <summary>The default of the stop timeout, and of each <c>LeaveTimeout</c>.</summary>
     public static readonly TimeSpan Default = TimeSpan.FromSeconds(10);
 
+    /// <summary>The time that a host adds for handlers, beyond the total.</summary>
+    public TimeSpan Extra { get; init; }
+
+    /// <summary>The time that the stop takes if the handlers use all of theirs.</summary>
+    public TimeSpan Longest => Total + Extra;
+
     /// <summary>The time after which running handlers are canceled.</summary>
-    public TimeSpan Handlers => Shorter(Total / HandlerDivisor, HandlersMax);
+    public TimeSpan Handlers => Shorter(Total / HandlerDivisor, HandlersMax) + Extra;
 
     /// <summary>The time for handlers, and for reporting what they have done.</summary>
-    public TimeSpan Workers => Total / 2;
+    public TimeSpan Workers => (Total / 2) + Extra;
 
     /// <summary>The time for the handlers of responders, and for their goodbyes.</summary>
     public TimeSpan Responders => Handlers + Replies;
@@ -51,10 +57,10 @@ internal readonly record struct StopPlan(TimeSpan Total, TimeSpan? HandlersMax =
     /// The time after which topic actors that have not ended are abandoned. A slow flush does not
     /// shorten a time that the application has chosen.
     /// </summary>
-    public TimeSpan TopicActors => HandlersMax is null ? Until(0.5) : Workers;
+    public TimeSpan TopicActors => HandlersMax is null ? Until(0.5) + Extra : Workers;
 
     /// <summary>The time after which the current entry of a topic actor is canceled.</summary>
-    public TimeSpan TopicActorHandlers => Shorter(TopicActors / 2, HandlersMax);
+    public TimeSpan TopicActorHandlers => Shorter((TopicActors - Extra) / 2, HandlersMax) + Extra;
 
     /// <summary>
     /// The time for which running writes delay the handover. A commit takes milliseconds, and one
@@ -86,23 +92,50 @@ internal readonly record struct StopPlan(TimeSpan Total, TimeSpan? HandlersMax =
     /// <summary>Returns the total that gives handlers a certain time.</summary>
     public static TimeSpan TotalFor(TimeSpan handlers) => handlers * HandlerDivisor;
 
+    /// <summary>Returns the timeout of a host that gives handlers a certain time.</summary>
+    public static TimeSpan HostTimeFor(TimeSpan handlers) => handlers * 2;
+
     /// <summary>Returns the total of a node that has no setting for it.</summary>
     public static TimeSpan DefaultTotal(TimeSpan? handlers) => handlers > Default / HandlerDivisor
         ? TotalFor(Shorter(GossipTimeoutOptions.Longest / HandlerDivisor, handlers))
         : Default;
 
     /// <summary>
+    /// Gives handlers half of a host's time. The other half is for the services that stop after
+    /// them, and for the rest of the node's stop, which does not grow.
+    /// </summary>
+    public StopPlan Within(TimeSpan hostTime)
+    {
+        var handlers = Shorter(GossipTimeoutOptions.Longest / HandlerDivisor, hostTime / 2);
+        return handlers > Handlers ? this with { Extra = handlers - Handlers } : this;
+    }
+
+    /// <summary>Returns the plan for a stop that something else ends after a time.</summary>
+    public StopPlan EndingAfter(TimeSpan limit) => this with
+    {
+        Total = Shorter(Total, limit),
+        Extra = Shorter(Extra, limit - Shorter(Total, limit)),
+    };
+
+    /// <summary>
     /// Returns a consumer's time for leaving. The default is recognized by its value, because .NET
     /// writes every default back when it binds options.
     /// </summary>
     public TimeSpan LeaveTime(TimeSpan option) =>
-        option == Default && HandlersMax > option ? HandlersMax.Value : option;
+        option == Default && (Extra > TimeSpan.Zero ? Handlers : HandlersMax) is { } handlers
+        && handlers > option
+            ? handlers
+            : option;
+
+    /// <summary>Returns the plan after the host has been stopping for a time.</summary>
+    public StopPlan AfterHost(TimeSpan time) => this with { Extra = Extra - Shorter(Extra, time) };
 
     /// <summary>
     /// Returns the plan for the rest of a stop. However late that is, each stage after the flush
     /// keeps some time, so that losses are still logged.
     /// </summary>
-    public StopPlan After(TimeSpan time) => this with { Spent = Spent + Shorter(Flush, time) };
+    public StopPlan After(TimeSpan time) =>
+        AfterHost(time) with { Spent = Spent + Shorter(Flush, time - Shorter(Extra, time)) };
 
     private static TimeSpan Shorter(TimeSpan time, TimeSpan? limit) =>
         limit < time ? limit.Value : time;

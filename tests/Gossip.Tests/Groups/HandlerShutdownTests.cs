@@ -82,8 +82,61 @@ public sealed class HandlerShutdownTests
         await host.StopAsync();
     }
 
-    /// <summary>By default, both would be canceled after 2.5 s, and at the latest after 10 s.
+    /// <summary>It outlasts a quarter of the stop timeout, the whole of it, and LeaveTimeout.
     /// </summary>
+    [Theory]
+    [Row("G55")]
+    [InlineData("", true)]
+    [InlineData("", false)]
+    [InlineData(null, true)]
+    [InlineData(null, false)]
+    public async Task By_default_a_handler_gets_half_of_the_time_of_its_host(
+        string? hocon, bool isRegistered)
+    {
+        var began = new TaskCompletionSource();
+        var finish = new TaskCompletionSource();
+        _rig.Before = (_, token) =>
+        {
+            began.SetResult();
+            return finish.Task.WaitAsync(token);
+        };
+        using var host = await StartAsync(hocon, new(), hostSeconds: 600, isRegistered);
+        var node = host.Services.GetRequiredService<GossipNode>();
+        if (!isRegistered)
+        {
+            await _rig.JoinAsync(node, "a", new());
+        }
+
+        await _rig.PublishAsync(node, "slow");
+        await began.Task;
+
+        var stopped = host.StopAsync();
+        await Task.Delay(TimeSpan.FromSeconds(11), TimeProvider.System);
+        finish.SetResult();
+        await stopped;
+
+        Assert.Equal(["slow"], _rig.Messages);
+    }
+
+    [Theory]
+    [Row("G55")]
+    [InlineData(30, "only 15 s. To give them the whole time, raise HostOptions.ShutdownTimeout")]
+    [InlineData(120, null)]
+    public async Task A_longer_leave_timeout_needs_only_a_longer_time_of_the_host(
+        int hostSeconds, string? warning)
+    {
+        using var host = await StartAsync(null, new(), hostSeconds);
+
+        await _rig.JoinAsync(host.Services.GetRequiredService<GossipNode>(), "a");
+
+        Assert.Equal(warning is null ? 0 : 1, _warnings.With("LeaveTimeout").Length);
+        Assert.All(
+            _warnings.With("LeaveTimeout"),
+            text => Assert.Contains($"{warning} from 30 s to 120 s.", text));
+        await host.StopAsync();
+    }
+
+    /// <summary>Without a setting or a host, both would be canceled after 2.5 s.</summary>
     [Theory]
     [InlineData("")]
     [InlineData(null)]
@@ -151,25 +204,40 @@ public sealed class HandlerShutdownTests
         hocon, new GossipTimeoutOptions { StopTimeout = new(0, 0, stopSeconds) }, hostSeconds);
 
     /// <summary>Starts a host with Akka.Hosting or, without HOCON, with AddGossip.</summary>
-    private async Task<IHost> StartAsync(string? hocon, GossipTimeoutOptions times, int hostSeconds)
+    private async Task<IHost> StartAsync(
+        string? hocon, GossipTimeoutOptions times, int hostSeconds, bool hasHandler = false)
     {
         var options = new GossipOptions { Listen = null, Times = times, AllowInMemory = true };
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Services.AddSingleton<ILoggerFactory>(_warnings).Configure<HostOptions>(
             host => host.ShutdownTimeout = TimeSpan.FromSeconds(hostSeconds));
+        builder.Services.AddSingleton(_rig);
         if (hocon is null)
         {
-            builder.Services.AddGossip(options);
+            var gossip = builder.Services.AddGossip(options);
+            _ = hasHandler ? gossip.WithConsumerGroup<Handler, string>("news", "billing") : gossip;
         }
         else
         {
-            builder.Services.AddGossipNode().AddAkka("shop", akka => akka
-                .AddHocon($"akka.loglevel = OFF\n{hocon}", HoconAddMode.Prepend)
-                .WithGossip(options));
+            builder.Services.AddGossipNode().AddAkka("shop", akka =>
+            {
+                akka.AddHocon($"akka.loglevel = OFF\n{hocon}", HoconAddMode.Prepend)
+                    .WithGossip(options);
+                _ = hasHandler ? akka.WithConsumerGroup<Handler, string>("news", "billing") : akka;
+            });
         }
 
         var host = builder.Build();
         await host.StartAsync();
         return host;
+    }
+
+    private sealed class Handler(GroupRig rig) : IMessageHandler<string>
+    {
+        public async Task HandleAsync(Message<string> message, CancellationToken cancellationToken)
+        {
+            await rig.Before(message.Value, cancellationToken);
+            rig.Handled.Enqueue(("registered", message.Value));
+        }
     }
 }

@@ -1,3 +1,4 @@
+using Gossip.Actors;
 using Gossip.Actors.Runtime;
 using Gossip.Tests.Nodes;
 using Microsoft.Extensions.Logging;
@@ -39,6 +40,41 @@ public sealed class NodeLifecycleTests : IDisposable
             ],
             _steps);
         Assert.Single(_log.With("The node stopped cleanly."));
+    }
+
+    [Theory]
+    [Row("G55")]
+    [InlineData(0, 0, 15, 6.5)]
+    [InlineData(0, 10, 15, 6.5)]
+    [InlineData(0, 15, 15, 4)]
+    [InlineData(10, 5, 5, 4)]
+    public async Task The_time_of_a_host_is_only_for_handlers(
+        int beforeStop, int handlersTake, double handlersGet, double handoverGets)
+    {
+        var plan = new StopPlan(Seconds(10)).Within(Seconds(30));
+        var lifecycle = new NodeLifecycle(plan, new(_time, _log), _time, _log);
+        var (granted, left) = (TimeSpan.Zero, 0.0);
+        lifecycle.OnStop(StopStage.Handlers, stop =>
+        {
+            granted = stop.Plan.Handlers;
+            _time.Advance(Seconds(handlersTake));
+            return Task.CompletedTask;
+        });
+        lifecycle.OnStop(StopStage.Handover, stop =>
+        {
+            for (; !stop.HandoverDeadline.IsCancellationRequested; left += 0.5)
+            {
+                _time.Advance(TimeSpan.FromSeconds(0.5));
+            }
+
+            return Task.CompletedTask;
+        });
+        lifecycle.NoteHostStop();
+        _time.Advance(Seconds(beforeStop));
+
+        await lifecycle.StopAsync();
+
+        Assert.Equal((handlersGet, handoverGets), (granted.TotalSeconds, left));
     }
 
     [Theory]

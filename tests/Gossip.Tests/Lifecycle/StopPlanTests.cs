@@ -36,6 +36,43 @@ public sealed partial class StopPlanTests
         Assert.Empty(new GossipOptions { Times = times, AllowInMemory = true }.Refusals());
     }
 
+    [Theory]
+    [Row("G55")]
+    [InlineData(30, null, null, 15, 15)]
+    [InlineData(90, null, null, 45, 45)]
+    [InlineData(12, null, null, 6, 10)]
+    [InlineData(2, null, null, 2.5, 10)]
+    [InlineData(86_400, null, null, 900, 900)]
+    [InlineData(30, 1, null, 1, 10)]
+    [InlineData(30, null, 10, 2.5, 10)]
+    public void Handlers_get_half_of_the_time_of_a_host_unless_a_time_is_set(
+        int host, int? setting, int? stopTimeout, double handlers, double leave)
+    {
+        var times = stopTimeout is { } chosen
+            ? new GossipTimeoutOptions { StopTimeout = TimeSpan.FromSeconds(chosen) }
+            : new() { HandlerStopTimeout = setting * TimeSpan.FromSeconds(1) };
+
+        var plan = times.StopPlanIn(TimeSpan.FromSeconds(host));
+
+        Assert.Equal(handlers, plan.Handlers.TotalSeconds);
+        Assert.Equal(handlers, plan.TopicActorHandlers.TotalSeconds);
+        Assert.Equal(leave, plan.LeaveTime(StopPlan.Default).TotalSeconds);
+        Assert.Equal(7, plan.LeaveTime(TimeSpan.FromSeconds(7)).TotalSeconds);
+        Assert.Equal(6.5, plan.Handover.TotalSeconds);
+    }
+
+    [Fact]
+    [Row("G55")]
+    public void The_time_of_a_host_is_given_only_once()
+    {
+        var plan = new StopPlan(StopPlan.Default).Within(TimeSpan.FromSeconds(30));
+
+        var later = plan.AfterHost(TimeSpan.FromSeconds(5)).After(TimeSpan.FromSeconds(4));
+
+        Assert.Equal((6, 6.5), (later.Handlers.TotalSeconds, later.Handover.TotalSeconds));
+        Assert.Equal(new(StopPlan.Default), plan.AfterHost(TimeSpan.FromSeconds(20)));
+    }
+
     [Fact]
     public void A_chosen_time_is_shortened_neither_by_a_slow_flush_nor_by_bound_defaults()
     {
@@ -73,9 +110,7 @@ public sealed partial class StopPlanTests
         Assert.DoesNotContain(Sources, file => Arithmetic().IsMatch(SourceTree.Read(file)));
 
         // A class that reads the setting could pass it on under another name.
-        Assert.Equal(
-            ["GossipSetup.cs", "HandlerTimeLimits.cs"],
-            NamesOfFilesWith(new("Times\\.StopTimeout")));
+        Assert.Empty(NamesOfFilesWith(new("Times\\.StopTimeout")));
     }
 
     [Fact]

@@ -40,9 +40,10 @@ internal static class AkkaShutdown
     /// <summary>Returns the node's plan, shortened if the application limits its phase.</summary>
     public static StopPlan PlanFor(GossipSetup setup, ActorSystem system)
     {
-        var plan = setup.Options.Times.StopPlan;
-        var longest = setup.IsOwn ? plan.Total : CoordinatedShutdown.Get(system).Timeout(Phase);
-        return longest < plan.Total ? plan with { Total = longest } : plan;
+        var plan = setup.Options.Times.StopPlanIn(setup.Parts.FindHostTime(system));
+        return setup.IsOwn
+            ? plan
+            : plan.EndingAfter(CoordinatedShutdown.Get(system).Timeout(Phase));
     }
 
     public static void Include(ActorSystem system, NodeLifecycle lifecycle)

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Globalization;
 using Microsoft.Extensions.Logging;
 
@@ -10,35 +9,47 @@ namespace Gossip.Actors.Runtime;
 /// </summary>
 internal sealed partial class HandlerTimeLimits
 {
-    private readonly ConcurrentQueue<Limit> _limits = new();
+    private const string HostSetting = "HostOptions.ShutdownTimeout";
+
+    private readonly List<Limit> _limits = [];
     private readonly ILogger _logger;
     private readonly TimeSpan? _chosen;
 
     /// <param name="node">The node.</param>
     /// <param name="plan">Its plan, which the application's actor system may have shortened.
     /// </param>
-    public HandlerTimeLimits(NodeContext node, StopPlan plan)
+    /// <param name="hostTime">The shutdown timeout of the node's host, if it has one.</param>
+    public HandlerTimeLimits(NodeContext node, StopPlan plan, TimeSpan? hostTime)
     {
         (_logger, _chosen) = (node.Logger, plan.HandlersMax);
-        var total = node.Options.Times.StopTimeout;
+        var own = node.Options.Times.StopPlanIn(hostTime);
+        var followsHost = own.Extra > TimeSpan.Zero;
         if (_chosen is { } chosen)
         {
-            Add(new("times.handler-stop-timeout", chosen, IsTotal: false));
+            Add(new("times.handler-stop-timeout", chosen, chosen, time => time));
         }
 
-        Add(new("times.stop-timeout", total, IsTotal: true));
-        if (plan.Total < total)
+        if (!followsHost)
         {
-            Add(new(AkkaShutdown.TimeoutSetting, plan.Total, IsTotal: true));
+            var granted = new StopPlan(own.Total).Handlers;
+            Add(new("times.stop-timeout", own.Total, granted, StopPlan.TotalFor));
+        }
+
+        if (plan != own)
+        {
+            var granted = (plan with { HandlersMax = null }).Handlers;
+            Add(new(AkkaShutdown.TimeoutSetting, plan.Longest, granted, StopPlan.TotalFor));
+        }
+
+        if (hostTime is { } host)
+        {
+            Add(followsHost
+                ? new(HostSetting, host, own.Handlers, StopPlan.HostTimeFor)
+                : new(HostSetting, host, host, time => time));
         }
     }
 
-    public void AddHost(string setting, TimeSpan value) => Add(new(setting, value, IsTotal: false));
-
-    /// <summary>
-    /// Warns of the limits that shorten a timeout that the application has chosen. With the
-    /// defaults, one always does, so only a handler that is canceled is logged.
-    /// </summary>
+    /// <summary>Warns of the limits that shorten a timeout that the application has set.</summary>
     public void Report(string topic, string group, TimeSpan wanted)
     {
         var shorter = _limits.Where(limit => limit.Granted < wanted).ToArray();
@@ -69,7 +80,7 @@ internal sealed partial class HandlerTimeLimits
 
     private void Add(Limit limit)
     {
-        _limits.Enqueue(limit);
+        _limits.Add(limit);
         if (_chosen is { } wanted && limit.Granted < wanted)
         {
             LogTooShort(_logger, Show(wanted), Show(limit.Granted), limit.RemedyFor(wanted));
@@ -78,12 +89,12 @@ internal sealed partial class HandlerTimeLimits
 
     /// <param name="Setting">The name under which a user can change the limit.</param>
     /// <param name="Value">Its value.</param>
-    /// <param name="IsTotal">Whether it limits the whole stop, and not only the handlers.</param>
-    private sealed record Limit(string Setting, TimeSpan Value, bool IsTotal)
+    /// <param name="Granted">The time that it leaves to handlers.</param>
+    /// <param name="ValueFor">Returns the value that leaves them a certain time.</param>
+    private sealed record Limit(
+        string Setting, TimeSpan Value, TimeSpan Granted, Func<TimeSpan, TimeSpan> ValueFor)
     {
-        public TimeSpan Granted => IsTotal ? new StopPlan(Value).Handlers : Value;
-
         public string RemedyFor(TimeSpan wanted) =>
-            $"{Setting} from {Show(Value)} to {Show(IsTotal ? StopPlan.TotalFor(wanted) : wanted)}";
+            $"{Setting} from {Show(Value)} to {Show(ValueFor(wanted))}";
     }
 }

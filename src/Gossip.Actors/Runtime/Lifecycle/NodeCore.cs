@@ -31,7 +31,7 @@ internal sealed class NodeCore : IVacantSeatNode
             IsVacantSeat: given.VacantSeat is not null, RefusesPublishes));
         var damaged = new DamagedEntries(logger);
         ResourceSteps.AddTo(frame, setup, damaged);
-        HandlerTimeLimits = new(frame.Node, plan);
+        HandlerTimeLimits = new(frame.Node, plan, given.FindHostTime(system));
 
         // Peers, and whether the topics have caught up with them.
         Peers = new(

@@ -21,6 +21,7 @@ internal sealed partial class NodeLifecycle(
     private volatile StopStage _stage;
     private int _isStopping;
     private Exception? _failure;
+    private volatile Func<TimeSpan> _readHostTime = () => TimeSpan.Zero;
 
     /// <summary>
     /// Tells the handlers of a host to take no more work, without waiting for them. Their container
@@ -54,6 +55,13 @@ internal sealed partial class NodeLifecycle(
 
     /// <summary>Raises <see cref="IntakeEnding"/>, which the stop does in any case.</summary>
     public void EndIntake() => IntakeEnding?.Invoke();
+
+    /// <summary>The time that a host gives the handlers counts from this call.</summary>
+    public void NoteHostStop()
+    {
+        var began = time.GetTimestamp();
+        _readHostTime = () => time.GetElapsedTime(began);
+    }
 
     public async Task StartAsync(CancellationToken stop)
     {
@@ -93,16 +101,25 @@ internal sealed partial class NodeLifecycle(
 
     private async Task RunStopAsync()
     {
-        var rest = await PrepareAsync(StopStage.Intake, plan).ConfigureAwait(false);
+        var rest = plan.AfterHost(_readHostTime());
+        rest = await PrepareAsync(StopStage.Intake, rest).ConfigureAwait(false);
         rest = await PrepareAsync(StopStage.Flush, rest).ConfigureAwait(false);
 
-        using var deadline = new CancellationTokenSource(rest.Deadline, time);
-        using var handover = new CancellationTokenSource(rest.Handover, time);
+        using var deadline = new CancellationTokenSource(rest.Deadline + rest.Extra, time);
+        using var handover = new CancellationTokenSource(rest.Handover + rest.Extra, time);
         var stop = new NodeStop(rest, time, deadline.Token) { HandoverDeadline = handover.Token };
+        var began = time.GetTimestamp();
         string? late = null;
         for (var stage = StopStage.Handlers; stage <= StopStage.Close; stage++)
         {
             await RunAsync(stage, stop).ConfigureAwait(false);
+            if (stage == StopStage.Handlers && time.GetElapsedTime(began) < rest.Extra)
+            {
+                // The later stages do not inherit the time that the handlers have left unused.
+                deadline.CancelAfter(rest.Deadline);
+                handover.CancelAfter(rest.Handover);
+            }
+
             late ??= deadline.IsCancellationRequested
                 ? $"at the shutdown deadline, which passed in the stage '{StopStageName}'"
                 : null;
