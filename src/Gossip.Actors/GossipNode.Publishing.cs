@@ -8,6 +8,8 @@ namespace Gossip.Actors;
 /// <summary>Operations that publish to a topic.</summary>
 public sealed partial class GossipNode : IGossipPublisher
 {
+    internal PublishBudget PublishBudget => _node.Messaging.Budget;
+
     private BatchWriter Writer => _node.Messaging.Outgoing.Writer;
 
     /// <inheritdoc/>
@@ -35,6 +37,7 @@ public sealed partial class GossipNode : IGossipPublisher
         }
 
         Options.RequireStore(named.Name, batch.Options);
+        using var reserved = PublishBudget.Reserve(named.Name, batch, cancellationToken);
         await UseAsync(named, cancellationToken).ConfigureAwait(false);
         var receipt = await _node.Messaging.Outgoing
             .PublishAsync(GetTopic(named.Name), batch.Messages[0], cancellationToken)
@@ -158,7 +161,7 @@ public sealed partial class GossipNode : IGossipPublisher
     {
         var batch = Writer.WriteEntry(topic, payloads, options);
         Options.RequireStore(topic, options);
-        return _node.Messaging.Outgoing.PublishAsync(GetTopic(topic), batch, stop);
+        return PublishEntryAsync(GetTopic(topic), batch, stop);
     }
 
     /// <summary>
@@ -186,6 +189,7 @@ public sealed partial class GossipNode : IGossipPublisher
         TopicText topic, OutgoingBatch batch, CancellationToken stop)
     {
         Options.RequireStore(topic.Name, batch.Options);
+        using var reserved = PublishBudget.Reserve(topic.Name, batch, stop);
         await UseAsync(topic, stop).ConfigureAwait(false);
         try
         {
@@ -204,19 +208,22 @@ public sealed partial class GossipNode : IGossipPublisher
         }
     }
 
-    /// <summary>Fails as an async method does, without the memory of one for each call.</summary>
-    private Task<Receipt> PublishOneAsync(TopicName topic, Payload payload, CancellationToken stop)
+    private async Task<ImmutableArray<Receipt>> PublishEntryAsync(
+        TopicRef topic, OutgoingBatch batch, CancellationToken stop)
     {
-        try
-        {
-            PublishValidator.Check(topic);
-            PublishValidator.Check([payload], _node.Context.Options.Sizes);
-            Options.RequireStore(topic, PublishOptions.Default);
-            return _node.Messaging.Outgoing.PublishAsync(GetTopic(topic), payload, stop);
-        }
-        catch (GossipException e)
-        {
-            return Task.FromException<Receipt>(e);
-        }
+        using var reserved = PublishBudget.Reserve(topic.Name, batch, stop);
+        return await _node.Messaging.Outgoing.PublishAsync(topic, batch, stop)
+            .ConfigureAwait(false);
+    }
+
+    private async Task<Receipt> PublishOneAsync(
+        TopicName topic, Payload payload, CancellationToken stop)
+    {
+        PublishValidator.Check(topic);
+        PublishValidator.Check([payload], _node.Context.Options.Sizes);
+        Options.RequireStore(topic, PublishOptions.Default);
+        using var reserved = PublishBudget.Reserve(topic, payload, stop);
+        return await _node.Messaging.Outgoing.PublishAsync(GetTopic(topic), payload, stop)
+            .ConfigureAwait(false);
     }
 }

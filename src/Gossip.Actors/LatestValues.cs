@@ -21,7 +21,7 @@ internal sealed class LatestValues<T>(GossipNode node, LatestTopic topic, bool? 
 
     public string Topic { get; } = topic.Topic.Name.Value;
 
-    /// <inheritdoc cref="PublishOptions.SkipsCatchUp"/>
+    /// <summary>Whether the writer catches up by itself, and paces its own writes.</summary>
     private bool SkipsCatchUp { get; init; }
 
     public LatestValues<T> WithoutCatchUp() =>
@@ -44,7 +44,9 @@ internal sealed class LatestValues<T>(GossipNode node, LatestTopic topic, bool? 
         ArgumentNullException.ThrowIfNull(writes);
         LatestWrite[] all = [.. writes];
         topic.Follower.ThrowIfClosed();
-
+        using var reserved = Reserve(
+            () => all.Sum(w => w is null ? 0 : SizeOf(w.Message.Value, w.Message.DeclaredType)),
+            options, cancellationToken);
         return await WriteInOrderAsync(
                 options, () => WriteNowAsync(all, options, cancellationToken), cancellationToken)
             .ConfigureAwait(false);
@@ -228,7 +230,18 @@ internal sealed class LatestValues<T>(GossipNode node, LatestTopic topic, bool? 
         {
             ForbidsEarlyPush = true,
             SkipsCatchUp = true,
+            IsPaced = true,
         };
+
+    /// <summary>A write can wait for several things before it is serialized.</summary>
+    private PublishBudget.Reservation Reserve(
+        Func<long> measure, PublishOptions? options, CancellationToken stop) =>
+        SkipsCatchUp || options?.IsPaced == true
+            ? default
+            : node.PublishBudget.ReserveAhead(topic.Topic.Name, measure, stop);
+
+    private long SizeOf(object body, Type declared) => BatchWriter
+        .Serialize(body, declared, PublishOptions.Default, node.Messages, default).Data.Length;
 
     /// <summary>A write gets its version after the node has the values of the other seats.
     /// </summary>
@@ -286,10 +299,15 @@ internal sealed class LatestValues<T>(GossipNode node, LatestTopic topic, bool? 
         ];
     }
 
-    private Task<PublishReceipt> PublishAsync<TBody>(
+    private async Task<PublishReceipt> PublishAsync<TBody>(
         string key, TBody body, bool isDeletion, PublishOptions? options, CancellationToken stop)
-        where TBody : notnull => WriteInOrderAsync(
-        options, () => PublishNowAsync(key, body, isDeletion, options, stop), stop);
+        where TBody : notnull
+    {
+        using var reserved = Reserve(() => SizeOf(body, typeof(TBody)), options, stop);
+        return await WriteInOrderAsync(
+                options, () => PublishNowAsync(key, body, isDeletion, options, stop), stop)
+            .ConfigureAwait(false);
+    }
 
     private async Task<PublishReceipt> PublishNowAsync<TBody>(
         string key, TBody body, bool isDeletion, PublishOptions? options, CancellationToken stop)

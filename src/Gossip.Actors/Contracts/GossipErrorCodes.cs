@@ -107,6 +107,7 @@ public static class GossipErrorCodes
     public const string PolicyRefused = "policy-refused";
     public const string PolicyTerms = "policy-terms";
     public const string PositionAhead = "position-ahead";
+    public const string PublishesFull = "publishes-full";
     public const string RemovalRefused = "removal-refused";
     public const string RequestTimeout = "request-timeout";
     public const string ResponderBusy = "responder-busy";

@@ -83,6 +83,10 @@ internal static class NodeProblemCodes
     /// </summary>
     public const string ActionsHeld = "actions-held";
 
+    /// <summary>The node has recently refused publishes, because too many were unfinished.
+    /// </summary>
+    public const string PublishesRefused = "publishes-refused";
+
     /// <summary>A reader makes no progress although messages are waiting.</summary>
     public const string ReaderStuck = "reader-stuck";
 

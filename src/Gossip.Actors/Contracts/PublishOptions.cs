@@ -80,6 +80,8 @@ public sealed record PublishOptions
 
     internal static PublishOptions Default { get; } = new();
 
+    internal static PublishOptions Paced { get; } = new() { IsPaced = true };
+
     /// <summary>The only options with which a topic of schedules can be written.</summary>
     internal static PublishOptions ForSchedules { get; } =
         new() { WritesSchedules = true, SkipsCatchUp = true, NeedsNoStore = true };
@@ -128,6 +130,12 @@ public sealed record PublishOptions
     /// <summary>Whether the caller has caught up with a shared database, or need not do so.
     /// </summary>
     internal bool SkipsCatchUp { get; init; }
+
+    /// <summary>
+    /// Whether the caller itself limits how much it has unfinished, as a relay does. The call then
+    /// counts towards the node's memory for publishes, but is never refused for it.
+    /// </summary>
+    internal bool IsPaced { get; init; }
 
     /// <summary>Whether the write is the node's own, which it also makes without a store.</summary>
     internal bool NeedsNoStore { get; init; }

@@ -46,7 +46,7 @@ internal static class NodeSeats
             .WaitAsync(stop).ConfigureAwait(false);
     }
 
-    /// <summary>Returns the same values, for a writer that catches up by itself.</summary>
+    /// <summary>Returns the same values, for a writer that catches up and paces itself.</summary>
     public static ILatestValues<T> WithoutCatchUp<T>(ILatestValues<T> values)
         where T : notnull => values is LatestValues<T> own ? own.WithoutCatchUp() : values;
 }

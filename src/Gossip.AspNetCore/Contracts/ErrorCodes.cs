@@ -52,7 +52,7 @@ internal static class ErrorCodes
             (StatusCodes.Status503ServiceUnavailable,
                 "actor-database entity-behind entity-busy entity-incomplete entity-restarted "
                 + "key-rotated not-caught-up not-started policy-missing stopped "
-                + "no-responder responder-busy "
+                + "no-responder publishes-full responder-busy "
                 + "store-closed store-locked store-superseded topic-busy topic-failed"),
             (StatusCodes.Status504GatewayTimeout, "acks-missing request-timeout"),
             (StatusCodes.Status507InsufficientStorage, "store-full"),

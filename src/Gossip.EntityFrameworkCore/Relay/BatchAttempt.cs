@@ -44,7 +44,7 @@ internal sealed class BatchAttempt(
     /// <summary>Fails as a publish does for a topic of a fleet, for which a read would wait.
     /// </summary>
     public static Task ThrowIfMissingAsync(GossipNode node, string topic, CancellationToken stop) =>
-        node.PublishBatchAsync(topic, [], null, stop);
+        node.PublishBatchAsync(topic, [], PacedPublishes.Options, stop);
 
     /// <exception cref="GossipException">The node cannot write to the topic at all.</exception>
     public async Task PublishAsync(List<OutboxMessage> batch, CancellationToken stop)
@@ -90,7 +90,7 @@ internal sealed class BatchAttempt(
     private PublishOptions ChooseOptions(List<OutboxMessage> rows, List<RowContent> contents)
     {
         var peers = waitsForPeers ? rows.Max(PeersOf) : 0;
-        var options = new PublishOptions
+        var options = PacedPublishes.Options with
         {
             Acks = peers == 0 ? Acks.Local : Acks.Peers(peers),
             AcksTimeout = AcksTimeout,

@@ -94,7 +94,7 @@ internal sealed class MemoryRoute
         try
         {
             var messages = Array.ConvertAll(writes, pending => pending.Write.Message);
-            await _context.Node.PublishBatchAsync(Topic, messages, null, stop)
+            await _context.Node.PublishBatchAsync(Topic, messages, PacedPublishes.Options, stop)
                 .ConfigureAwait(false);
             return null;
         }

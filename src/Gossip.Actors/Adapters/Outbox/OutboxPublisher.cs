@@ -6,7 +6,8 @@ namespace Gossip.Actors.Adapters;
 /// <summary>Publishes batches of events so that a retry on any node adds no duplicates.</summary>
 internal sealed class OutboxPublisher(IGossipPublisher publisher, OutboxOptions options)
 {
-    private readonly PublishOptions _call = new() { Acks = options.Acks, HasPermanentIds = true };
+    private readonly PublishOptions _call =
+        new() { Acks = options.Acks, HasPermanentIds = true, IsPaced = true };
 
     /// <summary>Is called for each event of a batch when it is done, from any thread.</summary>
     public Action? EventDone { get; init; }

@@ -204,7 +204,7 @@ internal sealed partial class ScheduleRunner(
     {
         try
         {
-            var options = parts.ChooseAcks(topic.Id);
+            var options = parts.ChooseAcks(topic.Id) with { IsPaced = true };
             await _node.PublishBatchAsync(
                 topic.Name.Value, due.Select(schedule => schedule.ToOutgoing()), options, stop)
                 .ConfigureAwait(false);

@@ -128,9 +128,18 @@ internal sealed class ReplicatedEntities<T>(EntityHost host, IActorRef actor)
 {
     public IActorRef Actor => actor;
 
-    public Task<TReply> AskAsync<TReply>(EntityCommand command, CancellationToken stop = default) =>
-        ReplicatedEntities.AskAsync<TReply>(
-            host.Node, actor, command, stop, host.AwaitsFirstCatchUp());
+    public async Task<TReply> AskAsync<TReply>(
+        EntityCommand command, CancellationToken stop = default)
+    {
+        ArgumentNullException.ThrowIfNull(command);
+        using var reserved = command.Command is EntityMessage.ReadState or EntityMessage.ListIds
+            ? default
+            : host.Node.PublishBudget
+                .ReserveAhead(host.Topic, () => CommandContent.SizeOf(command), stop);
+        return await ReplicatedEntities
+            .AskAsync<TReply>(host.Node, actor, command, stop, host.AwaitsFirstCatchUp())
+            .ConfigureAwait(false);
+    }
 
     public bool TryRead<TState>(string id, [MaybeNullWhen(false)] out TState state)
     {

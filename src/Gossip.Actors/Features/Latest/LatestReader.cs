@@ -68,10 +68,19 @@ internal sealed class LatestReader
     public async Task ReadAsync(
         StatusView.Delivery delivery, PolicyView? policy, long removals, CancellationToken stop)
     {
-        if (removals == _removals
-            && await TryAdvanceAsync(State, delivery, policy, stop).ConfigureAwait(false))
+        try
         {
-            return;
+            if (removals == _removals
+                && await TryAdvanceAsync(State, delivery, policy, stop).ConfigureAwait(false))
+            {
+                return;
+            }
+        }
+        catch (OutOfMemoryException)
+        {
+            // An entry may be applied only in part, so the next read starts from the beginning.
+            _removals = null;
+            throw;
         }
 
         // If the store fails below, the next read starts from the beginning again.

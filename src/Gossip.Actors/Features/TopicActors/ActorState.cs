@@ -82,7 +82,7 @@ internal sealed class ActorState(
             return null;
         }
 #pragma warning disable CA1031 // Not swallowed: the feed replays, or parks the actor.
-        catch (Exception e)
+        catch (Exception e) when (e is not OutOfMemoryException)
 #pragma warning restore CA1031
         {
             return $"{e.GetType().Name}: {e.Message}";

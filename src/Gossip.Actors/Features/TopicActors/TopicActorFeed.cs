@@ -69,7 +69,7 @@ internal sealed class TopicActorFeed : ReceivePersistentActor
         _planner = new(parts, progress);
         _recovery = new(progress, beginning, _node.Logger);
         var watermarks = parts.Watermarks;
-        _source = new(parts.Storage, watermarks, parts.Facts, progress.Topic);
+        _source = new(parts.Storage, watermarks, parts.Facts, parts.ReaderWatch, progress.Topic);
         _snapshotCheck = new(parts.Storage, watermarks, progress.Topic, progress.Registration.Name);
         JournalPluginId = ActorPersistence.Journal;
         SnapshotPluginId = ActorPersistence.Snapshots;

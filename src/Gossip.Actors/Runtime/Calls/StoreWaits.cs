@@ -37,6 +37,10 @@ internal sealed class StoreWaits(OutageLog log, TimeProvider time, CancellationT
                     _reasons[waiter ??= new()] = e.Message;
                     log.Note(e.Message);
                 }
+                catch (OutOfMemoryException)
+                {
+                    _reasons[waiter ??= new()] = "The process lacks the memory to read from it.";
+                }
 
                 await PauseAsync(stop, giveUp).ConfigureAwait(false);
             }

@@ -21,6 +21,10 @@ internal sealed class MessagingParts
         Publisher = new(
             frame.Router, outputs.Calls, outputs.Status, KeyRecovery,
             node.Options.Sizes.PublishesMax, node);
+        Budget = new(node.Time, name => topics.Find(name) is { } topic
+            ? Publisher.WaitForAnswerAsync(topic.Id)
+            : Task.CompletedTask);
+        frame.Problems.AddSource(Budget.FindProblems);
         PeerWait = new(node, storage, outputs.ReplicationAcks, frame.Calls, explainMissingAcks);
         var writer = new BatchWriter(types, node.Options.Sizes, node.Clock);
         var repeats = new RepeatFinder(node, Ids, KeyRecovery, Publisher.ThrowIfClosed);
@@ -54,6 +58,8 @@ internal sealed class MessagingParts
     public PublishKeyRecovery KeyRecovery { get; }
 
     public Publisher Publisher { get; }
+
+    public PublishBudget Budget { get; }
 
     public PeerWait PeerWait { get; }
 

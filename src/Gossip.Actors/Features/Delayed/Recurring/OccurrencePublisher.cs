@@ -79,7 +79,8 @@ internal sealed partial class OccurrencePublisher(ScheduleParts parts, Recurrenc
         {
             await parts.Node.PublishBatchAsync(
                 declared.Topic, [OutgoingMessage.Of(message)],
-                options with { HasPermanentIds = true }, stop).ConfigureAwait(false);
+                options with { HasPermanentIds = true, IsPaced = true }, stop)
+                .ConfigureAwait(false);
         }
         catch (GossipException e)
             when (e.Code is GossipErrorCodes.MessageIdConflict or GossipErrorCodes.KeyConflict)

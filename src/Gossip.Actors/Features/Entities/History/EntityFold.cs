@@ -128,7 +128,7 @@ internal sealed class EntityFold<TEvent, TState>
             }
         }
 #pragma warning disable CA1031 // Not swallowed: it is reported, and fails on every node alike.
-        catch (Exception e)
+        catch (Exception e) when (e is not OutOfMemoryException)
 #pragma warning restore CA1031
         {
             Failed = new(change with { Events = null }, $"{e.GetType().Name}: {e.Message}");

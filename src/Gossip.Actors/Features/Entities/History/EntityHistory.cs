@@ -70,9 +70,10 @@ internal sealed class EntityHistory<TEvent, TState>
     {
         get
         {
-            while (_applied < _later.Count)
+            // A change that fails for lack of memory does not count as applied.
+            for (; _applied < _later.Count; _applied++)
             {
-                _current.Apply(_later[_applied++]);
+                _current.Apply(_later[_applied]);
             }
 
             return _current;

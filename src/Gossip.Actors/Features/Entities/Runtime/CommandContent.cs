@@ -33,18 +33,30 @@ internal static class CommandContent
     /// </summary>
     public static ulong HashOf(EntityCommand command)
     {
+        if (JsonOf(command) is not { } json)
+        {
+            return 0;
+        }
+
+        var text = $"{command.CommandId} {command.Command.GetType().Name} {json}";
+        return (ulong)Hash.Of("gossip/command/1", Encoding.UTF8.GetBytes(text)).Prefix;
+    }
+
+    /// <summary>Estimates the memory that a waiting command takes.</summary>
+    public static long SizeOf(EntityCommand command) => JsonOf(command)?.Length ?? 0;
+
+    private static string? JsonOf(EntityCommand command)
+    {
         try
         {
             _depth = 0;
-            var json = JsonSerializer.Serialize(command.Command, Options);
-            var text = $"{command.CommandId} {command.Command.GetType().Name} {json}";
-            return (ulong)Hash.Of("gossip/command/1", Encoding.UTF8.GetBytes(text)).Prefix;
+            return JsonSerializer.Serialize(command.Command, Options);
         }
 #pragma warning disable CA1031 // Commands need not be serializable, and their getters may throw.
-        catch (Exception)
+        catch (Exception e) when (e is not OutOfMemoryException)
 #pragma warning restore CA1031
         {
-            return 0;
+            return null;
         }
     }
 

@@ -55,7 +55,7 @@ internal static class EntityJson
             return Write(value);
         }
 #pragma warning disable CA1031 // Events from anywhere make a state, and its getters may throw.
-        catch (Exception)
+        catch (Exception e) when (e is not OutOfMemoryException)
 #pragma warning restore CA1031
         {
             return null;

@@ -122,7 +122,8 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState>
             if (fault is null && _writing!.MoveNext())
             {
                 Task.WhenAll(_writing.Current.Select(async part => await _host.Node
-                        .PublishAsync(_host.Topic, [part], _stopped.Token).ConfigureAwait(false)))
+                        .PublishAsync(_host.Topic, [part], PublishOptions.Paced, _stopped.Token)
+                        .ConfigureAwait(false)))
                     .PipeTo(
                         Self, success: _ => new EntityMessage.PagePublished(null),
                         failure: e => new EntityMessage.PagePublished(e));

@@ -21,6 +21,12 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState>
         {
             sender.Tell(new Status.Failure(e));
         }
+        catch (OutOfMemoryException e)
+        {
+            // The restart drops the entities in memory, which may be incomplete.
+            sender.Tell(new Status.Failure(e));
+            throw;
+        }
     }
 
     private void Take(AskedCommand asked)

@@ -248,7 +248,7 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState>
         {
             var receipts = await _host.Node.PublishAsync(
                 _host.Topic, [.. batch.Payloads],
-                new() { Acks = batch.Acks, ForbidsEarlyPush = true }, default)
+                new() { Acks = batch.Acks, ForbidsEarlyPush = true, IsPaced = true }, default)
                 .ConfigureAwait(false);
             return new(id, receipts[0], null);
         }

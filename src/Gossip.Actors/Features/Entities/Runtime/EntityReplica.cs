@@ -357,7 +357,7 @@ internal sealed class EntityReplica<TCommand, TEvent, TState>(
             return new(
                 state, null, part.Count, part.Digest, part.Newest, part.CommandIds, [], null);
         }
-        catch (Exception e)
+        catch (Exception e) when (e is not OutOfMemoryException)
         {
             throw new GossipException(
                 "entity-newer",

@@ -41,7 +41,7 @@ internal sealed class IncomingPipeline(
     public TopicReader ReaderOf(TopicName topic) => ReaderOf(topics.IdOf(topic));
 
     public TopicReader ReaderOf(TopicId topic, int pageBytes = TopicReader.DefaultPageBytes) =>
-        new(storage, watermarks, topic) { PageBytes = pageBytes };
+        new(storage, watermarks, topic) { PageBytes = pageBytes, Watch = watch };
 
     public TopicFrontiers FrontiersOf(TopicId topic) =>
         new(storage, watermarks, facts, topic, node.Clock, node.Self.Did)

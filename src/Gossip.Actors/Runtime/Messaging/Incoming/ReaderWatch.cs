@@ -13,6 +13,9 @@ internal sealed class ReaderWatch(DeliveryWatermarks watermarks, TimeProvider ti
     /// <summary>A report comes at most two of these intervals late.</summary>
     private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(2);
 
+    /// <summary>The pages of all readers take about this part of the memory.</summary>
+    private const int HeapDivisor = 32;
+
     private readonly ConcurrentDictionary<ReaderProgress, Watched> _readers = new();
 
     /// <summary>The newest reader of each name.</summary>
@@ -21,6 +24,14 @@ internal sealed class ReaderWatch(DeliveryWatermarks watermarks, TimeProvider ti
 
     private readonly Lock _checking = new();
     private long _added;
+    private volatile int _count;
+
+    /// <summary>The memory for the pages of all readers. Only tests change it.</summary>
+    public long PagesBytesMax { get; set; } =
+        GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / HeapDivisor;
+
+    /// <summary>One reader's share of that memory.</summary>
+    public long PageBytesMax => Math.Max(1, PagesBytesMax / Math.Max(1, _count));
 
     /// <summary>The running readers, the oldest first.</summary>
     public IEnumerable<ReaderStatus> All =>
@@ -48,6 +59,7 @@ internal sealed class ReaderWatch(DeliveryWatermarks watermarks, TimeProvider ti
         var watched = _readers.GetOrAdd(
             reader, _ => new(reader, topic, hasWork, Interlocked.Increment(ref _added)));
         _named[watched.Key] = reader;
+        _count = _readers.Count;
     }
 
     /// <summary>Returns the position that a running reader has reached, or 0.</summary>
@@ -76,6 +88,8 @@ internal sealed class ReaderWatch(DeliveryWatermarks watermarks, TimeProvider ti
                     reader.Check(time);
                 }
             }
+
+            _count = _readers.Count;
         }
     }
 

@@ -18,7 +18,14 @@ internal sealed class TopicReader(
     public int PageEntries { get; init; } = 1024;
 
     /// <summary>The most bytes of a page; its first entry may be larger.</summary>
-    public int PageBytes { get; init; } = DefaultPageBytes;
+    public int PageBytes
+    {
+        get => (int)Math.Min(field, Watch?.PageBytesMax ?? field);
+        init;
+    } = DefaultPageBytes;
+
+    /// <summary>Makes the pages smaller while the node has many readers.</summary>
+    public ReaderWatch? Watch { get; init; }
 
     /// <summary>The last position that can be read.</summary>
     public long Newest => watermarks.Of(topic);

@@ -73,7 +73,7 @@ internal sealed class BatchWriter(MessageTypes types, GossipLimitOptions sizes, 
         {
             payload = types.Write(message, declared);
         }
-        catch (Exception e) when (e is not GossipException)
+        catch (Exception e) when (e is not (GossipException or OutOfMemoryException))
         {
             throw new GossipException(
                 "message-invalid",

@@ -47,6 +47,9 @@ internal sealed class Publisher
         }
     }
 
+    /// <inheritdoc cref="PublishAccumulator.WaitForAnswerAsync"/>
+    public Task WaitForAnswerAsync(TopicId topic) => _accumulator.WaitForAnswerAsync(topic);
+
     /// <summary>Creates what orders the writes with keys among the seats of a database.</summary>
     public KeyOrder CreateOrder(ISeatCatchUp seats) => new(seats, _accumulator);
 

@@ -20,6 +20,7 @@ internal sealed record MessageType(
     public bool IsJson => ReadLeniently is not null;
 
     /// <summary>Calls one of the readers; returns null and the reason if it fails.</summary>
+    /// <exception cref="OutOfMemoryException">It says nothing about the message.</exception>
     public object? TryRead(
         Func<ReadOnlyMemory<byte>, object?> read, ReadOnlyMemory<byte> data,
         out GossipException? error)
@@ -31,7 +32,7 @@ internal sealed record MessageType(
             return message;
         }
 #pragma warning disable CA1031 // Not swallowed: whoever reads decides what becomes of it.
-        catch (Exception e)
+        catch (Exception e) when (e is not OutOfMemoryException)
 #pragma warning restore CA1031
         {
             error = Unreadable(e.Message, e);

@@ -7,6 +7,8 @@ namespace Gossip.Actors.Runtime;
 internal sealed class MessageSubscription<T> : IAsyncDisposable
     where T : notnull
 {
+    private static readonly TimeSpan MemoryPause = TimeSpan.FromSeconds(1);
+
     private readonly NodeContext _node;
     private readonly IncomingPipeline _incoming;
     private readonly TopicName _topic;
@@ -23,6 +25,7 @@ internal sealed class MessageSubscription<T> : IAsyncDisposable
     private IncomingEntry? _entry;
     private int _index;
     private bool _startsAtOldest;
+    private bool _lacksMemory;
     private MessagePosition _lastDelivered;
     private UnreadableMessageException? _error;
 
@@ -67,7 +70,7 @@ internal sealed class MessageSubscription<T> : IAsyncDisposable
 
     public ValueTask DisposeAsync() => _entries?.DisposeAsync() ?? default;
 
-    /// <summary>Returns null at the end of the entry, and at an unreadable message.</summary>
+    /// <summary>Returns null at the end of the entry, and at a message that must wait.</summary>
     private Message<T>? ReadFromEntry()
     {
         while (_entry is { } entry && _index < entry.Payloads.Length && _error is null)
@@ -76,11 +79,19 @@ internal sealed class MessageSubscription<T> : IAsyncDisposable
             _durable?.ThrowIfTakenOver();
             var index = _index++;
             _progress.AdvanceTo(entry.Position - 1, index);
-            if (entry.Includes(index)
-                && _reader.Read(_topic, entry.Delivered, index, out _error) is { } message)
+            try
             {
-                _lastDelivered = message.Position;
-                return message;
+                if (entry.Includes(index)
+                    && _reader.Read(_topic, entry.Delivered, index, out _error) is { } message)
+                {
+                    _lastDelivered = message.Position;
+                    return message;
+                }
+            }
+            catch (OutOfMemoryException)
+            {
+                (_index, _lacksMemory) = (index, true);
+                return null;
             }
         }
 
@@ -94,7 +105,12 @@ internal sealed class MessageSubscription<T> : IAsyncDisposable
         {
             while (true)
             {
-                if (_error is not null)
+                if (_lacksMemory)
+                {
+                    _lacksMemory = false;
+                    await Task.Delay(MemoryPause, _node.Time, _stop).ConfigureAwait(false);
+                }
+                else if (_error is not null)
                 {
                     await ResolveAsync(_error).ConfigureAwait(false);
                 }

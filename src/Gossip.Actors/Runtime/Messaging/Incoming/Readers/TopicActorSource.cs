@@ -10,10 +10,15 @@ namespace Gossip.Actors.Runtime;
 /// <see cref="ReadPolicy.TopicActor"/>, because it may also ask for whole entries.
 /// </summary>
 internal sealed class TopicActorSource(
-    StoreAccess storage, DeliveryWatermarks watermarks, NodeFacts facts, TopicId topic)
+    StoreAccess storage, DeliveryWatermarks watermarks, NodeFacts facts, ReaderWatch watch,
+    TopicId topic)
 {
-    private readonly TopicReader _reader =
-        new(storage, watermarks, topic) { PageEntries = 256, PageBytes = 256 * 1024 };
+    private readonly TopicReader _reader = new(storage, watermarks, topic)
+    {
+        PageEntries = 256,
+        PageBytes = 256 * 1024,
+        Watch = watch,
+    };
 
     /// <inheritdoc cref="TopicActor.NeedsWholePast"/>
     public bool NeedsWholePast { get; set; }
