@@ -1,4 +1,5 @@
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Threading;
 
 namespace Gossip.Actors.Runtime;
 
@@ -106,8 +107,17 @@ internal sealed class WorkerStarter(
         var pool = new HandlerPool();
         var worker = new PatternWorker(context, matching, group, JoinUnlessLeftAsync);
         groups.Directory.Add(worker);
-        await worker.StartAsync(exists ? StartAt.Beginning : options.Start).ConfigureAwait(false);
-        return worker;
+        try
+        {
+            await worker.StartAsync(exists ? StartAt.Beginning : options.Start).AbandonOn(stop)
+                .ConfigureAwait(false);
+            return worker;
+        }
+        catch (OperationCanceledException)
+        {
+            _ = worker.LeaveAsync(TimeSpan.Zero).ObserveFailure();
+            throw;
+        }
 
         Task<LocalWorker> JoinUnlessLeftAsync(
             JoinedTopic topic, StartAt start, CancellationToken ended) => topics.ChangeAsync(
