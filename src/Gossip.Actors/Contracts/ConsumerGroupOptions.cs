@@ -98,8 +98,8 @@ public sealed record ConsumerGroupOptions
 
     /// <summary>
     /// How long a leaving worker lets its handlers run before it cancels them. The default value of
-    /// 10 seconds grows with <see cref="GossipTimeoutOptions.HandlerStopTimeout"/>. When the node
-    /// shuts down, its own time for handlers applies if that is shorter.
+    /// 10 seconds grows to the node's <see cref="GossipTimeoutOptions.HandlerStopTimeout">time for
+    /// handlers</see>. When the node shuts down, that time applies if it is shorter.
     /// </summary>
     public TimeSpan LeaveTimeout { get; init; } = StopPlan.Default;
 

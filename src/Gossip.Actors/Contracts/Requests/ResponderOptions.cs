@@ -25,9 +25,9 @@ public sealed record ResponderOptions
 
     /// <summary>
     /// How long a stopping responder lets its handlers run before it cancels them, up to one hour.
-    /// The default value of 10 seconds is the default timeout of a request, and grows with
-    /// <see cref="GossipTimeoutOptions.HandlerStopTimeout"/>. When the node shuts down, its own
-    /// time for handlers applies if that is shorter.
+    /// The default value of 10 seconds is the default timeout of a request, and grows to the node's
+    /// <see cref="GossipTimeoutOptions.HandlerStopTimeout">time for handlers</see>. When the node
+    /// shuts down, that time applies if it is shorter.
     /// </summary>
     /// <exception cref="ArgumentOutOfRangeException">It is negative, or too long.</exception>
     public TimeSpan LeaveTimeout

@@ -87,8 +87,9 @@ internal static partial class GroupLog
     [LoggerMessage(723, LogLevel.Information,
         "Consumer group '{group}' of topic '{topic}' canceled the handler of message {id}, because "
         + "its worker is leaving. The message will be handled again. A handler gets LeaveTimeout "
-        + "to finish, and at shutdown at most a quarter of times.stop-timeout. To give it more, "
-        + "raise those that you have set, and times.handler-stop-timeout.")]
+        + "to finish. At shutdown, it gets at most half of HostOptions.ShutdownTimeout, or else "
+        + "times.handler-stop-timeout or a quarter of times.stop-timeout. To give it more, raise "
+        + "the limit that applies.")]
     public static partial void HandlerCanceled(
         this ILogger logger, string group, TopicName topic, string id);
 

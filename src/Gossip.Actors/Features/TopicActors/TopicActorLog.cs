@@ -8,8 +8,8 @@ internal static partial class TopicActorLog
     [LoggerMessage(
         793, LogLevel.Warning,
         "Topic actor {name} of {topic} is still busy while the node stops, so it is canceled, and "
-        + "may get its current entry again. To give it more time, set or raise "
-        + "times.handler-stop-timeout.")]
+        + "may get its current entry again. To give it more time, raise "
+        + "HostOptions.ShutdownTimeout, or set or raise times.handler-stop-timeout.")]
     public static partial void ActorCanceled(this ILogger logger, string name, string topic);
 
     [LoggerMessage(
