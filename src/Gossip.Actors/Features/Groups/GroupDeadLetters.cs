@@ -1,4 +1,5 @@
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Threading;
 
 namespace Gossip.Actors.Runtime;
 
@@ -71,7 +72,7 @@ internal sealed class GroupDeadLetters(
             return [];
         }
 
-        await JoinAsync(group).ConfigureAwait(false);
+        await JoinAsync(group).AbandonOn(stop).ConfigureAwait(false);
         var closed = state.Epoch.SentBack;
         return await Follow(group, closed).ListAsync(closed, stop).ConfigureAwait(false);
     }
