@@ -31,7 +31,7 @@ public sealed class ConsumerGroupWorker : IAsyncDisposable
 
     /// <summary>
     /// Fetches the oldest messages of this worker, if it has no handler. Several callers can fetch
-    /// at once: a bucket gives out no more messages until all that it gave out are acknowledged,
+    /// at once: none gets a key of which another has messages that it has not acknowledged,
     /// rejected or released. To keep the order of a key, handle the messages in the order returned,
     /// and release the rest after rejecting one. With a pattern, each fetch serves the next topic.
     /// </summary>

@@ -11,19 +11,20 @@ public sealed record ConsumerGroupOptions
     internal static readonly StartAt NoStart = new StartAt.Oldest();
 
     /// <summary>
-    /// The most handlers that run at once on this node, each in another bucket: 1 to 64. The
+    /// The most handlers that run at once on this node, each for another key: 1 to 64. The
     /// default of 8 stays well below the size of a typical pool of database connections. With a
     /// pattern, it applies to all topics together.
     /// </summary>
     public int MaxConcurrency { get; init; } = 8;
 
     /// <summary>
-    /// The number of attempts after which a failing message becomes a dead letter. With the default
-    /// delays, the default of 10 outlasts an outage of four minutes. The count survives restarts
-    /// and moves with the message. A message that ends its process is found after two such ends,
-    /// and each further one counts as an attempt.
+    /// The number of attempts after which a failing message becomes a dead letter. Without a value,
+    /// a message is retried for twelve hours, so that an outage makes no dead letters. Time and
+    /// count survive restarts, and move with the message. A message that ends its process is found
+    /// after two such ends. Each further one counts as an attempt, and by default the tenth is the
+    /// last.
     /// </summary>
-    public int MaxAttempts { get; init; } = 10;
+    public int? MaxAttempts { get; init; }
 
     /// <summary>
     /// Selects the exceptions that make a message a dead letter at once, besides
@@ -126,7 +127,7 @@ public sealed record ConsumerGroupOptions
         var name = WorkerName ?? self.ToString();
         Require(MaxConcurrency is >= 1 and <= Buckets.Count, "MaxConcurrency must be 1 to 64.");
         Require(Start is not null, "Start must not be null.");
-        Require(MaxAttempts >= 1, "MaxAttempts must be at least 1.");
+        Require(MaxAttempts is null or >= 1, "MaxAttempts must be at least 1.");
         RequireTime(RetryDelay, 0, nameof(RetryDelay));
         RequireTime(MaxRetryDelay, 1, nameof(MaxRetryDelay));
         RequireTime(WorkerTimeout, 100, nameof(WorkerTimeout));
@@ -159,6 +160,7 @@ public sealed record ConsumerGroupOptions
             JoinTimeout = JoinTimeout,
             StuckAfter = StuckAfter == Timeout.InfiniteTimeSpan ? TimeSpan.MaxValue : StuckAfter,
             AttemptsMax = MaxAttempts,
+            Handlers = MaxConcurrency,
             RetryDelay = RetryDelay,
             RetryDelayMax = MaxRetryDelay,
         };

@@ -20,6 +20,10 @@ internal static class FrontierFormat
     private const int All = 1;
     private const int Some = 2;
 
+    /// <summary>Two steps with the largest numbers, which is also more than the head of a log.
+    /// </summary>
+    private const int RangeBytesMax = 40;
+
     public static byte[] Encode(MessageFrontier frontier)
     {
         var output = new ArrayBufferWriter<byte>();
@@ -47,12 +51,13 @@ internal static class FrontierFormat
 
     /// <summary>
     /// Divides the logs, in their order, into at least one part of at most so many bytes. A log
-    /// that is larger by itself is left out.
+    /// that is larger by itself, because it has many holes, gets parts of its own.
     /// </summary>
     public static IEnumerable<MessageFrontier> Split(MessageFrontier frontier, int bytesMax)
     {
         var output = new ArrayBufferWriter<byte>();
         var part = ImmutableArray.CreateBuilder<LogFrontier>();
+        var large = new List<LogFrontier>();
         var room = bytesMax;
         foreach (var log in frontier.Logs)
         {
@@ -60,6 +65,7 @@ internal static class FrontierFormat
             var bytes = Write(log, output);
             if (bytes > bytesMax)
             {
+                large.Add(log);
                 continue;
             }
 
@@ -73,7 +79,16 @@ internal static class FrontierFormat
             room -= bytes;
         }
 
-        yield return new(part.DrainToImmutable());
+        if (part.Count > 0 || large.Count == 0)
+        {
+            yield return new(part.DrainToImmutable());
+        }
+
+        var rangesMax = Math.Max(1, (bytesMax / RangeBytesMax) - 1);
+        foreach (var ranges in large.SelectMany(log => log.Ranges.Chunk(rangesMax)))
+        {
+            yield return MessageFrontier.Of(ranges);
+        }
     }
 
     /// <summary>Allocates a small multiple of the length, which the caller limits.</summary>

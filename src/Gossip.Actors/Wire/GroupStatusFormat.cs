@@ -136,7 +136,9 @@ internal static class GroupStatusFormat
             message.State.Start!.Skipped = Encode(skipped, SkippedBytesMax);
         }
 
-        var progress = state.Progress.Except(skipped);
+        // The progress matters more than the details of the attempts.
+        var (progress, attempts) = (state.Progress.Except(skipped), message.State.Attempts);
+        message.State.Attempts = ByteString.Empty;
         var room = WireLimits.GroupStatusBytesMax - FramingBytes - message.CalculateSize();
         var bytesMax = Math.Min(room, ProgressBytesMax);
         message.State.Progress = Encode(progress, int.MaxValue);
@@ -144,6 +146,11 @@ internal static class GroupStatusFormat
         {
             message.State.Progress = Encode(progress, bytesMax);
             isTruncated = true;
+        }
+
+        if (message.State.Progress.Length + attempts.Length + FramingBytes <= room)
+        {
+            message.State.Attempts = attempts;
         }
 
         return (message.ToByteArray(), isTruncated);
@@ -216,6 +223,8 @@ internal static class GroupStatusFormat
             Skipped = Encode(start.Skipped, int.MaxValue),
         },
         Records = BucketRecordsFormat.Encode(state.Records),
+        Attempts = BucketRecordsFormat.EncodeAttempts(state.Records),
+        Commands = { state.Commands.All.Select(Encode) },
         Selection = Encode(state.Types.Selection),
         SelectionVersion = (ulong)Math.Min(state.Types.Version, NumberMax),
         Owner = state.Owner is not { } owner ? null : new()
@@ -228,6 +237,26 @@ internal static class GroupStatusFormat
             Founder = owner.IsFounder,
         },
     };
+
+    private static Proto.FailureCommand Encode(FailureCommand command) => new()
+    {
+        Bucket = (uint)command.Bucket,
+        LogHigh = command.Log.High,
+        LogLow = command.Log.Low,
+        Seq = (ulong)command.Slot.Seq,
+        Index = (uint)command.Slot.Index,
+        FailingSince = (ulong)Math.Max(0, command.FailingSince),
+        GivesUp = command.GivesUp,
+        Time = (ulong)Math.Max(0, command.Time),
+    };
+
+    private static FailureCommand Decode(Proto.FailureCommand command) =>
+        command is { Bucket: < Buckets.Count, Index: < ProtocolLimits.PayloadsPerEntryMax }
+            ? new(
+                (int)command.Bucket, new(command.LogHigh, command.LogLow),
+                new(Number(command.Seq), (int)command.Index), Number(command.FailingSince),
+                command.GivesUp, Number(command.Time))
+            : throw new FormatException("A command in a group's status is malformed.");
 
     private static Proto.WorkerTypes Encode(TypeSelection types) =>
         new() { All = types.IsAll, Hashes = Pack(types.Types) };
@@ -310,17 +339,20 @@ internal static class GroupStatusFormat
 
         // A store of release 0.2.0 can hold a deletion as a reset of a group that exists.
         var isDeleted = epoch.Id == GroupEpoch.DeletedId;
+        var progress = FrontierFormat.Decode(state.Progress.Span)
+            .Union(epoch.Start?.Skipped ?? MessageFrontier.Empty);
         return new()
         {
             Exists = state.Exists && !isDeleted,
             DeletedIn = isDeleted ? epoch.Number : Math.Min(Number(state.DeletedIn), epoch.Number),
             Epoch = epoch,
-            Progress = FrontierFormat.Decode(state.Progress.Span)
-                .Union(epoch.Start?.Skipped ?? MessageFrontier.Empty),
+            Progress = progress,
             Lost = FrontierFormat.Decode(state.Lost.Span),
             LostEntries = Number(state.LostEntries),
             Duplicates = Number(state.Duplicates),
-            Records = BucketRecordsFormat.Decode(state.Records),
+            Records = BucketRecordsFormat.Decode(state.Records, state.Attempts),
+            Commands =
+                FailureCommands.None.Merge(new([.. state.Commands.Select(Decode)]), progress),
             Types = new(Number(state.SelectionVersion), Decode(state.Selection ?? new())),
             Owner = state.Owner is not { } owner
                 ? null

@@ -32,7 +32,8 @@ internal sealed class GroupStatusTarget() : ProtobufTarget(Proto.GroupStatus.Des
             var records = BucketRecords.None.All.SetItem(random.Next(Buckets.Count), record);
             var state = new GroupState { Progress = Draw(random), Records = new(records) }
                 .Create(random.Next(2) == 0 ? null : new(random.Next(), 1, Draw(random)))
-                .Reopen((ulong)random.Next(), Draw(random), Draw(random));
+                .Reopen((ulong)random.Next(), Draw(random), Draw(random))
+                .With(new(3, new(1, 0), new(random.Next(1, 50), 0), 1, GivesUp: true, 2));
             yield return GroupStatusFormat.Encode(
                 new GroupStatus("invoicing", Author.Keys.Self, random.Next(), state)
                 {

@@ -98,7 +98,7 @@ public sealed partial class GroupCoordinatorTests
         var stall = Assert.Single(StallsDuring(3));
 
         Assert.Equal(cause, $"{stall.Cause}");
-        Assert.Equal(1, stall.Message?.Entry.Position);
+        Assert.Equal(new(EntryAt(1, 1).Entry.Id, 0), stall.Message);
     }
 
     [Theory]
@@ -110,7 +110,11 @@ public sealed partial class GroupCoordinatorTests
         int count, bool wasRunning, string cause)
     {
         var state = wasRunning ? AttemptState.Running : AttemptState.Failed;
-        var record = new BucketRecord(1) { Attempts = [new(Log, new(1, 0), count, state)] };
+        var record = new BucketRecord(1)
+        {
+            Attempts = [new(Log, new(1, 0), count, state)],
+            IsAbridged = true,
+        };
         var records = BucketRecords.None.All.SetItem(EntryAt(1, 1).BucketOf(0), record);
         Tell(new GroupSignal.Restored(Group, StateUpTo(0) with { Records = new(records) }));
         JoinAndRead(1);

@@ -155,7 +155,7 @@ public sealed partial class GroupCoordinatorTests
             }
 
             Assert.InRange(read - handled, 1, 64);
-            var fetch = new GroupCall.Fetch(Group, default, 9, default) { IsForOneBucket = true };
+            var fetch = new GroupCall.Fetch(Group, default, 9, default) { IsForHandler = true };
             var batch = Run(fetch).OfType<GroupEffect.Fetched>().Single().Deliveries;
             handled += batch.Length;
             Run(new GroupCall.Settle(
@@ -531,7 +531,8 @@ public sealed partial class GroupCoordinatorTests
         Assert.Empty(waiting.OfType<GroupEffect.Fetched>());
         Assert.Equal(
             [new MessageAttempts(Log, new(1, 0), 0, AttemptState.Running)],
-            StateOf(waiting).Records.All.SelectMany(record => record.Attempts));
+            StateOf(waiting).Records.All.SelectMany(record => record.Attempts)
+                .Where(attempts => attempts.State != AttemptState.Suspected));
         Assert.Single(Assert.Single(seen.OfType<GroupEffect.Fetched>()).Deliveries);
     }
 

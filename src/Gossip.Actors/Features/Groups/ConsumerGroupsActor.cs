@@ -15,6 +15,10 @@ internal sealed class ConsumerGroupsActor(
     /// <summary>The wait after a failed read: as long as the repair of an entry takes.</summary>
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
 
+    /// <summary>All workers together keep at most this part of the memory in read messages.
+    /// </summary>
+    private const int HeapDivisor = 16;
+
     /// <summary>After a restart, workers join again as if their process had crashed.</summary>
     protected override IEnumerable<Signal> InitialSignals =>
     [
@@ -35,6 +39,9 @@ internal sealed class ConsumerGroupsActor(
 
         return new GroupCoordinator(Node.Self, signer, RandomSource.NextNumber)
         {
+            Budget = new(Math.Min(
+                EntryCache.Budget.BytesMax,
+                GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / HeapDivisor)),
             IsMembersOnly = Node.Options.GroupsMembersOnly,
             ReadsSeats = topic => groups.Seats?.Covers(topic) == true,
         };
@@ -61,11 +68,11 @@ internal sealed class ConsumerGroupsActor(
                     await reader.LocateAsync(id.Topic, buckets, progress, stop)
                         .ConfigureAwait(false)));
                 break;
-            case GroupEffect.Read(var id, var request, var after):
+            case GroupEffect.Read(var id, var request, _) read:
                 Read(id, async () => new GroupSignal.PageRead(
                     id,
                     request,
-                    await reader.ReadAsync(id, after, stop).ConfigureAwait(false)));
+                    await reader.ReadAsync(read, stop).ConfigureAwait(false)));
                 break;
             case GroupEffect.Watch(var id, var after):
                 Read(id, async () => new GroupSignal.Grown(

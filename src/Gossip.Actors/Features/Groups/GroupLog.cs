@@ -6,12 +6,12 @@ namespace Gossip.Actors.Runtime;
 /// <summary>The log messages of consumer groups.</summary>
 internal static partial class GroupLog
 {
-    [LoggerMessage(280, LogLevel.Warning,
-        "Consumer group '{group}' of topic '{topic}' failed to handle message {id} (attempt "
-        + "{attempt} of {attemptsMax}).")]
+    [LoggerMessage(EventId = 280, Message =
+        "Consumer group '{group}' of topic '{topic}' failed to handle message {id} in attempt "
+        + "{attempt}. {outlook}")]
     public static partial void HandlerFailed(
-        this ILogger logger, string group, TopicName topic, string id, int attempt, int attemptsMax,
-        Exception error);
+        this ILogger logger, LogLevel level, string group, TopicName topic, string id, int attempt,
+        string outlook, Exception error);
 
     [LoggerMessage(281, LogLevel.Error,
         "Consumer group '{group}' of topic '{topic}' gave up on message {id} in attempt "
@@ -41,11 +41,10 @@ internal static partial class GroupLog
     public static partial void GroupStateDamaged(this ILogger logger, string group);
 
     [LoggerMessage(286, LogLevel.Warning,
-        "Consumer group '{group}' of topic '{topic}' runs message {id} again (attempt {attempt} of "
-        + "{attemptsMax}). A worker ended while only this message was running.")]
+        "Consumer group '{group}' of topic '{topic}' runs message {id} again (attempt {attempt}). "
+        + "A worker ended while only this message was running.")]
     public static partial void AttemptInterrupted(
-        this ILogger logger, string group, TopicName topic, string id, int attempt,
-        int attemptsMax);
+        this ILogger logger, string group, TopicName topic, string id, int attempt);
 
     [LoggerMessage(287, LogLevel.Warning,
         "Consumer group '{group}' of topic '{topic}' skips message {id} and others like it. "
@@ -55,7 +54,7 @@ internal static partial class GroupLog
 
     [LoggerMessage(290, LogLevel.Warning,
         "Consumer group '{group}' of topic '{topic}' does not know the type of message {id}. Such "
-        + "messages fail, and delay the later ones in their buckets. If the group does not need "
+        + "messages fail, and delay the later ones with their keys. If the group does not need "
         + "them, register it with WithEventHandler, or set its option SkipUnknownTypes.")]
     public static partial void GroupFailsAtUnknownType(
         this ILogger logger, string group, TopicName topic, string id);
@@ -80,7 +79,7 @@ internal static partial class GroupLog
 
     [LoggerMessage(650, LogLevel.Warning,
         "Consumer group '{group}' of topic '{topic}' has been running message {id} alone for six "
-        + "times WorkerTimeout. Other messages no longer wait for it, except in its bucket.")]
+        + "times WorkerTimeout. Other messages no longer wait for it, except those with its key.")]
     public static partial void SuspectIsSlow(
         this ILogger logger, string group, TopicName topic, string id);
 

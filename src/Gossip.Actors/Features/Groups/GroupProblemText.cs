@@ -89,9 +89,7 @@ internal static class GroupProblemText
 
     private static (string Message, string Remedy) Explain(GroupStall stall)
     {
-        var id = stall.Message is var (entry, index)
-            ? MessageOrigin.IdOf(entry.Entry.Id, index)
-            : null;
+        var id = stall.Message;
         var (cause, remedy) = stall.Cause switch
         {
             StallCause.Held => (
@@ -99,13 +97,17 @@ internal static class GroupProblemText
                 "Find out what it waits for, or restart it. If a handler needs this long, raise "
                 + "StuckAfter."),
             StallCause.Retried => (
-                $"Message {id} keeps being retried.",
-                "Fix the error that its handler or client reports. After MaxAttempts failures, the "
-                + "message becomes a dead letter."),
+                $"Message {id} keeps being retried, and the later messages with its key wait.",
+                "Fix the error that its handler or client reports. The message becomes a dead "
+                + "letter after twelve hours, or after MaxAttempts failures if that is set."),
+            StallCause.TooManyWaiting => (
+                "So many messages wait for others that have failed or are slow that all keys there "
+                + $"wait. The limit is {MessagePicker.WaitingMax} messages for the whole group.",
+                "Fix the failures. The waiting messages are then handled in order."),
             StallCause.EndsProcess => (
                 $"Workers keep ending while they run message {id}.",
-                "Find out why its handler ends the process. After MaxAttempts attempts, the "
-                + "message becomes a dead letter."),
+                "Find out why its handler ends the process. The message becomes a dead letter "
+                + "after about a dozen ends, or after MaxAttempts attempts if that is set."),
             StallCause.WorkersDiffer => (
                 $"Message {id} is left for a worker with other message types or another filter.",
                 "Give all workers of the group the same types and options."),

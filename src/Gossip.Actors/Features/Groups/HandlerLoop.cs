@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Runtime.InteropServices;
 using Gossip.Actors.Diagnostics;
 using Gossip.Actors.Protocol;
 
@@ -11,7 +10,7 @@ namespace Gossip.Actors.Runtime;
 /// </summary>
 internal sealed class HandlerLoop<T>(
     NodeContext node, LocalWorker worker, RunningHandlers running, MessageTypes types,
-    Func<Message<T>, CancellationToken, Task> handler)
+    HandlerFailureLog failures, Func<Message<T>, CancellationToken, Task> handler)
     where T : notnull
 {
     public const int BatchMax = 256;
@@ -19,7 +18,6 @@ internal sealed class HandlerLoop<T>(
     /// <summary>A batch ends after this time, so its bucket can move and others get a turn.
     /// </summary>
     private readonly TimeSpan _batchTime = TimeSpan.FromMilliseconds(10);
-    private readonly DeliveryReader<T> _reader = new(worker.Topic, new(types));
     private readonly ReadPolicy _policy = ReadPolicy.Of(worker.Options);
     private readonly RunningHandlers.Slot _slot = new();
 
@@ -75,34 +73,41 @@ internal sealed class HandlerLoop<T>(
     /// </summary>
     private async Task HandleAndSettleAsync(ImmutableArray<GroupDelivery> batch)
     {
-        var settlements = new Settlement[batch.Length];
-        var done = 0;
+        // A reader keeps its last entry, so it must not outlive the batch.
+        var reader = new DeliveryReader<T>(worker.Topic, new(types));
+        var run = new BatchRun(worker, batch, node.Time);
         try
         {
             var began = node.Time.GetTimestamp();
-            for (var goesOn = true; goesOn && done < batch.Length && !worker.IsLeaving;)
+            for (var next = 0; next < batch.Length && !worker.IsLeaving; next++)
             {
-                var settlement = await HandleAsync(batch[done]).ConfigureAwait(false);
-                settlements[done++] = settlement;
-                goesOn = settlement.Outcome == DeliveryOutcome.Handled
-                    && node.Time.GetElapsedTime(began) < _batchTime;
+                var settlement = await HandleAsync(reader, batch[next]).ConfigureAwait(false);
+                if (!run.Add(settlement) || settlement.Outcome != DeliveryOutcome.Handled
+                    || node.Time.GetElapsedTime(began) >= _batchTime)
+                {
+                    break;
+                }
             }
         }
         finally
         {
-            for (; done < batch.Length; done++)
-            {
-                settlements[done] = new(batch[done].Token, DeliveryOutcome.Returned);
-            }
-
-            _settled =
-                worker.SettleAsync(ImmutableCollectionsMarshal.AsImmutableArray(settlements));
+            _settled = run.EndAsync();
         }
     }
 
-    private ValueTask<Settlement> HandleAsync(GroupDelivery delivery)
+    private ValueTask<Settlement> HandleAsync(DeliveryReader<T> reader, GroupDelivery delivery)
     {
-        var message = _reader.Read(delivery, out var error);
+        Message<T>? message;
+        UnreadableMessageException? error;
+        try
+        {
+            message = reader.Read(delivery, out error);
+        }
+        catch (OutOfMemoryException e)
+        {
+            return new(Postpone(delivery, e));
+        }
+
         if (message is not null || error is { IsTypeUnknown: false })
         {
             return AttemptAsync(delivery, message, error);
@@ -165,15 +170,18 @@ internal sealed class HandlerLoop<T>(
                 return new(delivery.Token, DeliveryOutcome.Returned);
             }
 
-            // A device that keeps sending invalid JSON must not hold up the others in its bucket.
+            if (e.GetBaseException() is OutOfMemoryException)
+            {
+                return Postpone(delivery, e);
+            }
+
+            // No later version of the application can read the invalid JSON of a device.
             var isInvalid = unreadable is { TypeName: null, IsTypeUnknown: false }
                 && typeof(T) != typeof(string);
             var isFinal = isInvalid || IsPermanent(e);
             MessageTracing.Fail(span, e);
-            node.Logger.HandlerFailed(
-                worker.Id.Name, worker.Topic,
-                MessageOrigin.IdOf(delivery.Entry.Entry.Id, delivery.Index), delivery.Attempt,
-                isFinal ? delivery.Attempt : worker.Settings.AttemptsMax, e);
+            var isLast = isFinal || delivery.Attempt >= worker.Settings.AttemptsMax;
+            failures.Write(worker, delivery, isLast, e);
             var error = MessageFailure.ErrorOf(PermanentFailureException.FindIn(e) ?? e);
             worker.LastError = error;
             return new(delivery.Token, DeliveryOutcome.Failed, error)
@@ -186,6 +194,13 @@ internal sealed class HandlerLoop<T>(
         {
             _slot.Delivery = null;
         }
+    }
+
+    /// <summary>Running out of memory is never the fault of the message that meets it.</summary>
+    private Settlement Postpone(GroupDelivery delivery, Exception cause)
+    {
+        failures.Write(worker, delivery, isLast: false, cause);
+        return new(delivery.Token, DeliveryOutcome.Postponed);
     }
 
     private bool IsPermanent(Exception failure)

@@ -92,7 +92,7 @@ internal sealed class LocalWorker(
             var fetched = await groups.CallAsync<ImmutableArray<GroupDelivery>>(call =>
                 new GroupCall.Fetch(id, call, messagesMax, wait)
                 {
-                    IsForOneBucket = isForHandler,
+                    IsForHandler = isForHandler,
                     AckTimeout = isForHandler || options.AckTimeout == Timeout.InfiniteTimeSpan
                         ? null
                         : options.AckTimeout,
@@ -252,8 +252,7 @@ internal sealed class LocalWorker(
     {
         if (fetched is [{ WasInterrupted: true } delivery])
         {
-            node.Logger.AttemptInterrupted(
-                id.Name, topic, IdOf(delivery), delivery.Attempt, Settings.AttemptsMax);
+            node.Logger.AttemptInterrupted(id.Name, topic, IdOf(delivery), delivery.Attempt);
         }
     }
 

@@ -16,11 +16,12 @@ internal sealed class WorkerStarter(
     {
         var worker = await JoinAsync(topic, group, options, TypesOf(handler), stop)
             .ConfigureAwait(false);
+        var failures = new HandlerFailureLog(context);
         for (var i = 0; i < options.MaxConcurrency; i++)
         {
             var failure = $"Consumer group '{group}' of '{worker.Topic}' cannot run its handler";
             StartHandler(
-                new("handler", failure, LoopOf(worker, handler).RunAsync)
+                new("handler", failure, LoopOf(worker, failures, handler).RunAsync)
                 {
                     Topic = worker.Topic.Value,
                     Owner = group,
@@ -44,13 +45,14 @@ internal sealed class WorkerStarter(
     {
         var worker = await JoinAllAsync(matching, group, options, TypesOf(handler), stop)
             .ConfigureAwait(false);
+        var failures = new HandlerFailureLog(context);
         for (var i = 0; i < options.MaxConcurrency; i++)
         {
             StartHandler(
                 new(
                     "pattern-handler",
                     $"Consumer group '{group}' cannot run its handler",
-                    ended => worker.RunHandlerAsync(member => LoopOf(member, handler), ended))
+                    ended => worker.RunHandlerAsync(each => LoopOf(each, failures, handler), ended))
                 {
                     Owner = group,
                 },
@@ -87,8 +89,10 @@ internal sealed class WorkerStarter(
     }
 
     private HandlerLoop<T> LoopOf<T>(
-        LocalWorker worker, Func<Message<T>, CancellationToken, Task> handler)
-        where T : notnull => new(context, worker, groups.Directory.Handlers, messages, handler);
+        LocalWorker worker, HandlerFailureLog failures,
+        Func<Message<T>, CancellationToken, Task> handler)
+        where T : notnull =>
+        new(context, worker, groups.Directory.Handlers, messages, failures, handler);
 
     private async Task<PatternWorker> JoinAllAsync(
         MatchingTopics matching, string group, ConsumerGroupOptions options, TypeSelection types,

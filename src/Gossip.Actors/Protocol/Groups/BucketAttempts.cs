@@ -14,37 +14,46 @@ internal sealed class BucketAttempts
     private static readonly TimeSpan ProbationTime = TimeSpan.FromMilliseconds(250);
 
     private readonly Dictionary<(LogKey Log, MessageSlot Slot), MessageAttempts> _messages = [];
+
+    /// <summary>The messages that the record shows as running.</summary>
+    private readonly HashSet<QueuedMessage> _running = [];
+
+    private readonly HashSet<QueuedMessage> _suspects = [];
     private readonly int _bucket;
     private readonly WorkerSettings _settings;
     private BucketRecord? _written;
-    private MessageAttempts? _alone;
-    private int _suspects;
-    private int _running;
+    private QueuedMessage? _alone;
+
+    /// <inheritdoc cref="BucketRecord.Suspects"/>
+    private int _unnamedSuspects;
+
     private int _batches;
-    private bool _hasFinishedAny;
-    private bool _isSuspectBatch;
-    private TimeSpan _batchBegan;
+    private long _lastBatch;
     private TimeSpan _handlerTime;
+
+    /// <summary>Whether there are further failures, which can wait for the next status.</summary>
+    private bool _hasFailedAgain;
 
     public BucketAttempts(int bucket, GroupState state, WorkerSettings settings, ClockReading now)
     {
         var record = state.Records.All[bucket];
-        (_bucket, _settings, _suspects) = (bucket, settings, record.Suspects);
+        (_bucket, _settings, _unnamedSuspects) = (bucket, settings, record.Suspects);
         IsOnProbation = record.IsOnProbation || record.IsHeld;
-        foreach (var message in record.Attempts.Where(message => !IsFinished(message, state)))
+        foreach (var stored in record.Attempts.Where(message => !IsOver(message, state)))
         {
-            var wasRunning = message.State == AttemptState.Running;
-            var counted = wasRunning
-                ? message with { Count = message.Count + 1, State = AttemptState.Interrupted }
-                : message;
-            _messages[(message.Log, message.Slot)] = counted;
-
-            // The limit keeps a clock that differs from the last worker's from prolonging the wait.
-            var delay = settings.DelayAfter(counted.Count).TotalMilliseconds;
-            var left = wasRunning ? delay : record.RetryAt - now.UnixMilliseconds;
-            var wait = IsExhausted(counted) ? 0 : Math.Clamp(left, 0, delay);
-            var retryAt = now.Elapsed + TimeSpan.FromMilliseconds(wait);
-            RetryAt = retryAt > RetryAt ? retryAt : RetryAt;
+            // An abridged record has no times for each message.
+            var message = !record.IsAbridged ? stored : stored with
+            {
+                Since = now.UnixMilliseconds - Milliseconds(settings.DelaysBefore(stored.Count)),
+                RetryAt = record.RetryAt,
+            };
+            _messages[(message.Log, message.Slot)] = message.State != AttemptState.Running
+                ? message
+                : Counted(message, now) with
+                {
+                    State = AttemptState.Interrupted,
+                    Crashes = message.Crashes + 1,
+                };
         }
     }
 
@@ -54,38 +63,84 @@ internal sealed class BucketAttempts
     /// </summary>
     public bool IsOnProbation { get; private set; }
 
-    /// <summary>When the delay after the last unsuccessful attempt ends.</summary>
-    public TimeSpan RetryAt { get; private set; }
-
-    /// <summary>Whether the record must be written again.</summary>
+    /// <summary>Whether the record must be written again soon.</summary>
     public bool IsChanged { get; private set; } = true;
 
-    public bool IsBatchFull => _running >= BucketRecord.SuspectsMax;
+    public bool IsBatchFull => _running.Count >= BucketRecord.SuspectsMax;
 
-    public MessageAttempts Of(BucketQueue.Item item) =>
-        _messages.Count > 0 && _messages.TryGetValue(item.Key, out var message)
-            ? message
-            : new(item.Key.Log, item.Key.Slot, 0, AttemptState.Failed);
+    /// <summary>Whether a suspect is next in the bucket, or next of its key.</summary>
+    public bool HasSuspects =>
+        _suspects.Any(message => message.Line is null || message.Line.First == message);
+
+    public MessageAttempts Of(QueuedMessage message) =>
+        _messages.Count > 0 && _messages.TryGetValue(message.Place, out var attempts)
+            ? attempts
+            : new(message.Place.Log, message.Place.Slot, 0, AttemptState.Failed);
+
+    /// <summary>Gives a message that was just read what earlier workers knew of it.</summary>
+    public void Recall(QueuedMessage message, ClockReading now)
+    {
+        if (_messages.Count == 0 && _unnamedSuspects == 0)
+        {
+            return;
+        }
+
+        var attempts = Of(message);
+        if (_unnamedSuspects > 0)
+        {
+            _unnamedSuspects--;
+            _messages[message.Place] = attempts = Suspected(attempts);
+        }
+
+        if (attempts.State != AttemptState.Failed)
+        {
+            _suspects.Add(message);
+        }
+
+        if (attempts.Count > 0)
+        {
+            // The limits keep a clock that differs from the last worker's from prolonging the wait.
+            var delay =
+                IsExhausted(attempts) ? 0 : Milliseconds(_settings.DelayAfter(attempts.Count));
+            var left = Math.Clamp(attempts.RetryAt - now.UnixMilliseconds, 0, delay);
+            var age = Math.Clamp(now.UnixMilliseconds - attempts.Since, 0, int.MaxValue);
+            message.IsRetry = true;
+            message.DueAt = now.Elapsed + TimeSpan.FromMilliseconds(left);
+            message.Outputs = new([], attempts.Outputs, attempts.OutputsDigest);
+            message.NoteWait(StallCause.Retried, now.Elapsed - TimeSpan.FromMilliseconds(age));
+        }
+    }
 
     /// <summary>Whether the message must run alone, so that a crash can be blamed on it.</summary>
-    public bool IsSuspect(BucketQueue.Item item) =>
-        _suspects > 0 || Of(item).State == AttemptState.Interrupted;
+    public bool IsSuspect(QueuedMessage message) =>
+        _suspects.Count > 0 && _suspects.Contains(message);
 
     /// <summary>Whether the worker ended during the last attempt that is allowed.</summary>
     public bool IsExhausted(MessageAttempts message) =>
-        message.State == AttemptState.Interrupted && message.Count >= _settings.AttemptsMax;
+        message.State == AttemptState.Interrupted && (_settings.AttemptsMax is { } max
+            ? message.Count >= max
+            : message.Crashes >= WorkerSettings.AttemptsMin);
 
-    /// <summary>Adds a message to the batch. Returns true if that must be recorded first.</summary>
-    public bool AddToBatch(BucketQueue.Item item)
+    /// <summary>Whether the message becomes a dead letter if its running attempt fails.</summary>
+    public bool IsLastAttempt(QueuedMessage message, ClockReading now)
     {
-        _isSuspectBatch = IsSuspect(item);
-        _alone = _isSuspectBatch ? Of(item) with { State = AttemptState.Running } : null;
-        if (!IsOnProbation && _alone is null)
+        var attempts = Of(message);
+        return attempts.Count + 1 >= (_settings.AttemptsMax ?? WorkerSettings.AttemptsMin)
+            && (_settings.AttemptsMax is not null
+                || now.UnixMilliseconds - attempts.Since >= Milliseconds(WorkerSettings.RetryTime));
+    }
+
+    /// <summary>Begins an attempt. Returns true if that must be recorded first.</summary>
+    public bool Begin(QueuedMessage message)
+    {
+        var isSuspect = IsSuspect(message);
+        if (!IsOnProbation && !isSuspect)
         {
             return false;
         }
 
-        _running++;
+        _alone = isSuspect ? message : null;
+        _running.Add(message);
         IsChanged = true;
         return true;
     }
@@ -97,37 +152,55 @@ internal sealed class BucketAttempts
         _alone = null;
     }
 
-    public void BeginBatch(TimeSpan now) => _batchBegan = now;
-
-    /// <summary>Returns true if this ends the probation.</summary>
-    public bool EndBatch(TimeSpan now)
+    /// <summary>Ends an attempt. Returns true if this ends the probation.</summary>
+    public bool End(QueuedMessage message, GivenBatch batch, bool isHandled, TimeSpan now)
     {
-        var isProof = IsOnProbation && _hasFinishedAny && !_isSuspectBatch && _running > 0;
-        IsChanged |= _running > 0;
-        (_running, _alone, _hasFinishedAny) = (0, null, false);
-        if (!isProof)
+        if (_running.Count == 0 || !_running.Remove(message))
+        {
+            return false;
+        }
+
+        (_alone, IsChanged) = (_alone == message ? null : _alone, true);
+        if (!IsOnProbation || !isHandled || IsSuspect(message))
         {
             return false;
         }
 
         // The first batch may have ended just before the crash, however long it took.
-        _handlerTime += _batches++ > 0 ? now - _batchBegan : TimeSpan.Zero;
+        _batches += batch.FirstToken == _lastBatch ? 0 : 1;
+        _lastBatch = batch.FirstToken;
+        _handlerTime += _batches > 1 ? now - batch.ActiveAt : TimeSpan.Zero;
         IsOnProbation = _batches < ProbationBatches && _handlerTime < ProbationTime;
         return !IsOnProbation;
     }
 
-    /// <summary>Called when a message was handled or has become a dead letter.</summary>
-    public void Finish(BucketQueue.Item item)
+    /// <summary>Called when a message needs no further attempt.</summary>
+    public void Forget(QueuedMessage message)
     {
-        IsChanged |= (_messages.Count > 0 && _messages.Remove(item.Key)) || _suspects > 0;
-        (_suspects, _hasFinishedAny) = (Math.Max(0, _suspects - 1), true);
+        if (_messages.Count > 0)
+        {
+            IsChanged |= _messages.Remove(message.Place);
+        }
+
+        if (_suspects.Count > 0)
+        {
+            _suspects.Remove(message);
+        }
     }
 
-    public void Fail(BucketQueue.Item item, TimeSpan now)
+    /// <summary>Returns the delay before the next attempt.</summary>
+    public TimeSpan Fail(QueuedMessage message, ClockReading now)
     {
-        var count = Of(item).Count + 1;
-        _messages[item.Key] = new(item.Key.Log, item.Key.Slot, count, AttemptState.Failed);
-        (RetryAt, IsChanged) = (now + _settings.DelayAfter(count), true);
+        var attempts = Counted(Of(message), now);
+        _messages[message.Place] = attempts with
+        {
+            State = AttemptState.Failed,
+            Outputs = message.Outputs.Attempts,
+            OutputsDigest = message.Outputs.Digest,
+        };
+        _suspects.Remove(message);
+        (IsChanged, _hasFailedAgain) = (IsChanged || attempts.Count == 1, true);
+        return _settings.DelayAfter(attempts.Count);
     }
 
     /// <summary>Called after a reset, which gives every message all its attempts again.</summary>
@@ -138,35 +211,58 @@ internal sealed class BucketAttempts
     }
 
     /// <summary>Returns the record that the state should have; maybe the one it has.</summary>
-    public BucketRecord Write(GroupState state, bool isHeld, ClockReading now)
+    public BucketRecord Write(GroupState state, bool isHeld)
     {
         // After a partition, the record of the other side may have replaced this worker's.
         var current = state.Records.All[_bucket];
-        if (!IsChanged && current == _written && current.IsHeld == isHeld)
+        if (!IsChanged && !_hasFailedAgain && current == _written && current.IsHeld == isHeld)
         {
             return current;
         }
 
-        var others = _messages.Values
-            .Where(message => !IsFinished(message, state)
-                && (message.Log, message.Slot) != (_alone?.Log, _alone?.Slot))
-            .OrderByDescending(message => message.Count)
-            .ThenBy(message => (message.Log, message.Slot));
-        IEnumerable<MessageAttempts> all = _alone is { } alone ? others.Prepend(alone) : others;
-        var delay = (long)(RetryAt - now.Elapsed).TotalMilliseconds;
-        IsChanged = false;
+        var all = _messages.Where(each => !IsOver(each.Value, state)).ToDictionary();
+        foreach (var message in _running)
+        {
+            all[message.Place] = message == _alone
+                ? Of(message) with { State = AttemptState.Running }
+                : Suspected(Of(message));
+        }
+
+        (IsChanged, _hasFailedAgain) = (false, false);
         return _written = new(current.Version + 1)
         {
             IsHeld = isHeld,
 
             // Workers that live only briefly would otherwise never end a probation.
             IsOnProbation = IsOnProbation && (isHeld || _batches == 0),
-            Suspects = Math.Max(_suspects, _running),
-            RetryAt = delay > 0 ? now.UnixMilliseconds + delay : 0,
-            Attempts = [.. all.Take(BucketRecord.MessagesMax)],
+            Suspects = _unnamedSuspects,
+            RetryAt = all.Count == 0 ? 0 : all.Values.Max(message => message.RetryAt),
+            Attempts =
+            [
+                .. all.Values.OrderByDescending(message => message.State == AttemptState.Running)
+                    .ThenByDescending(message => message.Count)
+                    .ThenBy(message => (message.Log, message.Slot))
+                    .Take(BucketRecord.MessagesMax),
+            ],
         };
     }
 
-    private bool IsFinished(MessageAttempts message, GroupState state) =>
-        state.Progress.Contains(message.Log, message.Slot, Buckets.Bit(_bucket));
+    private static long Milliseconds(TimeSpan time) => (long)time.TotalMilliseconds;
+
+    private static MessageAttempts Suspected(MessageAttempts message) =>
+        message.State == AttemptState.Failed
+            ? message with { State = AttemptState.Suspected }
+            : message;
+
+    /// <summary>Adds an attempt that has just ended without success.</summary>
+    private MessageAttempts Counted(MessageAttempts message, ClockReading now) => message with
+    {
+        Count = message.Count + 1,
+        Since = message.Count == 0 ? now.UnixMilliseconds : message.Since,
+        RetryAt = now.UnixMilliseconds + Milliseconds(_settings.DelayAfter(message.Count + 1)),
+    };
+
+    private bool IsOver(MessageAttempts message, GroupState state) =>
+        state.Progress.Contains(message.Log, message.Slot, Buckets.Bit(_bucket))
+        || state.Lost.Contains(message.Log, message.Slot, Buckets.Bit(_bucket));
 }

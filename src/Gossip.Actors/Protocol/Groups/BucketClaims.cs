@@ -24,6 +24,12 @@ internal sealed class BucketClaims(Did self, WorkerSettings settings)
 
     public ulong Granted { get; private set; }
 
+    /// <summary>
+    /// The buckets that are granted, or that were and for which the next worker still waits. The
+    /// worker may go on with these.
+    /// </summary>
+    public ulong Kept { get; private set; }
+
     /// <summary>Whether a free bucket is granted only by <see cref="EndProgressCheck"/>.</summary>
     public bool ChecksProgress { get; init; }
 
@@ -46,6 +52,7 @@ internal sealed class BucketClaims(Did self, WorkerSettings settings)
         }
 
         Granted &= Wanted;
+        Kept &= isWorking ? ~declined : 0;
     }
 
     /// <summary>Claims the wanted buckets, and starts on those that the others have left.</summary>
@@ -63,6 +70,7 @@ internal sealed class BucketClaims(Did self, WorkerSettings settings)
         foreach (var other in others)
         {
             (taken, seen) = (taken | other.Claims, Math.Min(seen, other.SeenOf(self)));
+            Kept &= ~other.Granted;
         }
 
         var free = 0UL;
@@ -72,6 +80,7 @@ internal sealed class BucketClaims(Did self, WorkerSettings settings)
         }
 
         Granted |= ChecksProgress ? 0 : free;
+        Kept = (Kept & Claimed) | Granted;
         _free = free & ~Granted;
         _checked &= _free;
     }
@@ -91,7 +100,7 @@ internal sealed class BucketClaims(Did self, WorkerSettings settings)
     public void Renew(long nextVersion)
     {
         Array.Fill(_since, nextVersion);
-        (Granted, _free, _checked) = (0, 0, 0);
+        (Granted, Kept, _free, _checked) = (0, 0, 0, 0);
     }
 
     /// <summary>Whether the first candidate, which is this worker, gets the bucket.</summary>

@@ -1,10 +1,16 @@
 namespace Gossip.Actors.Protocol;
 
-/// <summary>The messages of one bucket that are read but not handled, in their order.</summary>
+/// <summary>
+/// The messages of one bucket that are read but not handled. They leave the queue in their order,
+/// one fetch at a time. A message that fails or is slow is set aside, and so are the later messages
+/// of its key when the queue reaches them.
+/// </summary>
 internal sealed class BucketQueue(
-    int number, GroupEpoch epoch, FinishedRanges finished, BucketAttempts attempts)
+    int number, GroupEpoch epoch, FinishedRanges finished, EntryCache cache,
+    BucketAttempts attempts)
 {
-    private Item? _last;
+    private readonly Dictionary<LogKey, QueuedMessage> _lastOfLogs = [];
+    private QueuedMessage? _last;
     private long _bytesRead;
 
     public int Number => number;
@@ -12,28 +18,37 @@ internal sealed class BucketQueue(
     /// <summary>The epoch whose progress decided what was queued.</summary>
     public GroupEpoch Epoch => epoch;
 
-    /// <summary>The position up to which the topic is read; null until that is located.</summary>
-    public long? Position { get; set; }
+    /// <summary>The position up to which the topic is read.</summary>
+    public long Position { get; set; }
 
-    /// <summary>The first message that is not done.</summary>
-    public Item? First { get; private set; }
+    /// <summary>Whether to search for its next unhandled message, instead of reading on.</summary>
+    public bool MustLocate { get; set; } = true;
+
+    /// <summary>The first message that is neither done nor set aside.</summary>
+    public QueuedMessage? First { get; private set; }
+
+    /// <summary>The number of messages that are neither done nor set aside.</summary>
+    public int Count { get; private set; }
 
     /// <summary>The bytes of the pages from that of the first message on.</summary>
     public long Bytes => First is null ? 0 : _bytesRead - First.BytesBefore;
 
-    /// <summary>The number of messages that are given out and not settled.</summary>
-    public int Leases { get; set; }
+    public WaitingKeys Waiting { get; } = new();
 
-    public TimeSpan GivenAt { get; set; }
+    /// <summary>The number of messages that are given out, including those set aside.</summary>
+    public int Leases { get; private set; }
 
-    /// <summary>The last fetch that got messages of this bucket.</summary>
-    public GivenBatch? Batch { get; set; }
+    /// <summary>The number of messages that are given out, and still hold up the queue.</summary>
+    public int QueueLeases { get; private set; }
 
-    public TimeSpan LeaseDeadline { get; set; } = TimeSpan.MaxValue;
+    /// <summary>When the queue last gave out a message.</summary>
+    public TimeSpan GivenAt { get; private set; }
+
+    /// <summary>Since when there is no room to set the first message aside; otherwise null.
+    /// </summary>
+    public TimeSpan? FullSince { get; set; }
 
     public BucketAttempts Attempts => attempts;
-
-    public TimeSpan RetryAt { get; set; } = attempts.RetryAt;
 
     /// <summary>What <see cref="WriteAhead"/> must confirm before a message may run.</summary>
     public long AwaitedWrite { get; set; }
@@ -41,98 +56,201 @@ internal sealed class BucketQueue(
     /// <summary>The worker has left while messages were running, which is no clean end.</summary>
     public bool IsAbandoned { get; set; }
 
-    /// <summary>The worker is giving the bucket up, and waits only for its leases.</summary>
-    public bool IsClosing { get; set; }
+    /// <summary>Since when the worker is giving the bucket up; otherwise null.</summary>
+    public TimeSpan? ClosingSince { get; set; }
 
-    /// <summary>Whether the next fetch may take its messages.</summary>
-    public bool IsReady(TimeSpan now) => !IsClosing && Leases == 0 && RetryAt <= now;
+    /// <summary>False while the bucket only waits for its leases, in order to close.</summary>
+    public bool IsServing { get; set; } = true;
 
-    /// <summary>Adds a range whose only unhandled message is the given one, or none.</summary>
-    public void Add(LogKey log, MessageSlot from, MessageSlot to, GroupEntry? entry, int index)
+    /// <summary>The messages that do not wait for another one.</summary>
+    public IEnumerable<QueuedMessage> Heads =>
+        First is null ? Waiting.Heads : Waiting.Heads.Append(First);
+
+    public IEnumerable<QueuedMessage> Messages
     {
-        var range = new MessageRange(log, from, to, Buckets.Bit(number));
-        if (entry is null && First is null)
+        get
         {
-            finished.Add(epoch, range);
-            return;
+            for (var message = First; message is not null; message = After(message))
+            {
+                yield return message;
+            }
+
+            foreach (var message in Waiting.Messages)
+            {
+                yield return message;
+            }
+        }
+    }
+
+    /// <summary>Returns the next message in the queue.</summary>
+    public static QueuedMessage? After(QueuedMessage message)
+    {
+        var next = message.Next;
+        while (next is { IsDone: true } or { Line: not null })
+        {
+            next = next.Next;
         }
 
-        var item = new Item(this, range, entry, index, _bytesRead) { IsDone = entry is null };
-        _last?.Next = item;
-        (First, _last) = (First ?? item, item);
+        return next;
     }
+
+    /// <summary>Whether its first message waits only for a fetch.</summary>
+    public bool IsReady(TimeSpan now) =>
+        IsServing && QueueLeases == 0 && FullSince is null && First?.DueAt <= now;
+
+    public MessageRange RangeOf(QueuedMessage message) =>
+        new(message.Entry.Log, message.Place.Slot, message.End, Buckets.Bit(number));
+
+    public QueuedMessage Add(GroupEntry entry, int index, ClockReading now)
+    {
+        var message = new QueuedMessage(
+            this, cache.Use(entry, now.Elapsed), index, entry.OrderKeyOf(index), _bytesRead);
+        message.End = message.NextSlot;
+        attempts.Recall(message, now);
+        _last?.Next = message;
+        (First, _last) = (First ?? message, message);
+        Count++;
+        return message;
+    }
+
+    /// <summary>Returns the unfinished message whose range a new page continues, if any.</summary>
+    public QueuedMessage? ResumeLog(LogKey log, MessageSlot start)
+    {
+        _lastOfLogs.Remove(log, out var last);
+        last?.IsLastOfLog = false;
+        return last?.End == start ? last : null;
+    }
+
+    public void SuspendLog(QueuedMessage last) =>
+        (_lastOfLogs[last.Entry.Log], last.IsLastOfLog) = (last, true);
+
+    /// <summary>Finishes a range in which the bucket has no unhandled message.</summary>
+    public void Skip(LogKey log, MessageSlot from, MessageSlot to) =>
+        finished.Add(epoch, new(log, from, to, Buckets.Bit(number)));
 
     public void EndPage(GroupPage page) =>
         (Position, _bytesRead) = (page.Through, _bytesRead + page.Bytes);
 
-    /// <summary>
-    /// Ranges become progress in their order, so that the progress stays one range for each log.
-    /// </summary>
-    public void Finish(Item item)
+    public void Lease(QueuedMessage message, GivenBatch batch)
     {
-        item.IsDone = true;
-        for (; First is { IsDone: true }; First = First.Next)
+        (message.Batch, message.Given) = (batch, message.Entry.Content ?? message.Given);
+        batch.Messages.Add(message);
+        batch.Leases++;
+        CountLease(message, 1);
+        GivenAt = message.Line is null ? batch.GivenAt : GivenAt;
+    }
+
+    public void EndLease(QueuedMessage message)
+    {
+        message.Batch!.Leases--;
+        message.Batch = null;
+        CountLease(message, -1);
+    }
+
+    /// <summary>Lets a message wait, and with it the later ones of its key.</summary>
+    public void Delay(QueuedMessage message, TimeSpan until, bool isRetry)
+    {
+        var isFirstFailure = isRetry && !message.IsRetry;
+        (message.DueAt, message.IsRetry) = (until, message.IsRetry || isRetry);
+        if (message.Line is { } line)
         {
-            finished.Add(epoch, First.Range);
+            Waiting.Sort(line);
+            if (isFirstFailure)
+            {
+                line.Messages.ToList().ForEach(Narrow);
+            }
+        }
+    }
+
+    /// <param name="message">The first message, or one whose key waits already.</param>
+    public void SetAside(QueuedMessage message)
+    {
+        var isOnlyLease = message.Batch is not null && Leases == 1;
+        QueueLeases -= message.Batch is null ? 0 : 1;
+        Waiting.Add(message);
+        Unlink();
+        if (isOnlyLease || message.Line!.First.IsRetry)
+        {
+            Narrow(message);
+        }
+    }
+
+    public void Finish(QueuedMessage message)
+    {
+        finished.Add(epoch, RangeOf(message));
+        Remove(message);
+    }
+
+    /// <summary>Forgets a message that this node no longer has. It does not become progress.
+    /// </summary>
+    public void Drop(QueuedMessage message)
+    {
+        Narrow(message);
+        Remove(message);
+    }
+
+    public void Close() => Messages.ToList().ForEach(message => cache.Release(message.Entry));
+
+    private void Remove(QueuedMessage message)
+    {
+        message.IsDone = true;
+        attempts.Forget(message);
+        cache.Release(message.Entry);
+        EndRange(message);
+        if (message.Line is null)
+        {
+            Unlink();
+        }
+        else
+        {
+            Waiting.Remove(message);
+        }
+    }
+
+    /// <summary>Leaves only the message itself out of the progress, so that the lag is exact.
+    /// </summary>
+    private void Narrow(QueuedMessage message)
+    {
+        EndRange(message);
+        if (message.NextSlot < message.End)
+        {
+            Skip(message.Entry.Log, message.NextSlot, message.End);
+            message.End = message.NextSlot;
+        }
+    }
+
+    private void EndRange(QueuedMessage message)
+    {
+        if (message.IsLastOfLog)
+        {
+            message.IsLastOfLog = false;
+            _lastOfLogs.Remove(message.Entry.Log);
+        }
+    }
+
+    /// <summary>A message that was set aside must not keep all later ones in memory.</summary>
+    private void Unlink()
+    {
+        Count--;
+        while (First is { IsDone: true } or { Line: not null })
+        {
+            var gone = First;
+            (First, gone.Next, FullSince) = (gone.Next, null, null);
         }
 
         _last = First is null ? null : _last;
     }
 
-    /// <summary>Keeps what was acknowledged out of order, since the queue is dropped.</summary>
-    public void Close()
+    private void CountLease(QueuedMessage message, int change)
     {
-        for (var item = First; item is not null; item = item.Next)
+        Leases += change;
+        if (message.Line is not { } line)
         {
-            if (item is { IsDone: true, Entry: not null })
-            {
-                finished.Add(epoch, item.Range);
-            }
+            QueueLeases += change;
         }
-    }
-
-    /// <summary>The messages of one fetch, which can belong to several buckets.</summary>
-    internal sealed class GivenBatch(long firstToken, TimeSpan givenAt)
-    {
-        public long FirstToken => firstToken;
-
-        /// <summary>When it was given out, or any of its messages was last settled.</summary>
-        public TimeSpan ActiveAt { get; set; } = givenAt;
-    }
-
-    internal sealed class Item(
-        BucketQueue bucket, MessageRange range, GroupEntry? entry, int index, long bytesBefore)
-    {
-        public BucketQueue Bucket => bucket;
-
-        public MessageRange Range => range;
-
-        public GroupEntry? Entry => entry;
-
-        public int Index => index;
-
-        public long BytesBefore => bytesBefore;
-
-        public (long Position, int Index) Order => (entry!.Position, index);
-
-        /// <summary>Names the message on every node.</summary>
-        public (LogKey Log, MessageSlot Slot) Key => (range.Log, entry!.SlotOf(index));
-
-        public Item? Next { get; set; }
-
-        public bool IsDone { get; set; }
-
-        /// <summary>It waits for another worker while the others want these types.</summary>
-        public TypeSelection? LeftFor { get; set; }
-
-        public bool IsBecomingDeadLetter { get; set; }
-
-        public FailedOutputs Outputs { get; set; } = FailedOutputs.None;
-
-        /// <summary>Why it last had to stay although it was its turn, and since when.</summary>
-        public (StallCause Cause, TimeSpan Since)? Wait { get; private set; }
-
-        public void NoteWait(StallCause cause, TimeSpan since) =>
-            Wait = (cause, Wait?.Since ?? since);
+        else if ((line.Leases += change) == Math.Max(0, change))
+        {
+            Waiting.Sort(line);
+        }
     }
 }

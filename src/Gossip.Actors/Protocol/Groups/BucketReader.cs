@@ -2,118 +2,171 @@ namespace Gossip.Actors.Protocol;
 
 /// <summary>
 /// Fills the queues of a worker's buckets from the store. Normally one read serves all of them. A
-/// bucket that is full, for example because its first message keeps failing, is left behind and
+/// bucket that is full, for example because one of its keys has most messages, is left behind and
 /// reads again later. So it delays no other, and memory does not grow with the backlog.
 /// </summary>
-internal sealed class BucketReader(GroupId group, long firstRequest, long readAheadBytes)
+internal sealed class BucketReader(GroupId group, long firstRequest, EntryCache cache)
 {
-    /// <summary>A bucket with less takes a page that another one asked for.</summary>
-    private readonly long _bytesHigh = 3 * readAheadBytes;
+    /// <summary>A bucket with fewer read-aheads takes a page that another one asked for.</summary>
+    private const int ReadAheadsTaken = 3;
 
     private BucketQueue[] _locating = [];
-    private long _request = firstRequest;
+    private long _lastRequest = firstRequest;
     private long _newest;
-    private TimeSpan _requestedAt;
-    private bool _isReading;
+    private (long Request, TimeSpan At)? _reading;
+    private (long Request, TimeSpan At, EntryCache.Item Entry)? _reloading;
     private bool _isWatching;
 
+    /// <summary>Whether the last page was read for buckets that pass over finished work.</summary>
+    private bool _wasPageHandled;
+
     /// <summary>When the store was asked, if it has not answered yet.</summary>
-    public TimeSpan? ReadingSince => _isReading ? _requestedAt : null;
+    public TimeSpan? ReadingSince => _reloading?.At ?? _reading?.At;
+
+    /// <summary>A page is a small part of what a bucket reads ahead.</summary>
+    private int PageBytes => (int)Math.Min(GroupPage.BytesMax, 2 * cache.ReadAheadBytes);
 
     public void Request(
         List<BucketQueue> buckets, MessageFrontier progress, TimeSpan now, Outbox outbox)
     {
-        if (_isReading)
+        if (_reading is not null)
         {
             return;
         }
 
-        var (after, waiting, unlocated) = (long.MaxValue, long.MaxValue, 0UL);
+        var (after, latest, waiting, unlocated) = (long.MaxValue, -1L, long.MaxValue, 0UL);
+        var readAhead = cache.ReadAheadBytes;
         foreach (var bucket in buckets)
         {
-            if (!bucket.IsClosing && bucket.Bytes < readAheadBytes)
+            if (bucket.IsServing && bucket.MustLocate)
             {
-                after = Math.Min(after, bucket.Position ?? long.MaxValue);
-                unlocated |= bucket.Position is null ? Buckets.Bit(bucket.Number) : 0;
+                unlocated |= Buckets.Bit(bucket.Number);
+            }
+            else if (bucket.IsServing && bucket.Bytes < readAhead)
+            {
+                after = Math.Min(after, bucket.Position);
+                latest = Math.Max(latest, bucket.Position);
             }
             else if (bucket.IsReady(now))
             {
-                waiting = Math.Min(waiting, bucket.First!.Entry!.Position);
+                waiting = Math.Min(waiting, bucket.First!.Entry.Position);
             }
         }
 
+        // Buckets that search old pages for their waiting messages take turns with the others.
+        var isTurnOfLatest = _wasPageHandled && latest >= 0 && latest < Math.Min(_newest, waiting);
+
         // Enough older messages wait only for a handler. Reading on for the buckets that were just
         // emptied would leave theirs behind, and each bucket would end up reading for itself.
-        after = waiting <= after ? long.MaxValue : after;
-        _isReading = unlocated != 0 || after < _newest;
-        _requestedAt = now;
-        if (unlocated != 0)
+        after = isTurnOfLatest ? latest : waiting <= after ? long.MaxValue : after;
+        if (unlocated != 0 && !isTurnOfLatest)
         {
-            _locating = [.. buckets.Where(bucket => bucket.Position is null)];
-            outbox.Add(new GroupEffect.Locate(group, ++_request, unlocated, progress));
+            _locating = [.. buckets.Where(bucket => Buckets.Has(unlocated, bucket.Number))];
+            var known = progress.Union(MessageFrontier.Of(
+                _locating.SelectMany(bucket => bucket.Messages.Select(bucket.RangeOf))));
+            _reading = (++_lastRequest, now);
+            outbox.Add(new GroupEffect.Locate(group, _lastRequest, unlocated, known));
         }
         else if (after < _newest)
         {
-            outbox.Add(new GroupEffect.Read(group, ++_request, after));
+            (_reading, _wasPageHandled) = ((++_lastRequest, now), false);
+            outbox.Add(new GroupEffect.Read(group, _lastRequest, after) { BytesMax = PageBytes });
         }
-        else if (after < long.MaxValue && !_isWatching)
+
+        // The latest buckets must learn of new messages while others are still behind.
+        if (latest >= _newest && !_isWatching)
         {
             _isWatching = true;
-            outbox.Add(new GroupEffect.Watch(group, after));
+            outbox.Add(new GroupEffect.Watch(group, latest));
         }
     }
 
-    public void Take(GroupSignal signal, List<BucketQueue> buckets, MessageFrontier progress)
+    /// <summary>Reads an entry again that the cache has dropped.</summary>
+    public void Reload(EntryCache.Item entry, TimeSpan now, Outbox outbox)
     {
+        if (_reloading is null)
+        {
+            _reloading = (++_lastRequest, now, entry);
+            outbox.Add(new GroupEffect.Read(group, _lastRequest, entry.Position - 1)
+            {
+                EntriesMax = cache.CountToReload(entry),
+                BytesMax = PageBytes,
+            });
+        }
+    }
+
+    public void Take(
+        GroupSignal signal, List<BucketQueue> buckets, MessageFrontier progress, ClockReading now)
+    {
+        var bytesBefore = cache.Bytes;
         switch (signal)
         {
             case GroupSignal.Grown(_, var position):
                 (_newest, _isWatching) = (Math.Max(_newest, position), false);
                 break;
-            case GroupSignal.Located(_, var request, var after) when request == _request:
-                Array.ForEach(_locating, bucket => bucket.Position = after);
-                (_newest, _isReading, _locating) = (Math.Max(_newest, after), false, []);
-                break;
-            case GroupSignal.PageRead(_, var request, var page) when request == _request:
-                (_newest, _isReading) = (Math.Max(_newest, page.Through), false);
-                foreach (var takers in buckets
-                    .Where(b => !b.IsClosing && b.Bytes < _bytesHigh
-                        && b.Position >= page.After && b.Position < page.Through)
-                    .ToLookup(bucket => bucket.Position!.Value))
+            case GroupSignal.Located(_, var request, var after) when request == _reading?.Request:
+                foreach (var bucket in _locating)
                 {
-                    Load(page, takers.Key, [.. takers], progress);
+                    bucket.Position = Math.Max(bucket.Position, after);
+                    bucket.MustLocate = false;
                 }
 
+                (_newest, _reading, _locating) = (Math.Max(_newest, after), null, []);
+                break;
+            case GroupSignal.PageRead(_, var request, var page) when request == _reloading?.Request:
+                cache.Reload(_reloading.Value.Entry, page);
+                cache.Trim(cache.Bytes - bytesBefore);
+                _reloading = null;
+                break;
+            case GroupSignal.PageRead(_, var request, var page) when request == _reading?.Request:
+                (_newest, _reading) = (Math.Max(_newest, page.Through), null);
+                var bytesMax = ReadAheadsTaken * cache.ReadAheadBytes;
+                foreach (var takers in buckets
+                    .Where(b => b.IsServing && !b.MustLocate && b.Bytes < bytesMax
+                        && b.Position >= page.After && b.Position < page.Through)
+                    .ToLookup(bucket => bucket.Position))
+                {
+                    Load(page, takers.Key, [.. takers], progress, now);
+                }
+
+                cache.Trim(cache.Bytes - bytesBefore);
                 break;
         }
     }
 
-    /// <summary>
-    /// Splits each run of consecutive entries of a log into ranges, for each bucket: one that ends
-    /// with each of its messages, and one for the rest. A gap in a log is in no range.
-    /// </summary>
     private void Load(
-        GroupPage page, long after, BucketQueue[] takers, MessageFrontier progress)
+        GroupPage page, long after, BucketQueue[] takers, MessageFrontier progress,
+        ClockReading now)
     {
         var byNumber = new BucketQueue?[Buckets.Count];
         Array.ForEach(takers, bucket => byNumber[bucket.Number] = bucket);
         var runs = new Dictionary<LogKey, Run>();
+        var (hasHandled, hasUnhandled) = (false, false);
         foreach (var entry in page.Entries.Where(entry => entry.Position > after))
         {
             if (!runs.TryGetValue(entry.Log, out var run) || run.End != entry.SlotOf(0))
             {
-                run?.Finish(takers);
-                runs[entry.Log] = run = new(entry.Log, entry.SlotOf(0));
+                run?.Finish();
+                runs[entry.Log] = run = new(entry.Log, entry.SlotOf(0), takers);
             }
 
             for (var index = 0; index < entry.Payloads.Length; index++)
             {
-                var (number, slot) = (entry.BucketOf(index), entry.SlotOf(index));
-                if (byNumber[number] is { } bucket && entry.Payloads[index].IsFor(group)
-                    && !SnapshotPart.IsPart(entry.Payloads[index])
-                    && !progress.Contains(entry.Log, slot, Buckets.Bit(number)))
+                if (byNumber[entry.BucketOf(index)] is not { } bucket
+                    || !entry.Payloads[index].IsFor(group)
+                    || SnapshotPart.IsPart(entry.Payloads[index]))
                 {
-                    run.Add(bucket, slot.Next(entry.Payloads.Length), entry, index);
+                    continue;
+                }
+
+                if (progress.Contains(entry.Log, entry.SlotOf(index), Buckets.Bit(bucket.Number)))
+                {
+                    hasHandled = true;
+                }
+                else
+                {
+                    hasUnhandled = true;
+                    run.Add(bucket.Add(entry, index, now));
                 }
             }
 
@@ -122,29 +175,67 @@ internal sealed class BucketReader(GroupId group, long firstRequest, long readAh
 
         foreach (var run in runs.Values)
         {
-            run.Finish(takers);
+            run.Finish();
         }
 
-        Array.ForEach(takers, bucket => bucket.EndPage(page));
+        // After a takeover, hours of finished work can lie between two waiting messages.
+        _wasPageHandled |= hasHandled;
+        foreach (var bucket in takers)
+        {
+            bucket.EndPage(page);
+            bucket.MustLocate = hasHandled && !hasUnhandled;
+        }
     }
 
-    private sealed class Run(LogKey log, MessageSlot start)
+    /// <summary>
+    /// Divides consecutive entries of a log into ranges, for each bucket: one that begins with each
+    /// of its messages. A gap in a log is in no range.
+    /// </summary>
+    private sealed class Run
     {
-        private readonly MessageSlot[] _queuedUpTo = [.. Enumerable.Repeat(start, Buckets.Count)];
+        private readonly QueuedMessage?[] _last = new QueuedMessage?[Buckets.Count];
+        private readonly LogKey _log;
+        private readonly MessageSlot _start;
+        private readonly BucketQueue[] _takers;
 
-        public MessageSlot End { get; set; } = start;
-
-        public void Add(BucketQueue bucket, MessageSlot to, GroupEntry? entry, int index)
+        public Run(LogKey log, MessageSlot start, BucketQueue[] takers)
         {
-            bucket.Add(log, _queuedUpTo[bucket.Number], to, entry, index);
-            _queuedUpTo[bucket.Number] = to;
+            (_log, _start, _takers, End) = (log, start, takers, start);
+            foreach (var bucket in takers)
+            {
+                _last[bucket.Number] = bucket.ResumeLog(log, start);
+            }
         }
 
-        public void Finish(BucketQueue[] takers)
+        public MessageSlot End { get; set; }
+
+        public void Add(QueuedMessage message)
         {
-            foreach (var bucket in takers.Where(bucket => _queuedUpTo[bucket.Number] < End))
+            Extend(message.Bucket, message.Place.Slot);
+            _last[message.Bucket.Number] = message;
+        }
+
+        public void Finish()
+        {
+            foreach (var bucket in _takers)
             {
-                Add(bucket, End, null, 0);
+                Extend(bucket, End);
+                if (_last[bucket.Number] is { } last)
+                {
+                    bucket.SuspendLog(last);
+                }
+            }
+        }
+
+        private void Extend(BucketQueue bucket, MessageSlot to)
+        {
+            if (_last[bucket.Number] is { } last)
+            {
+                last.End = to;
+            }
+            else if (_start < to)
+            {
+                bucket.Skip(_log, _start, to);
             }
         }
     }

@@ -12,11 +12,30 @@ internal enum AttemptState
 
     /// <summary>The worker ended while the message was running alone.</summary>
     Interrupted = 2,
+
+    /// <summary>The message is running beside others, or was when its worker ended.</summary>
+    Suspected = 3,
 }
 
 /// <summary>The unsuccessful attempts at one message.</summary>
 internal readonly record struct MessageAttempts(
-    LogKey Log, MessageSlot Slot, int Count, AttemptState State);
+    LogKey Log, MessageSlot Slot, int Count, AttemptState State)
+{
+    /// <summary>When the first one ended, in Unix milliseconds.</summary>
+    public long Since { get; init; }
+
+    /// <summary>When the delay after the last one ends, in Unix milliseconds.</summary>
+    public long RetryAt { get; init; }
+
+    /// <summary>How many of them ended their process.</summary>
+    public int Crashes { get; init; }
+
+    /// <inheritdoc cref="FailedOutputs.Attempts"/>
+    public int Outputs { get; init; }
+
+    /// <inheritdoc cref="FailedOutputs.Digest"/>
+    public ulong OutputsDigest { get; init; }
+}
 
 /// <summary>
 /// What the worker of a bucket leaves for the next one, beside the progress. Only that worker
@@ -24,11 +43,8 @@ internal readonly record struct MessageAttempts(
 /// </summary>
 internal sealed record BucketRecord(long Version)
 {
-    /// <summary>
-    /// The most messages whose attempts are kept. A handler fails at one message of a bucket at a
-    /// time, but a caller that fetches can reject many. The others count again after a move.
-    /// </summary>
-    public const int MessagesMax = 16;
+    /// <summary>The most messages whose attempts are kept: all that can wait.</summary>
+    public const int MessagesMax = MessagePicker.WaitingMax;
 
     /// <summary>
     /// The most messages in a batch on probation. After a crash they all run alone, which takes
@@ -44,17 +60,24 @@ internal sealed record BucketRecord(long Version)
     /// <inheritdoc cref="BucketAttempts.IsOnProbation"/>
     public bool IsOnProbation { get; init; }
 
-    /// <summary>How many of the first unfinished messages the next worker must run alone.</summary>
+    /// <summary>How many of the first unfinished messages are suspects, besides those named.
+    /// </summary>
     public int Suspects { get; init; }
 
-    /// <summary>When the retry delay ends, in Unix milliseconds; 0 for no delay.</summary>
+    /// <summary>When the last retry delay ends, in Unix milliseconds; 0 for none.</summary>
     public long RetryAt { get; init; }
 
     public ImmutableArray<MessageAttempts> Attempts { get; init; } = [];
 
+    /// <summary>
+    /// Whether it has only the counts of 16 messages, because release 0.6.0 has written or stored
+    /// it, or a status had no room for more.
+    /// </summary>
+    public bool IsAbridged { get; init; }
+
     /// <summary>Both sides of a partition can write a version. The more wary one wins.</summary>
-    private (long, bool, bool, int, long, int) Rank =>
-        (Version, IsHeld, IsOnProbation, Suspects, RetryAt, Attempts.Length);
+    private (long, bool, bool, bool, int, long, int) Rank =>
+        (Version, !IsAbridged, IsHeld, IsOnProbation, Suspects, RetryAt, Attempts.Length);
 
     public bool Replaces(BucketRecord other) => Rank.CompareTo(other.Rank) > 0;
 
@@ -90,7 +113,10 @@ internal sealed record BucketRecords(ImmutableArray<BucketRecord> All)
     [
         .. All.Select(record => record.Attempts.IsEmpty
             ? record
-            : record with { Version = record.Version + 1, RetryAt = 0, Attempts = [] }),
+            : record with
+            {
+                Version = record.Version + 1, RetryAt = 0, Attempts = [], IsAbridged = false,
+            }),
     ]);
 
     public bool Equals(BucketRecords? other) =>

@@ -29,10 +29,20 @@ internal static class Buckets
 
     /// <summary>The copies of a message share a bucket, so that one worker sees them all.</summary>
     public static int Of(EntryId entry, int index, Payload payload, bool isKeyless = false) =>
-        isKeyless ? WithoutKey(entry, index, payload)
+        (int)(HashOf(new MessageReference(entry, index), payload, isKeyless) % Count);
+
+    /// <summary>Returns the hash from which the bucket of a message follows.</summary>
+    public static ulong HashOf(MessageReference place, Payload payload, bool isKeyless) =>
+        isKeyless ? WithoutKey(place, payload)
         : (payload.HeaderOf(KeyHeader) ?? payload.HeaderOf(Payload.MessageIdHeader)) is { } key
-            ? OfKey(key)
-            : OfPlace(new(entry, index));
+            ? HashOf(key)
+            : HashOf(place);
+
+    /// <summary>Returns the hash of a copy's withdrawn original; null if that is its own.</summary>
+    public static ulong? HashOfOriginal(MessageReference place, Payload payload) =>
+        payload.HeaderOf(Payload.OriginalHeader) is not null && payload.HeaderOf(KeyHeader) is null
+            ? WithoutKey(place, payload)
+            : null;
 
     /// <summary>
     /// Rendezvous hashing: the worker with the highest weight gets the bucket. So a worker that
@@ -75,15 +85,13 @@ internal static class Buckets
     /// The id that was given to the copy of a withdrawn message leads to the original's bucket only
     /// together with the key, so such a copy is placed by the original that its id names.
     /// </summary>
-    private static int WithoutKey(EntryId entry, int index, Payload payload) =>
-        payload.HeaderOf(Payload.MessageIdHeader) is not { } id ? OfPlace(new(entry, index))
-        : MessageReference.OriginalNamedBy(id) is { } original ? OfPlace(original)
-        : OfKey(id);
+    private static ulong WithoutKey(MessageReference place, Payload payload) =>
+        payload.HeaderOf(Payload.MessageIdHeader) is not { } id ? HashOf(place)
+        : MessageReference.OriginalNamedBy(id) is { } original ? HashOf(original)
+        : HashOf(id);
 
-    private static int OfKey(string key) => (int)(HashOf(key) % Count);
-
-    private static int OfPlace(MessageReference place) =>
-        (int)(Mix(place.Entry.Hash.A + (ulong)place.Index) % Count);
+    private static ulong HashOf(MessageReference place) =>
+        Mix(place.Entry.Hash.A + (ulong)place.Index);
 
     /// <summary>The finalizer of SplitMix64.</summary>
     private static ulong Mix(ulong value)

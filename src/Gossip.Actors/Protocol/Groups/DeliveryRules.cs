@@ -18,15 +18,12 @@ internal sealed class DeliveryRules(
     /// <summary>Whether another live worker has other rules, and so maybe another filter.</summary>
     public bool DoWorkersDiffer { get; set; }
 
-    public Verdict Decide(BucketQueue.Item item, MessageFrontier progress)
+    /// <param name="item">A message whose content is in memory.</param>
+    /// <param name="isFirst">Whether all earlier messages with its key are finished.</param>
+    /// <param name="progress">The progress of the group.</param>
+    public Verdict Decide(QueuedMessage item, bool isFirst, MessageFrontier progress)
     {
-        var entry = item.Entry!;
-
-        // After a partition, another worker may have handled what is queued here.
-        if (progress.Contains(entry.Log, entry.SlotOf(item.Index), item.Range.Buckets))
-        {
-            return Verdict.Pass;
-        }
+        var entry = item.Entry.Content!;
 
         // Progress is shared, so passing over a message would take it from the other worker too.
         if (filter?.Matches(entry.Payloads[item.Index]) == false)
@@ -39,14 +36,14 @@ internal sealed class DeliveryRules(
             return Verdict.Pass;
         }
 
-        return entry.Copies is null ? Verdict.Deliver : DecideByCopies(item, progress);
+        return entry.Copies is null ? Verdict.Deliver : DecideByCopies(item, isFirst, progress);
     }
 
     private bool WasHandled(
-        WithdrawnOriginal original, BucketQueue.Item copy, MessageFrontier progress)
+        WithdrawnOriginal original, QueuedMessage copy, MessageFrontier progress)
     {
         var (log, slot, isUnique) = original;
-        var bucket = copy.Range.Buckets;
+        var bucket = Buckets.Bit(copy.Bucket.Number);
         return (progress.Contains(log, slot, bucket)
                 || finished.Contains(copy.Bucket.Epoch, log, slot, bucket))
             && (isUnique || handled.Contains(log, slot));
@@ -56,18 +53,19 @@ internal sealed class DeliveryRules(
     /// Whether a message was republished, and has an id with which its caller may have retried it.
     /// Before a fork was known, that retry may have been passed for progress in the other branch.
     /// </summary>
-    private static bool MayFollowPassedRetry(BucketQueue.Item item) =>
-        item.Entry!.Originals?[item.Index] is not { IsUnique: true }
+    private static bool MayFollowPassedRetry(QueuedMessage item) =>
+        item.Entry.Content!.Originals?[item.Index] is not { IsUnique: true }
         && WithdrawnCopy.IsCopyWithCallersId(
-            item.Entry.Payloads[item.Index], item.Entry.Entry.SignedHeader.Topic);
+            item.Entry.Content.Payloads[item.Index], item.Entry.Content.Entry.SignedHeader.Topic);
 
     /// <summary>
     /// A message is passed only once its copy is finished. If it were passed earlier and the worker
     /// crashed, the next worker would take it for the handled one, and pass the other too.
     /// </summary>
-    private Verdict DecideByCopies(BucketQueue.Item item, MessageFrontier progress)
+    private Verdict DecideByCopies(QueuedMessage item, bool isFirst, MessageFrontier progress)
     {
-        var (entry, epoch, bucket) = (item.Entry!, item.Bucket.Epoch, item.Range.Buckets);
+        var (entry, epoch) = (item.Entry.Content!, item.Bucket.Epoch);
+        var bucket = Buckets.Bit(item.Bucket.Number);
         var copies = entry.Copies![item.Index];
         var isSentBack = epoch.Reopened.Contains(entry.Log, entry.SlotOf(item.Index), bucket);
         var needsProof = MayFollowPassedRetry(item);
@@ -83,7 +81,7 @@ internal sealed class DeliveryRules(
             }
         }
 
-        return item != item.Bucket.First && copies.Any(copy => copy.Position <= entry.Position)
+        return !isFirst && copies.Any(copy => copy.Position <= entry.Position)
             ? Verdict.Wait
             : Verdict.Deliver;
     }

@@ -52,6 +52,9 @@ internal sealed class GroupCoordinator(LocalNode self, ISigner signer, Func<ulon
     /// <inheritdoc cref="GossipOptions.GroupsMembersOnly"/>
     public bool IsMembersOnly { get; init; }
 
+    /// <summary>The memory for the messages that all workers have read.</summary>
+    public EntryCache.Budget Budget { get; init; } = new(EntryCache.Budget.BytesMax);
+
     /// <summary>Selects the topics in which the node catches up with other seats.</summary>
     public Predicate<TopicId> ReadsSeats { get; init; } = _ => false;
 
@@ -105,7 +108,7 @@ internal sealed class GroupCoordinator(LocalNode self, ISigner signer, Func<ulon
 
                 break;
             case GroupSignal.Restored(var id, var state):
-                Open(id, state.IsDeleted, now, outbox)?.Restore(state, now, outbox);
+                Open(id, state.IsDeleted, now, outbox)?.Restore(state, outbox);
                 Find(id)?.Advance(now, outbox);
                 break;
             case GroupSignal.OfGroup answer:
@@ -282,7 +285,7 @@ internal sealed class GroupCoordinator(LocalNode self, ISigner signer, Func<ulon
 
         if (group is null)
         {
-            group = new(id, self, signer, draw, Turn, now)
+            group = new(id, self, signer, draw, Turn, Budget, now)
             {
                 ReadsSeats = () => ReadsSeats(id.Topic),
                 Unregistered = () => GroupsOf(id.Topic).Where(other => other.Queue is null)

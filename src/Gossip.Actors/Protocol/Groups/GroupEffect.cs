@@ -16,7 +16,12 @@ internal abstract record GroupEffect : Effect.OfGroups
         GroupId Group, long Request, ulong Buckets, MessageFrontier Progress) : GroupEffect;
 
     /// <summary>Answered by <see cref="GroupSignal.PageRead"/>.</summary>
-    public sealed record Read(GroupId Group, long Request, long Position) : GroupEffect;
+    public sealed record Read(GroupId Group, long Request, long Position) : GroupEffect
+    {
+        public int EntriesMax { get; init; } = GroupPage.EntriesMax;
+
+        public int BytesMax { get; init; } = GroupPage.BytesMax;
+    }
 
     /// <summary>Answered by <see cref="GroupSignal.Grown"/> once there is a later entry.</summary>
     public sealed record Watch(GroupId Group, long Position) : GroupEffect;

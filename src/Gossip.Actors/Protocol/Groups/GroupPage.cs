@@ -5,12 +5,13 @@ namespace Gossip.Actors.Protocol;
 /// <summary>All entries that this node can read between two positions.</summary>
 internal sealed record GroupPage(long After, long Through, ImmutableArray<GroupEntry> Entries)
 {
-    /// <summary>Roughly the memory that a message or an entry takes beside its bytes.</summary>
-    private const int OverheadBytes = 200;
+    /// <summary>The most entries that one read asks for.</summary>
+    public const int EntriesMax = 1024;
 
-    /// <summary>The memory that stays in use while a bucket has a message of this page.</summary>
-    public long Bytes { get; } = Entries.Sum(
-        entry => entry.Entry.Size + ((entry.Payloads.Length + 1L) * OverheadBytes));
+    /// <summary>The most bytes that one read asks for. Its first entry may be larger.</summary>
+    public const int BytesMax = 256 * 1024;
+
+    public long Bytes { get; } = Entries.Sum(entry => entry.Bytes);
 }
 
 /// <summary>
@@ -19,7 +20,13 @@ internal sealed record GroupPage(long After, long Through, ImmutableArray<GroupE
 /// </summary>
 internal sealed class GroupEntry
 {
-    private readonly byte[] _buckets;
+    /// <summary>Roughly the memory that a decoded message takes beside its bytes.</summary>
+    private const int MessageOverheadBytes = 200;
+
+    /// <summary>The same for an entry, with its header.</summary>
+    private const int EntryOverheadBytes = 600;
+
+    private readonly (byte Bucket, ulong Key)[] _places;
 
     public GroupEntry(
         long position, LogKey log, Entry entry, ImmutableArray<Payload>? payloads = null,
@@ -27,10 +34,13 @@ internal sealed class GroupEntry
     {
         (Position, Log, Entry) = (position, log, entry);
         Payloads = payloads ?? entry.Payloads;
-        _buckets = new byte[Payloads.Length];
-        for (var i = 0; i < _buckets.Length; i++)
+        _places = new (byte, ulong)[Payloads.Length];
+        for (var i = 0; i < _places.Length; i++)
         {
-            _buckets[i] = (byte)Buckets.Of(entry.Id, i, Payloads[i], isKeyless);
+            var place = new MessageReference(entry.Id, i);
+            var hash = Buckets.HashOf(place, Payloads[i], isKeyless);
+            _places[i] =
+                ((byte)(hash % Buckets.Count), Buckets.HashOfOriginal(place, Payloads[i]) ?? hash);
         }
     }
 
@@ -57,7 +67,16 @@ internal sealed class GroupEntry
     /// </summary>
     public IReadOnlyList<WithdrawnOriginal?>? Originals { get; init; }
 
-    public int BucketOf(int index) => _buckets[index];
+    /// <summary>The memory that it takes.</summary>
+    public long Bytes => Entry.Size + EntryOverheadBytes + (Payloads.Length * MessageOverheadBytes);
+
+    public int BucketOf(int index) => _places[index].Bucket;
+
+    /// <summary>
+    /// Is equal for the messages that must run one after the other: those with one partition key,
+    /// and the copies of one message.
+    /// </summary>
+    public ulong OrderKeyOf(int index) => _places[index].Key;
 
     public MessageSlot SlotOf(int index) => new(Entry.Header.Seq, index);
 }

@@ -23,7 +23,7 @@ namespace Gossip.Actors.Protocol;
 /// </remarks>
 internal sealed class GroupReplica(
     GroupId id, LocalNode self, ISigner signer, Func<ulong> draw, SuspectTurn turn,
-    ClockReading start)
+    EntryCache.Budget budget, ClockReading start)
 {
     /// <summary>The work that a crash repeats. A status costs a signature and a commit.</summary>
     private static readonly TimeSpan ProgressInterval = TimeSpan.FromMilliseconds(100);
@@ -75,10 +75,10 @@ internal sealed class GroupReplica(
     /// <summary>Lists the groups of the topic that have no worker on this node.</summary>
     public required Func<IEnumerable<(string Name, GroupState State)>> Unregistered { get; init; }
 
-    public void Restore(GroupState stored, ClockReading clock, Outbox outbox)
+    public void Restore(GroupState stored, Outbox outbox)
     {
         var before = _state;
-        Adopt(_state.Merge(stored), clock, outbox);
+        Adopt(_state.Merge(stored), outbox);
         _isUrgent |= !ReferenceEquals(_state, before);
     }
 
@@ -134,7 +134,7 @@ internal sealed class GroupReplica(
         }
 
         var (merged, isComplete) = _state.MergeWithinLimits(status.State);
-        Adopt(merged, clock, outbox);
+        Adopt(merged, outbox);
         if (!isComplete)
         {
             outbox.Refuse(RefusalCode.LimitReached, $"group '{id.Name}' has too many logs");
@@ -171,7 +171,7 @@ internal sealed class GroupReplica(
         {
             case GroupSignal.Due(_, var at):
                 _timerAt = at == _timerAt ? TimeSpan.MaxValue : _timerAt;
-                _worker?.Queue.ExpireLeases(now, outbox);
+                _worker?.Queue.ExpireLeases(clock, outbox);
                 break;
             case GroupSignal.Flushed(_, var version):
                 _worker?.Queue.WriteAhead.NoteFlushed(version);
@@ -192,7 +192,7 @@ internal sealed class GroupReplica(
                     Memory?.NoteRead(read.Page);
                 }
 
-                _worker?.Queue.Take(answer, _state.Progress);
+                _worker?.Queue.Take(answer, _state.Progress, clock);
                 break;
             case GroupCall.Join(_, var call, var settings):
                 Join(settings, now);
@@ -213,7 +213,7 @@ internal sealed class GroupReplica(
                 break;
             case GroupCall.Settle(_, var call, var settlements) when _worker is not null:
                 outbox.Add(new GroupEffect.Done(
-                    call, settlements.Count(each => _worker.Queue.Settle(each, now, outbox))));
+                    call, settlements.Count(each => _worker.Queue.Settle(each, clock, outbox))));
                 break;
             case GroupCall.Reset(_, var call, var skipped) { IsProvisional: true }:
                 var created = _state.Create(new(clock.UnixMilliseconds, draw(), skipped));
@@ -228,6 +228,9 @@ internal sealed class GroupReplica(
                 break;
             case GroupCall.Discard(_, var call, var letters):
                 ReplaceState(_state.Discard(letters), call, outbox);
+                break;
+            case GroupCall.Command(_, var call, var command) when _state.Exists:
+                ReplaceState(_state.With(command), call, outbox);
                 break;
             case GroupCall.Delete delete:
                 Delete(delete, clock, outbox);
@@ -292,7 +295,7 @@ internal sealed class GroupReplica(
         if (_worker is null)
         {
             // Tokens of an earlier worker must not be valid. They stay exact as JSON numbers.
-            var queue = new WorkQueue(id, settings, (long)(draw() >> 12), turn);
+            var queue = new WorkQueue(id, settings, (long)(draw() >> 12), turn, budget);
             _worker = new(id, self.Did, settings, queue, now, ReadsSeats())
             {
                 AwaitedVersion = _others.NextVersion,
@@ -323,16 +326,15 @@ internal sealed class GroupReplica(
     }
 
     /// <param name="merged">This node's state, merged with that of another one.</param>
-    /// <param name="clock">The time.</param>
     /// <param name="outbox">Gets the warnings.</param>
-    private void Adopt(GroupState merged, ClockReading clock, Outbox outbox)
+    private void Adopt(GroupState merged, Outbox outbox)
     {
         if (merged.Epoch.TakesBackStartOf(_state.Epoch))
         {
             outbox.Add(new GroupEffect.Warn(id, GroupWarning.StartTakenBack));
         }
 
-        _state = merged.IsDeleted ? ReviveIfInUse(merged, clock, outbox) : merged;
+        _state = merged.IsDeleted ? ReviveIfInUse(merged, outbox) : merged;
         _isChanged = true;
     }
 
@@ -340,7 +342,7 @@ internal sealed class GroupReplica(
     /// The node that deleted the group may not have heard of a running worker, which must neither
     /// stop nor start over.
     /// </summary>
-    private GroupState ReviveIfInUse(GroupState deleted, ClockReading clock, Outbox outbox)
+    private GroupState ReviveIfInUse(GroupState deleted, Outbox outbox)
     {
         if (_worker is not { Role: WorkerRole.Working })
         {
@@ -349,7 +351,7 @@ internal sealed class GroupReplica(
 
         _isUrgent = true;
         outbox.Add(new GroupEffect.Warn(id, GroupWarning.Revived));
-        return _worker.Queue.MoveInto(_state, clock).Revive(deleted.Epoch);
+        return _worker.Queue.MoveInto(_state).Revive(deleted.Epoch);
     }
 
     /// <summary>What was deleted before a group started is not a loss of that group.</summary>
@@ -520,11 +522,11 @@ internal sealed class GroupReplica(
                 clock.Elapsed);
         }
 
-        queue.Follow(claims.Granted, _state, clock);
+        queue.Follow(claims, _state, clock);
         if ((claims.Granted & ~queue.Open) != 0)
         {
-            (_state, _isChanged, _isUrgent) = (queue.MoveInto(_state, clock), true, true);
-            queue.Follow(claims.Granted, _state, clock);
+            (_state, _isChanged, _isUrgent) = (queue.MoveInto(_state), true, true);
+            queue.Follow(claims, _state, clock);
         }
 
         claims.Release(queue.Open);
@@ -533,7 +535,9 @@ internal sealed class GroupReplica(
     private TimeSpan NextStatusAt()
     {
         // A large status is sent less often, so that it takes a megabyte a second at most.
-        var earliest = _sentAt + TimeSpan.FromMicroseconds(_others.BytesSent);
+        // For the short time in which handlers wait for each status, it may take ten.
+        var bytesPerMicrosecond = _worker is { Queue.WriteAhead.IsRequested: true } ? 10 : 1;
+        var earliest = _sentAt + TimeSpan.FromMicroseconds(_others.BytesSent / bytesPerMicrosecond);
         var heartbeat = _worker?.Settings.Heartbeat ?? default;
         return _isUrgent ? earliest + UrgentInterval
             : _worker is null ? TimeSpan.MaxValue
@@ -546,7 +550,7 @@ internal sealed class GroupReplica(
         var (now, asks) = (clock.Elapsed, false);
         if (_worker is { } worker)
         {
-            _state = worker.Queue.MoveInto(_state, clock);
+            _state = worker.Queue.MoveInto(_state);
             if (worker.Role == WorkerRole.Working)
             {
                 ReportLoss(worker, now, outbox);

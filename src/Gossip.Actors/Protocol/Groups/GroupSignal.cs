@@ -60,14 +60,17 @@ internal abstract record GroupCall(GroupId Group, CallId Call) : Signal.Called(G
     public sealed record Leave(GroupId Group, CallId Call, TimeSpan Grace) : GroupCall(Group, Call);
 
     /// <summary>
-    /// Asks for messages, the oldest first. Their buckets give out no others until all of these are
+    /// Asks for messages, the oldest first. No other fetch gets one of their keys until they are
     /// settled. The answer is empty if none came within the wait, or the worker is leaving.
     /// </summary>
     public sealed record Fetch(GroupId Group, CallId Call, int MessagesMax, TimeSpan Wait)
         : GroupCall(Group, Call)
     {
-        /// <summary>Leaves the other buckets to the handlers that run beside this one.</summary>
-        public bool IsForOneBucket { get; init; }
+        /// <summary>
+        /// Takes as few buckets as it can, which leaves the others to the handlers that run beside
+        /// this one, and takes a retry alone.
+        /// </summary>
+        public bool IsForHandler { get; init; }
 
         /// <summary>The time after which an unsettled message has failed; null for never.</summary>
         public TimeSpan? AckTimeout { get; init; }
@@ -110,6 +113,10 @@ internal abstract record GroupCall(GroupId Group, CallId Call) : Signal.Called(G
         public MessageFrontier Letters { get; init; } = MessageFrontier.Empty;
     }
 
+    /// <summary>Adds a command to the state, from which the message's worker takes it.</summary>
+    public sealed record Command(GroupId Group, CallId Call, FailureCommand Decision)
+        : GroupCall(Group, Call);
+
     /// <inheritdoc cref="GroupState.Discard"/>
     public sealed record Discard(GroupId Group, CallId Call, MessageFrontier Letters)
         : GroupCall(Group, Call);
@@ -129,6 +136,10 @@ internal enum DeliveryOutcome
 
     /// <summary>It was not tried, so no attempt is counted.</summary>
     Returned,
+
+    /// <summary>It could not be tried, through no fault of its own, and is given out later.
+    /// </summary>
+    Postponed,
 
     /// <summary>It was erased or withdrawn after it was read, so its bucket reads again.</summary>
     Removed,

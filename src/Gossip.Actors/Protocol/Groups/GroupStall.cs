@@ -4,7 +4,7 @@ namespace Gossip.Actors.Protocol;
 internal sealed record GroupStall(StallCause Cause, ulong Buckets)
 {
     /// <summary>The oldest message at which one of them waits, if the cause is a message.</summary>
-    public (GroupEntry Entry, int Index)? Message { get; init; }
+    public MessageReference? Message { get; init; }
 }
 
 /// <summary>Why a bucket makes no progress.</summary>
@@ -13,14 +13,17 @@ internal enum StallCause
     /// <summary>A handler or a client has its messages, and settles none.</summary>
     Held,
 
-    /// <summary>Its first message keeps failing, or being released.</summary>
+    /// <summary>One of its messages keeps failing, or being released.</summary>
     Retried,
 
-    /// <summary>Its first message keeps ending the process that runs it.</summary>
+    /// <summary>One of its messages keeps ending the process that runs it.</summary>
     EndsProcess,
 
     /// <summary>Its first message is left for a worker with other types or filters.</summary>
     WorkersDiffer,
+
+    /// <summary>Too many messages wait to set another one aside, so all its keys wait.</summary>
+    TooManyWaiting,
 
     /// <summary>A read, or the write of a record or a dead letter, does not succeed.</summary>
     Store,

@@ -45,6 +45,8 @@ internal sealed record GroupState
 
     public BucketRecords Records { get; init; } = BucketRecords.None;
 
+    public FailureCommands Commands { get; init; } = FailureCommands.None;
+
     public GroupTypes Types { get; init; } = GroupTypes.None;
 
     /// <summary>Null until a registered worker has begun.</summary>
@@ -82,17 +84,19 @@ internal sealed record GroupState
         };
         var one = DeletedIn >= other.DeletedIn ? this : other;
         var two = DeletedIn == other.DeletedIn ? other : one;
+        var progress = epoch.Keep(newer.Epoch, newer.Progress)
+            .Union(epoch.Keep(older.Epoch, older.Progress));
         var merged = new GroupState
         {
             Exists = !newer.IsDeleted && (Exists || other.Exists),
             DeletedIn = one.DeletedIn,
             Epoch = epoch,
-            Progress = epoch.Keep(newer.Epoch, newer.Progress)
-                .Union(epoch.Keep(older.Epoch, older.Progress)),
+            Progress = progress,
             Lost = one.Lost.Union(two.Lost),
             LostEntries = Math.Max(one.LostEntries, two.LostEntries),
             Duplicates = Math.Max(one.Duplicates, two.Duplicates),
             Records = one.Records.Merge(two.Records),
+            Commands = one.Commands.Merge(two.Commands, progress),
             Types = one.Types.Merge(two.Types),
             Owner = GroupOwner.Merge(one.Owner, two.Owner),
         };
@@ -159,6 +163,9 @@ internal sealed record GroupState
             },
             Progress = Progress.Except(messages),
         };
+
+    public GroupState With(FailureCommand command) =>
+        this with { Commands = Commands.Merge(new([command]), Progress) };
 
     /// <summary>Closes dead letters. It starts no epoch, so it never repeats work.</summary>
     public GroupState Discard(MessageFrontier letters) =>

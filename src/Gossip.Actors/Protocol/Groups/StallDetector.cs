@@ -56,60 +56,72 @@ internal sealed class StallDetector(WorkerSettings settings, WorkQueue queue)
         buckets.Aggregate(0UL, (all, bucket) => all | Buckets.Bit(bucket.Number));
 
     private IEnumerable<GroupStall> FindWaitingBuckets(TimeSpan now) =>
-        from bucket in queue.OpenBuckets
-        let cause = CauseOf(bucket, now)
-        where cause is not null
-        group bucket by cause.Value into stalled
+        from wait in FindWaits(now)
+        group wait by wait.Cause into stalled
         orderby stalled.Key
-        let oldest = stalled.Select(bucket => bucket.First).OfType<BucketQueue.Item>()
-            .MinBy(item => item.Order)
-        select new GroupStall(stalled.Key, SetOf(stalled))
+        let oldest = stalled.Select(wait => wait.Message).OfType<QueuedMessage>()
+            .MinBy(message => message.Order)
+        select new GroupStall(stalled.Key, SetOf(stalled.Select(wait => wait.Bucket)))
         {
-            Message = oldest is null ? null : (oldest.Entry!, oldest.Index),
+            Message = oldest is null ? null : new(oldest.Entry.Id, oldest.Index),
         };
 
-    /// <summary>Returns null unless the bucket has waited too long for a cause of its own.
-    /// </summary>
-    private StallCause? CauseOf(BucketQueue bucket, TimeSpan now)
+    /// <summary>Lists what has waited too long for a cause of its own.</summary>
+    private IEnumerable<(StallCause Cause, BucketQueue Bucket, QueuedMessage? Message)> FindWaits(
+        TimeSpan now)
     {
-        if (bucket.First is not { } first)
+        foreach (var bucket in queue.OpenBuckets)
         {
-            return IsLongAgo(queue.ReadingSince) ? StallCause.Store : null;
+            if (IsLongAgo(bucket.FullSince, now))
+            {
+                yield return (StallCause.TooManyWaiting, bucket, null);
+            }
+            else if (bucket.First?.Entry.Content is null && IsLongAgo(queue.ReadingSince, now))
+            {
+                yield return (StallCause.Store, bucket, null);
+            }
         }
 
+        var heads = queue.OpenBuckets.SelectMany(bucket => bucket.Heads);
+        foreach (var message in heads.Concat(queue.Batches.SelectMany(batch => batch.Unsettled)))
+        {
+            if (CauseOf(message, now) is { } cause)
+            {
+                yield return (cause, message.Bucket, message);
+            }
+        }
+    }
+
+    private StallCause? CauseOf(QueuedMessage message, TimeSpan now)
+    {
         // This is reported at once, because the process may not live long enough to time it.
-        var attempts = bucket.Attempts.Of(first);
-        if (attempts is { State: AttemptState.Interrupted, Count: > 1 }
+        var bucket = message.Bucket;
+        if (bucket.Attempts.Of(message) is { State: AttemptState.Interrupted, Count: > 1 }
             && settings.StuckAfter != TimeSpan.MaxValue)
         {
-            first.NoteWait(StallCause.EndsProcess, now);
+            message.NoteWait(StallCause.EndsProcess, now);
             return StallCause.EndsProcess;
         }
 
-        // The retries of earlier workers count too.
-        if (first.Wait is null && attempts.Count > 0)
-        {
-            first.NoteWait(StallCause.Retried, now - settings.DelaysBefore(attempts.Count));
-        }
-
-        if (bucket.Leases > 0 && !first.IsBecomingDeadLetter && IsLongAgo(bucket.Batch?.ActiveAt))
+        if (!message.IsBecomingDeadLetter && IsLongAgo(message.Batch?.ActiveAt, now))
         {
             var isSent = bucket.AwaitedWrite <= queue.WriteAhead.Confirmed;
-            return isSent ? StallCause.Held : StallCause.Store;
+            return isSent || message.Line is not null ? StallCause.Held : StallCause.Store;
         }
 
-        return IsLongAgo(first.Wait?.Since) ? first.Wait?.Cause : null;
-
-        bool IsLongAgo(TimeSpan? time) => now - time >= settings.StuckAfter;
+        return IsLongAgo(message.Wait?.Since, now) ? message.Wait?.Cause : null;
     }
+
+    private bool IsLongAgo(TimeSpan? time, TimeSpan now) => now - time >= settings.StuckAfter;
 
     /// <summary>Finds the buckets that wait because the whole worker does nothing.</summary>
     private GroupStall FindIdleBuckets(ulong granted, TopicCondition condition, TimeSpan now)
     {
         var isActive = queue.MessagesFinished != _messagesFinished
-            || queue.OpenBuckets.Any(bucket => bucket.Leases > 0 || bucket.First?.Wait is not null);
+            || queue.OpenBuckets.Any(
+                bucket => bucket.Leases > 0 || bucket.Heads.Any(head => head.Wait is not null));
         _messagesFinished = queue.MessagesFinished;
-        var queued = SetOf(queue.OpenBuckets.Where(bucket => bucket.First is not null));
+        var queued = SetOf(queue.OpenBuckets.Where(bucket => bucket.Heads.Any()));
 
         // A node that has never met a member works normally, and a slow catch-up has its own alarm.
         var isUnfit = condition is not (TopicCondition.Current or TopicCondition.CatchingUp);

@@ -3,28 +3,40 @@ using System.Collections.Immutable;
 namespace Gossip.Actors.Protocol;
 
 /// <summary>
-/// Gives out the messages of a worker's buckets, and takes acknowledgements and failures. A bucket
-/// serves one fetch at a time, and waits while its first message waits for a retry.
+/// Opens and closes a worker's buckets, answers fetches with the messages that the
+/// <see cref="MessagePicker"/> chooses, and takes acknowledgements and failures.
 /// </summary>
-/// <param name="group">The group.</param>
-/// <param name="settings">The worker's settings.</param>
-/// <param name="firstToken">Tokens are counted from here.</param>
-/// <param name="turn">Is shared by all groups of the node.</param>
-internal sealed class WorkQueue(
-    GroupId group, WorkerSettings settings, long firstToken, SuspectTurn turn)
+internal sealed class WorkQueue
 {
     private const string InterruptedError =
         "The process ended, or the worker left, while only this message was running.";
 
-    /// <summary>How often a bucket that waits for the workers to agree looks again.</summary>
-    private static readonly TimeSpan AgreementInterval = TimeSpan.FromMilliseconds(250);
+    private const string GivenUpError = "An operator has given up on the message.";
 
+    /// <summary>The errors of all waiting messages then take a few megabytes at most.</summary>
+    private const int ErrorLengthMax = 200;
+
+    /// <summary>How long a fetch may exceed its wait, while its message is read again.</summary>
+    private static readonly TimeSpan ReloadPatience = TimeSpan.FromSeconds(1);
+
+    /// <summary>The least delay of a message that could not be tried.</summary>
+    private static readonly TimeSpan PostponeTime = TimeSpan.FromSeconds(1);
+
+    private static readonly TimeSpan PollInterval = MessagePicker.AgreementInterval;
+
+    private readonly GroupId _group;
+    private readonly WorkerSettings _settings;
+    private readonly SuspectTurn _turn;
+    private readonly EntryCache _cache;
+    private readonly BucketReader _reader;
+    private readonly MessagePicker _picker;
+    private readonly RetryPace _pace;
+    private readonly HandlerPool _pool;
     private readonly List<BucketQueue> _buckets = [];
-    private readonly BucketReader _reader = new(group, firstToken, settings.ReadAheadBytes);
-    private readonly Dictionary<long, BucketQueue.Item> _leases = [];
+    private readonly Dictionary<long, QueuedMessage> _leases = [];
+    private readonly List<GivenBatch> _batches = [];
     private readonly Queue<(GroupCall.Fetch Fetch, TimeSpan Until)> _fetches = [];
     private readonly List<CallId> _waitsForWork = [];
-    private readonly HandlerPool _pool = settings.SharedPool ?? new();
 
     /// <summary>Closed buckets whose last record is not in the state yet.</summary>
     private readonly List<BucketQueue> _closed = [];
@@ -35,20 +47,41 @@ internal sealed class WorkQueue(
     /// <summary>The suspect for which all other messages wait, and until when they do.</summary>
     private (GroupDelivery Delivery, TimeSpan Until)? _alone;
 
-    private long _token = firstToken;
+    private (FailureCommands Commands, TimeSpan At) _obeyed = (FailureCommands.None, default);
+    private long _token;
+
+    /// <param name="group">The group.</param>
+    /// <param name="settings">The worker's settings.</param>
+    /// <param name="firstToken">Tokens are counted from here.</param>
+    /// <param name="turn">Is shared by all groups of the node.</param>
+    /// <param name="budget">Is shared by all groups of the node.</param>
+    public WorkQueue(
+        GroupId group, WorkerSettings settings, long firstToken, SuspectTurn turn,
+        EntryCache.Budget budget)
+    {
+        (_group, _settings, _token, _turn) = (group, settings, firstToken, turn);
+        (_pool, _pace) = (settings.SharedPool ?? new(), new(settings.Handlers));
+        (WriteAhead, OtherTypes) = (new(group, settings.Heartbeat), new(settings));
+        Rules = new(settings.Filter, Finished, Handled);
+        _cache = new(budget, settings.ReadAheadBytes);
+        _reader = new(group, firstToken, _cache);
+        _picker = new(settings, _buckets, Rules, OtherTypes, _pace, _pool)
+        {
+            KeepsBucketsInOrder = settings.RunsOnOneNode || Buckets.AreKeylessIn(group.Name),
+        };
+    }
 
     public FinishedRanges Finished { get; } = new();
 
-    public DeliveryRules Rules => field ??= new(settings.Filter, Finished, Handled);
+    public DeliveryRules Rules { get; }
 
     public RecentMessages Handled { get; } = new();
 
-    public WriteAhead WriteAhead { get; } = new(group, settings.Heartbeat);
+    public WriteAhead WriteAhead { get; }
 
-    public OtherWorkersTypes OtherTypes { get; } = new(settings);
+    public OtherWorkersTypes OtherTypes { get; }
 
-    public bool HasSuspects =>
-        _buckets.Exists(bucket => bucket.First is { } first && bucket.Attempts.IsSuspect(first));
+    public bool HasSuspects => _buckets.Exists(static bucket => bucket.Attempts.HasSuspects);
 
     /// <summary>Whether there is progress or a record that the state does not have yet.</summary>
     public bool HasNews => !Finished.IsEmpty || _closed.Count > 0
@@ -62,6 +95,9 @@ internal sealed class WorkQueue(
 
     public IReadOnlyList<BucketQueue> OpenBuckets => _buckets;
 
+    /// <summary>The batches of which not all messages are settled, the oldest first.</summary>
+    public IReadOnlyList<GivenBatch> Batches => _batches;
+
     /// <summary>Includes those of other topics that share the handlers.</summary>
     public long MessagesFinished => _pool.MessagesFinished;
 
@@ -69,28 +105,35 @@ internal sealed class WorkQueue(
     public TimeSpan? ReadingSince => _reader.ReadingSince;
 
     /// <summary>Whether a suspect of any group runs alone, or waits to do so.</summary>
-    public bool IsPaused(TimeSpan now) => turn.IsTaken(now);
+    public bool IsPaused(TimeSpan now) => _turn.IsTaken(now);
 
     /// <summary>Whether messages are given out, other than those that seem to hang.</summary>
     public bool IsBusy(TimeSpan now) =>
-        _buckets.Exists(bucket => bucket.Leases > 0 && now < bucket.GivenAt + settings.AloneTime);
+        _batches is [.., var newest] && now < newest.GivenAt + _settings.AloneTime;
 
     public void ExcuseSuspects() => _buckets.ForEach(bucket => bucket.Attempts.Excuse());
 
     /// <summary>Opens the granted buckets, and closes each other one once it is idle.</summary>
-    public void Follow(ulong granted, GroupState state, ClockReading now)
+    public void Follow(BucketClaims claims, GroupState state, ClockReading clock)
     {
-        var epoch = state.Epoch;
+        var (granted, epoch, now) = (claims.Granted, state.Epoch, clock.Elapsed);
         foreach (var bucket in _buckets)
         {
-            bucket.IsClosing |= !Buckets.Has(granted, bucket.Number) || !bucket.Epoch.Is(epoch);
+            if (!Buckets.Has(granted, bucket.Number) || !bucket.Epoch.Is(epoch))
+            {
+                bucket.ClosingSince ??= now;
+            }
+
+            bucket.IsServing = bucket.ClosingSince is not { } since
+                || (Buckets.Has(claims.Kept, bucket.Number) && epoch.Continues(bucket.Epoch)
+                    && AwaitsSlowMessage(bucket, since, now));
         }
 
         for (var i = _answers.Count - 1; i >= 0; i--)
         {
             if (IsOutdated(_answers[i], state.Progress))
             {
-                TakeBack(_answers[i], now.Elapsed);
+                TakeBack(_answers[i], now);
                 _answers.RemoveAt(i);
             }
         }
@@ -98,7 +141,7 @@ internal sealed class WorkQueue(
         for (var i = _buckets.Count - 1; i >= 0; i--)
         {
             var bucket = _buckets[i];
-            if (bucket is { IsClosing: true, Leases: 0 })
+            if (bucket is { ClosingSince: not null, Leases: 0 })
             {
                 bucket.Close();
                 _buckets.RemoveAt(i);
@@ -111,20 +154,20 @@ internal sealed class WorkQueue(
         // it would read those messages again.
         if ((granted & ~Open) != 0 && !HasNews)
         {
-            // If the first message ends the process, the next worker must find the bucket held.
-            var write = WriteAhead.Request();
-            _buckets.AddRange(Buckets.In(granted & ~Open).Select(number =>
-                new BucketQueue(number, epoch, Finished, new(number, state, settings, now))
-                {
-                    AwaitedWrite = write,
-                }));
-            Open |= granted;
+            OpenBucketsOf(granted & ~Open, state, clock);
+        }
+
+        if (state.Commands is { All.IsEmpty: false } commands
+            && (!ReferenceEquals(commands, _obeyed.Commands) || now >= _obeyed.At + PollInterval))
+        {
+            _obeyed = (commands, now);
+            _buckets.ForEach(bucket => Obey(commands, bucket));
         }
     }
 
     /// <summary>Adds the progress and the records together, since each refers to the other.
     /// </summary>
-    public GroupState MoveInto(GroupState state, ClockReading now)
+    public GroupState MoveInto(GroupState state)
     {
         state = Finished.MoveInto(state);
         var records = state.Records.All.ToBuilder();
@@ -136,7 +179,7 @@ internal sealed class WorkQueue(
             }
 
             var isHeld = bucket.IsAbandoned || Buckets.Has(Open, bucket.Number);
-            records[bucket.Number] = bucket.Attempts.Write(state, isHeld, now);
+            records[bucket.Number] = bucket.Attempts.Write(state, isHeld);
         }
 
         _closed.Clear();
@@ -144,8 +187,8 @@ internal sealed class WorkQueue(
         return written == state.Records ? state : state with { Records = written };
     }
 
-    public void Take(GroupSignal answer, MessageFrontier progress) =>
-        _reader.Take(answer, _buckets, progress);
+    public void Take(GroupSignal answer, MessageFrontier progress, ClockReading now) =>
+        _reader.Take(answer, _buckets, progress, now);
 
     public void Add(GroupCall.Fetch fetch, TimeSpan now) =>
         _fetches.Enqueue((fetch, now + fetch.Wait));
@@ -153,52 +196,48 @@ internal sealed class WorkQueue(
     public void Add(GroupCall.WaitForWork wait) => _waitsForWork.Add(wait.Call);
 
     /// <summary>Returns false if the token is unknown, for example because it expired.</summary>
-    public bool Settle(Settlement settlement, TimeSpan now, Outbox outbox)
+    public bool Settle(Settlement settlement, ClockReading clock, Outbox outbox)
     {
-        if (EndLease(settlement.Token, now) is not { } item)
+        if (!_leases.TryGetValue(settlement.Token, out var message))
         {
             return false;
         }
 
-        var (bucket, wasDeadLetter) = (item.Bucket, item.IsBecomingDeadLetter);
-        NoteOutcome(item, settlement, now);
-        item.IsBecomingDeadLetter = false;
-        item.Outputs = settlement.Published is { } ids ? item.Outputs.With(ids) : item.Outputs;
+        var (bucket, batch, now) = (message.Bucket, message.Batch!, clock.Elapsed);
+        var (wasDeadLetter, began) = (message.IsBecomingDeadLetter, batch.ActiveAt);
+        var content = message.Given;
+        EndLease(settlement.Token, settlement.Outcome, now);
         switch (settlement.Outcome)
         {
             case DeliveryOutcome.Handled:
-                bucket.Finish(item);
-                bucket.Attempts.Finish(item);
-                Handled.Add(item.Key.Log, item.Key.Slot, bucket.Number, now);
+                bucket.Finish(message);
+                Handled.Add(message.Place.Log, message.Place.Slot, bucket.Number, now);
+                _pool.MessagesFinished++;
+                break;
+
+            // A busy handler returns the rest of its batch untried, but never the first message.
+            case DeliveryOutcome.Returned when settlement.Token == batch.FirstToken:
+                message.NoteWait(StallCause.Retried, began);
+                break;
+            case DeliveryOutcome.Postponed:
+                message.NoteWait(StallCause.Retried, began);
+                bucket.Delay(message, now + PostponeTime, isRetry: true);
                 break;
             case DeliveryOutcome.LeftToOthers:
-                item.LeftFor = OtherTypes.Wanted;
+                message.LeftFor = OtherTypes.Wanted;
                 break;
             case DeliveryOutcome.Removed:
-                bucket.IsClosing = true;
+                bucket.ClosingSince ??= now;
+                bucket.Delay(message, TimeSpan.MaxValue, isRetry: true);
                 break;
             case DeliveryOutcome.Failed when wasDeadLetter:
-                bucket.RetryAt = now + settings.RetryDelayMax;
-                break;
-            case DeliveryOutcome.Failed
-                when settlement.IsFinal || item.Outputs.IsAtLimit
-                || bucket.Attempts.Of(item).Count + 1 >= settings.AttemptsMax:
-                item.IsBecomingDeadLetter = true;
-                var error = item.Outputs.IsAtLimit
-                    ? FailedOutputs.Explain(settlement.Error)
-                    : settlement.Error;
-                outbox.Add(new GroupEffect.WriteDeadLetter(group, Lease(item), error));
+                message.NoteWait(StallCause.Store, now);
+                bucket.Delay(message, now + _settings.RetryDelayMax, isRetry: true);
                 break;
             case DeliveryOutcome.Failed:
-                bucket.Attempts.Fail(item, now);
-                bucket.RetryAt = bucket.Attempts.RetryAt;
+                message.NoteWait(StallCause.Retried, began);
+                Fail(message, content!, settlement, clock, outbox);
                 break;
-        }
-
-        // If the next message ends the process, the work of the probation must not be repeated.
-        if (bucket.Leases == 0 && bucket.Attempts.EndBatch(now))
-        {
-            bucket.AwaitedWrite = WriteAhead.Request();
         }
 
         return true;
@@ -210,28 +249,30 @@ internal sealed class WorkQueue(
     /// </summary>
     public void Abandon(TimeSpan now)
     {
-        foreach (var item in _leases.Values)
+        foreach (var message in _leases.Values)
         {
-            (item.Bucket.Leases, item.Bucket.IsAbandoned) = (0, true);
+            message.Bucket.EndLease(message);
+            message.Bucket.IsAbandoned = true;
         }
 
         _leases.Clear();
+        _batches.Clear();
         EndTurn(now);
     }
 
     /// <summary>Fails the first unacknowledged message of a bucket, and returns the rest.</summary>
-    public void ExpireLeases(TimeSpan now, Outbox outbox)
+    public void ExpireLeases(ClockReading now, Outbox outbox)
     {
-        foreach (var bucket in _buckets.Where(bucket => bucket.LeaseDeadline <= now))
+        foreach (var batch in _batches.FindAll(batch => batch.Deadline <= now.Elapsed))
         {
-            bucket.LeaseDeadline = TimeSpan.MaxValue;
-            var outcome = DeliveryOutcome.Failed;
-            foreach (var (token, _) in _leases
-                .Where(lease => lease.Value.Bucket == bucket && !lease.Value.IsBecomingDeadLetter)
-                .OrderBy(lease => lease.Key).ToArray())
+            var failed = new HashSet<BucketQueue>();
+            var token = batch.FirstToken;
+            foreach (var message in batch.Messages)
             {
-                Settle(new(token, outcome, "It was not acknowledged in time."), now, outbox);
-                outcome = DeliveryOutcome.Returned;
+                var outcome = message.Batch == batch && failed.Add(message.Bucket)
+                    ? DeliveryOutcome.Failed
+                    : DeliveryOutcome.Returned;
+                Settle(new(token++, outcome, "It was not acknowledged in time."), now, outbox);
             }
         }
     }
@@ -243,7 +284,7 @@ internal sealed class WorkQueue(
         if (_alone is var (suspect, aloneUntil) && aloneUntil <= now)
         {
             _alone = null;
-            outbox.Add(new GroupEffect.ReportSlowSuspect(group, suspect));
+            outbox.Add(new GroupEffect.ReportSlowSuspect(_group, suspect));
         }
 
         var (due, isDrained) = (TimeSpan.MaxValue, isLeaving);
@@ -252,10 +293,11 @@ internal sealed class WorkQueue(
             var (fetch, until) = _fetches.Dequeue();
             var deliveries = isDrained ? [] : Next(fetch, progress, now, outbox);
             isDrained = deliveries.IsEmpty;
-            if (isDrained && !isLeaving && now < until)
+            var end = _picker.Dropped is null ? until : until + ReloadPatience;
+            if (isDrained && !isLeaving && now < end)
             {
                 _fetches.Enqueue((fetch, until));
-                due = until < due ? until : due;
+                due = Earlier(due, Earlier(end, _picker.WakeAt));
             }
             else if (new Answer(fetch, until, deliveries) is var answer
                 && !TrySend(answer, now, outbox))
@@ -264,69 +306,103 @@ internal sealed class WorkQueue(
             }
         }
 
-        if (_waitsForWork.Count > 0 && (isLeaving || HasWork(now)))
+        if (_waitsForWork.Count > 0 && (isLeaving || Pick(null, progress, now)))
         {
             _waitsForWork.ForEach(call => outbox.Add(new GroupEffect.Done(call)));
             _waitsForWork.Clear();
         }
 
         // Nothing tells this group when the handlers of another one return.
-        if (turn.IsTaken(now) && now + AgreementInterval < due)
-        {
-            due = now + AgreementInterval;
-        }
-
+        due = _turn.IsTaken(now) ? Earlier(due, now + PollInterval) : due;
+        due = _waitsForWork.Count > 0 ? Earlier(due, _picker.WakeAt) : due;
         _reader.Request(_buckets, progress, now, outbox);
-        foreach (var bucket in _buckets)
+        foreach (var batch in _batches)
         {
-            due = bucket.LeaseDeadline < due ? bucket.LeaseDeadline : due;
-            due = bucket.RetryAt > now && bucket.RetryAt < due ? bucket.RetryAt : due;
+            due = Earlier(due, batch.Deadline);
         }
 
         return due;
     }
 
-    /// <summary>Records what <see cref="StallDetector"/> needs to know of a settlement.</summary>
-    private void NoteOutcome(BucketQueue.Item item, Settlement settlement, TimeSpan now)
-    {
-        var batch = item.Bucket.Batch;
-        switch (settlement.Outcome)
-        {
-            case DeliveryOutcome.Handled:
-                _pool.MessagesFinished++;
-                break;
-            case DeliveryOutcome.Failed when item.IsBecomingDeadLetter:
-                item.NoteWait(StallCause.Store, now);
-                break;
+    private static TimeSpan Earlier(TimeSpan one, TimeSpan other) => one < other ? one : other;
 
-            // A busy handler returns the rest of its batch untried, but never the first message.
-            case DeliveryOutcome.Returned when settlement.Token == batch?.FirstToken:
-            case DeliveryOutcome.Failed:
-                item.NoteWait(StallCause.Retried, batch?.ActiveAt ?? now);
-                break;
+    private static void Obey(FailureCommands commands, BucketQueue bucket)
+    {
+        foreach (var command in commands.All.Where(command => command.Bucket == bucket.Number))
+        {
+            if (bucket.Heads.FirstOrDefault(head => head.Place == (command.Log, command.Slot))
+                    is { IsRetry: true } message
+                && message.Command != command
+                && bucket.Attempts.Of(message).Since == command.FailingSince)
+            {
+                message.Command = command;
+                bucket.Delay(message, TimeSpan.Zero, isRetry: true);
+            }
+        }
+    }
+
+    private void OpenBucketsOf(ulong numbers, GroupState state, ClockReading now)
+    {
+        // If the first message ends the process, the next worker must find the bucket held.
+        var write = WriteAhead.Request();
+        foreach (var number in Buckets.In(numbers))
+        {
+            var attempts = new BucketAttempts(number, state, _settings, now);
+            _buckets.Add(new(number, state.Epoch, Finished, _cache, attempts)
+            {
+                AwaitedWrite = write,
+            });
         }
 
-        batch?.ActiveAt = now;
+        Open |= numbers;
+    }
+
+    /// <summary>
+    /// Whether a bucket that is closing should serve its other keys meanwhile. The time that counts
+    /// as slow grows, so that the bucket closes even if all its messages are slow.
+    /// </summary>
+    private bool AwaitsSlowMessage(BucketQueue bucket, TimeSpan closingSince, TimeSpan now) =>
+        now - closingSince > MessagePicker.SlowAfter && _batches.Exists(batch =>
+            2 * (now - batch.GivenAt) > now - closingSince
+            && batch.Unsettled.Any(message => message.Bucket == bucket));
+
+    private void Fail(
+        QueuedMessage message, GroupEntry content, Settlement failure, ClockReading now,
+        Outbox outbox)
+    {
+        var (bucket, error) = (message.Bucket, failure.Error);
+        message.Outputs = message.Outputs.With(failure.Published ?? []);
+        if (failure.IsFinal || message.Outputs.IsAtLimit || message.Command is { GivesUp: true }
+            || bucket.Attempts.IsLastAttempt(message, now))
+        {
+            error = message.Outputs.IsAtLimit ? FailedOutputs.Explain(error) : error;
+            message.Given = content;
+            var last = GiveUp(message, now.Elapsed);
+            outbox.Add(new GroupEffect.WriteDeadLetter(_group, last, error));
+            return;
+        }
+
+        message.Error = error[..Math.Min(error.Length, ErrorLengthMax)];
+        bucket.Delay(message, now.Elapsed + bucket.Attempts.Fail(message, now), isRetry: true);
     }
 
     /// <summary>Whether a bucket has begun to close, or a message was handled elsewhere.</summary>
     private bool IsOutdated(Answer answer, MessageFrontier progress) =>
         !answer.Deliveries.All(delivery =>
-            _leases.GetValueOrDefault(delivery.Token) is { Bucket.IsClosing: false } item
-            && !progress.Contains(item.Key.Log, item.Key.Slot, item.Range.Buckets));
+            _leases.GetValueOrDefault(delivery.Token) is { Bucket.IsServing: true } message
+            && !message.IsIn(progress));
 
     private bool TrySend(Answer answer, TimeSpan now, Outbox outbox)
     {
-        var buckets = answer.Deliveries.Select(delivery => _leases[delivery.Token].Bucket).ToList();
-        if (buckets.Exists(bucket => bucket.AwaitedWrite > WriteAhead.Confirmed))
+        if (answer.Deliveries is [var first, ..] && _leases[first.Token].Batch is { } batch)
         {
-            return false;
-        }
+            if (batch.Messages.Exists(each => each.Bucket.AwaitedWrite > WriteAhead.Confirmed))
+            {
+                return false;
+            }
 
-        foreach (var bucket in buckets)
-        {
-            bucket.LeaseDeadline = now + answer.Fetch.AckTimeout ?? TimeSpan.MaxValue;
-            bucket.Attempts.BeginBatch(now);
+            batch.Deadline = now + answer.Fetch.AckTimeout ?? TimeSpan.MaxValue;
+            batch.ActiveAt = now;
         }
 
         outbox.Add(new GroupEffect.Fetched(answer.Fetch.Call, answer.Deliveries));
@@ -336,137 +412,95 @@ internal sealed class WorkQueue(
     /// <summary>Returns the messages to their buckets, and lets the fetch wait again.</summary>
     private void TakeBack(Answer answer, TimeSpan now)
     {
-        foreach (var delivery in answer.Deliveries)
+        foreach (var delivery in answer.Deliveries.Where(each => _leases.ContainsKey(each.Token)))
         {
-            EndLease(delivery.Token, now)?.Bucket.Attempts.EndBatch(now);
+            EndLease(delivery.Token, DeliveryOutcome.Returned, now);
         }
 
         _fetches.Enqueue((answer.Fetch, answer.Until));
     }
 
-    private bool HasWork(TimeSpan now)
-    {
-        var last = LastPositionToGive(now);
-        return _buckets.Exists(b => b.First?.Entry!.Position <= last && b.IsReady(now));
-    }
-
     /// <summary>Returns 0 if no message may be given out now.</summary>
     private long LastPositionToGive(TimeSpan now)
     {
-        if (AwaitsProgress || _alone is not null || turn.IsTakenFrom(this, now))
+        if (AwaitsProgress || _alone is not null || _turn.IsTakenFrom(this, now))
         {
             return 0;
         }
 
-        if (!settings.RunsOnOneNode)
+        if (!_settings.RunsOnOneNode)
         {
             return long.MaxValue;
         }
 
         // All buckets act as one, so none may overtake another.
-        return _buckets.Count < Buckets.Count || !_buckets.All(bucket => bucket.IsReady(now))
+        return _buckets.Count < Buckets.Count || _leases.Count > 0
+            || !_buckets.TrueForAll(static bucket => bucket.IsServing)
             ? 0
-            : _buckets.Min(bucket => bucket.Position ?? 0);
+            : _buckets.Min(static bucket => bucket.Position);
     }
+
+    private bool Pick(GroupCall.Fetch? fetch, MessageFrontier progress, TimeSpan now) =>
+        _picker.Pick(new(
+            fetch, progress, LastPositionToGive(now), _token + 1,
+            _batches.Count(static batch => batch.HasRetries), _cache.ReadAheadBytes, WriteAhead,
+            now));
 
     private ImmutableArray<GroupDelivery> Next(
         GroupCall.Fetch fetch, MessageFrontier progress, TimeSpan now, Outbox outbox)
     {
-        var last = LastPositionToGive(now);
-        var oldest = new PriorityQueue<BucketQueue.Item, (long, int)>();
-        foreach (var bucket in _buckets)
+        while (Pick(fetch, progress, now) && _picker.Single is { } single)
         {
-            if (bucket.First is { } first && bucket.IsReady(now))
+            var attempts = single.Bucket.Attempts.Of(single);
+            var isExhausted = single.Bucket.Attempts.IsExhausted(attempts);
+            if (!isExhausted && single.Command is not { GivesUp: true })
             {
-                oldest.Enqueue(first, first.Order);
+                return GiveSuspect(single, now);
             }
+
+            var error = isExhausted ? InterruptedError
+                : single.Error is null ? GivenUpError
+                : $"{GivenUpError} The last failure was {single.Error}";
+            var last = GiveUp(single, now) with { Attempt = attempts.Count };
+            outbox.Add(new GroupEffect.WriteDeadLetter(_group, last, error));
         }
 
-        var deliveries = ImmutableArray.CreateBuilder<GroupDelivery>();
-        BucketQueue.GivenBatch? batch = null;
-        while (deliveries.Count < fetch.MessagesMax && oldest.TryDequeue(out var item, out _)
-            && item.Entry!.Position <= last)
+        if (_picker.Dropped is { } entry)
         {
-            var verdict = Decide(item, progress);
-            if (verdict == DeliveryRules.Verdict.Wait)
-            {
-                if (item == item.Bucket.First)
-                {
-                    item.Bucket.RetryAt = now + AgreementInterval;
-                    item.NoteWait(StallCause.WorkersDiffer, now);
-                }
-
-                if (settings.RunsOnOneNode)
-                {
-                    break;
-                }
-
-                continue;
-            }
-
-            if (verdict == DeliveryRules.Verdict.Pass)
-            {
-                item.Bucket.Finish(item);
-                _pool.MessagesFinished++;
-            }
-            else if (item.Bucket.Attempts.IsSuspect(item))
-            {
-                // Newer messages wait too, or the running ones would never all end.
-                return deliveries.Count == 0
-                    ? GiveSuspect(item, now, outbox)
-                    : deliveries.ToImmutable();
-            }
-            else
-            {
-                batch ??= BeginBatch(now);
-                deliveries.Add(Give(item, batch, now));
-                if (fetch.IsForOneBucket && !settings.RunsOnOneNode)
-                {
-                    oldest.Clear();
-                }
-            }
-
-            if (Following(item) is { } next)
-            {
-                oldest.Enqueue(next, next.Order);
-            }
+            _reader.Reload(entry, now, outbox);
         }
 
-        return deliveries.DrainToImmutable();
+        return _picker.Batch is { } batch ? Register(batch) : [];
     }
 
-    private DeliveryRules.Verdict Decide(BucketQueue.Item item, MessageFrontier progress)
+    /// <summary>Gives the message out as soon as nothing else runs on the node.</summary>
+    private ImmutableArray<GroupDelivery> GiveSuspect(QueuedMessage message, TimeSpan now)
     {
-        var verdict = Rules.Decide(item, progress);
-        var mustWait = item.Bucket.Attempts.IsBatchFull || item.LeftFor == OtherTypes.Wanted;
-        return verdict == DeliveryRules.Verdict.Deliver && mustWait
-            ? DeliveryRules.Verdict.Wait
-            : verdict;
-    }
-
-    /// <summary>Gives the message out alone, or gives up on it if it has no attempt left.</summary>
-    private ImmutableArray<GroupDelivery> GiveSuspect(
-        BucketQueue.Item item, TimeSpan now, Outbox outbox)
-    {
-        var attempts = item.Bucket.Attempts.Of(item);
-        if (item.Bucket.Attempts.IsExhausted(attempts))
+        if (!_turn.TryBegin(now))
         {
-            item.IsBecomingDeadLetter = true;
-            var last = Lease(item) with { Attempt = attempts.Count };
-            outbox.Add(new GroupEffect.WriteDeadLetter(group, last, InterruptedError));
+            _turn.Hold(this, now + (2 * PollInterval));
             return [];
         }
 
-        if (!turn.TryBegin(now))
-        {
-            turn.Hold(this, now + (2 * AgreementInterval));
-            return [];
-        }
+        message.Bucket.Attempts.Begin(message);
+        message.Bucket.AwaitedWrite = WriteAhead.Request();
+        _alone = (LeaseAlone(message, now), now + _settings.AloneTime);
+        _turn.Hold(this, _alone.Value.Until);
+        return [_alone.Value.Delivery];
+    }
 
-        var (delivery, until) = (Give(item, BeginBatch(now), now), now + settings.AloneTime);
-        _alone = (delivery, until);
-        turn.Hold(this, until);
-        return [delivery];
+    /// <summary>The message stays leased until its dead letter is written.</summary>
+    private GroupDelivery GiveUp(QueuedMessage message, TimeSpan now)
+    {
+        message.IsBecomingDeadLetter = true;
+        return LeaseAlone(message, now);
+    }
+
+    private GroupDelivery LeaseAlone(QueuedMessage message, TimeSpan now)
+    {
+        var batch = new GivenBatch(_token + 1, now);
+        message.Bucket.Lease(message, batch);
+        return Register(batch)[0];
     }
 
     /// <summary>The other groups wait a moment longer, while the record is written.</summary>
@@ -475,65 +509,63 @@ internal sealed class WorkQueue(
         if (_alone is not null)
         {
             _alone = null;
-            turn.Hold(this, now + AgreementInterval);
+            _turn.Hold(this, now + PollInterval);
         }
     }
 
-    private BucketQueue.GivenBatch BeginBatch(TimeSpan now) => new(_token + 1, now);
-
-    private GroupDelivery Give(BucketQueue.Item item, BucketQueue.GivenBatch batch, TimeSpan now)
+    /// <summary>Gives each message of a new batch its token.</summary>
+    private ImmutableArray<GroupDelivery> Register(GivenBatch batch)
     {
-        item.Bucket.Batch = batch;
-        item.Bucket.GivenAt = now;
-        if (item.Bucket.Attempts.AddToBatch(item))
+        _batches.Add(batch);
+        var deliveries = ImmutableArray.CreateBuilder<GroupDelivery>(batch.Messages.Count);
+        foreach (var message in batch.Messages)
         {
-            item.Bucket.AwaitedWrite = WriteAhead.Request();
+            _leases.Add(++_token, message);
+            var attempts = message.Bucket.Attempts.Of(message);
+            deliveries.Add(new(_token, attempts.Count + 1, message.Given!, message.Index)
+            {
+                OtherWorkersTypes = OtherTypes.Wanted,
+                WasInterrupted = attempts.State == AttemptState.Interrupted,
+            });
         }
 
-        return Lease(item);
+        return deliveries.MoveToImmutable();
     }
 
-    private static BucketQueue.Item? Following(BucketQueue.Item item)
+    private void EndLease(long token, DeliveryOutcome outcome, TimeSpan now)
     {
-        var next = item.Next;
-        while (next is { IsDone: true })
+        _leases.Remove(token, out var message);
+        var (bucket, batch) = (message!.Bucket, message.Batch!);
+        if (batch.HasRetries && message.IsRetry)
         {
-            next = next.Next;
+            _pace.End(outcome, now - batch.ActiveAt, now);
         }
 
-        return next;
-    }
-
-    private GroupDelivery Lease(BucketQueue.Item item)
-    {
-        _leases.Add(++_token, item);
-        item.Bucket.Leases++;
-        var attempts = item.Bucket.Attempts.Of(item);
-        return new(_token, attempts.Count + 1, item.Entry!, item.Index)
+        // If the next message ends the process, the work of the probation must not be repeated.
+        if (bucket.Attempts.End(message, batch, outcome == DeliveryOutcome.Handled, now))
         {
-            OtherWorkersTypes = OtherTypes.Wanted,
-            WasInterrupted = attempts.State == AttemptState.Interrupted,
-        };
-    }
+            bucket.AwaitedWrite = WriteAhead.Request();
+        }
 
-    /// <summary>Returns null if the token is unknown.</summary>
-    private BucketQueue.Item? EndLease(long token, TimeSpan now)
-    {
-        if (_leases.Remove(token, out var item))
+        bucket.EndLease(message);
+        (message.Given, message.IsBecomingDeadLetter, batch.ActiveAt) = (null, false, now);
+        if (batch.Leases == 0)
         {
-            var bucket = item.Bucket;
-            bucket.LeaseDeadline = --bucket.Leases == 0 ? TimeSpan.MaxValue : bucket.LeaseDeadline;
+            _batches.Remove(batch);
         }
 
         // Until the record says that the suspect has ended, another crash would be blamed on it.
         if (token == _alone?.Delivery.Token)
         {
-            var write = WriteAhead.Request();
-            _buckets.ForEach(bucket => bucket.AwaitedWrite = write);
+            RequestWriteForAll();
             EndTurn(now);
         }
+    }
 
-        return item;
+    private void RequestWriteForAll()
+    {
+        var write = WriteAhead.Request();
+        _buckets.ForEach(bucket => bucket.AwaitedWrite = write);
     }
 
     private readonly record struct Answer(

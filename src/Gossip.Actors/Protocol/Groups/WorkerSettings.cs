@@ -16,6 +16,16 @@ internal sealed record WorkerSettings(string Name)
     /// </summary>
     public static readonly TimeSpan DefaultStuckAfter = TimeSpan.FromSeconds(45);
 
+    /// <summary>How long a message is retried by default: an outage may last through a night.
+    /// </summary>
+    public static readonly TimeSpan RetryTime = TimeSpan.FromHours(12);
+
+    /// <summary>
+    /// By default, a message gets at least so many attempts, even if its group was stopped for most
+    /// of the retry time. It may also end its process so often.
+    /// </summary>
+    public const int AttemptsMin = 10;
+
     /// <summary>Bounds the cost of a sum. So many default delays take many hours.</summary>
     private const int DelaysSummedMax = 1000;
 
@@ -51,7 +61,17 @@ internal sealed record WorkerSettings(string Name)
 
     public required TimeSpan JoinTimeout { get; init; }
 
-    public required int AttemptsMax { get; init; }
+    /// <summary>Null to retry for <see cref="RetryTime"/>.</summary>
+    public required int? AttemptsMax { get; init; }
+
+    /// <summary>The number of handlers that can run at once.</summary>
+    public required int Handlers { get; init; }
+
+    /// <summary>The number of messages that a handler takes in one call.</summary>
+    public int BatchSize { get; init; } = 1;
+
+    /// <summary>How long a message may wait for others to fill a batch.</summary>
+    public TimeSpan BatchWait { get; init; }
 
     public required TimeSpan RetryDelay { get; init; }
 
@@ -81,5 +101,6 @@ internal sealed record WorkerSettings(string Name)
 
     /// <summary>The least time between the first attempt and the given one.</summary>
     public TimeSpan DelaysBefore(int attempt) => TimeSpan.FromTicks(Enumerable
-        .Range(1, Math.Min(attempt - 1, DelaysSummedMax)).Sum(failed => DelayAfter(failed).Ticks));
+        .Range(1, Math.Clamp(attempt - 1, 0, DelaysSummedMax))
+        .Sum(failed => DelayAfter(failed).Ticks));
 }

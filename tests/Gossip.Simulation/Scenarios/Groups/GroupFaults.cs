@@ -85,6 +85,7 @@ internal sealed class GroupFaults(GroupWorld world, GroupHealthCheck check)
     {
         world.Nodes.Find(node => node is { IsUp: true, IsDiskFull: false })?.Replica.Publish();
         var message = world.Ledger.Messages.Last();
+        message.WasSpoiled = true;
         return TurnOn(isOn => set(message, isOn));
     }
 

@@ -18,6 +18,9 @@ internal sealed class GroupHealthCheck(GroupWorld world)
     /// <summary>The longest wait in seconds, whether it was reported or not.</summary>
     public int LongestWait { get; private set; }
 
+    /// <summary>The longest wait of a message whose key no fault has touched.</summary>
+    public int LongestInnocentWait { get; private set; }
+
     /// <summary>The most seconds for which a wait was not reported.</summary>
     public int LongestSilence { get; private set; }
 
@@ -50,7 +53,7 @@ internal sealed class GroupHealthCheck(GroupWorld world)
         {
             var holders = reachable.FindAll(node => node.Replica.Holds(message.Entry));
             if (message.FinishedBy is not null || holders.Count == 0
-                || advanced.Exists(other => world.Ledger.SharesOrder(other, message)))
+                || advanced.Exists(other => world.Ledger.SharesOwner(other, message)))
             {
                 _waits.Remove(message);
             }
@@ -70,6 +73,12 @@ internal sealed class GroupHealthCheck(GroupWorld world)
         wait.Silent = isReported ? 0 : wait.Silent + 1;
         wait.Excused = isReported ? 0 : wait.Excused;
         LongestWait = Math.Max(LongestWait, wait.Total);
+        if (!world.Ledger.Messages.Any(other => other.WasSpoiled
+            && world.Ledger.SharesOrder(other, message)))
+        {
+            LongestInnocentWait = Math.Max(LongestInnocentWait, ++wait.Innocent);
+        }
+
         LongestSilence = Math.Max(LongestSilence, wait.Silent);
         Broken.Unless(
             wait.Silent - wait.Excused <= SilentSecondsMax,
@@ -93,10 +102,12 @@ internal sealed class GroupHealthCheck(GroupWorld world)
     private bool ReportsCondition(GroupNode node) =>
         node.Fitness is { Report.IsProblem: true } && !world.Mutation.HidesConditions;
 
-    /// <summary>All three are in seconds.</summary>
+    /// <summary>All four are in seconds.</summary>
     private sealed class Wait
     {
         public int Total { get; set; }
+
+        public int Innocent { get; set; }
 
         public int Silent { get; set; }
 

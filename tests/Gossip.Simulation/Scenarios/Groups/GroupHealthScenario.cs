@@ -22,6 +22,10 @@ internal sealed class GroupHealthScenario : Scenario
     /// <summary>The time to find that a node is behind, and as much again.</summary>
     private const int TakeoverSecondsMax = 20;
 
+    /// <summary>The first workers wait for each other so long, and a message may fail once.
+    /// </summary>
+    private const int InnocentSecondsMax = 10;
+
     protected override void Play(Trial trial)
     {
         var world = new GroupWorld(trial, hasFaults: true, hasDefaultTimes: true);
@@ -102,6 +106,13 @@ internal sealed class GroupHealthScenario : Scenario
         if (faults is [GroupFault.RollingDeployment or GroupFault.SlowHandlers])
         {
             Broken.Unless(check.Reported.Count == 0, $"{check.Reported.Min} is a false alarm");
+        }
+
+        if (faults is [GroupFault.HungHandler or GroupFault.EndlessRetries])
+        {
+            Broken.Unless(
+                check.LongestInnocentWait <= InnocentSecondsMax,
+                $"a message waited {check.LongestInnocentWait} s for one with another key");
         }
 
         if (world is { IsMesh: true, IsPinned: false } && faults is

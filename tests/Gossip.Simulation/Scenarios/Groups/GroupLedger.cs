@@ -13,6 +13,13 @@ internal sealed class GroupLedger(GroupWorld world)
     /// <summary>For the two sides of a new link to agree, if each hop takes its longest.</summary>
     private static readonly TimeSpan Meeting = TimeSpan.FromMilliseconds(300);
 
+    /// <summary>Eight keys that share two buckets, so that they must pass each other.</summary>
+    private static readonly string[] Keys =
+    [
+        .. Enumerable.Range(0, int.MaxValue).Select(number => $"key-{number}")
+            .Where(key => Buckets.HashOf(key) % Buckets.Count < 2).Take(8),
+    ];
+
     private readonly List<(GroupNode Node, ModelMessage Message, bool IsSuspect)> _running = [];
 
     public List<ModelEntry> Entries { get; } = [];
@@ -35,7 +42,7 @@ internal sealed class GroupLedger(GroupWorld world)
         Payload[] payloads =
         [
             .. Enumerable.Range(0, random.Next(1, 4)).Select(_ => random.Next(12) is var key and < 8
-                ? new Payload(new byte[1], [new(Buckets.KeyHeader, $"key-{key}")])
+                ? new Payload(new byte[1], [new(Buckets.KeyHeader, Keys[key])])
                 : new Payload(new byte[1])),
         ];
         var header = new Header
@@ -63,9 +70,12 @@ internal sealed class GroupLedger(GroupWorld world)
                 {
                     0 when !world.HasDefaultTimes => int.MaxValue,
                     1 or 2 => 1,
+                    3 when !world.HasDefaultTimes => 2,
                     _ => 0,
                 },
                 IsFatal = world.HasFaults && !world.HasDefaultTimes && random.Next(80) == 0,
+                Key = payload.HeaderOf(Buckets.KeyHeader),
+                IsSlow = !world.HasDefaultTimes && random.Next(40) == 0,
                 Type = GroupWorld.Types[random.Next(2)],
             }));
         Entries.Add(entry);
@@ -85,11 +95,13 @@ internal sealed class GroupLedger(GroupWorld world)
         Broken.Unless(
             !_running.Exists(r => r.Node == node && (r.IsSuspect || delivery.WasInterrupted)),
             $"node {node.Number} runs {message} although a message must run alone");
-        foreach (var (other, _, _) in _running.Where(r => SharesOrder(r.Message, message)))
+        foreach (var (other, running, _) in _running.Where(r => SharesOwner(r.Message, message)))
         {
             Broken.Unless(
-                other != node && !world.IsPinned && IsExcused(node, n => n == other),
-                $"nodes {node.Number} and {other.Number} both run the bucket of {message}");
+                other == node
+                    ? !SharesOrder(running, message)
+                    : !world.IsPinned && IsExcused(node, n => n == other),
+                $"nodes {node.Number} and {other.Number} run {message} and {running} at once");
         }
 
         if (message.FinishedBy is { } first)
@@ -101,15 +113,7 @@ internal sealed class GroupLedger(GroupWorld world)
             Count("duplicates");
         }
 
-        if (!world.HasFaults)
-        {
-            var skipped = Messages.FirstOrDefault(other => other.FinishedBy is null
-                && !other.IsSentBack && SharesOrder(other, message)
-                && ((message.Entry.Past & other.Entry.Bit) != 0
-                    || (other.Entry == message.Entry && other.Index < message.Index)));
-            Broken.Unless(skipped is null, $"{message} is handled before {skipped}");
-        }
-
+        CheckOrder(node, message);
         _running.Add((node, message, delivery.WasInterrupted));
     }
 
@@ -132,6 +136,7 @@ internal sealed class GroupLedger(GroupWorld world)
     {
         Broken.Unless(
             message.FailedRuns + message.LoneDeaths >= world.SettingsOf(node.Number).AttemptsMax
+            || message.IsGivenUp
             || (world.HasFaults && (message.IsFatal || message.Failures > 1 || message.IsSentBack)),
             $"{message} becomes a dead letter although it had attempts left");
         message.IsDeadLetter = true;
@@ -181,8 +186,34 @@ internal sealed class GroupLedger(GroupWorld world)
         return null;
     }
 
-    public bool SharesOrder(ModelMessage one, ModelMessage other) =>
+    /// <summary>Whether one worker gets both messages.</summary>
+    public bool SharesOwner(ModelMessage one, ModelMessage other) =>
         world.RunsOnOneNode || one.Bucket == other.Bucket;
+
+    public bool SharesOrder(ModelMessage one, ModelMessage other) =>
+        world.RunsOnOneNode || one == other || (one.Key is not null && one.Key == other.Key);
+
+    /// <summary>
+    /// The order of a key holds through every fault, except for a message that was deleted
+    /// somewhere or was sent back. A repeat may follow later messages only if those are repeated
+    /// too.
+    /// </summary>
+    private void CheckOrder(GroupNode node, ModelMessage message)
+    {
+        var earlier = Messages.Where(other =>
+            other is { FinishedBy: null, IsSentBack: false, Entry.WasLacked: false }
+            && other.Precedes(message)).ToList();
+        var skipped = earlier.Find(other => SharesOrder(other, message));
+        Broken.Unless(skipped is null, $"{message} is handled before {skipped}");
+        Count("overtook_in_bucket", earlier.Count(other => other.Bucket == message.Bucket));
+
+        var later = message is { IsSentBack: false, Entry.WasLacked: false }
+            ? Messages.FirstOrDefault(other => message.Precedes(other)
+                && SharesOrder(other, message) && other.IsIn(node.State.Progress)
+                && !message.IsIn(node.State.Progress) && !world.RunsOnOneNode)
+            : null;
+        Broken.Unless(later is null, $"{message} is handled after {later}, which is finished");
+    }
 
     /// <summary>Whether a fault keeps the node from hearing any that knows better.</summary>
     private bool IsExcused(GroupNode node, Func<GroupNode, bool> knows) => world.HasFaults

@@ -12,6 +12,9 @@ internal sealed class GroupNode
 {
     private const int Handlers = 2;
 
+    /// <summary>Long enough to be set aside, and short enough for a worker that leaves.</summary>
+    private static readonly TimeSpan SlowTime = TimeSpan.FromMilliseconds(280);
+
     private static readonly GroupId Group = GroupWorld.Group;
 
     private readonly GroupWorld _world;
@@ -74,7 +77,11 @@ internal sealed class GroupNode
     {
         // The wall clock may have been set back since the last start.
         _clockOffset = 1_000_000 + _world.Draw.Random.Next(10_000);
-        Machine = new(new(Did, 0, "", ""), _keys, _world.Draw.Number);
+        Machine = new(new(Did, 0, "", ""), _keys, _world.Draw.Number)
+        {
+            // Without memory, nearly every message is read again before it is given out.
+            Budget = new(_world.Draw.Chance(0.3) ? 0 : EntryCache.Budget.BytesMax),
+        };
         Fitness = new(_world, this);
         FollowCondition(Fitness);
         Notice(isMissingChanged: true);
@@ -177,6 +184,26 @@ internal sealed class GroupNode
         }
     }
 
+    /// <summary>Retries a failing message now, or gives it up, as an operator would.</summary>
+    public void DecideOnFailure()
+    {
+        var failing =
+            from message in Ledger.Messages
+            from attempts in State.Records.All[message.Bucket].Attempts
+            where attempts.Count > 0
+                && (attempts.Log, attempts.Slot) == (message.Entry.Log, message.Range.From)
+            select (message, attempts);
+        if (failing.FirstOrDefault() is ({ } found, var (log, slot, _, _) and { Since: var since }))
+        {
+            var givesUp = _world.Draw.Chance(0.5);
+            found.IsGivenUp |= givesUp;
+            Ledger.Count("commands");
+            var time = (long)_world.Time.Now.TotalMilliseconds;
+            Tell(new GroupCall.Command(
+                Group, default, new(found.Bucket, log, slot, since, givesUp, time)));
+        }
+    }
+
     /// <summary>Tells the state machine what has changed in the topic.</summary>
     public void Notice(bool isMissingChanged)
     {
@@ -219,8 +246,8 @@ internal sealed class GroupNode
             case GroupEffect.Locate(_, var request, var buckets, var progress):
                 Answer(new GroupSignal.Located(Group, request, Replica.Locate(buckets, progress)));
                 break;
-            case GroupEffect.Read(_, var request, var after):
-                Read(request, after);
+            case GroupEffect.Read read:
+                Read(read);
                 break;
             case GroupEffect.Watch(_, var after):
                 _watchedAfter = after;
@@ -268,20 +295,21 @@ internal sealed class GroupNode
         Later(interval, () => FollowCondition(fitness));
     }
 
-    private void Read(long request, long after)
+    private void Read(GroupEffect.Read read)
     {
         if (DoReadsFail)
         {
-            Later(TimeSpan.FromSeconds(1), () => Read(request, after));
+            Later(TimeSpan.FromSeconds(1), () => Read(read));
         }
         else
         {
-            Answer(new GroupSignal.PageRead(Group, request, Replica.Read(after)));
+            var page = Replica.Read(read.Position, read.EntriesMax);
+            Answer(new GroupSignal.PageRead(Group, read.Request, page));
         }
     }
 
     private void Fetch() => Tell(
-        new GroupCall.Fetch(Group, default, 3, TimeSpan.FromHours(1)) { IsForOneBucket = true });
+        new GroupCall.Fetch(Group, default, 3, TimeSpan.FromHours(1)) { IsForHandler = true });
 
     /// <summary>A write that ends late does not replace the state of a newer one.</summary>
     private void Store(TimeSpan delay, Action? then = null)
@@ -308,13 +336,14 @@ internal sealed class GroupNode
             // It may outlast a partition, so the ledger checks only its beginning.
             Ledger.Begin(this, batch[next]);
             Ledger.End(this, message);
-            RunSlowly(batch, next, _world.Time.Now + _world.Delay(6000));
+            RunSlowly(ReturnRest(batch, next), next, _world.Time.Now + _world.Delay(6000));
         }
         else if (Types.Includes(message.Type))
         {
             Ledger.Begin(this, batch[next]);
+            batch = message.IsSlow ? ReturnRest(batch, next) : batch;
             Action end = message.IsFatal ? Die : () => Settle(batch, next, End(message));
-            Later(_world.Delay(20), end);
+            Later(message.IsSlow ? SlowTime : _world.Delay(20), end);
         }
         else if (batch[next].OtherWorkersTypes.Includes(message.Type))
         {
@@ -328,7 +357,15 @@ internal sealed class GroupNode
         }
     }
 
-    /// <summary>As in the library, a slow handler ends its batch.</summary>
+    /// <summary>As in the library, the later messages do not wait for a slow handler.</summary>
+    private ImmutableArray<GroupDelivery> ReturnRest(ImmutableArray<GroupDelivery> batch, int slow)
+    {
+        var rest = batch.Skip(slow + 1)
+            .Select(d => new Settlement(d.Token, DeliveryOutcome.Returned));
+        Tell(new GroupCall.Settle(Group, default, [.. rest]));
+        return batch[..(slow + 1)];
+    }
+
     private void RunSlowly(ImmutableArray<GroupDelivery> batch, int next, TimeSpan until)
     {
         var message = Ledger.MessageOf(batch[next]);
@@ -338,7 +375,7 @@ internal sealed class GroupNode
             return;
         }
 
-        Settle(batch, next, _isLeaving ? DeliveryOutcome.Returned : End(message), endsBatch: true);
+        Settle(batch, next, _isLeaving ? DeliveryOutcome.Returned : End(message));
     }
 
     private DeliveryOutcome End(ModelMessage message)
@@ -363,12 +400,9 @@ internal sealed class GroupNode
     }
 
     /// <summary>Returns the rest of the batch unless the message was handled.</summary>
-    private void Settle(
-        ImmutableArray<GroupDelivery> batch, int next, DeliveryOutcome outcome,
-        bool endsBatch = false)
+    private void Settle(ImmutableArray<GroupDelivery> batch, int next, DeliveryOutcome outcome)
     {
-        var goesOn = outcome == DeliveryOutcome.Handled && !_isLeaving && !endsBatch
-            && next + 1 < batch.Length;
+        var goesOn = outcome == DeliveryOutcome.Handled && !_isLeaving && next + 1 < batch.Length;
         Tell(new GroupCall.Settle(
             Group,
             default,

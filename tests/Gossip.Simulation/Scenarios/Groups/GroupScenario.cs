@@ -23,6 +23,7 @@ internal sealed class GroupScenario(bool hasFaults) : Scenario
         Repeat(world, Entries, node => node.Replica.Publish());
         Repeat(world, 12, node => ChangeWorker(world, node));
         Repeat(world, 1, node => node.SendDeadLettersBack());
+        Repeat(world, 4, node => node.DecideOnFailure());
         if (hasFaults)
         {
             Repeat(world, 3, node => node.Crash());

@@ -81,8 +81,8 @@ internal sealed class GroupWorld
         WorkerTimeout = TimeSpan.FromSeconds(HasFaults ? 1 : 5),
         JoinTimeout = TimeSpan.FromMilliseconds(200),
         MaxAttempts = 3,
-        RetryDelay = TimeSpan.FromMilliseconds(10),
-        MaxRetryDelay = TimeSpan.FromMilliseconds(50),
+        RetryDelay = TimeSpan.FromMilliseconds(100),
+        MaxRetryDelay = TimeSpan.FromMilliseconds(400),
     };
 
     public TimeSpan Delay(int millisecondsMax) =>

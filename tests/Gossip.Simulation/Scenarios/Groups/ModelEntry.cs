@@ -18,6 +18,9 @@ internal sealed class ModelEntry(Entry entry, ulong bit, ulong past)
 
     public ulong Past => past;
 
+    /// <summary>Whether any node has gone on without it, so that it may be handled late.</summary>
+    public bool WasLacked { get; set; }
+
     public List<ModelMessage> Messages { get; } = [];
 }
 
@@ -41,11 +44,23 @@ internal sealed class ModelMessage(ModelEntry entry, int index, int bucket)
     /// <summary>While this is set, its handler returns only if its worker leaves.</summary>
     public bool Hangs { get; set; }
 
+    /// <summary>Whether a fault has made its handler misbehave.</summary>
+    public bool WasSpoiled { get; set; }
+
     /// <summary>Whether its handler ends its process.</summary>
     public bool IsFatal { get; set; }
 
     /// <summary>The processes that ended while it was the only message running.</summary>
     public int LoneDeaths { get; set; }
+
+    /// <summary>Its partition key; null for none.</summary>
+    public required string? Key { get; init; }
+
+    /// <summary>Whether its handler takes long enough to be set aside.</summary>
+    public bool IsSlow { get; init; }
+
+    /// <summary>Whether an operator has told the group to give up on it.</summary>
+    public bool IsGivenUp { get; set; }
 
     public required string Type { get; init; }
 
@@ -59,6 +74,9 @@ internal sealed class ModelMessage(ModelEntry entry, int index, int bucket)
     public bool IsSentBack { get; set; }
 
     private MessageSlot Slot => new(entry.Dot.Seq, index);
+
+    public bool Precedes(ModelMessage other) =>
+        (other.Entry.Past & entry.Bit) != 0 || (other.Entry == entry && index < other.Index);
 
     public bool IsIn(MessageFrontier set) => set.Contains(entry.Log, Slot, Buckets.Bit(bucket));
 

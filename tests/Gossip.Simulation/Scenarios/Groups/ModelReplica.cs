@@ -89,6 +89,7 @@ internal sealed class ModelReplica(GroupWorld world, GroupNode node)
             }
         }
 
+        NoteLacked();
         node.Notice(_lost != lost);
     }
 
@@ -100,6 +101,7 @@ internal sealed class ModelReplica(GroupWorld world, GroupNode node)
             var oldest = (1UL << entries) - 1;
             _deleted |= Settled & oldest;
             (_held, _lost) = (_held & ~_deleted, _lost & ~_deleted);
+            NoteLacked();
             node.Notice(isMissingChanged: true);
         }
     }
@@ -109,9 +111,10 @@ internal sealed class ModelReplica(GroupWorld world, GroupNode node)
             progress.Contains(entry.Log, message.Range.From, buckets)))
         .Count();
 
-    public GroupPage Read(long after)
+    public GroupPage Read(long after, int entriesMax)
     {
-        var through = Math.Min(Position, after + world.Draw.Random.Next(1, 9));
+        var count = Math.Min(entriesMax, world.Draw.Random.Next(1, 9));
+        var through = Math.Min(Position, after + count);
         return new(
             after,
             through,
@@ -122,6 +125,9 @@ internal sealed class ModelReplica(GroupWorld world, GroupNode node)
                    select new GroupEntry(index + 1, entry.Log, entry.Entry),
             ]);
     }
+
+    private void NoteLacked() =>
+        world.Ledger.Entries.ForEach(entry => entry.WasLacked |= Lacks(entry));
 
     private void Deliver(ModelEntry entry) =>
         (_order, _held, _lost) = (_order.Add(entry), _held | entry.Bit, _lost & ~entry.Bit);

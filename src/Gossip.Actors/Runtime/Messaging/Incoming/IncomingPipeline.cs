@@ -40,8 +40,14 @@ internal sealed class IncomingPipeline(
 
     public TopicReader ReaderOf(TopicName topic) => ReaderOf(topics.IdOf(topic));
 
-    public TopicReader ReaderOf(TopicId topic, int pageBytes = TopicReader.DefaultPageBytes) =>
-        new(storage, watermarks, topic) { PageBytes = pageBytes, Watch = watch };
+    public TopicReader ReaderOf(
+        TopicId topic, int pageBytes = TopicReader.DefaultPageBytes,
+        int pageEntries = TopicReader.DefaultPageEntries) => new(storage, watermarks, topic)
+        {
+            PageBytes = pageBytes,
+            PageEntries = pageEntries,
+            Watch = watch,
+        };
 
     public TopicFrontiers FrontiersOf(TopicId topic) =>
         new(storage, watermarks, facts, topic, node.Clock, node.Self.Did)

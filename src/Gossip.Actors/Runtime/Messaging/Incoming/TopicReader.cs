@@ -13,9 +13,10 @@ internal sealed class TopicReader(
     StoreAccess storage, DeliveryWatermarks watermarks, TopicId topic)
 {
     public const int DefaultPageBytes = 1024 * 1024;
+    public const int DefaultPageEntries = 1024;
 
     /// <summary>The most entries of a page.</summary>
-    public int PageEntries { get; init; } = 1024;
+    public int PageEntries { get; init; } = DefaultPageEntries;
 
     /// <summary>The most bytes of a page; its first entry may be larger.</summary>
     public int PageBytes

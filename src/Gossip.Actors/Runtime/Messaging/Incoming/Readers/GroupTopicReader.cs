@@ -7,22 +7,19 @@ namespace Gossip.Actors.Runtime;
 /// <summary>Reads topics for consumer groups.</summary>
 internal sealed class GroupTopicReader(IncomingPipeline incoming, DeliveryWatermarks watermarks)
 {
-    /// <summary>A small part of what a bucket reads ahead.</summary>
-    private const int PageBytes = 256 * 1024;
-
     public ExpiryCheck Expiry => incoming.Expiry;
 
     public PatternReview Patterns => incoming.Patterns;
 
     /// <summary>Reads a page with the buckets that its messages have in a group.</summary>
     /// <exception cref="GossipException">store-…, stopped.</exception>
-    public Task<GroupPage> ReadAsync(GroupId group, long after, CancellationToken stop) =>
-        ReadAsync(group.Topic, after, Buckets.AreKeylessIn(group.Name), stop);
+    public Task<GroupPage> ReadAsync(GroupEffect.Read read, CancellationToken stop) =>
+        ReadAsync(read, Buckets.AreKeylessIn(read.Group.Name), stop);
 
     /// <summary>Reads a page for a caller that does not use the buckets.</summary>
     /// <exception cref="GossipException">store-…, stopped.</exception>
     public Task<GroupPage> ReadAsync(TopicId topic, long after, CancellationToken stop) =>
-        ReadAsync(topic, after, isKeyless: false, stop);
+        ReadAsync(new(new(topic, ""), 0, after), isKeyless: false, stop);
 
     /// <summary>Returns the readable copies of an entry's messages, by their index.</summary>
     /// <exception cref="GossipException">store-…, stopped.</exception>
@@ -90,10 +87,11 @@ internal sealed class GroupTopicReader(IncomingPipeline incoming, DeliveryWaterm
     }
 
     private async Task<GroupPage> ReadAsync(
-        TopicId topic, long after, bool isKeyless, CancellationToken stop)
+        GroupEffect.Read read, bool isKeyless, CancellationToken stop)
     {
+        var (topic, after) = (read.Group.Topic, read.Position);
         var removals = watermarks.RemovalsOf(topic);
-        var page = await incoming.ReaderOf(topic, PageBytes)
+        var page = await incoming.ReaderOf(topic, read.BytesMax, read.EntriesMax)
             .ReadPageAsync(after, watermarks.DisturbancesOf(topic), stop).ConfigureAwait(false);
         var keys = page.Entries.Select(delivered => delivered.Entry.Header.Log).Distinct()
             .ToDictionary(log => log, LogKey.Of);
