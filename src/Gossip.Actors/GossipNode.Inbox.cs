@@ -35,6 +35,6 @@ public sealed partial class GossipNode
     private string IdOfKey(PublishKey key)
     {
         var source = Encoding.UTF8.GetBytes($"{Did}\n{key}");
-        return $"key-{Hash.Of("gossip/publish-key/1", source).Prefix:x32}";
+        return $"key-{Hash.Of("gossip/outbox-key/1", source).Prefix:x32}";
     }
 }

@@ -64,7 +64,8 @@ public sealed class QuietLogTests : IAsyncLifetime
         await Cluster.PublishAsync(node, "kept until now");
         await node.ReadAsync(Cluster.Topic, 0, 1);
 
-        await node.OpenLatestAsync<string>(Cluster.Topic.Value);
+        await node.OpenLatestAsync<string>(
+            Cluster.Topic.Value, new() { AllowMessagesWithoutKey = true });
 
         Assert.Single(_log.With("Topic 'news' is now a latest-value topic"));
     }

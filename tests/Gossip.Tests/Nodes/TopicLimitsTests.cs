@@ -167,7 +167,8 @@ public sealed class TopicLimitsTests : IAsyncLifetime, IDisposable
         await PublishAsync(store, Other, "o", count: 5);
         if (why == "latest values")
         {
-            await store.OpenLatestAsync(Other, new() { Keep = TimeSpan.FromDays(1) });
+            await store.OpenLatestAsync(
+                Other, new() { Keep = TimeSpan.FromDays(1), AllowMessagesWithoutKey = true });
         }
 
         Skip(10 * Minute, "store");
@@ -413,7 +414,8 @@ public sealed class TopicLimitsTests : IAsyncLifetime, IDisposable
         }
         else if (why == "latest values")
         {
-            await node.OpenLatestAsync(News, new() { Keep = TimeSpan.FromDays(1) });
+            await node.OpenLatestAsync(
+                News, new() { Keep = TimeSpan.FromDays(1), AllowMessagesWithoutKey = true });
         }
         else
         {
