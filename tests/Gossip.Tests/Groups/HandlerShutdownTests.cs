@@ -125,7 +125,7 @@ public sealed class HandlerShutdownTests
     public async Task A_longer_leave_timeout_needs_only_a_longer_time_of_the_host(
         int hostSeconds, string? warning)
     {
-        using var host = await StartAsync(null, new(), hostSeconds);
+        using var host = await StartAsync(null, new GossipTimeoutOptions(), hostSeconds);
 
         await _rig.JoinAsync(host.Services.GetRequiredService<GossipNode>(), "a");
 

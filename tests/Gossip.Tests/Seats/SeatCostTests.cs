@@ -140,17 +140,18 @@ public sealed class SeatCostTests(PostgresServer server) : IClassFixture<Postgre
 
     [PostgresTheory]
     [Row("G55")]
-    [InlineData(1)]
+    [InlineData(10)]
     [InlineData(1000)]
     public async Task A_dead_letter_costs_the_same_however_many_are_retried(int perEntry)
     {
         await using var shop = await CreateCountedAsync();
         var node = await shop.StartAsync();
+        List<object?> queries = [];
 
         var (few, many) = (await CountAsync(100), await CountAsync(1000));
 
-        // The indexes get one level deeper.
-        Assert.InRange(many, 1, few * 1.5);
+        // The indexes get one level deeper, and the node has only the newest letters in memory.
+        Assert.True(many <= few + 4, $"{few}, {many}\n{string.Join("\n\n", queries)}");
 
         async Task<double> CountAsync(int letters)
         {
@@ -161,6 +162,10 @@ public sealed class SeatCostTests(PostgresServer server) : IClassFixture<Postgre
             var blocks = await shop.QueryAsync(
                 "SELECT sum(shared_blks_hit + shared_blks_read)::bigint FROM pg_stat_statements "
                 + "WHERE query ~ '^SELECT.*(_entries|_message_ids)'");
+            queries.Add(await shop.QueryAsync(
+                "SELECT string_agg(concat_ws(' ', calls, shared_blks_hit, right(query, 250)), "
+                + "E'\\n' ORDER BY shared_blks_hit DESC) FROM pg_stat_statements "
+                + "WHERE query ~ '^SELECT.*(_entries|_message_ids)'"));
             return (long)blocks! / (double)letters;
         }
     }

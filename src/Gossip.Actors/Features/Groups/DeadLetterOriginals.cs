@@ -13,9 +13,13 @@ internal sealed class DeadLetterOriginals(
     WorkerHoldings workers)
 {
     private const int ErasuresPerRead = 1024;
+    private const int LettersPerRead = 64;
 
     /// <summary>Each entry is read once, however many of its messages have failed.</summary>
     private readonly Dictionary<EntryId, Original> _originals = [];
+
+    /// <summary>The last page of dead letters, which are asked for in their order.</summary>
+    private (DeliveredEntry[] Page, long Removals) _letters = ([], 0);
 
     private HashSet<EntryId>? _erased;
     private long _removals;
@@ -121,9 +125,19 @@ internal sealed class DeadLetterOriginals(
     private async Task<DeliveredEntry?> LetterOfAsync(FailedMessage failed, CancellationToken stop)
     {
         var letters = topics.DeadLetterTopicOf(group).Id;
-        var page = await storage.AskAsync(store => store.ReadDeliveredAsync(
-            letters, failed.Position - 1, 1, 1, stop)).ConfigureAwait(false);
-        return page is [var entry] && entry.Position == failed.Position ? entry : null;
+        var removals = watermarks.RemovalsOf(letters);
+        if (removals != _letters.Removals || FindInPage() is null)
+        {
+            var page = await storage.AskAsync(store => store.ReadDeliveredAsync(
+                letters, failed.Position - 1, LettersPerRead, TopicReader.DefaultPageBytes, stop))
+                .ConfigureAwait(false);
+            _letters = ([.. page], removals);
+        }
+
+        return FindInPage();
+
+        DeliveredEntry? FindInPage() =>
+            Array.Find(_letters.Page, letter => letter.Position == failed.Position);
     }
 
     /// <summary>The author of the dead letter has run a worker, and may do so again.</summary>
