@@ -1,3 +1,4 @@
+using Gossip.Actors.Hosting;
 using Gossip.NodeSimulation;
 
 if (!OperatingSystem.IsLinux() || !Environment.Is64BitProcess)
@@ -13,4 +14,7 @@ if (args is not [Worker.Argument, var directory])
 
 HashHooks.FixSeeds();
 await Worker.RunAsync(directory);
+
+// A simulated instance that has lost its seat is no failure of this process.
+FailureExit.Forget();
 return 0;

@@ -1,6 +1,8 @@
 using Gossip.Actors;
 using Gossip.Actors.Hosting;
 using LimitedService;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.TestHost;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
@@ -20,6 +22,14 @@ switch (args)
 
         return ending == "returns-7" ? 7 : 0;
 
+    case ["store", var directory, "TestServer"]:
+        var test = WebApplication.CreateBuilder();
+        test.WebHost.UseTestServer();
+        test.Services.AddGossip(new GossipOptions { DataDirectory = directory, Listen = null });
+        test.Services.AddHostedService<StoreVictim>();
+        await RunHostAsync(test.Build());
+        return 0;
+
     case ["store", var directory, var behavior]:
         await RunAsync(new() { DataDirectory = directory, Listen = null }, services => services
             .AddHostedService<StoreVictim>()
@@ -31,15 +41,20 @@ switch (args)
         return 2;
 }
 
-// Many programs log what ends their host, and then return as usual.
-static async Task RunAsync(GossipOptions options, Action<IServiceCollection> configure)
+static Task RunAsync(GossipOptions options, Action<IServiceCollection> configure)
 {
     var builder = Host.CreateApplicationBuilder();
     builder.Services.AddGossip(options);
     configure(builder.Services);
+    return RunHostAsync(builder.Build());
+}
+
+// Many programs log what ends their host, and then return as usual.
+static async Task RunHostAsync(IHost host)
+{
     try
     {
-        await builder.Build().RunAsync();
+        await host.RunAsync();
     }
     catch (GossipException e)
     {

@@ -18,23 +18,36 @@ internal static class FailureExit
         GossipNode node, IHostApplicationLifetime host, IServiceProvider services)
     {
         // A process that starts another node has dealt with the failure of the last one.
-        if (Interlocked.Exchange(ref _hasFailed, false) && Environment.ExitCode == Failed)
-        {
-            Environment.ExitCode = 0;
-        }
-
+        Forget();
+        var ownsProcess = !IsTestHost(services);
         host.ApplicationStopping.Register(() =>
         {
-            if (HostSettings.StopsAfterFailedService(services) && HasEndedService(services))
+            if (ownsProcess && HostSettings.StopsAfterFailedService(services)
+                && HasEndedService(services))
             {
                 Fail();
             }
         });
         if (node.Seats is { } seats)
         {
-            _ = StopAfterAsync(seats.Lost, node, host);
+            _ = StopAfterAsync(seats.Lost, node, host, ownsProcess);
         }
     }
+
+    /// <summary>Lets the process exit as if no node had failed.</summary>
+    public static void Forget()
+    {
+        if (Interlocked.Exchange(ref _hasFailed, false) && Environment.ExitCode == Failed)
+        {
+            Environment.ExitCode = 0;
+        }
+    }
+
+    /// <summary>The exit code of a test runner must depend only on its tests.</summary>
+    private static bool IsTestHost(IServiceProvider services) =>
+        services.GetService<INodeAdjustment>() is not null
+        || services.GetService<IHostLifetime>()?.GetType().Assembly.GetName().Name
+            == "Microsoft.AspNetCore.TestHost";
 
     /// <summary>
     /// A service can learn of a lost seat from the store before the node does. The host throws that
@@ -50,10 +63,14 @@ internal static class FailureExit
     /// checks notices nothing else.
     /// </summary>
     private static async Task StopAfterAsync(
-        Task loss, GossipNode node, IHostApplicationLifetime host)
+        Task loss, GossipNode node, IHostApplicationLifetime host, bool ownsProcess)
     {
         await loss.ConfigureAwait(false);
-        Fail();
+        if (ownsProcess)
+        {
+            Fail();
+        }
+
         host.StopApplication();
 
         // The node can neither store nor send anything more. While it ran, each package would wait

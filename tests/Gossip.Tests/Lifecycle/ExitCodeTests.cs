@@ -28,6 +28,7 @@ public sealed class ExitCodeTests(PostgresServer server) : IClassFixture<Postgre
     [Theory]
     [InlineData("StopHost", 1)]
     [InlineData("Ignore", 0)]
+    [InlineData("TestServer", 0)]
     public async Task A_service_that_the_store_ends_is_a_failure_if_it_stops_the_host(
         string behavior, int code)
     {
