@@ -163,7 +163,8 @@ public sealed partial class GossipNode : IAsyncDisposable
     {
         var joined = TopicRef.Public(topic);
         return WaitUntilStoredAsync(
-            _node.Administration.Topics.JoinAsync(joined, null, stop).AbandonOn(stop), joined, stop);
+            _node.Administration.Topics.JoinAsync(joined, null, stop).AbandonOn(stop), joined,
+            stop);
     }
 
     /// <summary>

@@ -2,13 +2,13 @@ using System.Runtime.CompilerServices;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Runtime;
 using Gossip.Actors.Storage;
-using Gossip.Actors.Threading;
 
 namespace Gossip.Actors;
 
 /// <summary>
 /// Named consumer of a topic, whose position the node stores: acknowledged entries are not
-/// delivered again, also after a restart; all others are. One reader at a time.
+/// delivered again, also after a restart; all others are. One reader at a time. Reads,
+/// acknowledgements and resets wait through an outage of the store.
 /// </summary>
 public sealed class Subscription : IDurableSubscription
 {
@@ -149,14 +149,14 @@ public sealed class Subscription : IDurableSubscription
     /// position-ahead, subscription-taken (by another reader), store-…, stopped.
     /// </exception>
     public Task AcknowledgeAsync(long position, CancellationToken stop = default) =>
-        UseStoreAsync(() => MoveAsync(position, 0, mayGoBack: false, stop), stop);
+        _node.StoreWaits.RepeatAsync(() => MoveAsync(position, 0, mayGoBack: false, stop), stop);
 
     /// <summary>Sets the position, forward or back; 0 is before the first entry.</summary>
     /// <exception cref="GossipException">
     /// position-ahead, subscription-taken (by another reader), store-…, stopped.
     /// </exception>
     public Task ResetAsync(long position, CancellationToken stop = default) =>
-        UseStoreAsync(() => MoveAsync(position, 0, mayGoBack: true, stop), stop);
+        _node.StoreWaits.RepeatAsync(() => MoveAsync(position, 0, mayGoBack: true, stop), stop);
 
     /// <summary>
     /// Sets the position to one payload of an entry, forward or back. The later payloads of that
@@ -169,7 +169,7 @@ public sealed class Subscription : IDurableSubscription
     /// position-ahead, subscription-taken (by another reader), store-…, stopped.
     /// </exception>
     public Task ResetAsync(long position, int index, CancellationToken stop = default) =>
-        UseStoreAsync(() => MoveAfterAsync(position, index, stop), stop);
+        _node.StoreWaits.RepeatAsync(() => MoveAfterAsync(position, index, stop), stop);
 
     private async Task MoveAfterAsync(long position, int index, CancellationToken stop)
     {
@@ -189,11 +189,6 @@ public sealed class Subscription : IDurableSubscription
 
     Task<bool> IDurableSubscription.ReloadAsync(CancellationToken stop) =>
         _node.StoreWaits.RepeatAsync(() => ReloadAsync(stop), stop);
-
-    /// <summary>A reader waits through an outage of the store. An operator gets the error.
-    /// </summary>
-    private Task UseStoreAsync(Func<Task> use, CancellationToken stop) =>
-        _reader is null ? use().AbandonOn(stop) : _node.StoreWaits.RepeatAsync(use, stop);
 
     private async Task<bool> ReloadAsync(CancellationToken stop)
     {
@@ -263,7 +258,7 @@ public sealed class Subscription : IDurableSubscription
         CheckName(reader);
         node.Options.RequireStore("A named subscription of the topic", topic.Value);
         var opened = new Subscription(node, storage, leases, id, topic, name, reader);
-        await opened.UseStoreAsync(LoadOrCreateAsync, stop).ConfigureAwait(false);
+        await node.StoreWaits.RepeatAsync(LoadOrCreateAsync, stop).ConfigureAwait(false);
         return opened;
 
         async Task LoadOrCreateAsync()

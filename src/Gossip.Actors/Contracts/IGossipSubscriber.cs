@@ -9,7 +9,7 @@ public interface IGossipSubscriber
     /// <summary>
     /// Returns the stored messages of a topic and then new ones as they arrive, in causal order.
     /// The sequence ends when the node shuts down. With the subscriber that a host injects, it ends
-    /// as soon as the application begins to stop.
+    /// as soon as the application begins to stop. It waits through an outage of the store.
     /// </summary>
     /// <typeparam name="T">
     /// A registered type or a base type of several, which selects the messages of those types; or
@@ -26,7 +26,7 @@ public interface IGossipSubscriber
     /// <exception cref="ArgumentException">The text is not a topic name or a pattern.</exception>
     /// <exception cref="GossipException">
     /// The topic or the start is not valid here, no registered type is a <typeparamref name="T"/>,
-    /// the subscription has another reader, or the store failed.
+    /// the subscription has another reader, or the store is damaged or refuses the node.
     /// </exception>
     IAsyncEnumerable<Message<T>> SubscribeAsync<T>(
         string topic,

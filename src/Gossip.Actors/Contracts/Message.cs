@@ -207,12 +207,16 @@ public sealed class Message<T>
 
     /// <summary>
     /// Acknowledges this message and all earlier ones of a durable subscription, so that they are
-    /// not delivered again. It does nothing for a reader without a name.
+    /// not delivered again. It does nothing for a reader without a name. It waits through an outage
+    /// of the store.
     /// </summary>
     /// <exception cref="OperationCanceledException">
-    /// The call was cancelled, or the node has shut down. The message may be delivered again.
+    /// The call was cancelled, the reader was cancelled during an outage, or the node has shut
+    /// down. The message may be delivered again.
     /// </exception>
-    /// <exception cref="GossipException">Another reader took over, or the store failed.</exception>
+    /// <exception cref="GossipException">
+    /// Another reader took over, or the store is damaged or refuses the node.
+    /// </exception>
     public Task AcknowledgeAsync(CancellationToken cancellationToken = default) =>
         OnAcknowledge?.Invoke(Position, cancellationToken) ?? Task.CompletedTask;
 
