@@ -26,6 +26,9 @@ public sealed class ReaderFaultTests : IAsyncLifetime
 
     private UnreliableStore Store => (UnreliableStore)_store;
 
+    private bool IsWaiting =>
+        _node.Status().Problems.Any(problem => problem.Code == NodeProblemCodes.StoreUnavailable);
+
     public async Task InitializeAsync()
     {
         _cluster = new(new MemoryNetwork(), onDisk: false) { Logs = _log };
@@ -105,6 +108,95 @@ public sealed class ReaderFaultTests : IAsyncLifetime
         Assert.Equal(["a", "b"], _received);
     }
 
+    [Theory, Row("G55")]
+    [InlineData(nameof(IEntryStore.HistoryAsync), null)]
+    [InlineData(nameof(IEntryStore.ReadDeliveredAsync), null)]
+    [InlineData(nameof(IEntryStore.HistoryAsync), "billing")]
+    [InlineData(nameof(IEntryStore.FindReaderAsync), "billing")]
+    [InlineData(nameof(IEntryStore.WriteReaderAsync), "billing")]
+    public async Task A_subscription_that_starts_now_waits_and_skips_nothing(
+        string failing, string? name)
+    {
+        await _node.PublishAsync("news", "old");
+        (Store.Fault, Store.Failing) = (StoreFault.Io, failing);
+
+        var first = _node.SubscribeAsync<string>("news", new() { Name = name, Start = StartAt.Now })
+            .FirstAsync().AsTask();
+        await _node.PublishAsync("news", "new");
+        await UntilAsync(() => IsWaiting || first.IsCompleted);
+        Store.Failing = null;
+
+        await UntilAsync(() => first.IsCompleted);
+        Assert.Equal("new", (await first).Value);
+        Assert.False(IsWaiting);
+        Assert.Single(_log.With("outage has begun"));
+    }
+
+    [Fact, Row("G55")]
+    public async Task A_watcher_of_latest_values_waits()
+    {
+        var values = await _node.OpenLatestAsync<string>("prices");
+        await values.PutAsync("tea", "old");
+        await using var changes = values.WatchAsync().GetAsyncEnumerator();
+        await changes.MoveNextAsync();
+        await values.PutAsync("tea", "new");
+        await values.GetAsync("tea");
+        (Store.Fault, Store.Failing) = (StoreFault.Io, nameof(IEntryStore.ReadDeliveredAsync));
+        await _node.PublishAsync("prices", "text");
+
+        var next = changes.MoveNextAsync().AsTask();
+        await UntilAsync(() => IsWaiting || next.IsCompleted);
+        Store.Failing = null;
+
+        Assert.True(await next);
+        Assert.Equal("new", changes.Current.Current!.Value);
+    }
+
+    [Fact, Row("G55")]
+    public async Task A_topic_whose_first_load_meets_an_outage_works_afterwards()
+    {
+        (Store.Fault, Store.IsOfServer) = (StoreFault.Io, true);
+        Store.Failing = nameof(IEntryStore.LoadAsync);
+
+        var publish = _node.PublishAsync("other", "text");
+        await UntilAsync(() => _log.With("outage has begun").Length > 0);
+        Store.Failing = null;
+
+        await publish;
+        Assert.Equal("text", (await _node.SubscribeAsync<string>("other").FirstAsync()).Value);
+    }
+
+    [Fact, Row("G55")]
+    public async Task A_damaged_store_ends_a_subscription()
+    {
+        await _node.PublishAsync("news", "a");
+        Store.Failing = nameof(IEntryStore.ReadDeliveredAsync);
+
+        var error = await Assert.ThrowsAsync<GossipException>(
+            async () => await _node.SubscribeAsync<string>("news").FirstAsync());
+
+        Assert.Equal("store-corrupt", error.Code);
+    }
+
+    [Theory, Row("G55")]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_waiting_acknowledgement_ends_with_its_reader_or_its_node(bool stopsNode)
+    {
+        using var stop = new CancellationTokenSource();
+        await _node.PublishAsync("news", "a");
+        var message = await _node
+            .SubscribeAsync<string>("news", new() { Name = "billing" }, stop.Token).FirstAsync();
+        (Store.Fault, Store.Failing) = (StoreFault.Full, nameof(IEntryStore.WriteReaderAsync));
+        var acknowledging = message.AcknowledgeAsync();
+        await UntilAsync(() => IsWaiting);
+
+        await (stopsNode ? _cluster.StopAsync(_node) : stop.CancelAsync());
+
+        await UntilAsync(() => acknowledging.IsCompleted);
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => acknowledging);
+    }
+
     [Theory]
     [InlineData(null, 0)]
     [InlineData("billing", 1)]
@@ -138,12 +230,17 @@ public sealed class ReaderFaultTests : IAsyncLifetime
 
         public string? Failing { get; set; }
 
+        /// <summary>Only a feed tries again after this fault.</summary>
+        public StoreFault Fault { get; set; } = StoreFault.Corrupt;
+
+        public bool IsOfServer { get; set; }
+
         public MissedEntries? Missed { get; set; }
 
         protected override object? Invoke(MethodInfo? targetMethod, object?[]? args)
         {
             var result = targetMethod!.Name == Failing
-                ? throw new StoreException(StoreFault.Io, "The disk has failed.")
+                ? throw new StoreException(Fault, "It has failed.") { IsTransient = IsOfServer }
                 : targetMethod.Invoke(_store, args);
             return result is Task<ImmutableArray<DeliveredEntry>> page ? MarkAsync(page) : result;
         }
