@@ -53,6 +53,7 @@ public sealed partial class ErrorCodesTests
     [InlineData("peer-self", 409, ExitCode.Refused)]
     [InlineData("peer-unknown", 404, ExitCode.Refused)]
     [InlineData("position-ahead", 409, ExitCode.Refused)]
+    [InlineData("publishes-full", 503, ExitCode.Refused)]
     [InlineData("topic-missing", 400, ExitCode.Usage)]
     [InlineData("stopped", 503, ExitCode.Refused)]
     [InlineData("store-closed", 503, ExitCode.Refused)]

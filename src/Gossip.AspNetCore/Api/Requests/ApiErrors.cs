@@ -34,6 +34,11 @@ internal static partial class ApiErrors
                 refusals.CountOnce(context.Features, ApiLimit.BodyBytes);
             }
 
+            if (failure.Code == GossipErrorCodes.PublishesFull)
+            {
+                context.Response.Headers.RetryAfter = "1";
+            }
+
             await Write(context, failure.Status, failure.Code, failure.Message);
         }
         catch (Exception e) when (!context.Response.HasStarted)
