@@ -52,15 +52,28 @@ public sealed class ConsumerGroups
     public async Task<ConsumerGroupWorker> JoinAsync<T>(
         string topic, string group, Func<Message<T>, CancellationToken, Task> handler,
         ConsumerGroupOptions? options = null, CancellationToken cancellationToken = default)
+        where T : notnull =>
+        await StartAsync<T>(topic, group, new(handler), options ?? Defaults, cancellationToken)
+            .ConfigureAwait(false);
+
+    /// <summary>
+    /// Starts a worker like <see cref="JoinAsync{T}"/>, whose handler gets batches as an
+    /// <see cref="IBatchHandler{T}"/> does.
+    /// </summary>
+    /// <exception cref="ArgumentException">A name or an option is not valid.</exception>
+    /// <exception cref="GossipException">
+    /// group-joined, groups-too-many, message-type-unknown, topic-unknown, store-…, stopped.
+    /// </exception>
+    public async Task<ConsumerGroupWorker> JoinForBatchesAsync<T>(
+        string topic, string group,
+        Func<IReadOnlyList<Message<T>>, CancellationToken, Task> handler,
+        ConsumerGroupOptions? options = null, CancellationToken cancellationToken = default)
         where T : notnull
     {
-        options = ForThisNode(topic, group, options ?? Defaults);
-        IFetchingWorker worker = TopicsMatching(topic) is { } matching
-            ? await _starter.StartAsync(matching, group, handler, options, cancellationToken)
-                .ConfigureAwait(false)
-            : await _starter.StartAsync(topic, group, handler, options, cancellationToken)
-                .ConfigureAwait(false);
-        return Expose(worker, topic, group, options);
+        options = (options ?? Defaults) with { IsBatched = true };
+        var batches = new GroupHandler<T>(handler, options.MaxBatchSize);
+        return await StartAsync(topic, group, batches, options, cancellationToken)
+            .ConfigureAwait(false);
     }
 
     /// <summary>
@@ -383,6 +396,20 @@ public sealed class ConsumerGroups
     private IEnumerable<GroupId> IdsOf(string topic, string group) =>
         TopicsMatching(topic)?.Initial.Select(joined => new GroupId(joined.Id, group))
             ?? [IdOf(topic, group)];
+
+    private async Task<ConsumerGroupWorker> StartAsync<T>(
+        string topic, string group, GroupHandler<T> handler, ConsumerGroupOptions options,
+        CancellationToken cancellationToken)
+        where T : notnull
+    {
+        options = ForThisNode(topic, group, options);
+        IFetchingWorker worker = TopicsMatching(topic) is { } matching
+            ? await _starter.StartAsync(matching, group, handler, options, cancellationToken)
+                .ConfigureAwait(false)
+            : await _starter.StartAsync(topic, group, handler, options, cancellationToken)
+                .ConfigureAwait(false);
+        return Expose(worker, topic, group, options);
+    }
 
     private ConsumerGroupWorker Expose(
         IFetchingWorker worker, string topic, string group, ConsumerGroupOptions options)

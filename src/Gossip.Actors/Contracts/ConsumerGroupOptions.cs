@@ -7,6 +7,8 @@ namespace Gossip.Actors;
 /// <summary>The options of this node's worker in a consumer group.</summary>
 public sealed record ConsumerGroupOptions
 {
+    internal const int BatchSizeLimit = 10_000;
+
     /// <summary>Equals <see cref="StartAt.Beginning"/>, but is another object.</summary>
     internal static readonly StartAt NoStart = new StartAt.Oldest();
 
@@ -16,6 +18,18 @@ public sealed record ConsumerGroupOptions
     /// pattern, it applies to all topics together.
     /// </summary>
     public int MaxConcurrency { get; init; } = 8;
+
+    /// <summary>
+    /// The most messages that an <see cref="IBatchHandler{T}"/> gets in one call: 1 to 10,000.
+    /// Other handlers ignore it.
+    /// </summary>
+    public int MaxBatchSize { get; init; } = 100;
+
+    /// <summary>
+    /// How long a message waits for others to fill the batch of an <see cref="IBatchHandler{T}"/>:
+    /// at most half of <see cref="StuckAfter"/>. With zero, no message waits.
+    /// </summary>
+    public TimeSpan MaxBatchWait { get; init; } = TimeSpan.FromMilliseconds(100);
 
     /// <summary>
     /// The number of attempts after which a failing message becomes a dead letter. Without a value,
@@ -121,6 +135,9 @@ public sealed record ConsumerGroupOptions
     /// <inheritdoc cref="WorkerSettings.Owner"/>
     internal GroupOwner? Owner { get; init; }
 
+    /// <summary>Whether the handler takes batches.</summary>
+    internal bool IsBatched { get; init; }
+
     /// <exception cref="ArgumentException">An option is not valid.</exception>
     internal WorkerSettings ToSettings(Did self)
     {
@@ -141,6 +158,11 @@ public sealed record ConsumerGroupOptions
         Require(
             StuckAfter > TimeSpan.Zero || StuckAfter == Timeout.InfiniteTimeSpan,
             $"StuckAfter must be positive or infinite, not {StuckAfter}.");
+        Require(MaxBatchSize is >= 1 and <= BatchSizeLimit, "MaxBatchSize must be 1 to 10,000.");
+        RequireTime(MaxBatchWait, 0, nameof(MaxBatchWait));
+        Require(
+            !IsBatched || StuckAfter == Timeout.InfiniteTimeSpan || MaxBatchWait <= StuckAfter / 2,
+            $"MaxBatchWait must be at most half of StuckAfter, which is {StuckAfter}.");
         Require(
             name.Length > 0 && PublishKey.IsText(name) && !name.Any(char.IsControl)
                 && Encoding.UTF8.GetByteCount(name) <= GroupStatusFormat.WorkerNameBytesMax,
@@ -161,6 +183,8 @@ public sealed record ConsumerGroupOptions
             StuckAfter = StuckAfter == Timeout.InfiniteTimeSpan ? TimeSpan.MaxValue : StuckAfter,
             AttemptsMax = MaxAttempts,
             Handlers = MaxConcurrency,
+            BatchSize = IsBatched ? MaxBatchSize : 1,
+            BatchWait = IsBatched ? MaxBatchWait : TimeSpan.Zero,
             RetryDelay = RetryDelay,
             RetryDelayMax = MaxRetryDelay,
         };

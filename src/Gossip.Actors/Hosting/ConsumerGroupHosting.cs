@@ -14,7 +14,8 @@ public static class ConsumerGroupHosting
     /// application's instances. The worker leaves the group before the hosted services stop.
     /// </summary>
     /// <typeparam name="THandler">
-    /// Is resolved or created for each message, in a service scope of its own.
+    /// Is resolved or created for each message, in a service scope of its own. An
+    /// <see cref="IBatchHandler{T}"/> gets one scope for each batch.
     /// </typeparam>
     /// <typeparam name="TMessage">See <see cref="IMessageHandler{T}"/>.</typeparam>
     /// <param name="akka">The configuration that also gets <c>WithGossip</c>.</param>
@@ -73,9 +74,11 @@ public static class ConsumerGroupHosting
                 return;
             }
 
-            var worker = await node.Groups
-                .JoinAsync<TMessage>(topic, group, HandleAsync, options, cancellation)
-                .ConfigureAwait(false);
+            var joining = typeof(THandler).IsAssignableTo(typeof(IBatchHandler<TMessage>))
+                ? node.Groups.JoinForBatchesAsync<TMessage>(
+                    topic, group, HandleBatchAsync, options, cancellation)
+                : node.Groups.JoinAsync<TMessage>(topic, group, HandleAsync, options, cancellation);
+            var worker = await joining.ConfigureAwait(false);
             host.AddDrain(node, worker.LeaveAsync);
         }
 
@@ -84,6 +87,15 @@ public static class ConsumerGroupHosting
             group,
             (handler, context) => handler.HandleAsync(message, context.CancellationToken),
             token);
+
+        Task HandleBatchAsync(IReadOnlyList<Message<TMessage>> all, CancellationToken token) =>
+            handlers.RunAsync(
+                [.. all.Select(message => message.AsObject())],
+                group,
+                (handler, context) => ((IBatchHandler<TMessage>)handler).HandleAsync(
+                    context.Selected is { } some ? [.. some.Select(index => all[index])] : all,
+                    context.CancellationToken),
+                token);
     }
 
     private static string ApplicationOf(GossipNode node, IServiceProvider services) => Shorten(

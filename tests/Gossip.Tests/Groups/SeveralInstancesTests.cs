@@ -41,6 +41,33 @@ public sealed class SeveralInstancesTests
                 node.PublishAsync("news", text, new PublishOptions { PartitionKey = text[2..] })));
     }
 
+    [Fact, Row("G59")]
+    public async Task A_handler_of_batches_replaces_one_of_single_messages_without_a_repeat()
+    {
+        await using var cluster = new Cluster();
+        var (a, b, _) = await StartThreeAsync(cluster);
+        var old = await _rig.JoinAsync(a, "a");
+        await b.Groups.JoinForBatchesAsync<string>("news", "invoicing", (batch, _) =>
+        {
+            batch.ToList().ForEach(message => _rig.Handled.Enqueue(("b", message.Value)));
+            return Task.CompletedTask;
+        }, GroupRig.Options with { WorkerName = "b" });
+        await _rig.DividedAsync(a, 2);
+
+        await PublishAsync(0);
+        await _rig.FinishedAsync(500);
+        await Task.WhenAll(PublishAsync(500), old.DisposeAsync().AsTask());
+        await _rig.FinishedAsync(1000, a, b);
+
+        Assert.Equal(GroupRig.Numbers(0, 1000), _rig.Messages.Order());
+        Assert.All(
+            _rig.Messages.GroupBy(message => message[2..]), key => Assert.Equal(key.Order(), key));
+        Assert.Equal(["a", "b"], _rig.Handled.Select(h => h.Worker).Distinct().Order());
+
+        Task PublishAsync(int first) => a.PublishBatchAsync("news", GroupRig.Numbers(first, 500)
+            .Select(text => OutgoingMessage.Of(text) with { PartitionKey = text[2..] }));
+    }
+
     [Fact]
     public async Task A_member_without_a_worker_keeps_the_progress_through_its_restart()
     {

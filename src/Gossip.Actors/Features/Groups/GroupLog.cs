@@ -13,6 +13,20 @@ internal static partial class GroupLog
         this ILogger logger, LogLevel level, string group, TopicName topic, string id, int attempt,
         string outlook, Exception error);
 
+    [LoggerMessage(EventId = 1590, Message =
+        "Consumer group '{group}' of topic '{topic}' failed to handle a batch of {count} messages, "
+        + "which then passed in smaller batches. If this recurs, lower MaxBatchSize.")]
+    public static partial void BatchFailed(
+        this ILogger logger, LogLevel level, string group, TopicName topic, int count,
+        Exception error);
+
+    [LoggerMessage(1591, LogLevel.Warning,
+        "Consumer group '{group}' of topic '{topic}' now handles one message at a time, because "
+        + "middleware reads MessageContext.Message. To get batches, let it read "
+        + "MessageContext.Messages.")]
+    public static partial void BatchesGivenUp(
+        this ILogger logger, string group, TopicName topic, Exception error);
+
     [LoggerMessage(281, LogLevel.Error,
         "Consumer group '{group}' of topic '{topic}' gave up on message {id} in attempt "
         + "{attempts}, and wrote it to the topic '{deadLetterTopic}'. The error was: {error}")]

@@ -50,6 +50,15 @@ internal sealed class HandlerFailureLog(NodeContext node)
         }
     }
 
+    /// <summary>Logs the failure of a batch whose messages have all passed in smaller ones.
+    /// </summary>
+    public void WriteForBatch(LocalWorker worker, int count, Exception error)
+    {
+        var omitted = Admit(error.GetBaseException().GetType(), node.Now.Elapsed);
+        var level = omitted is null ? LogLevel.Debug : LogLevel.Warning;
+        node.Logger.BatchFailed(level, worker.Id.Name, worker.Topic, count, error);
+    }
+
     /// <summary>Returns null if the failure is no warning, or else the number left out before it.
     /// </summary>
     private long? Admit(Type kind, TimeSpan now)

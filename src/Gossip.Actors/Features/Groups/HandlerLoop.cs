@@ -5,16 +5,13 @@ using Gossip.Actors.Protocol;
 namespace Gossip.Actors.Runtime;
 
 /// <summary>
-/// Fetches messages of one bucket at a time, and calls a handler for each. Quick handlers share one
-/// exchange with the actor among many messages.
+/// Fetches messages, and calls a handler for each of them or for batches of them.
 /// </summary>
-internal sealed class HandlerLoop<T>(
+internal sealed partial class HandlerLoop<T>(
     NodeContext node, LocalWorker worker, RunningHandlers running, MessageTypes types,
-    HandlerFailureLog failures, Func<Message<T>, CancellationToken, Task> handler)
+    HandlerFailureLog failureLog, GroupHandler<T> handler, BatchSizer sizer)
     where T : notnull
 {
-    public const int BatchMax = 256;
-
     /// <summary>A batch ends after this time, so its bucket can move and others get a turn.
     /// </summary>
     private readonly TimeSpan _batchTime = TimeSpan.FromMilliseconds(10);
@@ -33,8 +30,9 @@ internal sealed class HandlerLoop<T>(
         {
             while (!worker.IsLeaving && !stop.IsCancellationRequested)
             {
+                var size = handler.FetchSize(sizer);
                 var batch = await worker
-                    .FetchAsync(BatchMax, TimeSpan.FromMinutes(1), isForHandler: true)
+                    .FetchAsync(size, TimeSpan.FromMinutes(1), isForHandler: true)
                     .ConfigureAwait(false);
 
                 // Awaited only now, which saves a round trip.
@@ -75,6 +73,12 @@ internal sealed class HandlerLoop<T>(
     {
         // A reader keeps its last entry, so it must not outlive the batch.
         var reader = new DeliveryReader<T>(worker.Topic, new(types));
+        if (handler.BatchSizeMax > 1)
+        {
+            await HandleInPartsAsync(reader, batch).ConfigureAwait(false);
+            return;
+        }
+
         var run = new BatchRun(worker, batch, node.Time);
         try
         {
@@ -108,50 +112,67 @@ internal sealed class HandlerLoop<T>(
             return new(Postpone(delivery, e));
         }
 
-        if (message is not null || error is { IsTypeUnknown: false })
+        if (message is not null)
         {
-            return AttemptAsync(delivery, message, error);
+            return AttemptAsync([delivery], [message], null);
         }
 
-        var payload = delivery.Entry.Payloads[delivery.Index];
-        if (delivery.OtherWorkersTypes != TypeSelection.None
-            && delivery.OtherWorkersTypes.Includes(MessageTypes.NameOf(payload)))
+        if (PassesOver(delivery, error))
         {
-            return new(new Settlement(delivery.Token, DeliveryOutcome.LeftToOthers));
-        }
-
-        if (error is not null)
-        {
-            if (_policy.ActionFor(error) != UnreadableAction.Skip)
+            if (error is not null)
             {
-                worker.AdviseSkipping(delivery, error);
-                return AttemptAsync(delivery, null, error);
+                worker.ReportSkipped(delivery, error);
             }
 
-            worker.ReportSkipped(delivery, error);
+            return new(new Settlement(delivery.Token, DeliveryOutcome.Handled));
         }
 
-        return new(new Settlement(delivery.Token, DeliveryOutcome.Handled));
+        if (error is not { IsTypeUnknown: false })
+        {
+            if (IsWantedByOthers(delivery))
+            {
+                return new(new Settlement(delivery.Token, DeliveryOutcome.LeftToOthers));
+            }
+
+            worker.AdviseSkipping(delivery, error!);
+        }
+
+        return AttemptAsync([delivery], [], error);
     }
 
+    /// <summary>Whether a message that the reader has not returned counts as handled.</summary>
+    private bool PassesOver(GroupDelivery delivery, UnreadableMessageException? error) =>
+        (error is null
+            || (error.IsTypeUnknown && _policy.ActionFor(error) == UnreadableAction.Skip))
+        && !IsWantedByOthers(delivery);
+
+    private static bool IsWantedByOthers(GroupDelivery delivery) =>
+        delivery.OtherWorkersTypes != TypeSelection.None && delivery.OtherWorkersTypes
+            .Includes(MessageTypes.NameOf(delivery.Entry.Payloads[delivery.Index]));
+
+    /// <summary>Returns the outcome for the first message. Only a single one can fail.</summary>
     private async ValueTask<Settlement> AttemptAsync(
-        GroupDelivery delivery, Message<T>? message, UnreadableMessageException? unreadable)
+        ImmutableArray<GroupDelivery> deliveries, Message<T>[] messages,
+        UnreadableMessageException? unreadable)
     {
+        var delivery = deliveries[0];
         using var span = MessageTracing.IsOn
             ? MessageTracing.StartProcess(
-                worker.Topic.Value, [delivery.Entry.Payloads[delivery.Index]],
-                MessageOrigin.IdOf(delivery.Entry.Entry.Id, delivery.Index), worker.Id.Name)
+                worker.Topic.Value, [.. deliveries.Select(each => each.Entry.Payloads[each.Index])],
+                LocalWorker.IdOf(delivery), worker.Id.Name)
             : null;
-        if (message is not null && !worker.Options.RunOnOneNode)
+        for (var i = 0; i < messages.Length && !worker.Options.RunOnOneNode; i++)
         {
-            worker.MissingKeys.Check(delivery, message.Value, types);
+            worker.MissingKeys.Check(deliveries[i], messages[i].Value, types);
         }
 
         _slot.Delivery = delivery;
-        using var ids = new HandlerMessageIds(worker.Id, worker.Topic, delivery);
+        using var ids =
+            new HandlerMessageIds(worker.Id, worker.Topic, deliveries, handler.FailedOutputs);
         try
         {
-            await handler(message ?? throw unreadable!, worker.Aborted).ConfigureAwait(false);
+            var readable = unreadable is null ? messages : throw unreadable;
+            await handler.InvokeAsync(readable, worker.Aborted).ConfigureAwait(false);
             return new(delivery.Token, DeliveryOutcome.Handled);
         }
 #pragma warning disable CA1031 // Not swallowed: the message is tried again.
@@ -170,6 +191,14 @@ internal sealed class HandlerLoop<T>(
                 return new(delivery.Token, DeliveryOutcome.Returned);
             }
 
+            ids.Fail();
+            MessageTracing.Fail(span, e);
+            if (deliveries.Length > 1)
+            {
+                NoteBatchFailure(deliveries.Length, e);
+                return new(delivery.Token, DeliveryOutcome.Returned);
+            }
+
             if (e.GetBaseException() is OutOfMemoryException)
             {
                 return Postpone(delivery, e);
@@ -179,9 +208,8 @@ internal sealed class HandlerLoop<T>(
             var isInvalid = unreadable is { TypeName: null, IsTypeUnknown: false }
                 && typeof(T) != typeof(string);
             var isFinal = isInvalid || IsPermanent(e);
-            MessageTracing.Fail(span, e);
             var isLast = isFinal || delivery.Attempt >= worker.Settings.AttemptsMax;
-            failures.Write(worker, delivery, isLast, e);
+            failureLog.Write(worker, delivery, isLast, e);
             var error = MessageFailure.ErrorOf(PermanentFailureException.FindIn(e) ?? e);
             worker.LastError = error;
             return new(delivery.Token, DeliveryOutcome.Failed, error)
@@ -199,7 +227,7 @@ internal sealed class HandlerLoop<T>(
     /// <summary>Running out of memory is never the fault of the message that meets it.</summary>
     private Settlement Postpone(GroupDelivery delivery, Exception cause)
     {
-        failures.Write(worker, delivery, isLast: false, cause);
+        failureLog.Write(worker, delivery, isLast: false, cause);
         return new(delivery.Token, DeliveryOutcome.Postponed);
     }
 

@@ -63,10 +63,10 @@ internal sealed class PatternWorker(
 
     /// <summary>Handles one batch after another, until the worker has left.</summary>
     public async Task RunHandlerAsync<T>(
-        Func<LocalWorker, HandlerLoop<T>> createLoop, CancellationToken stop)
+        Func<int> fetchSize, Func<LocalWorker, HandlerLoop<T>> createLoop, CancellationToken stop)
         where T : notnull
     {
-        while (await NextBatchAsync(HandlerLoop<T>.BatchMax, isForHandler: true, stop)
+        while (await NextBatchAsync(fetchSize(), isForHandler: true, stop)
             .ConfigureAwait(false) is var (member, batch))
         {
             try

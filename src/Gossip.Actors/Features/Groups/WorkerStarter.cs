@@ -8,20 +8,20 @@ internal sealed class WorkerStarter(
     NodeContext context, MessageTypes messages, CarriedTopics topics, GroupParts groups,
     GroupResolver resolver)
 {
-    /// <summary>Starts a worker that calls a handler for each message.</summary>
+    /// <summary>Starts a worker that calls a handler.</summary>
     public async Task<LocalWorker> StartAsync<T>(
-        string topic, string group, Func<Message<T>, CancellationToken, Task> handler,
+        string topic, string group, GroupHandler<T> handler,
         ConsumerGroupOptions options, CancellationToken stop)
         where T : notnull
     {
-        var worker = await JoinAsync(topic, group, options, TypesOf(handler), stop)
+        var worker = await JoinAsync(topic, group, options, TypesOf<T>(), stop)
             .ConfigureAwait(false);
         var failures = new HandlerFailureLog(context);
         for (var i = 0; i < options.MaxConcurrency; i++)
         {
             var failure = $"Consumer group '{group}' of '{worker.Topic}' cannot run its handler";
             StartHandler(
-                new("handler", failure, LoopOf(worker, failures, handler).RunAsync)
+                new("handler", failure, LoopOf(worker, failures, handler, new()).RunAsync)
                 {
                     Topic = worker.Topic.Value,
                     Owner = group,
@@ -37,22 +37,26 @@ internal sealed class WorkerStarter(
         string topic, string group, ConsumerGroupOptions options, CancellationToken stop) =>
         JoinAsync(topic, group, options, TypeSelection.All, stop);
 
-    /// <summary>Starts the worker of a pattern, which calls a handler for each message.</summary>
+    /// <summary>Starts the worker of a pattern, which calls a handler.</summary>
     public async Task<PatternWorker> StartAsync<T>(
-        MatchingTopics matching, string group, Func<Message<T>, CancellationToken, Task> handler,
+        MatchingTopics matching, string group, GroupHandler<T> handler,
         ConsumerGroupOptions options, CancellationToken stop)
         where T : notnull
     {
-        var worker = await JoinAllAsync(matching, group, options, TypesOf(handler), stop)
+        var worker = await JoinAllAsync(matching, group, options, TypesOf<T>(), stop)
             .ConfigureAwait(false);
         var failures = new HandlerFailureLog(context);
         for (var i = 0; i < options.MaxConcurrency; i++)
         {
+            var sizer = new BatchSizer();
             StartHandler(
                 new(
                     "pattern-handler",
                     $"Consumer group '{group}' cannot run its handler",
-                    ended => worker.RunHandlerAsync(each => LoopOf(each, failures, handler), ended))
+                    ended => worker.RunHandlerAsync(
+                        () => handler.FetchSize(sizer),
+                        each => LoopOf(each, failures, handler, sizer),
+                        ended))
                 {
                     Owner = group,
                 },
@@ -79,20 +83,18 @@ internal sealed class WorkerStarter(
         },
     });
 
-    private TypeSelection TypesOf<T>(Func<Message<T>, CancellationToken, Task> handler)
+    private TypeSelection TypesOf<T>()
         where T : notnull
     {
-        ArgumentNullException.ThrowIfNull(handler);
         var reader = new MessageReader<T>(messages);
         reader.ThrowIfSelectsNothing();
         return reader.SelectedTypes();
     }
 
     private HandlerLoop<T> LoopOf<T>(
-        LocalWorker worker, HandlerFailureLog failures,
-        Func<Message<T>, CancellationToken, Task> handler)
+        LocalWorker worker, HandlerFailureLog failures, GroupHandler<T> handler, BatchSizer sizer)
         where T : notnull =>
-        new(context, worker, groups.Directory.Handlers, messages, failures, handler);
+        new(context, worker, groups.Directory.Handlers, messages, failures, handler, sizer);
 
     private async Task<PatternWorker> JoinAllAsync(
         MatchingTopics matching, string group, ConsumerGroupOptions options, TypeSelection types,

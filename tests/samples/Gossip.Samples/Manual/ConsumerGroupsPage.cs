@@ -31,6 +31,15 @@ public static class ConsumerGroupsPage
         gossip.WithEventHandler<Invoicer, OrderPlaced>("ordering/orders", group: "invoicing");
     }
 
+    public static void RegisterForBatches(GossipBuilder gossip)
+    {
+        gossip.WithConsumerGroup<Indexer, OrderPlaced>("ordering/orders", "search", new()
+        {
+            MaxBatchSize = 500,
+            MaxBatchWait = TimeSpan.FromSeconds(1),
+        });
+    }
+
     public static void RegisterMiddleware(GossipBuilder gossip)
     {
         gossip.UseMiddleware<TenantMiddleware>();
@@ -158,6 +167,18 @@ public interface IInvoices
 public interface IExport
 {
     Task WriteAsync(IEnumerable<ReadOnlyMemory<byte>> rows, CancellationToken cancellationToken);
+}
+
+public interface ISearchIndex
+{
+    Task PutAllAsync(IEnumerable<OrderPlaced> orders, CancellationToken cancellationToken);
+}
+
+public sealed class Indexer(ISearchIndex index) : IBatchHandler<OrderPlaced>
+{
+    public Task HandleAsync(
+        IReadOnlyList<Message<OrderPlaced>> messages, CancellationToken cancellationToken) =>
+        index.PutAllAsync(messages.Select(message => message.Value), cancellationToken);
 }
 
 public sealed class Invoicer(IInvoices invoices) : IMessageHandler<OrderPlaced>

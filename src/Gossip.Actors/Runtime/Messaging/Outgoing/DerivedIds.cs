@@ -30,14 +30,21 @@ internal sealed class DerivedIds
     public static async Task<DerivedIds> CreateAsync(
         string consumer, ConsumedMessage input, MessageIdIndex index, CancellationToken stop)
     {
-        var (topic, entry, place, payload) = input;
+        var (topic, entry, _, payload) = input;
         var period = await index.PeriodOfUseAsync(topic, entry, payload, stop)
             .ConfigureAwait(false);
         var name = period is null
-            ? $"{entry.Id}\n{place}"
+            ? input.Place
             : $"{IdempotencyKeys.SharedBy(entry.SignedHeader.Topic, payload)}\n{period}";
         return new($"{consumer}\n{name}");
     }
+
+    /// <summary>
+    /// Names a batch by all its inputs. Nothing tells which of them has caused an output, so any
+    /// shorter name could hide the output for an input that only a later batch has.
+    /// </summary>
+    public static DerivedIds ForBatch(string consumer, IEnumerable<ConsumedMessage> inputs) => new(
+        $"{consumer}\nbatch\n{HashOf(string.Join('\n', inputs.Select(input => input.Place)))}");
 
     /// <summary>
     /// Returns the hash that equal outputs share. A timer is told from others by its key, or else
@@ -64,4 +71,8 @@ internal sealed class DerivedIds
 
 /// <summary>The message that a consumer group or a topic actor is handling.</summary>
 internal readonly record struct ConsumedMessage(
-    TopicName Topic, Entry Entry, int Index, Payload Payload);
+    TopicName Topic, Entry Entry, int Index, Payload Payload)
+{
+    /// <summary>Names this copy of the message on every node.</summary>
+    public string Place => $"{Entry.Id}\n{Index}";
+}

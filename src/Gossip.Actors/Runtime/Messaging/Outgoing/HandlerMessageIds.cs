@@ -13,15 +13,18 @@ internal sealed class HandlerMessageIds : IDisposable
     private static readonly AsyncLocal<HandlerMessageIds?> Running = new();
 
     private readonly string _group;
-    private readonly ConsumedMessage _input;
+    private readonly TopicName _topic;
+    private readonly ImmutableArray<GroupDelivery> _inputs;
+    private readonly FailedBatchOutputs _earlier;
     private State? _state;
     private volatile bool _hasEnded;
 
     /// <summary>Applies to the calling asynchronous method, and to all that it calls.</summary>
-    public HandlerMessageIds(GroupId group, TopicName topic, GroupDelivery input)
+    public HandlerMessageIds(
+        GroupId group, TopicName topic, ImmutableArray<GroupDelivery> inputs,
+        FailedBatchOutputs earlier)
     {
-        _group = group.Name;
-        _input = new(topic, input.Entry.Entry, input.Index, input.Entry.Payloads[input.Index]);
+        (_group, _topic, _inputs, _earlier) = (group.Name, topic, inputs, earlier);
         Running.Value = this;
     }
 
@@ -34,6 +37,19 @@ internal sealed class HandlerMessageIds : IDisposable
 
     public void Dispose() => _hasEnded = true;
 
+    /// <summary>Ends an attempt that has failed, so that later ones can use its ids.</summary>
+    public void Fail()
+    {
+        _hasEnded = true;
+        if (_state is { } state)
+        {
+            lock (state)
+            {
+                state.Ids.Fail();
+            }
+        }
+    }
+
     /// <summary>Replaces the placeholders of a call with ids.</summary>
     /// <exception cref="GossipException">store-….</exception>
     public async Task IdentifyAsync(
@@ -41,9 +57,15 @@ internal sealed class HandlerMessageIds : IDisposable
     {
         if (_state is null)
         {
-            var ids = await DerivedIds.CreateAsync(_group, _input, index, stop)
-                .ConfigureAwait(false);
-            Interlocked.CompareExchange(ref _state, new(ids), null);
+            ConsumedMessage[] inputs =
+            [
+                .. _inputs.Select(input => new ConsumedMessage(
+                    _topic, input.Entry.Entry, input.Index, input.Entry.Payloads[input.Index])),
+            ];
+            var ids = inputs is [var only]
+                ? await DerivedIds.CreateAsync(_group, only, index, stop).ConfigureAwait(false)
+                : DerivedIds.ForBatch(_group, inputs);
+            Interlocked.CompareExchange(ref _state, new(_earlier.Begin(inputs, ids)), null);
         }
 
         foreach (var message in messages.Where(message => message.IdSource == IdSource.Handler))
@@ -92,9 +114,9 @@ internal sealed class HandlerMessageIds : IDisposable
         DerivedIds.KindOf(topic, message.Payload, message.Options.Delay);
 
     /// <summary>Made at the first publish, because most handlers publish nothing.</summary>
-    private sealed class State(DerivedIds ids)
+    private sealed class State(FailedBatchOutputs.Loan ids)
     {
-        public DerivedIds Ids => ids;
+        public FailedBatchOutputs.Loan Ids => ids;
 
         public Dictionary<UInt128, Queue<string>> Failed { get; } = [];
 
