@@ -40,6 +40,10 @@ public sealed partial class BackgroundWorkTests
             ("Groups/GroupDirectory.cs", 1), ("Groups/GroupDeadLetters.cs", 1),
             ("Entities/Runtime/EntityRegion.Checkpoints.cs", 1),
         ]),
+        ("It undoes a call that was canceled while the store did not answer.",
+        [
+            ("Groups/WorkerStarter.cs", 1),
+        ]),
         ("It is a single write of a hint, which handles a failure of the store itself.",
         [
             ("Facts/AgeReports.cs", 4), ("TopicActors/StoredActorNames.cs", 2),
