@@ -1,5 +1,6 @@
 using System.Text;
 using Gossip.Actors;
+using Gossip.Actors.Protocol;
 
 namespace Gossip.NodeSimulation;
 
@@ -7,8 +8,6 @@ namespace Gossip.NodeSimulation;
 /// </summary>
 internal sealed class InputChecks(HandlersFeature feature)
 {
-    private static readonly int AttemptsMax = new ConsumerGroupOptions().MaxAttempts;
-
     private static readonly Situation Unsaved =
         new("handlers: unsaved changes made a dead letter");
 
@@ -44,7 +43,11 @@ internal sealed class InputChecks(HandlersFeature feature)
         var isUnsaved =
             input.HasLeftUnsaved && letter.Error.Contains("UseInbox", StringComparison.Ordinal);
         World.Ledger.Count(Unsaved, _listed.Add(input) && isUnsaved);
-        if (!isUnsaved && !(input.WasRefused && letter.Attempts >= AttemptsMax))
+
+        // Retries outlast every story, unless each failed attempt publishes something new.
+        var hasFlooded =
+            letter.Error.StartsWith(FailedOutputs.Explain(""), StringComparison.Ordinal);
+        if (!isUnsaved && !(input.WasRefused && hasFlooded))
         {
             feature.Fail("wrong-dead-letter", $"{input} is a dead letter: {letter.Error}");
         }

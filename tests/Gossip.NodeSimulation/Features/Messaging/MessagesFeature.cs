@@ -3,7 +3,7 @@ using Gossip.Actors.Protocol;
 
 namespace Gossip.NodeSimulation;
 
-/// <summary>A topic that keeps all messages, with a consumer group.</summary>
+/// <summary>A topic that keeps all messages, with consumer groups.</summary>
 internal sealed class MessagesFeature : TopicFeature
 {
     /// <summary>The manual's "few seconds", with room for several instances that take turns.
@@ -14,10 +14,11 @@ internal sealed class MessagesFeature : TopicFeature
         new("seats: an instance had the messages of a vacant seat");
 
     private readonly WorkerGroup _group;
+    private readonly DefaultGroup _defaults;
     private readonly RivalGroups _rivals;
     private readonly Dictionary<Machine, Inbox> _stored = [];
 
-    public MessagesFeature() => (_group, _rivals) = (new(this), new(this));
+    public MessagesFeature() => (_group, _defaults, _rivals) = (new(this), new(this), new(this));
 
     public override string Name => "messages";
 
@@ -64,6 +65,7 @@ internal sealed class MessagesFeature : TopicFeature
         }
 
         RivalGroups.Plan(plan);
+        DefaultGroup.Plan(plan);
     }
 
     public override void OnStarted(Instance instance)
@@ -71,6 +73,7 @@ internal sealed class MessagesFeature : TopicFeature
         base.OnStarted(instance);
         instance.Start(new CurrencyWatch(this, _group, instance).RunAsync);
         _group.Start(instance);
+        _defaults.Start(instance);
         _rivals.Start(instance);
         if (World.Database is not null)
         {
@@ -125,15 +128,15 @@ internal sealed class MessagesFeature : TopicFeature
                 acknowledged.Contains(message) ? "lost" : "diverged",
                 $"{node.Key} does not deliver {message}.");
         return lacking.Concat(base.FindUnmet()).Concat(_group.FindUnmet())
-            .Concat(_rivals.FindUnmet());
+            .Concat(_defaults.FindUnmet()).Concat(_rivals.FindUnmet());
     }
 
     public override bool ExpectsWarning(string name, string text) =>
         name == "DeadLetterWritten" || text.Contains(WorkerGroup.Failure, StringComparison.Ordinal)
-        || RivalGroups.IsExpected(text);
+        || _defaults.IsExpected(name, text) || RivalGroups.IsExpected(text);
 
     public override bool ExpectsProblem(Instance instance, NodeProblem problem) =>
-        RivalGroups.IsExpected(problem);
+        _defaults.IsExpected(problem) || RivalGroups.IsExpected(problem);
 
     public override Task? StartRemedy(Instance instance, NodeProblem problem) =>
         _rivals.StartRemedy(instance, problem);
