@@ -223,6 +223,52 @@ public sealed class ConsumerGroups
         await _administration.DeleteAsync(IdOf(topic, group), cancellationToken)
             .ConfigureAwait(false);
 
+    /// <summary>
+    /// Returns the messages that have failed on any worker and wait for their next attempt, the
+    /// earliest failure first. It leaves out those that this node does not hold.
+    /// </summary>
+    /// <exception cref="GossipException">group-unknown, store-…, stopped.</exception>
+    public IAsyncEnumerable<FailingMessage> ReadFailingMessagesAsync(
+        string topic, string group, CancellationToken cancellationToken = default)
+    {
+        var id = IdOf(topic, group);
+        var state = _groups.Directory[id].View.State;
+        return _groups.Failing.ReadAsync(id.Topic, state, cancellationToken);
+    }
+
+    /// <summary>Ends the delay of a failing message, so that its worker retries it now.</summary>
+    /// <param name="topic">The name of the topic.</param>
+    /// <param name="group">The name of the group.</param>
+    /// <param name="id">A <see cref="FailingMessage.Id"/>.</param>
+    /// <param name="cancellationToken">Ends the wait. The retry may still take effect.</param>
+    /// <returns>False if no worker has the message. The next one then retries it.</returns>
+    /// <exception cref="GossipException">
+    /// failing-message-…, give-ups-too-many, group-unknown, store-…, stopped.
+    /// </exception>
+    public async Task<bool> RetryFailingMessageAsync(
+        string topic, string group, string id, CancellationToken cancellationToken = default) =>
+        await _administration.RetryNowAsync(IdOf(topic, group), id, cancellationToken)
+            .ConfigureAwait(false);
+
+    /// <summary>
+    /// Makes a failing message a dead letter, so that the later messages with its key continue. If
+    /// the group has workers, it waits up to 20 seconds for one of them to write the dead letter.
+    /// </summary>
+    /// <param name="topic">The name of the topic.</param>
+    /// <param name="group">The name of the group.</param>
+    /// <param name="id">A <see cref="FailingMessage.Id"/>.</param>
+    /// <param name="cancellationToken">Ends the wait. The message may still be given up.</param>
+    /// <returns>
+    /// True if the dead letter exists. False if the decision is stored, and waits for a worker.
+    /// </returns>
+    /// <exception cref="GossipException">
+    /// failing-message-…, give-ups-too-many, group-unknown, store-…, stopped.
+    /// </exception>
+    public async Task<bool> GiveUpFailingMessageAsync(
+        string topic, string group, string id, CancellationToken cancellationToken = default) =>
+        await _administration.GiveUpAsync(IdOf(topic, group), id, cancellationToken)
+            .ConfigureAwait(false);
+
     /// <summary>Returns the messages that need attention, the oldest dead letter first.</summary>
     /// <exception cref="GossipException">group-unknown, store-…, stopped.</exception>
     public IAsyncEnumerable<GroupDeadLetter> ReadDeadLettersAsync(
@@ -508,6 +554,7 @@ public sealed class ConsumerGroups
             Lag = _groups.LagOf(view.Id, view.State),
             Duplicates = view.State.Duplicates,
             LostEntries = view.State.LostEntries,
+            FailingMessages = view.State.Failing.Count(),
             DeadLetters = _groups.DeadLetters.Count(view.Id, view.State),
             Skipped = _groups.Directory.Find(view.Id)?[GroupCounter.Skipped] ?? 0,
             DeadLetterTopic = _topics.DeadLetterTopicOf(view.Id).Name.Value,

@@ -30,6 +30,12 @@ public sealed record ConsumerGroupStatus(string Topic, string Name)
     public long LostEntries { get; init; }
 
     /// <summary>
+    /// The number of messages that have failed and will be tried again. The later messages with
+    /// their keys wait too, but are not counted.
+    /// </summary>
+    public int FailingMessages { get; init; }
+
+    /// <summary>
     /// The number of messages that need attention: those with a dead letter that has not been sent
     /// back, discarded, erased or closed by a reset.
     /// </summary>

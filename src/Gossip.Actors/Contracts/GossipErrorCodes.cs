@@ -54,8 +54,11 @@ public static class GossipErrorCodes
     public const string EntryInvalid = "entry-invalid";
     public const string EntryUnknown = "entry-unknown";
     public const string EraseRefused = "erase-refused";
+    public const string FailingMessageRefused = "failing-message-refused";
+    public const string FailingMessageUnknown = "failing-message-unknown";
     public const string FileExists = "file-exists";
     public const string ForceRequired = "force-required";
+    public const string GiveUpsTooMany = "give-ups-too-many";
     public const string GroupInUse = "group-in-use";
     public const string GroupJoined = "group-joined";
     public const string GroupUnknown = "group-unknown";

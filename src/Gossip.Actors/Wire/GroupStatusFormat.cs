@@ -341,6 +341,7 @@ internal static class GroupStatusFormat
         var isDeleted = epoch.Id == GroupEpoch.DeletedId;
         var progress = FrontierFormat.Decode(state.Progress.Span)
             .Union(epoch.Start?.Skipped ?? MessageFrontier.Empty);
+        var records = BucketRecordsFormat.Decode(state.Records, state.Attempts);
         return new()
         {
             Exists = state.Exists && !isDeleted,
@@ -350,9 +351,9 @@ internal static class GroupStatusFormat
             Lost = FrontierFormat.Decode(state.Lost.Span),
             LostEntries = Number(state.LostEntries),
             Duplicates = Number(state.Duplicates),
-            Records = BucketRecordsFormat.Decode(state.Records, state.Attempts),
-            Commands =
-                FailureCommands.None.Merge(new([.. state.Commands.Select(Decode)]), progress),
+            Records = records,
+            Commands = FailureCommands.None
+                .Merge(new([.. state.Commands.Select(Decode)]), progress, records),
             Types = new(Number(state.SelectionVersion), Decode(state.Selection ?? new())),
             Owner = state.Owner is not { } owner
                 ? null

@@ -1,10 +1,11 @@
+using System.Collections.Immutable;
 using Gossip.Actors.Protocol;
 
 namespace Gossip.Actors.Runtime;
 
 /// <summary>
-/// Resets and deletes consumer groups, and retries and discards their dead letters. Changes run one
-/// at a time, so that two of them never act on the same dead letter. Thread-safe.
+/// Resets and deletes consumer groups, and decides about their failing messages and dead letters.
+/// Changes run one at a time, so that two of them never act on the same message. Thread-safe.
 /// </summary>
 #pragma warning disable CA1001 // A semaphore without a wait handle holds no resources.
 internal sealed class GroupAdministration(NodeContext node, GroupParts groups)
@@ -12,6 +13,11 @@ internal sealed class GroupAdministration(NodeContext node, GroupParts groups)
 {
     /// <summary>Every status names the messages last sent back, in up to 35 bytes each.</summary>
     public const int SentBackMax = 1000;
+
+    /// <summary>Enough for a takeover, and less than clients and proxies wait.</summary>
+    private static readonly TimeSpan GiveUpPatience = 2 * WorkerSettings.DefaultTimeout;
+
+    private static readonly TimeSpan GiveUpPollInterval = TimeSpan.FromMilliseconds(20);
 
     private readonly SemaphoreSlim _changing = new(1);
 
@@ -92,16 +98,80 @@ internal sealed class GroupAdministration(NodeContext node, GroupParts groups)
             },
             stop);
 
+    /// <summary>Returns whether a worker has the message.</summary>
+    public async Task<bool> RetryNowAsync(GroupId id, string message, CancellationToken stop)
+    {
+        var command = await CommandAsync(id, message, givesUp: false, stop).ConfigureAwait(false);
+        return WorkersOf(id).Any(worker => Buckets.Has(worker.Granted, command.Bucket));
+    }
+
+    /// <summary>
+    /// Returns whether the dead letter exists. Waiting for it lets the caller use it next, and
+    /// keeps a loop of these calls from filling <see cref="FailureCommands"/>.
+    /// </summary>
+    public async Task<bool> GiveUpAsync(GroupId id, string message, CancellationToken stop)
+    {
+        var command = await CommandAsync(id, message, givesUp: true, stop).ConfigureAwait(false);
+        var (wanted, began) = (MessageReference.Parse(message), node.Time.GetTimestamp());
+        while (true)
+        {
+            var state = StateOf(id);
+            var isPending = state.Records.All[command.Bucket].Attempts
+                .Any(failed => command.IsFor(failed) && !state.IsOver(command.Bucket, failed));
+            if (!isPending && (await SelectAsync(id, null, stop).ConfigureAwait(false))
+                .Exists(failed => failed.Id == wanted))
+            {
+                return true;
+            }
+
+            if ((isPending && WorkersOf(id).IsEmpty)
+                || node.Time.GetElapsedTime(began) > GiveUpPatience)
+            {
+                return isPending ? false : throw new GossipException(
+                    GossipErrorCodes.FailingMessageUnknown,
+                    $"This node has no dead letter for the message {message}. An attempt that was "
+                    + "already running may have succeeded. Check the lists of the group's failing "
+                    + "messages and dead letters.");
+            }
+
+            await Task.Delay(GiveUpPollInterval, node.Time, stop).ConfigureAwait(false);
+            if (node.Stopping.IsCancellationRequested)
+            {
+                throw CallErrors.Stopped;
+            }
+        }
+    }
+
     private static MessageFrontier LettersOf(List<FailedMessage> messages) =>
         MessageFrontier.Of(messages.SelectMany(message => message.Letters));
 
     private DeadLetterOriginals OriginalsOf(GroupId id)
     {
-        var workers = (groups.Directory.Find(id)?.View.Workers ?? [])
+        var workers = WorkersOf(id)
             .Where(worker => worker.Role != WorkerRole.Leaving).Select(worker => worker.Node);
         return groups.DeadLetters.OriginalsOf(
             id, new(id.Topic, node.Self.Did, [.. workers], groups.Peers));
     }
+
+    private async Task<FailureCommand> CommandAsync(
+        GroupId id, string message, bool givesUp, CancellationToken stop)
+    {
+        ArgumentNullException.ThrowIfNull(message);
+        var place = await groups.Failing.LocateAsync(message, stop).ConfigureAwait(false);
+        return await InTurnAsync(
+            async () =>
+            {
+                var now = node.Time.GetUtcNow().ToUnixTimeMilliseconds();
+                var command = FailingMessages.CommandFor(StateOf(id), message, place, givesUp, now);
+                await ChangeAsync(call => new GroupCall.Command(id, call, command), stop)
+                    .ConfigureAwait(false);
+                return command;
+            },
+            stop).ConfigureAwait(false);
+    }
+
+    private ImmutableArray<GroupStatus> WorkersOf(GroupId id) =>
+        groups.Directory.Find(id)?.View.Workers ?? [];
 
     private GroupState StateOf(GroupId id) =>
         groups.Directory.Find(id)?.View.State ?? GroupState.None;

@@ -22,6 +22,7 @@ internal sealed class GroupParts
         CatchUp = new(node, topics, conditions, expectations);
         DeadLetters = new(
             node, jobs, storage, topics, administration, publisher, Reader, watermarks, CatchUp);
+        Failing = new(storage, Reader);
         Directory = new(node, jobs, storage.Store, topics, DeadLetters);
         _calls = calls;
     }
@@ -42,6 +43,8 @@ internal sealed class GroupParts
     public ISeatCatchUp? Seats { get; init; }
 
     public GroupDeadLetters DeadLetters { get; }
+
+    public FailingMessages Failing { get; }
 
     public GroupDirectory Directory { get; }
 

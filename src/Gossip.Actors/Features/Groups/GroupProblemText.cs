@@ -1,4 +1,5 @@
 using System.Numerics;
+using Gossip.Actors.Diagnostics;
 using Gossip.Actors.Protocol;
 using Microsoft.Extensions.Logging;
 
@@ -18,7 +19,8 @@ internal static class GroupProblemText
     public static IEnumerable<string> Describe(GroupView view, TopicName topic, Did self) =>
     [
         .. view.Hold is null ? [] : new[] { $"{ProblemOf(view, topic)}" },
-        .. view.Stalls.Select(Describe),
+        .. view.Stalls.Select(stall => Explain(stall, topic, view.Id.Name))
+            .Select(stall => $"{stall.Message} {stall.Remedy}"),
         .. view.Workers.Where(worker => worker.Stuck != 0 && worker.Node != self).Select(worker =>
             $"Worker '{worker.WorkerName}' is stuck {PlaceOf(worker, view.State)}. For the cause, "
             + "read the log of its node or run 'gossip group show' there."),
@@ -33,7 +35,7 @@ internal static class GroupProblemText
     /// </summary>
     public static NodeProblem ProblemOf(GroupView view, TopicName topic)
     {
-        var stalls = view.Stalls.Select(Explain).ToList();
+        var stalls = view.Stalls.Select(stall => Explain(stall, topic, view.Id.Name)).ToList();
         var (code, message, remedy) = view.Hold switch
         {
             WorkerHold.OtherApplication(var owner, var own) => (
@@ -81,13 +83,8 @@ internal static class GroupProblemText
         StartLevel = LogLevel.None,
     };
 
-    public static string Describe(GroupStall stall)
-    {
-        var (message, remedy) = Explain(stall);
-        return $"{message} {remedy}";
-    }
-
-    private static (string Message, string Remedy) Explain(GroupStall stall)
+    private static (string Message, string Remedy) Explain(
+        GroupStall stall, TopicName topic, string group)
     {
         var id = stall.Message;
         var (cause, remedy) = stall.Cause switch
@@ -137,6 +134,17 @@ internal static class GroupProblemText
         var place = stall.Cause == StallCause.MessagesMissing
             ? AtMissingMessages
             : $"in {NameOf(stall.Buckets)}";
+        if (stall is { Cause: StallCause.TooManyWaiting }
+            or { Cause: StallCause.Retried or StallCause.EndsProcess, IsFailing: true })
+        {
+            // The key is not named here, because it can be personal data, and problems are logged.
+            string[] one = [topic.Value, group, id?.ToString() ?? "ID"];
+            remedy += " You can list the failing messages with their keys "
+                + $"({ShellCommand.Format("gossip group failing", one[..2])}), retry one now "
+                + $"({ShellCommand.Format("gossip group retry", one)}), or make it a dead letter "
+                + $"({ShellCommand.Format("gossip group give-up", one)}).";
+        }
+
         return ($"Work is stuck {place}. {cause}", remedy);
     }
 

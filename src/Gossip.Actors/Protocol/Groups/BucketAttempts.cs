@@ -21,6 +21,7 @@ internal sealed class BucketAttempts
     private readonly HashSet<QueuedMessage> _suspects = [];
     private readonly int _bucket;
     private readonly WorkerSettings _settings;
+    private readonly List<FailureCommand> _giveUps;
     private BucketRecord? _written;
     private QueuedMessage? _alone;
 
@@ -39,7 +40,8 @@ internal sealed class BucketAttempts
         var record = state.Records.All[bucket];
         (_bucket, _settings, _unnamedSuspects) = (bucket, settings, record.Suspects);
         IsOnProbation = record.IsOnProbation || record.IsHeld;
-        foreach (var stored in record.Attempts.Where(message => !IsOver(message, state)))
+        _giveUps = [.. state.Commands.All.Where(each => each.GivesUp && each.Bucket == bucket)];
+        foreach (var stored in record.Attempts.Where(message => !state.IsOver(bucket, message)))
         {
             // An abridged record has no times for each message.
             var message = !record.IsAbridged ? stored : stored with
@@ -99,9 +101,13 @@ internal sealed class BucketAttempts
 
         if (attempts.Count > 0)
         {
+            // A message that was given up while it had no worker must not run once more.
+            message.Command = _giveUps.Find(command => command.IsFor(attempts));
+
             // The limits keep a clock that differs from the last worker's from prolonging the wait.
-            var delay =
-                IsExhausted(attempts) ? 0 : Milliseconds(_settings.DelayAfter(attempts.Count));
+            var delay = IsExhausted(attempts) || message.Command is not null
+                ? 0
+                : Milliseconds(_settings.DelayAfter(attempts.Count));
             var left = Math.Clamp(attempts.RetryAt - now.UnixMilliseconds, 0, delay);
             var age = Math.Clamp(now.UnixMilliseconds - attempts.Since, 0, int.MaxValue);
             message.IsRetry = true;
@@ -220,7 +226,7 @@ internal sealed class BucketAttempts
             return current;
         }
 
-        var all = _messages.Where(each => !IsOver(each.Value, state)).ToDictionary();
+        var all = _messages.Where(each => !state.IsOver(_bucket, each.Value)).ToDictionary();
         foreach (var message in _running)
         {
             all[message.Place] = message == _alone
@@ -261,8 +267,4 @@ internal sealed class BucketAttempts
         Since = message.Count == 0 ? now.UnixMilliseconds : message.Since,
         RetryAt = now.UnixMilliseconds + Milliseconds(_settings.DelayAfter(message.Count + 1)),
     };
-
-    private bool IsOver(MessageAttempts message, GroupState state) =>
-        state.Progress.Contains(message.Log, message.Slot, Buckets.Bit(_bucket))
-        || state.Lost.Contains(message.Log, message.Slot, Buckets.Bit(_bucket));
 }

@@ -35,6 +35,10 @@ internal readonly record struct MessageAttempts(
 
     /// <inheritdoc cref="FailedOutputs.Digest"/>
     public ulong OutputsDigest { get; init; }
+
+    /// <summary>A failure that does not count sets only the time, and 0.6.0 only the count.
+    /// </summary>
+    public bool HasFailed => Count > 0 || Since != 0;
 }
 
 /// <summary>

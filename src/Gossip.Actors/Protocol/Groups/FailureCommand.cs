@@ -13,7 +13,11 @@ namespace Gossip.Actors.Protocol;
 /// <param name="GivesUp">Whether it becomes a dead letter. Otherwise, it is retried now.</param>
 /// <param name="Time">Tells one retry from the next, in Unix milliseconds.</param>
 internal sealed record FailureCommand(
-    int Bucket, LogKey Log, MessageSlot Slot, long FailingSince, bool GivesUp, long Time);
+    int Bucket, LogKey Log, MessageSlot Slot, long FailingSince, bool GivesUp, long Time)
+{
+    public bool IsFor(MessageAttempts message) =>
+        message.Since == FailingSince && message.Slot == Slot && message.Log == Log;
+}
 
 /// <summary>The last command for each unfinished message of a group. Immutable.</summary>
 internal sealed record FailureCommands(ImmutableArray<FailureCommand> All)
@@ -23,8 +27,13 @@ internal sealed record FailureCommands(ImmutableArray<FailureCommand> All)
 
     public static readonly FailureCommands None = new([]);
 
-    /// <summary>Beyond the limit, it drops the oldest retries first, which are long done.</summary>
-    public FailureCommands Merge(FailureCommands other, MessageFrontier progress)
+    /// <summary>
+    /// Drops the commands for failures that are over, which would otherwise take up the room when
+    /// their messages are sent back. Beyond the limit, it drops the oldest retries first, which are
+    /// long done.
+    /// </summary>
+    public FailureCommands Merge(
+        FailureCommands other, MessageFrontier progress, BucketRecords records)
     {
         if (All.IsEmpty && other.All.IsEmpty)
         {
@@ -35,6 +44,8 @@ internal sealed record FailureCommands(ImmutableArray<FailureCommand> All)
         [
             .. All.Concat(other.All)
                 .Where(each => !progress.Contains(each.Log, each.Slot, Buckets.Bit(each.Bucket)))
+                .Where(each => records.All[each.Bucket] is var record
+                    && (record.IsAbridged || record.Attempts.Any(each.IsFor)))
                 .OrderByDescending(c => (c.FailingSince, c.GivesUp, c.Time, c.Bucket))
                 .DistinctBy(each => (each.Log, each.Slot))
                 .OrderByDescending(each => (each.GivesUp, each.Time, each.Log, each.Slot))

@@ -5,6 +5,10 @@ internal sealed record GroupStall(StallCause Cause, ulong Buckets)
 {
     /// <summary>The oldest message at which one of them waits, if the cause is a message.</summary>
     public MessageReference? Message { get; init; }
+
+    /// <summary>Whether an attempt at that message has failed, so that it can be given up.
+    /// </summary>
+    public bool IsFailing { get; init; }
 }
 
 /// <summary>Why a bucket makes no progress.</summary>

@@ -47,6 +47,16 @@ internal sealed record GroupState
 
     public FailureCommands Commands { get; init; } = FailureCommands.None;
 
+    /// <summary>The commands for the messages that are still failing.</summary>
+    public FailureCommands OpenCommands => Commands.Merge(FailureCommands.None, Progress, Records);
+
+    /// <summary>The unfinished messages of which an attempt has failed.</summary>
+    public IEnumerable<(int Bucket, MessageAttempts Message)> Failing =>
+        from bucket in Enumerable.Range(0, Buckets.Count)
+        from message in Records.All[bucket].Attempts
+        where message.HasFailed && !IsOver(bucket, message)
+        select (bucket, message);
+
     public GroupTypes Types { get; init; } = GroupTypes.None;
 
     /// <summary>Null until a registered worker has begun.</summary>
@@ -86,6 +96,7 @@ internal sealed record GroupState
         var two = DeletedIn == other.DeletedIn ? other : one;
         var progress = epoch.Keep(newer.Epoch, newer.Progress)
             .Union(epoch.Keep(older.Epoch, older.Progress));
+        var records = one.Records.Merge(two.Records);
         var merged = new GroupState
         {
             Exists = !newer.IsDeleted && (Exists || other.Exists),
@@ -95,8 +106,8 @@ internal sealed record GroupState
             Lost = one.Lost.Union(two.Lost),
             LostEntries = Math.Max(one.LostEntries, two.LostEntries),
             Duplicates = Math.Max(one.Duplicates, two.Duplicates),
-            Records = one.Records.Merge(two.Records),
-            Commands = one.Commands.Merge(two.Commands, progress),
+            Records = records,
+            Commands = one.Commands.Merge(two.Commands, progress, records),
             Types = one.Types.Merge(two.Types),
             Owner = GroupOwner.Merge(one.Owner, two.Owner),
         };
@@ -165,7 +176,12 @@ internal sealed record GroupState
         };
 
     public GroupState With(FailureCommand command) =>
-        this with { Commands = Commands.Merge(new([command]), Progress) };
+        this with { Commands = Commands.Merge(new([command]), Progress, Records) };
+
+    /// <summary>Whether a message in the record of a bucket is finished or lost.</summary>
+    public bool IsOver(int bucket, MessageAttempts message) =>
+        Progress.Contains(message.Log, message.Slot, Buckets.Bit(bucket))
+        || Lost.Contains(message.Log, message.Slot, Buckets.Bit(bucket));
 
     /// <summary>Closes dead letters. It starts no epoch, so it never repeats work.</summary>
     public GroupState Discard(MessageFrontier letters) =>

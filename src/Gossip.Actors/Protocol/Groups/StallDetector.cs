@@ -64,6 +64,7 @@ internal sealed class StallDetector(WorkerSettings settings, WorkQueue queue)
         select new GroupStall(stalled.Key, SetOf(stalled.Select(wait => wait.Bucket)))
         {
             Message = oldest is null ? null : new(oldest.Entry.Id, oldest.Index),
+            IsFailing = oldest?.Bucket.Attempts.Of(oldest).HasFailed == true,
         };
 
     /// <summary>Lists what has waited too long for a cause of its own.</summary>

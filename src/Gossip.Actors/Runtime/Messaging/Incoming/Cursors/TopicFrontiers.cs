@@ -52,6 +52,10 @@ internal sealed class TopicFrontiers(
 
     private StatusView.Delivery? Delivery => facts.DeliveryOf(topic);
 
+    /// <summary>Lists the logs of which this node has delivered entries.</summary>
+    public Dictionary<LogKey, LogId> ListLogs() =>
+        ClockOf(Delivery).Components.Keys.ToDictionary(Logs.KeyOf);
+
     /// <exception cref="GossipException">store-…, stopped.</exception>
     public Task<HeadList> ReadHeadsAsync(CancellationToken stop) =>
         storage.AskAsync(store => Logs.ReadHeadsAsync(store, Delivery, stop));

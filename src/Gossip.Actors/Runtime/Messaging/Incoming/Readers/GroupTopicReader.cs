@@ -66,6 +66,10 @@ internal sealed class GroupTopicReader(IncomingPipeline incoming, DeliveryWaterm
     /// <inheritdoc cref="TopicFrontiers.Delivered"/>
     public MessageFrontier Delivered(TopicId topic) => incoming.FrontiersOf(topic).Delivered;
 
+    /// <inheritdoc cref="TopicFrontiers.ListLogs"/>
+    public Dictionary<LogKey, LogId> LogsOf(TopicId topic) =>
+        incoming.FrontiersOf(topic).ListLogs();
+
     /// <summary>Returns the delivered entries that this node still holds.</summary>
     public MessageFrontier Readable(TopicId topic) =>
         Delivered(topic).Except(incoming.FrontiersOf(topic).Missing);
