@@ -38,6 +38,21 @@ public sealed class RelayTests(PostgresServer server) : DatabaseTests(server)
         await WaitForHealthAsync(app, "^Healthy: Waiting rows: 0");
     }
 
+    [Theory, On(Provider.Sqlite)]
+    [Row("G55")]
+    public async Task A_flood_of_other_publishes_does_not_hold_up_the_relay(Provider provider)
+    {
+        await using var shop = await CreateShopAsync(provider);
+        var app = await shop.StartAsync(FastPolling);
+        app.Node.PublishBudget.BytesMax = 0;
+        using var flood = app.Node.PublishBudget.ReserveAhead(new("flood"), () => 0, default);
+        await Assert.ThrowsAsync<GossipException>(() => app.Node.PublishAsync("orders", "direct"));
+
+        await app.SaveAsync("saved", SameKey);
+
+        Assert.Equal("saved", Assert.Single(await app.ReadAsync<string>(1)).Value);
+    }
+
     [Theory, On(Provider.Sqlite), On(Provider.Postgres)]
     public async Task A_backlog_does_not_keep_a_failed_row_from_its_retry(Provider provider)
     {

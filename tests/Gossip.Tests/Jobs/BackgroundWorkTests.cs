@@ -42,7 +42,7 @@ public sealed partial class BackgroundWorkTests
         ]),
         ("It undoes a call that was canceled while the store did not answer.",
         [
-            ("Groups/WorkerStarter.cs", 1),
+            ("Groups/WorkerStarter.cs", 1), ("Messaging/Outgoing/PublishBudget.cs", 1),
         ]),
         ("It is a single write of a hint, which handles a failure of the store itself.",
         [
