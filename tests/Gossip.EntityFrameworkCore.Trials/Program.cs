@@ -37,6 +37,8 @@ Add("service-start", "Compare a start with and without Gossip.", "--pairs", 10,
     ServiceStart.RunAsync);
 Add("inbox", "Compare handlers with the inbox with the last release.", "--pairs", 9,
     InboxComparison.RunAsync);
+Add("inbox-batches", "Compare batches in the inbox with single messages.", "--pairs", 9,
+    BatchComparison.RunAsync);
 return await root.Parse(args).InvokeAsync();
 
 void Add<T>(string name, string help, string flag, int full, Func<Shop, int, Task<T>> run)

@@ -61,16 +61,20 @@ internal static class InboxComparison
         }
     }
 
-    private static string Compare(
-        string name, List<(Cost Old, Cost Now)> costs, Func<Cost, double> figure)
+    /// <summary>Describes pairs of a baseline's figure and the figure to compare with it.</summary>
+    public static string Compare(string name, string baseline, List<(double Old, double Now)> pairs)
     {
-        double[] ratios = [.. costs.Select(pair => figure(pair.Now) / figure(pair.Old)).Order()];
+        double[] ratios = [.. pairs.Select(pair => pair.Now / pair.Old).Order()];
         var (outside, confidence) = FindInterval(ratios.Length);
-        return $"  {name}: {Median(costs.Select(pair => figure(pair.Now))):F0}, and "
-            + $"{Median(costs.Select(pair => figure(pair.Old))):F0} with the release. "
+        return $"  {name}: {Median(pairs.Select(pair => pair.Now)):F0}, and "
+            + $"{Median(pairs.Select(pair => pair.Old)):F0} with {baseline}. "
             + $"Median ratio: {Median(ratios):F2}, from {ratios[outside]:F2} to "
             + $"{ratios[^(outside + 1)]:F2} with {confidence:P0} confidence.";
     }
+
+    private static string Compare(
+        string name, List<(Cost Old, Cost Now)> costs, Func<Cost, double> figure) =>
+        Compare(name, "the release", costs.ConvertAll(p => (figure(p.Old), figure(p.Now))));
 
     private static double Median(IEnumerable<double> values)
     {
