@@ -65,6 +65,8 @@ namespace Gossip.AspNetCore.Contracts;
 [JsonSerializable(typeof(GroupResetShape))]
 [JsonSerializable(typeof(SentBackShape))]
 [JsonSerializable(typeof(DiscardedShape))]
+[JsonSerializable(typeof(FailingMessagesShape))]
+[JsonSerializable(typeof(DecisionShape))]
 [JsonSerializable(typeof(GroupDeletedShape))]
 [JsonSerializable(typeof(AttestShape))]
 [JsonSerializable(typeof(TrustedShape))]

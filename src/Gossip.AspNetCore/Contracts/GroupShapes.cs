@@ -12,6 +12,9 @@ internal sealed record GroupShape(
     /// <summary>The messages of unknown types that this node has skipped since its start.</summary>
     public long Skipped { get; init; }
 
+    /// <summary>The messages that have failed and will be tried again.</summary>
+    public int FailingMessages { get; init; }
+
     public static GroupShape Of(ConsumerGroupStatus group) => new(
         group.Topic, group.Name,
         [.. group.Workers.Select(w => new GroupWorkerShape(w.Name, w.Node, w.State, w.Buckets))],
@@ -20,6 +23,7 @@ internal sealed record GroupShape(
     {
         Backlog = group.Backlog,
         Skipped = group.Skipped,
+        FailingMessages = group.FailingMessages,
     };
 }
 
@@ -100,6 +104,26 @@ internal sealed record GroupResetShape(
 
 /// <summary>The group that was deleted.</summary>
 internal sealed record GroupDeletedShape(string Topic, string Name);
+
+/// <summary>The messages that have been failing longest, and the number of all.</summary>
+internal sealed record FailingMessagesShape(FailingMessageShape[] Messages, int Total);
+
+/// <summary>A failing message. Its times are missing if its worker runs release 0.6.0.</summary>
+internal sealed record FailingMessageShape(
+    string Id, int Attempts, bool GivenUp,
+    [property: JsonIgnore(Condition = WhenWritingNull)] string? Type,
+    [property: JsonIgnore(Condition = WhenWritingNull)] string? PartitionKey,
+    [property: JsonIgnore(Condition = WhenWritingNull)] long? FailingSince,
+    [property: JsonIgnore(Condition = WhenWritingNull)] long? NextAttempt)
+{
+    public static FailingMessageShape Of(FailingMessage message) => new(
+        message.Id, message.Attempts, message.IsGivenUp, message.TypeName, message.PartitionKey,
+        message.FailingSince?.ToUnixTimeMilliseconds(),
+        message.NextAttempt?.ToUnixTimeMilliseconds());
+}
+
+/// <summary>Whether a retry or a give-up is only stored so far, and waits for a worker.</summary>
+internal sealed record DecisionShape(bool Pending);
 
 /// <summary>The result of sending dead letters back; see <see cref="DeadLetterRetry"/>.</summary>
 internal sealed record SentBackShape(

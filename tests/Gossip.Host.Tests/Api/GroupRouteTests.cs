@@ -127,11 +127,14 @@ public sealed class GroupRouteTests : IDisposable
             .. "fetch acknowledge reject release extend leave reset retry".Split(' ')
                 .Select(verb => ("view", $"{Group}/{verb}", "", "scope-missing")),
             .. "discard dead-letters/x/retry dead-letters/x/discard".Split(' ')
+                .Concat(["failing/retry-now", "failing/give-up"])
                 .Select(verb => ("read", $"{Group}/{verb}", "", "scope-missing")),
             ("read", $"{Group}/fetch", "{\"start\":{}}", "position-invalid"),
             ("read", $"{Group}/fetch", "{\"start\":{\"position\":\"9\"}}", "position-ahead"),
             ("read", $"{Group}/fetch", "{\"start\":{\"last\":-1}}", "body-invalid"),
             ("admin", $"{Group}/discard", "", "group-unknown"),
+            ("admin", $"{Group}/failing/retry-now", "", "query-invalid"),
+            ("admin", $"{Group}/failing/give-up?id=x", "", "group-unknown"),
             ("admin", $"{Group}/reset", "{\"since\":\"9:30\",\"create\":true}", "body-invalid"),
             ("admin", $"{Group}/reset", "{\"since\":\"2999-01-01\"}", "body-invalid"),
             ("admin", $"{Group}/reset", "{\"since\":\"1m\",\"last\":1}", "body-invalid"),

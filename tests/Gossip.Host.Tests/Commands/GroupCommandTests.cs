@@ -33,7 +33,8 @@ public sealed class GroupCommandTests : IDisposable
                 + "\"idempotencyKey\":\"[0-9a-f]{64}:2\",\"topic\":\"news\"}\n$",
             await RunAsync(rig, [.. tail, "--no-follow", "--json"]));
         Assert.Matches(
-            @"news +g +\d +0 +0 +0 +0 +0 +- +0\n", await RunAsync(rig, "group", "list", "--wide"));
+            @"news +g +\d +0 +0 +0 +0 +0 +- +0 +0\n",
+            await RunAsync(rig, "group", "list", "--wide"));
 
         await RunAsync(rig, "group", "reset", "news", "g", "1.0");
         Assert.Equal("b\nc\n", await RunAsync(rig, [.. tail, "--no-follow"]));
@@ -65,7 +66,7 @@ public sealed class GroupCommandTests : IDisposable
         Assert.DoesNotContain('\u001b', shown);
         Assert.Contains("\"data\":\"poison\"", await RunAsync(rig, [.. letters, "--json"]));
         Assert.Matches(
-            @"news +g +1 +\d +0 +0 +1 +\d +\S+ +0\n(.*\n)+shop-0 +working +64 ",
+            @"news +g +1 +\d +0 +0 +1 +\d +\S+ +0 +0\n(.*\n)+shop-0 +working +64 ",
             await RunAsync(rig, "group", "show", "news", "g", "--wide"));
 
         Assert.Contains("sent back: 1", await RunAsync(rig, "group", "retry", "news", "g"));
@@ -81,6 +82,99 @@ public sealed class GroupCommandTests : IDisposable
                 () => "there is no dead letter");
             return fetched.Message.Id;
         }
+    }
+
+    [Fact]
+    [Row("G55")]
+    public async Task The_commands_that_a_stuck_group_names_list_retry_and_give_up_its_message()
+    {
+        await using var rig = await ApiRig.StartAsync(new());
+        var id = (await rig.Node.PublishAsync("news", "bad"u8.ToArray(), new()
+        {
+            PartitionKey = "a\u001b[2J\nb",
+            Headers = new Dictionary<string, string> { ["content-type"] = "text/x; type=placed" },
+        })).Id;
+        var hour = TimeSpan.FromHours(1);
+        var options = new ConsumerGroupOptions
+        {
+            RetryDelay = hour,
+            MaxRetryDelay = hour,
+            StuckAfter = TimeSpan.FromSeconds(1),
+            JoinTimeout = TimeSpan.Zero,
+        };
+        var worker = await JoinAsync();
+        string[][] remedies = [];
+        await UntilAsync(group => (remedies = CommandsIn(group.Problems)).Length == 3);
+        var (list, retry, giveUp) = (remedies[0], remedies[1], remedies[2]);
+
+        Assert.Matches(
+            $@"^2\S+Z  {id}  type=placed  key=a\\x1b\[2J b  attempts=1  next=2\S+Z\n$",
+            await RunAsync(rig, list));
+        Assert.Matches(@"FAILING\nnews .* 1\n", await RunAsync(rig, "group", "list"));
+        Assert.Equal("the message's worker will retry it now\n", await RunAsync(rig, retry));
+        await Cluster.UntilAsync(
+            async () => (await RunAsync(rig, [.. list, "--json"])).Contains("\"attempts\":2,"),
+            () => "there is no second attempt");
+
+        await worker.DisposeAsync();
+        await UntilAsync(group => group.Workers.Count == 0);
+        Assert.StartsWith("no worker has the message", await RunAsync(rig, retry));
+        Assert.StartsWith("the message is not a dead letter yet", await RunAsync(rig, giveUp));
+        Assert.EndsWith("attempts=2  given up\n", await RunAsync(rig, list));
+        Assert.Contains("failing-message-refused", await RefusalAsync(retry));
+        await using var next = await JoinAsync();
+        await UntilAsync(group => group is { DeadLetters: 1, FailingMessages: 0 });
+        Assert.Contains("failing-message-unknown", await RefusalAsync(giveUp));
+
+        Assert.Equal("dead letters sent back: 1\n", await RunAsync(rig, retry));
+        await UntilAsync(group => group is { DeadLetters: 0, FailingMessages: 1 });
+        Assert.Equal("the message is a dead letter now\n", await RunAsync(rig, giveUp));
+        await RunAsync(rig, "group", "discard", "news", "g", id);
+        Assert.Contains("neither as a dead letter nor as a failing", await RefusalAsync(retry));
+        Assert.Equal(ExitCode.Usage, await CodeAsync(rig, ["give-up", "news", "g", "a&id=b"]));
+
+        Task<ConsumerGroupWorker> JoinAsync() => rig.Node.Groups.JoinAsync<ReadOnlyMemory<byte>>(
+            "news", "g", (_, _) => throw new IOException(), options);
+
+        Task UntilAsync(Func<ConsumerGroupStatus, bool> condition) => Cluster.UntilAsync(
+            () => Task.FromResult(rig.Node.Groups.Find("news", "g") is { } g && condition(g)),
+            () => $"{rig.Node.Groups.Find("news", "g")}");
+
+        async Task<string> RefusalAsync(string[] command)
+        {
+            var (code, _, error) =
+                await InProcess.RunAsync([.. command, "--json", "--api", rig.Server.Address]);
+            Assert.Equal(ExitCode.Refused, code);
+            return error;
+        }
+
+        static string[][] CommandsIn(IEnumerable<string> problems) =>
+        [
+            .. from problem in problems
+               from quoted in problem.Split('(', ')')
+               where quoted.StartsWith("gossip ", StringComparison.Ordinal)
+               select quoted.Split(' ')[1..],
+        ];
+    }
+
+    [Fact]
+    [Row("G55")]
+    public async Task The_list_of_failing_messages_says_when_it_leaves_some_out()
+    {
+        await using var rig = await ApiRig.StartAsync(new());
+        await rig.Node.PublishManyAsync("news", ["a", "b", "c"]);
+        await using var worker = await rig.Node.Groups.JoinAsync<string>(
+            "news", "g", (_, _) => throw new IOException(), new() { JoinTimeout = TimeSpan.Zero });
+        await Cluster.UntilAsync(
+            () => Task.FromResult(rig.Node.Groups.List() is [{ FailingMessages: 3 }]),
+            () => "the messages are not failing");
+
+        var (_, output, note) = await InProcess.RunAsync(
+            "group", "failing", "news", "g", "--limit", "2", "--api", rig.Server.Address);
+
+        Assert.Equal(2, output.Count(c => c == '\n'));
+        Assert.Contains("listed 2 of 3; to see more, raise --limit", note);
+        Assert.Equal(ExitCode.Usage, await CodeAsync(rig, ["failing", "news", "g", "--limit=0"]));
     }
 
     [ShellFact("true")]

@@ -70,6 +70,7 @@ internal static class Parameters
         ["delay-key"] = "Replace the delayed message that waits under this key.",
         ["prefix"] = "Only keys that begin with this text.",
         ["after-key"] = "Start after this key, which is next in the previous page.",
+        ["Groups id"] = "The id of a failing message.",
         ["Mqtt id"] = "The client id.",
         ["Mqtt user"] = "The client's authenticated name. It is empty for an anonymous client.",
         ["Mqtt topic"] = "The topic of the listener, if the node runs several.",

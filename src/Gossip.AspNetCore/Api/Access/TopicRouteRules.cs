@@ -45,7 +45,7 @@ internal static class TopicRouteRules
             $"{Topic}/keys/{{key}}", $"{Topic}/counters/{{key}}", $"{Topic}/sets/{{key}}",
             $"{Topic}/watch/{{key}}", $"{Topic}/entities/{{type}}/{{id}}",
             $"{Topic}/keys", $"{Topic}/counters", $"{Topic}/sets", $"{Topic}/delayed",
-            $"{Topic}/withdrawn", $"{Topic}/causality",
+            $"{Topic}/withdrawn", $"{Topic}/causality", $"{Group}/failing",
         ]),
         (TopicRule.InPath, "POST",
         [
@@ -54,6 +54,7 @@ internal static class TopicRouteRules
             $"{Group}/fetch", $"{Group}/acknowledge", $"{Group}/reject", $"{Group}/release",
             $"{Group}/extend", $"{Group}/leave", $"{Group}/retry", $"{Group}/reset",
             $"{Group}/discard", $"{Letter}/retry", $"{Letter}/discard",
+            $"{Group}/failing/retry-now", $"{Group}/failing/give-up",
             $"{Topic}/join", $"{Topic}/end", $"{Topic}/skip", $"{Topic}/actors/{{actor}}/resume",
         ]),
         (TopicRule.InPath, "PUT",

@@ -13,6 +13,7 @@ internal sealed partial class GroupRoutes(GossipNode node, TimeProvider time)
     private const string Letter = One + "/dead-letters/{message}";
     private const int PageDefault = 100;
     private const int PageMax = 1000;
+    private const int FailingMax = 10_000;
 
     public void Map(IEndpointRouteBuilder routes)
     {
@@ -25,6 +26,15 @@ internal sealed partial class GroupRoutes(GossipNode node, TimeProvider time)
         routes.MapGet($"{One}/dead-letters", Json(DeadLettersAsync))
             .ReadsQuery("after", "limit")
             .Needs(Scope.Read);
+        routes.MapGet($"{One}/failing", Json(FailingAsync)).ReadsQuery("limit").Needs(Scope.Read);
+
+        // In the path, the id .. would lead a client to the route that retries all dead letters.
+        routes.MapPost($"{One}/failing/retry-now", Json(context => DecideAsync(context, false)))
+            .ReadsQuery("id")
+            .Needs(Scope.Admin);
+        routes.MapPost($"{One}/failing/give-up", Json(context => DecideAsync(context, true)))
+            .ReadsQuery("id")
+            .Needs(Scope.Admin);
         routes.MapPost($"{One}/retry", Json(RetryAsync)).Needs(Scope.Admin);
         routes.MapPost($"{One}/discard", Json(DiscardAsync)).ReadsQuery("all").Needs(Scope.Admin);
         routes.MapPost($"{Letter}/retry", Json(RetryOneAsync)).Needs(Scope.Admin);
@@ -81,6 +91,26 @@ internal sealed partial class GroupRoutes(GossipNode node, TimeProvider time)
         var (topic, group) = NameOf(context, node);
         return node.Groups.Find(topic, group) ?? throw ApiException.Missing(
             "group-unknown", $"This node knows no consumer group '{group}' of topic '{topic}'.");
+    }
+
+    private async Task<FailingMessagesShape> FailingAsync(HttpContext context)
+    {
+        var group = Find(context);
+        var messages = await node.Groups
+            .ReadFailingMessagesAsync(group.Topic, group.Name, context.RequestAborted)
+            .Take(RequestParameters.Limit(context, PageDefault, FailingMax))
+            .Select(FailingMessageShape.Of)
+            .ToArrayAsync(context.RequestAborted);
+        return new(messages, Math.Max(messages.Length, group.FailingMessages));
+    }
+
+    private async Task<DecisionShape> DecideAsync(HttpContext context, bool givesUp)
+    {
+        var (topic, group) = NameOf(context, node);
+        var (id, stop) = (RequestParameters.IdIn(context), context.RequestAborted);
+        return new(Pending: !await (givesUp
+            ? node.Groups.GiveUpFailingMessageAsync(topic, group, id, stop)
+            : node.Groups.RetryFailingMessageAsync(topic, group, id, stop)));
     }
 
     private async Task<PageShape> DeadLettersAsync(HttpContext context)

@@ -9,7 +9,7 @@ using static Gossip.Host.Commands.Inputs;
 
 namespace Gossip.Host.Commands;
 
-/// <summary><c>gossip group</c>: manages consumer groups and their dead letters.</summary>
+/// <summary><c>gossip group</c>: manages consumer groups and their failed messages.</summary>
 internal static class GroupCommand
 {
     /// <summary>Handlers must finish between two retries, or their messages run again.</summary>
@@ -22,7 +22,8 @@ internal static class GroupCommand
             + "gossip work or gossip tail --group.",
             "gossip group list"))
     {
-        List(), Show(), Reset(time), Delete(), DeadLetters(), Retry(time), Discard(),
+        List(), Show(), Reset(time), Delete(), Failing(), GiveUp(), DeadLetters(), Retry(time),
+        Discard(),
     };
 
     private static Command List()
@@ -109,6 +110,57 @@ internal static class GroupCommand
             new(HttpMethod.Delete, path),
             group => call.Terminal.Print($"deleted group '{group.Name}' of '{group.Topic}'")));
 
+    private static Command Failing()
+    {
+        var limit = Option("--limit", "N", "The most messages to list, from 1 to 10000.", 100);
+        return One(
+            new("failing", CommandHelp.Of(
+                "Shows the messages that have failed and wait for their next attempt.",
+                "Prints the time of the first failure, the message's id, its type and partition "
+                + "key if it has them, its attempts, and the earliest time of the next one.",
+                "gossip group failing orders invoicing"))
+            {
+                limit,
+            },
+            (call, path) => call.ShowAsync<FailingMessagesShape>(
+                new(HttpMethod.Get, $"{path}/failing?limit={call.Result.GetValue(limit)}"),
+                list =>
+                {
+                    Array.ForEach(list.Messages, message => call.Terminal.Print(LineOf(message)));
+                    if (list.Messages.Length < list.Total)
+                    {
+                        call.Terminal.Note($"listed {list.Messages.Length} of {list.Total}; "
+                            + (list.Messages.Length == call.Result.GetValue(limit)
+                                ? "to see more, raise --limit"
+                                : "this node does not hold the others"));
+                    }
+                }));
+    }
+
+    private static Command GiveUp()
+    {
+        var id = Argument("ID", "The id of the message, as gossip group failing prints it.");
+        return One(
+            new("give-up", CommandHelp.Of(
+                "Makes a failing message a dead letter, so that later ones with its key continue.",
+                "It waits until the message's worker has written the dead letter. If no worker "
+                + "does so, it says that the decision is stored for the next one.",
+                "gossip group give-up orders invoicing ID"))
+            {
+                id,
+            },
+            (call, path) => DecideAsync(
+                call, $"{path}/failing/give-up?id={Reference(call.Result.GetValue(id)!)}",
+                "the message is a dead letter now",
+                "the message is not a dead letter yet; it becomes one when a worker gets to it"));
+    }
+
+    private static Task<DecisionShape> DecideAsync(
+        ClientCall call, string route, string done, string pending) =>
+        call.ShowAsync<DecisionShape>(
+            new(HttpMethod.Post, route),
+            answer => call.Terminal.Print(answer.Pending ? pending : done));
+
     private static Command DeadLetters() => One(
         new("dead-letters", CommandHelp.Of(
             "Shows the dead letters that still need attention.",
@@ -132,10 +184,10 @@ internal static class GroupCommand
 
     private static Command Retry(TimeProvider time)
     {
-        var id = MessageArgument("Default: all dead letters.");
+        var id = MessageArgument("It can also be a failing message. Default: all dead letters.");
         return One(
             new("retry", CommandHelp.Of(
-                "Sends dead letters back, so that the group handles their messages again.",
+                "Sends dead letters back to the group, or retries one failing message now.",
                 "If retention has deleted a message, the copy in its dead letter is published for "
                 + "this group.",
                 "gossip group retry orders invoicing"))
@@ -144,10 +196,34 @@ internal static class GroupCommand
             },
             async (call, path) =>
             {
-                var route = $"{path}{LetterPath(call.Result.GetValue(id))}/retry";
-                var total = await RetryAllAsync(call, route, time);
-                call.Terminal.Print(call.Terminal.IsJson ? ApiJson.Text(total) : LineOf(total));
+                var one = call.Result.GetValue(id);
+                try
+                {
+                    var total = await RetryAllAsync(call, $"{path}{LetterPath(one)}/retry", time);
+                    call.Terminal.Print(call.Terminal.IsJson ? ApiJson.Text(total) : LineOf(total));
+                }
+                catch (CommandException e) when (e.Code == GossipErrorCodes.DeadLetterUnknown)
+                {
+                    await RetryFailingAsync(call, path, Reference(one!));
+                }
             });
+    }
+
+    private static async Task RetryFailingAsync(ClientCall call, string path, MessageReference id)
+    {
+        try
+        {
+            await DecideAsync(
+                call, $"{path}/failing/retry-now?id={id}", "the message's worker will retry it now",
+                "no worker has the message; it is retried when one takes it");
+        }
+        catch (CommandException e) when (e.Code == GossipErrorCodes.FailingMessageUnknown)
+        {
+            throw new CommandException(e.ExitCode, GossipErrorCodes.DeadLetterUnknown,
+                $"This node knows {id} neither as a dead letter nor as a failing message of the "
+                + "group. Use an id that gossip group dead-letters or gossip group failing "
+                + "prints.");
+        }
     }
 
     private static async Task<SentBackShape> RetryAllAsync(
@@ -196,11 +272,14 @@ internal static class GroupCommand
     private static Argument<string?> MessageArgument(string help) => OptionalArgument(
         "ID", $"The id of a message, as gossip group dead-letters prints it. {help}");
 
+    private static string LetterPath(string? id) =>
+        id is null ? "" : $"/dead-letters/{Reference(id)}";
+
     /// <summary>The id is checked here, because one such as .. would name another route.</summary>
-    private static string LetterPath(string? id) => id is null ? ""
-        : MessageReference.Parse(id.Trim()) is { } message ? $"/dead-letters/{message}"
-        : throw CommandException.Usage(
-            $"'{id}' is not the id of a message. Use one that gossip group dead-letters prints.");
+    private static MessageReference Reference(string id) => MessageReference.Parse(id.Trim())
+        ?? throw CommandException.Usage(
+            $"'{id}' is not the id of a message. Use one that gossip group dead-letters or gossip "
+            + "group failing prints.");
 
     /// <summary>Adds the arguments that name a group. The action gets the group's path.</summary>
     private static Command One(Command command, Func<ClientCall, string, Task> act)
@@ -227,7 +306,8 @@ internal static class GroupCommand
             (Heading.Unless("LOST", "0"), g => g.LostEntries),
             ("DEAD LETTERS", g => g.DeadLetters),
             ("MESSAGES", LagText.Messages), ("OLDEST", LagText.Oldest),
-            (Heading.Unless("SKIPPED", "0"), g => g.Skipped));
+            (Heading.Unless("SKIPPED", "0"), g => g.Skipped),
+            (Heading.Unless("FAILING", "0"), g => g.FailingMessages));
         foreach (var group in groups)
         {
             Array.ForEach(group.Problems, problem =>
@@ -249,13 +329,23 @@ internal static class GroupCommand
         PartitionKey = letter.Headers?.GetValueOrDefault(Buckets.KeyHeader),
     };
 
-    private static string LineOf(StreamShape letter)
+    private static string LineOf(StreamShape letter) => LineOf(
+        letter.Time, letter.Headers?.GetValueOrDefault("dead-letter-id"), letter.Type,
+        letter.PartitionKey, letter.Headers?.GetValueOrDefault("dead-letter-error"));
+
+    private static string LineOf(FailingMessageShape message) => LineOf(
+        message.FailingSince, message.Id, message.Type, message.PartitionKey,
+        $"attempts={message.Attempts}  "
+        + (message.GivenUp ? "given up" : $"next={TimeOf(message.NextAttempt)}"));
+
+    private static string TimeOf(long? time) => time is { } known ? Terminal.Time(known) : "-";
+
+    private static string LineOf(long? time, string? id, string? type, string? key, string? rest)
     {
-        var line = $"{Terminal.Time(letter.Time)}  "
-            + $"{letter.Headers?.GetValueOrDefault("dead-letter-id")}  "
-            + (letter.Type is null ? "" : $"type={letter.Type}  ")
-            + (letter.PartitionKey is null ? "" : $"key={letter.PartitionKey}  ")
-            + letter.Headers?.GetValueOrDefault("dead-letter-error");
+        var line = $"{TimeOf(time)}  {id}  "
+            + (type is null ? "" : $"type={type}  ")
+            + (key is null ? "" : $"key={key}  ")
+            + rest;
         return ControlCharacters.Escape(line.ReplaceLineEndings(" "));
     }
 }
