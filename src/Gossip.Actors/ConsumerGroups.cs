@@ -11,6 +11,9 @@ namespace Gossip.Actors;
 /// </summary>
 public sealed class ConsumerGroups
 {
+    /// <summary>A cursor has no room for the thousands of holes that a log can have.</summary>
+    private const int CursorRangesMax = 32;
+
     private static readonly ConsumerGroupOptions Defaults = new();
 
     private readonly GossipNode _node;
@@ -131,7 +134,7 @@ public sealed class ConsumerGroups
     /// <summary>
     /// Returns a cursor after the messages that a group has finished in all its buckets, as far as
     /// this node knows. Another group that starts there gets every message that this one has not
-    /// finished. It also repeats those that only the faster buckets have reached.
+    /// finished. It can also repeat those that have overtaken others.
     /// </summary>
     /// <returns>Null if the group does not exist.</returns>
     /// <exception cref="GossipException">store-…, stopped.</exception>
@@ -143,8 +146,8 @@ public sealed class ConsumerGroups
             return null;
         }
 
-        var finished = MessageFrontier.Of(
-            state.Progress.Ranges.Where(range => range.Buckets == MessageRange.AllBuckets));
+        var finished = MessageFrontier.Of(state.Progress.Logs.SelectMany(log => log.Ranges
+            .Where(range => range.Buckets == MessageRange.AllBuckets).Take(CursorRangesMax)));
         var start = await _node
             .ResolveStartAsync(topic, new StartAt.AfterMessages(finished), cancellationToken)
             .ConfigureAwait(false);

@@ -20,10 +20,6 @@ internal static class FrontierFormat
     private const int All = 1;
     private const int Some = 2;
 
-    /// <summary>Two steps with the largest numbers, which is also more than the head of a log.
-    /// </summary>
-    private const int RangeBytesMax = 40;
-
     public static byte[] Encode(MessageFrontier frontier)
     {
         var output = new ArrayBufferWriter<byte>();
@@ -51,43 +47,46 @@ internal static class FrontierFormat
 
     /// <summary>
     /// Divides the logs, in their order, into at least one part of at most so many bytes. A log
-    /// that is larger by itself, because it has many holes, gets parts of its own.
+    /// that is larger by itself, because it has many holes, is cut between two ranges.
     /// </summary>
     public static IEnumerable<MessageFrontier> Split(MessageFrontier frontier, int bytesMax)
     {
         var output = new ArrayBufferWriter<byte>();
         var part = ImmutableArray.CreateBuilder<LogFrontier>();
-        var large = new List<LogFrontier>();
         var room = bytesMax;
         foreach (var log in frontier.Logs)
         {
-            output.ResetWrittenCount();
-            var bytes = Write(log, output);
-            if (bytes > bytesMax)
+            var rest = log;
+            for (var bytes = SizeOf(rest); bytes > room; bytes = SizeOf(rest))
             {
-                large.Add(log);
-                continue;
-            }
+                var ranges = bytes > bytesMax ? rest.Ranges.ToArray() : [];
+                var count = (int)((long)ranges.Length * room / bytes);
+                while (count > 0 && SizeOf(LogFrontier.Of(ranges.AsSpan(..count))) > room)
+                {
+                    count = count * 15 / 16;
+                }
 
-            if (bytes > room)
-            {
+                if (count > 0)
+                {
+                    part.Add(LogFrontier.Of(ranges.AsSpan(..count)));
+                    rest = LogFrontier.Of(ranges.AsSpan(count..));
+                }
+
+                Invariant.Holds(part.Count > 0, $"a part of {bytesMax} bytes has no room");
                 yield return new(part.DrainToImmutable());
                 room = bytesMax;
             }
 
-            part.Add(log);
-            room -= bytes;
+            part.Add(rest);
+            room -= output.WrittenCount;
         }
 
-        if (part.Count > 0 || large.Count == 0)
-        {
-            yield return new(part.DrainToImmutable());
-        }
+        yield return new(part.DrainToImmutable());
 
-        var rangesMax = Math.Max(1, (bytesMax / RangeBytesMax) - 1);
-        foreach (var ranges in large.SelectMany(log => log.Ranges.Chunk(rangesMax)))
+        int SizeOf(LogFrontier log)
         {
-            yield return MessageFrontier.Of(ranges);
+            output.ResetWrittenCount();
+            return Write(log, output);
         }
     }
 

@@ -41,6 +41,8 @@ internal sealed class VirtualGroup(ConsumerGroupOptions? options = null)
 
     public int PagesRead { get; private set; }
 
+    public bool IsFinished => Messages.TrueForAll(message => message.FinishedAt is not null);
+
     public IEnumerable<Message> DeadLetters => Messages.Where(m => m.DeadLetter is not null);
 
     /// <summary>Returns keys that all belong to one bucket.</summary>

@@ -2,75 +2,17 @@ using Gossip.Actors;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Wire;
 using Google.Protobuf;
-using Xunit.Abstractions;
 using Proto = Gossip.Actors.Wire.Proto;
 
 namespace Gossip.Tests.Groups;
 
 /// <summary>A failure delays only its own key. All times are virtual.</summary>
 [Row("G55")]
-[Slow]
-public sealed class WaitingKeyTests(ITestOutputHelper output)
+public sealed class WaitingKeyTests
 {
     private static readonly (double, DeliveryOutcome?) Succeeds = (0.001, DeliveryOutcome.Handled);
     private static readonly (double, DeliveryOutcome?) Fails = (0.001, DeliveryOutcome.Failed);
     private static readonly string[] Keys = VirtualGroup.KeysOfOneBucket(40);
-
-    [Fact]
-    public void Other_keys_do_not_wait_for_500_that_fail_while_workers_are_replaced_and_killed()
-    {
-        var (without, with) = (TimeOfOthers(failingSeconds: 0), TimeOfOthers(failingSeconds: 600));
-
-        output.WriteLine($"The other keys took {with}, and {without} without failures.");
-        Assert.InRange(with / without, 0, 1.2);
-
-        static TimeSpan TimeOfOthers(double failingSeconds)
-        {
-            var group = new VirtualGroup();
-            var failing = Enumerable.Range(0, 500).Select(key => $"{key * 20}").ToHashSet();
-            group.Handler = message => (
-                0.01,
-                group.Time.Now.TotalSeconds < failingSeconds && failing.Contains(message.Key!)
-                    ? DeliveryOutcome.Failed
-                    : DeliveryOutcome.Handled);
-            group.Publish(Enumerable.Range(0, 100_000).Select(number => $"{number % 10_000}"));
-            VirtualGroup.Node[] first = [group.Start(), group.Start(), group.Start()];
-            foreach (var (seconds, stop) in new (double, Action)[]
-                { (10, first[0].Leave), (10, first[1].Kill), (60, first[2].Kill) })
-            {
-                group.Run(seconds);
-                stop();
-                group.Start();
-            }
-
-            group.Run(failingSeconds + 100, () => IsFinished(group));
-            Assert.True(IsFinished(group));
-            Assert.Empty(group.DeadLetters);
-            return group.Messages.Where(m => !failing.Contains(m.Key!))
-                .Max(m => m.FinishedAt!.Value);
-        }
-    }
-
-    [Fact]
-    public void After_an_outage_of_an_hour_all_messages_are_handled_in_order_within_two_minutes()
-    {
-        var group = new VirtualGroup { Handler = _ => Fails };
-        group.Start();
-        group.Publish(Enumerable.Range(0, 20_000).Select(number => $"{number % 5000}"));
-        group.Run(60);
-        for (var minute = 1; minute < 60; minute++)
-        {
-            var before = group.Attempts;
-            group.Run(60);
-            Assert.InRange(group.Attempts - before, 1, 61 * RetryPace.FailuresPerSecondMax);
-        }
-
-        group.Handler = _ => Succeeds;
-        group.Run(120, () => IsFinished(group));
-
-        Assert.True(IsFinished(group));
-        Assert.Empty(group.DeadLetters);
-    }
 
     [Theory]
     [InlineData(1), InlineData(8)]
@@ -106,9 +48,9 @@ public sealed class WaitingKeyTests(ITestOutputHelper output)
         Assert.InRange(GroupStatusFormat.EncodeStored(node.View.State).Length, 1, 130_000);
 
         group.Handler = _ => Succeeds;
-        group.Run(120, () => IsFinished(group));
+        group.Run(120, () => group.IsFinished);
         group.Run(2);
-        Assert.True(IsFinished(group));
+        Assert.True(group.IsFinished);
         Assert.Empty(node.View.Stalls);
         Assert.Equal(2, node.View.State.Progress.StepCount);
     }
@@ -202,7 +144,7 @@ public sealed class WaitingKeyTests(ITestOutputHelper output)
         Assert.All(group.Messages[..^1], message => Assert.InRange(message.Attempt, 700, 740));
         group.Run(90);
         Assert.Equal(Keys.Length, group.DeadLetters.Count());
-        Assert.True(IsFinished(group));
+        Assert.True(group.IsFinished);
     }
 
     [Fact]
@@ -242,6 +184,102 @@ public sealed class WaitingKeyTests(ITestOutputHelper output)
     }
 
     [Fact]
+    public void A_suspect_is_blamed_for_a_late_crash_although_other_keys_have_gone_on()
+    {
+        var group = new VirtualGroup();
+        group.Handler = message => message.Key == Keys[0] ? (92.5, null) : Succeeds;
+        group.Publish([Keys[0]]);
+        var node = group.Start();
+        for (var lives = 0; lives < 16 && !group.DeadLetters.Any(); lives++)
+        {
+            for (var second = 0; node.IsUp && second < 200; second += 5)
+            {
+                group.Publish([Keys[1]]);
+                group.Run(5);
+            }
+
+            node = group.Start(node.View.State);
+        }
+
+        Assert.Equal(Keys[0], Assert.Single(group.DeadLetters).Key);
+    }
+
+    [Fact]
+    public void A_retry_that_ends_its_process_is_found_although_its_turn_comes_after_the_probation()
+    {
+        var group = new VirtualGroup { Handler = m => m.Key == Keys[1] ? Succeeds : Fails };
+        group.Publish([.. new string?[500], Keys[0]]);
+        var node = group.Start();
+        group.Run(20);
+
+        group.Handler = m => m.Key == Keys[1] ? (0.02, DeliveryOutcome.Handled)
+            : m.Key == Keys[0] ? (0.001, null)
+            : Fails;
+        for (var lives = 0; lives < 14 && !group.DeadLetters.Any(); lives++)
+        {
+            group.Run(120, () => !node.IsUp || group.DeadLetters.Any());
+            group.Run(60);
+            group.Publish(Enumerable.Repeat(Keys[1], 50));
+            node = node.IsUp ? node : group.Start(node.View.State);
+        }
+
+        Assert.Equal(Keys[0], Assert.Single(group.DeadLetters).Key);
+    }
+
+    [Theory]
+    [InlineData(true), InlineData(false)]
+    public void Retries_without_a_delay_are_limited_and_leave_no_debt(bool runsOnOneNode)
+    {
+        var group = new VirtualGroup(new() { RetryDelay = default, RunOnOneNode = runsOnOneNode });
+        group.Handler = _ => Fails;
+        group.Publish(new string?[11_000]);
+        group.Start();
+        group.Run(10);
+        var before = group.Attempts;
+
+        group.Run(30);
+        Assert.InRange(group.Attempts - before, 1, 31 * (50 + Buckets.Count));
+        group.Handler = _ => Succeeds;
+        group.Run(15, () => group.IsFinished);
+        Assert.True(group.IsFinished);
+    }
+
+    [Fact]
+    public void Other_keys_pass_a_slow_message_while_dead_letters_are_sent_back_twice()
+    {
+        var group = new VirtualGroup();
+        group.Handler = m => m.Key == Keys[0] ? (600, DeliveryOutcome.Handled) : Succeeds;
+        group.Publish([Keys[1], Keys[0], Keys[1]]);
+        var node = group.Start();
+        group.Run(10);
+        var log = node.View.State.Progress.Logs.Single().Log;
+        foreach (var message in new[] { group.Messages[0], group.Messages[2] })
+        {
+            var range = MessageRange.Of(log, message.Slot, 3);
+            node.Tell(new GroupCall.Reopen(
+                VirtualGroup.Id, default, MessageFrontier.Of(range), MessageFrontier.Empty));
+        }
+
+        group.Publish([Keys[2]]);
+        group.Run(2);
+        Assert.NotNull(group.Messages[3].FinishedAt);
+        group.Run(600);
+        Assert.Equal(6, group.Attempts);
+    }
+
+    [Fact]
+    public void A_log_with_many_holes_is_split_into_full_parts()
+    {
+        var holes = MessageFrontier.Of(Enumerable.Range(1, 5000)
+            .Select(n => MessageRange.Of(new(n == 1 ? 1UL : 2, 0), new SeqRange(2 * n, 2 * n))));
+
+        var parts = FrontierFormat.Split(holes, 4096).ToList();
+
+        Assert.Equal(holes, parts.Aggregate((all, part) => all.Union(part)));
+        Assert.All(parts[..^1], p => Assert.InRange(FrontierFormat.Encode(p).Length, 3700, 4096));
+    }
+
+    [Fact]
     public void A_postponed_message_uses_no_attempt()
     {
         var group = new VirtualGroup(new() { MaxAttempts = 1 });
@@ -250,7 +288,7 @@ public sealed class WaitingKeyTests(ITestOutputHelper output)
         group.Start();
         group.Run(60);
 
-        Assert.InRange(group.Attempts, 50, 60);
+        Assert.InRange(group.Attempts, 6, 9);
         Assert.Equal((1, null), (group.Messages[0].Attempt, group.Messages[0].FinishedAt));
         Assert.NotNull(group.Messages[1].FinishedAt);
     }
@@ -274,7 +312,7 @@ public sealed class WaitingKeyTests(ITestOutputHelper output)
         Command(nodes[0], givesUp: true);
         Assert.Equal(4, group.Attempts);
         Assert.Contains("given up on the message. The last failure", group.Messages[0].DeadLetter);
-        Assert.True(IsFinished(group));
+        Assert.True(group.IsFinished);
         Assert.All(nodes, node => Assert.Empty(node.View.State.Commands.All));
 
         void Command(VirtualGroup.Node node, bool givesUp)
@@ -303,10 +341,10 @@ public sealed class WaitingKeyTests(ITestOutputHelper output)
 
         group.Run(10);
         Assert.Equal(3800, group.Messages.Count(message => message.FinishedAt is not null));
-        group.Run(200, () => IsFinished(group));
+        group.Run(200, () => group.IsFinished);
         group.Run(1);
 
-        Assert.True(IsFinished(group));
+        Assert.True(group.IsFinished);
         Assert.InRange(most, 1, BytesMax);
         Assert.Equal(0, group.Budget.Bytes);
     }
@@ -327,7 +365,7 @@ public sealed class WaitingKeyTests(ITestOutputHelper output)
         group.Run(10);
 
         Assert.InRange(pages, 100, 110);
-        Assert.InRange(group.PagesRead - pages, 1, 5);
+        Assert.InRange(group.PagesRead - pages, 1, 9);
         Assert.NotNull(group.Messages[^1].FinishedAt);
     }
 
@@ -359,7 +397,4 @@ public sealed class WaitingKeyTests(ITestOutputHelper output)
 
         Assert.Equal((2, 3), (inherited.With([3]).Attempts, inherited.With([4]).Attempts));
     }
-
-    private static bool IsFinished(VirtualGroup group) =>
-        group.Messages.TrueForAll(message => message.FinishedAt is not null);
 }

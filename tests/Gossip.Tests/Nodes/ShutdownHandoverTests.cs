@@ -183,7 +183,7 @@ public sealed class ShutdownHandoverTests : IAsyncLifetime
             Before = (_, _) => fails ? throw new InvalidOperationException() : Task.CompletedTask,
         };
         var node = await _cluster.StartAsync("a", options => Ephemeral(options, "a"));
-        await rig.JoinAsync(node, "a");
+        await rig.JoinAsync(node, "a", GroupRig.Options with { MaxAttempts = 1 });
         await rig.DividedAsync(node, 1);
         await rig.PublishAsync(node, "order");
         await rig.UntilAsync(

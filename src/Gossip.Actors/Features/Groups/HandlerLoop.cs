@@ -208,7 +208,7 @@ internal sealed partial class HandlerLoop<T>(
             var isInvalid = unreadable is { TypeName: null, IsTypeUnknown: false }
                 && typeof(T) != typeof(string);
             var isFinal = isInvalid || IsPermanent(e);
-            var isLast = isFinal || delivery.Attempt >= worker.Settings.AttemptsMax;
+            var isLast = isFinal || delivery.IsLast;
             failureLog.Write(worker, delivery, isLast, e);
             var error = MessageFailure.ErrorOf(PermanentFailureException.FindIn(e) ?? e);
             worker.LastError = error;

@@ -19,6 +19,11 @@ internal sealed class BucketAttempts
     private readonly HashSet<QueuedMessage> _running = [];
 
     private readonly HashSet<QueuedMessage> _suspects = [];
+
+    /// <summary>The retries after a crash, whose turn can come after the probation.</summary>
+    private readonly HashSet<QueuedMessage> _unproven = [];
+
+    private readonly bool _followsCrash;
     private readonly int _bucket;
     private readonly WorkerSettings _settings;
     private readonly List<FailureCommand> _giveUps;
@@ -39,7 +44,7 @@ internal sealed class BucketAttempts
     {
         var record = state.Records.All[bucket];
         (_bucket, _settings, _unnamedSuspects) = (bucket, settings, record.Suspects);
-        IsOnProbation = record.IsOnProbation || record.IsHeld;
+        IsOnProbation = _followsCrash = record.IsOnProbation || record.IsHeld;
         _giveUps = [.. state.Commands.All.Where(each => each.GivesUp && each.Bucket == bucket)];
         foreach (var stored in record.Attempts.Where(message => !state.IsOver(bucket, message)))
         {
@@ -48,6 +53,7 @@ internal sealed class BucketAttempts
             {
                 Since = now.UnixMilliseconds - Milliseconds(settings.DelaysBefore(stored.Count)),
                 RetryAt = record.RetryAt,
+                Crashes = stored.State == AttemptState.Failed ? 0 : Math.Min(stored.Count, 1),
             };
             _messages[(message.Log, message.Slot)] = message.State != AttemptState.Running
                 ? message
@@ -99,7 +105,7 @@ internal sealed class BucketAttempts
             _suspects.Add(message);
         }
 
-        if (attempts.Count > 0)
+        if (attempts.HasFailed)
         {
             // A message that was given up while it had no worker must not run once more.
             message.Command = _giveUps.Find(command => command.IsFor(attempts));
@@ -114,6 +120,10 @@ internal sealed class BucketAttempts
             message.DueAt = now.Elapsed + TimeSpan.FromMilliseconds(left);
             message.Outputs = new([], attempts.Outputs, attempts.OutputsDigest);
             message.NoteWait(StallCause.Retried, now.Elapsed - TimeSpan.FromMilliseconds(age));
+            if (_followsCrash)
+            {
+                _unproven.Add(message);
+            }
         }
     }
 
@@ -128,24 +138,21 @@ internal sealed class BucketAttempts
             : message.Crashes >= WorkerSettings.AttemptsMin);
 
     /// <summary>Whether the message becomes a dead letter if its running attempt fails.</summary>
-    public bool IsLastAttempt(QueuedMessage message, ClockReading now)
-    {
-        var attempts = Of(message);
-        return attempts.Count + 1 >= (_settings.AttemptsMax ?? WorkerSettings.AttemptsMin)
-            && (_settings.AttemptsMax is not null
-                || now.UnixMilliseconds - attempts.Since >= Milliseconds(WorkerSettings.RetryTime));
-    }
+    public bool IsLastAttempt(MessageAttempts message, ClockReading now) =>
+        message.Count + 1 >= (_settings.AttemptsMax ?? WorkerSettings.AttemptsMin)
+        && (_settings.AttemptsMax is not null
+            || now.UnixMilliseconds - message.Since >= Milliseconds(WorkerSettings.RetryTime));
 
     /// <summary>Begins an attempt. Returns true if that must be recorded first.</summary>
     public bool Begin(QueuedMessage message)
     {
         var isSuspect = IsSuspect(message);
-        if (!IsOnProbation && !isSuspect)
+        if (!IsOnProbation && !isSuspect && !(message.IsRetry && _unproven.Contains(message)))
         {
             return false;
         }
 
-        _alone = isSuspect ? message : null;
+        _alone = isSuspect ? message : _alone;
         _running.Add(message);
         IsChanged = true;
         return true;
@@ -159,7 +166,7 @@ internal sealed class BucketAttempts
     }
 
     /// <summary>Ends an attempt. Returns true if this ends the probation.</summary>
-    public bool End(QueuedMessage message, GivenBatch batch, bool isHandled, TimeSpan now)
+    public bool End(QueuedMessage message, GivenBatch batch, DeliveryOutcome outcome, TimeSpan now)
     {
         if (_running.Count == 0 || !_running.Remove(message))
         {
@@ -167,7 +174,7 @@ internal sealed class BucketAttempts
         }
 
         (_alone, IsChanged) = (_alone == message ? null : _alone, true);
-        if (!IsOnProbation || !isHandled || IsSuspect(message))
+        if (!IsOnProbation || outcome != DeliveryOutcome.Handled || IsSuspect(message))
         {
             return false;
         }
@@ -186,6 +193,7 @@ internal sealed class BucketAttempts
         if (_messages.Count > 0)
         {
             IsChanged |= _messages.Remove(message.Place);
+            _unproven.Remove(message);
         }
 
         if (_suspects.Count > 0)
@@ -205,8 +213,22 @@ internal sealed class BucketAttempts
             OutputsDigest = message.Outputs.Digest,
         };
         _suspects.Remove(message);
+        _unproven.Remove(message);
         (IsChanged, _hasFailedAgain) = (IsChanged || attempts.Count == 1, true);
         return _settings.DelayAfter(attempts.Count);
+    }
+
+    /// <summary>Records a message that could not be tried, so that an operator can find it.
+    /// </summary>
+    public void Postpone(QueuedMessage message, TimeSpan delay, ClockReading now)
+    {
+        var attempts = Of(message);
+        _messages[message.Place] = attempts with
+        {
+            Since = attempts.HasFailed ? attempts.Since : now.UnixMilliseconds,
+            RetryAt = now.UnixMilliseconds + Milliseconds(delay),
+        };
+        _hasFailedAgain = true;
     }
 
     /// <summary>Called after a reset, which gives every message all its attempts again.</summary>
@@ -264,7 +286,7 @@ internal sealed class BucketAttempts
     private MessageAttempts Counted(MessageAttempts message, ClockReading now) => message with
     {
         Count = message.Count + 1,
-        Since = message.Count == 0 ? now.UnixMilliseconds : message.Since,
+        Since = message.HasFailed ? message.Since : now.UnixMilliseconds,
         RetryAt = now.UnixMilliseconds + Milliseconds(_settings.DelayAfter(message.Count + 1)),
     };
 }

@@ -16,13 +16,16 @@ internal sealed class BucketQueue(
     public int Number => number;
 
     /// <summary>The epoch whose progress decided what was queued.</summary>
-    public GroupEpoch Epoch => epoch;
+    public GroupEpoch Epoch { get; private set; } = epoch;
 
     /// <summary>The position up to which the topic is read.</summary>
     public long Position { get; set; }
 
     /// <summary>Whether to search for its next unhandled message, instead of reading on.</summary>
     public bool MustLocate { get; set; } = true;
+
+    /// <summary>The number of pages in a row that had only finished work.</summary>
+    public int HandledPages { get; set; }
 
     /// <summary>The first message that is neither done nor set aside.</summary>
     public QueuedMessage? First { get; private set; }
@@ -126,7 +129,7 @@ internal sealed class BucketQueue(
 
     /// <summary>Finishes a range in which the bucket has no unhandled message.</summary>
     public void Skip(LogKey log, MessageSlot from, MessageSlot to) =>
-        finished.Add(epoch, new(log, from, to, Buckets.Bit(number)));
+        finished.Add(Epoch, new(log, from, to, Buckets.Bit(number)));
 
     public void EndPage(GroupPage page) =>
         (Position, _bytesRead) = (page.Through, _bytesRead + page.Bytes);
@@ -177,7 +180,7 @@ internal sealed class BucketQueue(
 
     public void Finish(QueuedMessage message)
     {
-        finished.Add(epoch, RangeOf(message));
+        finished.Add(Epoch, RangeOf(message));
         Remove(message);
     }
 
@@ -187,6 +190,16 @@ internal sealed class BucketQueue(
     {
         Narrow(message);
         Remove(message);
+    }
+
+    /// <summary>
+    /// Lets the work count in the next epoch, for a bucket that cannot close yet. The ranges end
+    /// first, because they can include messages that this epoch has reopened.
+    /// </summary>
+    public void ContinueIn(GroupEpoch next)
+    {
+        Messages.ToList().ForEach(Narrow);
+        Epoch = next;
     }
 
     public void Close() => Messages.ToList().ForEach(message => cache.Release(message.Entry));

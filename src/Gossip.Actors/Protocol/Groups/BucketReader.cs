@@ -10,6 +10,9 @@ internal sealed class BucketReader(GroupId group, long firstRequest, EntryCache 
     /// <summary>A bucket with fewer read-aheads takes a page that another one asked for.</summary>
     private const int ReadAheadsTaken = 3;
 
+    /// <summary>With thousands of holes, a search costs as much as reading so many pages.</summary>
+    private const int PagesPerSearch = 4;
+
     private BucketQueue[] _locating = [];
     private long _lastRequest = firstRequest;
     private long _newest;
@@ -108,7 +111,7 @@ internal sealed class BucketReader(GroupId group, long firstRequest, EntryCache 
                 foreach (var bucket in _locating)
                 {
                     bucket.Position = Math.Max(bucket.Position, after);
-                    bucket.MustLocate = false;
+                    (bucket.MustLocate, bucket.HandledPages) = (false, 0);
                 }
 
                 (_newest, _reading, _locating) = (Math.Max(_newest, after), null, []);
@@ -183,7 +186,8 @@ internal sealed class BucketReader(GroupId group, long firstRequest, EntryCache 
         foreach (var bucket in takers)
         {
             bucket.EndPage(page);
-            bucket.MustLocate = hasHandled && !hasUnhandled;
+            bucket.HandledPages = hasHandled && !hasUnhandled ? bucket.HandledPages + 1 : 0;
+            bucket.MustLocate = bucket.HandledPages >= PagesPerSearch;
         }
     }
 

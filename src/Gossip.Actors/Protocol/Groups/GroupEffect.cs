@@ -86,4 +86,7 @@ internal readonly record struct GroupDelivery(long Token, int Attempt, GroupEntr
 
     /// <summary>Whether a worker ended during the attempt before this one.</summary>
     public bool WasInterrupted { get; init; }
+
+    /// <summary>Whether the retries are used up if this attempt fails.</summary>
+    public bool IsLast { get; init; }
 }

@@ -25,11 +25,14 @@ internal sealed class MessagePicker(
     /// Buckets take their holes along when they move, so the shares alone do not bound the
     /// progress. With so many steps between its first and last ones, it still fits in a status.
     /// </summary>
-    private const int InnerStepsMax = 4 * WaitingMax;
+    private const int InnerStepsMax = 3 * WaitingMax;
 
     /// <summary>Other keys wait so long for a fetch, which is cheaper than to set it aside.
     /// </summary>
     public static readonly TimeSpan SlowAfter = TimeSpan.FromMilliseconds(250);
+
+    /// <summary>The least delay of a retry that goes before those that were set aside.</summary>
+    private static readonly TimeSpan UnpacedDelay = TimeSpan.FromSeconds(1);
 
     private readonly PriorityQueue<QueuedMessage, (long, int)> _oldest = new();
     private Request _request;
@@ -254,7 +257,7 @@ internal sealed class MessagePicker(
             return isFirst && message.IsRetry && TrySetAside(message);
         }
 
-        if (message.IsRetry && !KeepsBucketsInOrder && !MayRetry(hasOtherWork))
+        if (message.IsRetry && !MayRetry(hasOtherWork && !KeepsBucketsInOrder))
         {
             if (isFirst && TrySetAside(message))
             {
@@ -262,7 +265,7 @@ internal sealed class MessagePicker(
             }
 
             // A retry that holds up its whole bucket does not wait for the others' turns.
-            if (!isFirst || Batch is not null)
+            if (!isFirst || Batch is not null || !IsDue(message.DueAt + UnpacedDelay))
             {
                 return false;
             }

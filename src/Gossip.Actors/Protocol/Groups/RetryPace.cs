@@ -31,8 +31,9 @@ internal sealed class RetryPace(int handlers)
             : allowed;
     }
 
-    public void Begin(TimeSpan now) =>
-        _usedUntil = (_usedUntil > now ? _usedUntil : now) + Interval;
+    /// <summary>A retry that could not wait for its turn leaves no debt for the others.</summary>
+    public void Begin(TimeSpan now) => _usedUntil = TimeSpan.FromTicks(
+        Math.Clamp(_usedUntil.Ticks, now.Ticks, (now + Burst - Interval).Ticks) + Interval.Ticks);
 
     /// <summary>After a failure, the other messages get as much time as it took.</summary>
     public void End(DeliveryOutcome outcome, TimeSpan duration, TimeSpan now)

@@ -97,7 +97,7 @@ internal sealed class StallDetector(WorkerSettings settings, WorkQueue queue)
     {
         // This is reported at once, because the process may not live long enough to time it.
         var bucket = message.Bucket;
-        if (bucket.Attempts.Of(message) is { State: AttemptState.Interrupted, Count: > 1 }
+        if (bucket.Attempts.Of(message) is { State: AttemptState.Interrupted, Crashes: > 1 }
             && settings.StuckAfter != TimeSpan.MaxValue)
         {
             message.NoteWait(StallCause.EndsProcess, now);

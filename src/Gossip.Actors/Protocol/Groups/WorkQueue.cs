@@ -47,6 +47,10 @@ internal sealed class WorkQueue
     /// <summary>The suspect for which all other messages wait, and until when they do.</summary>
     private (GroupDelivery Delivery, TimeSpan Until)? _alone;
 
+    /// <summary>The suspect that waits for the running messages. No other is given out.</summary>
+    private QueuedMessage? _nextAlone;
+
+    private ClockReading _followedAt;
     private (FailureCommands Commands, TimeSpan At) _obeyed = (FailureCommands.None, default);
     private long _token;
 
@@ -117,15 +121,20 @@ internal sealed class WorkQueue
     public void Follow(BucketClaims claims, GroupState state, ClockReading clock)
     {
         var (granted, epoch, now) = (claims.Granted, state.Epoch, clock.Elapsed);
+        _followedAt = clock;
         foreach (var bucket in _buckets)
         {
             if (!Buckets.Has(granted, bucket.Number) || !bucket.Epoch.Is(epoch))
             {
                 bucket.ClosingSince ??= now;
+                if (bucket.Leases > 0 && !bucket.Epoch.Is(epoch) && epoch.Continues(bucket.Epoch))
+                {
+                    bucket.ContinueIn(epoch);
+                }
             }
 
             bucket.IsServing = bucket.ClosingSince is not { } since
-                || (Buckets.Has(claims.Kept, bucket.Number) && epoch.Continues(bucket.Epoch)
+                || (Buckets.Has(claims.Kept, bucket.Number) && bucket.Epoch.Is(epoch)
                     && AwaitsSlowMessage(bucket, since, now));
         }
 
@@ -143,6 +152,7 @@ internal sealed class WorkQueue
             var bucket = _buckets[i];
             if (bucket is { ClosingSince: not null, Leases: 0 })
             {
+                bucket.IsServing = false;
                 bucket.Close();
                 _buckets.RemoveAt(i);
                 _closed.Add(bucket);
@@ -221,7 +231,10 @@ internal sealed class WorkQueue
                 break;
             case DeliveryOutcome.Postponed:
                 message.NoteWait(StallCause.Retried, began);
-                bucket.Delay(message, now + PostponeTime, isRetry: true);
+                var delay = Earlier(now - message.Wait!.Value.Since, _settings.RetryDelayMax);
+                delay = delay < PostponeTime ? PostponeTime : delay;
+                bucket.Attempts.Postpone(message, delay, clock);
+                bucket.Delay(message, now + delay, isRetry: true);
                 break;
             case DeliveryOutcome.LeftToOthers:
                 message.LeftFor = OtherTypes.Wanted;
@@ -297,7 +310,7 @@ internal sealed class WorkQueue
             if (isDrained && !isLeaving && now < end)
             {
                 _fetches.Enqueue((fetch, until));
-                due = Earlier(due, Earlier(end, _picker.WakeAt));
+                due = Earlier(due, end);
             }
             else if (new Answer(fetch, until, deliveries) is var answer
                 && !TrySend(answer, now, outbox))
@@ -314,7 +327,11 @@ internal sealed class WorkQueue
 
         // Nothing tells this group when the handlers of another one return.
         due = _turn.IsTaken(now) ? Earlier(due, now + PollInterval) : due;
-        due = _waitsForWork.Count > 0 ? Earlier(due, _picker.WakeAt) : due;
+        if (_fetches.Count + _waitsForWork.Count > 0 && _picker.WakeAt > now)
+        {
+            due = Earlier(due, _picker.WakeAt);
+        }
+
         _reader.Request(_buckets, progress, now, outbox);
         foreach (var batch in _batches)
         {
@@ -373,7 +390,7 @@ internal sealed class WorkQueue
         var (bucket, error) = (message.Bucket, failure.Error);
         message.Outputs = message.Outputs.With(failure.Published ?? []);
         if (failure.IsFinal || message.Outputs.IsAtLimit || message.Command is { GivesUp: true }
-            || bucket.Attempts.IsLastAttempt(message, now))
+            || bucket.Attempts.IsLastAttempt(bucket.Attempts.Of(message), now))
         {
             error = message.Outputs.IsAtLimit ? FailedOutputs.Explain(error) : error;
             message.Given = content;
@@ -440,15 +457,30 @@ internal sealed class WorkQueue
             : _buckets.Min(static bucket => bucket.Position);
     }
 
-    private bool Pick(GroupCall.Fetch? fetch, MessageFrontier progress, TimeSpan now) =>
-        _picker.Pick(new(
-            fetch, progress, LastPositionToGive(now), _token + 1,
-            _batches.Count(static batch => batch.HasRetries), _cache.ReadAheadBytes, WriteAhead,
-            now));
+    private bool Pick(GroupCall.Fetch? fetch, MessageFrontier progress, TimeSpan now)
+    {
+        // A retry that seems to hang must not keep the others from being tried.
+        var retries = 0;
+        foreach (var batch in _batches)
+        {
+            retries += batch.HasRetries && now - batch.GivenAt < _settings.AloneTime ? 1 : 0;
+        }
+
+        return _picker.Pick(new(
+            fetch, progress, LastPositionToGive(now), _token + 1, retries, _cache.ReadAheadBytes,
+            WriteAhead, now));
+    }
 
     private ImmutableArray<GroupDelivery> Next(
         GroupCall.Fetch fetch, MessageFrontier progress, TimeSpan now, Outbox outbox)
     {
+        (var waiting, _nextAlone) = (_nextAlone, null);
+        if (waiting is { IsDone: false, Bucket.IsServing: true, Entry.Content: not null }
+            && !waiting.IsIn(progress) && LastPositionToGive(now) > 0)
+        {
+            return GiveSuspect(waiting, now);
+        }
+
         while (Pick(fetch, progress, now) && _picker.Single is { } single)
         {
             var attempts = single.Bucket.Attempts.Of(single);
@@ -478,6 +510,7 @@ internal sealed class WorkQueue
     {
         if (!_turn.TryBegin(now))
         {
+            _nextAlone = message;
             _turn.Hold(this, now + (2 * PollInterval));
             return [];
         }
@@ -526,6 +559,7 @@ internal sealed class WorkQueue
             {
                 OtherWorkersTypes = OtherTypes.Wanted,
                 WasInterrupted = attempts.State == AttemptState.Interrupted,
+                IsLast = message.Bucket.Attempts.IsLastAttempt(attempts, _followedAt),
             });
         }
 
@@ -542,7 +576,7 @@ internal sealed class WorkQueue
         }
 
         // If the next message ends the process, the work of the probation must not be repeated.
-        if (bucket.Attempts.End(message, batch, outcome == DeliveryOutcome.Handled, now))
+        if (bucket.Attempts.End(message, batch, outcome, now))
         {
             bucket.AwaitedWrite = WriteAhead.Request();
         }
