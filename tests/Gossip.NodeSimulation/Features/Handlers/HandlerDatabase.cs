@@ -20,6 +20,9 @@ internal sealed class HandlerDatabase(DbContextOptions<HandlerDatabase> options)
     /// <summary>Null in a context that belongs to no message.</summary>
     public HandlerAttempt? Attempt { get; set; }
 
+    /// <summary>Is called when the transaction of a batch has committed.</summary>
+    public Action? Committed { get; set; }
+
     public static void Configure(DbContextOptionsBuilder builder, World world) =>
         SharedDatabase.Configure(builder.AddInterceptors(Commits), world, "handlers.db");
 
@@ -36,7 +39,7 @@ internal sealed class HandlerDatabase(DbContextOptions<HandlerDatabase> options)
         SharedDatabase.CreateTables(db);
         db.Tallies.AddRange(
             from step in world.Story.Steps
-            where step.Feature == HandlersFeature.FeatureName
+            where step.Feature == HandlersFeature.FeatureName && step.Command.Verb != Batches.Verb
             select new Tally { Id = step.Command.Number("n") });
         db.SaveChanges();
     }
@@ -92,6 +95,7 @@ internal sealed class HandlerDatabase(DbContextOptions<HandlerDatabase> options)
                 attempt.Commit();
             }
 
+            (eventData.Context as HandlerDatabase)?.Committed?.Invoke();
             return Task.CompletedTask;
         }
     }

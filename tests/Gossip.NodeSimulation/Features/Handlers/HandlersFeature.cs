@@ -19,15 +19,14 @@ internal sealed class HandlersFeature : Feature
     /// <summary>Each of these names both a group and the topic that it reads.</summary>
     public const string WithInbox = "handlers-inbox", WithoutInbox = "handlers-plain";
 
-    private static readonly string[] Topics = [WithInbox, WithoutInbox, OutputTopic];
-
     private readonly WriteLock _lock = new();
     private readonly OutputChecks _outputs;
     private readonly ChangeChecks _changes;
     private readonly InputChecks _letters;
+    private readonly Batches _batches;
 
     public HandlersFeature() =>
-        (_outputs, _changes, _letters) = (new(this), new(this), new(this));
+        (_outputs, _changes, _letters, _batches) = (new(this), new(this), new(this), new(this));
 
     public override string Name => FeatureName;
 
@@ -37,7 +36,14 @@ internal sealed class HandlersFeature : Feature
     /// <summary>All that any attempt has asked for, in the order of the calls.</summary>
     public List<HandlerEffect> Effects { get; } = [];
 
-    public override void Plan(Planner plan) => new HandlerPlan(plan).AddSteps();
+    private string[] Topics =>
+        [WithInbox, WithoutInbox, OutputTopic, .. _batches.IsUsed ? [Batches.Name] : (string[])[]];
+
+    public override void Plan(Planner plan)
+    {
+        new HandlerPlan(plan).AddSteps();
+        Batches.Plan(plan);
+    }
 
     public override void Prepare() => HandlerDatabase.Create(World);
 
@@ -53,7 +59,7 @@ internal sealed class HandlersFeature : Feature
 
     public override void AddServices(Instance instance, IServiceCollection services)
     {
-        services.AddScoped(_ => new HandlerAttempt(this, instance));
+        services.AddSingleton(_batches).AddScoped(_ => new HandlerAttempt(this, instance));
         services.AddDbContext<HandlerDatabase>(
             builder => HandlerDatabase.Configure(builder.AddInterceptors(_lock), World));
 
@@ -68,6 +74,10 @@ internal sealed class HandlersFeature : Feature
     {
         AddGroup<ScriptedHandler.WithInbox>(gossip, WithInbox);
         AddGroup<ScriptedHandler.WithoutInbox>(gossip, WithoutInbox);
+        if (_batches.IsUsed)
+        {
+            Batches.Register(gossip);
+        }
     }
 
     public override void OnStarted(Instance instance) =>
@@ -76,6 +86,7 @@ internal sealed class HandlersFeature : Feature
     public override void Execute(Command step) => StartAt(step, step.Verb switch
     {
         "handle" => instance => SendAsync(instance, step),
+        Batches.Verb => instance => _batches.SendAsync(instance, step),
         _ => throw step.Unknown(),
     });
 
@@ -86,7 +97,10 @@ internal sealed class HandlersFeature : Feature
     }
 
     public override IEnumerable<Finding> FindUnmet() =>
-        [.. _letters.FindUnmet(), .. _outputs.FindUnmet(), .. _changes.FindUnmet()];
+    [
+        .. _letters.FindUnmet(), .. _outputs.FindUnmet(), .. _changes.FindUnmet(),
+        .. _batches.FindUnmet(),
+    ];
 
     private static void AddGroup<THandler>(GossipBuilder gossip, string name)
         where THandler : ScriptedHandler
