@@ -8,7 +8,7 @@ namespace Gossip.Host.Tests.Upgrade;
 /// <summary>Runs a consumer group with workers on a release and on the current build.</summary>
 [Slow]
 [Row("G23")]
-public sealed class GroupUpgradeTests : IDisposable
+public sealed partial class GroupUpgradeTests : IDisposable
 {
     private const string Topic = RunningBuild.PublicTopic;
 

@@ -7,22 +7,34 @@ internal sealed class HttpWorker(RunningBuild node)
 {
     public const string Group = "billing";
 
+    public const string Acknowledge = "acknowledge", Reject = "reject", Release = "release";
+
     private const string Path = $"/topics/{RunningBuild.PublicTopic}/groups/{Group}";
 
     /// <summary>The messages that were acknowledged, in order.</summary>
     public List<string> Handled { get; } = [];
 
-    /// <summary>Acknowledges the messages that are waiting for this worker.</summary>
+    /// <summary>Gets a message and its attempt, and returns the route that settles it.</summary>
+    public Func<string, int, string> Handle { get; init; } = (_, _) => Acknowledge;
+
+    /// <summary>Settles the messages that are waiting for this worker.</summary>
     public async Task WorkAsync()
     {
         var fetched = await node.PostAsync(
             $"{Path}/fetch",
             new() { ["max"] = 100, ["waitSeconds"] = 0.1, ["ackTimeoutSeconds"] = 300 });
-        var messages = fetched["messages"]!.AsArray();
-        JsonArray tokens = [.. messages.Select(message => message!["token"]!.DeepClone())];
-        await node.PostAsync($"{Path}/acknowledge", new() { ["tokens"] = tokens });
-        Handled.AddRange(messages.Select(message => (string)message!["data"]!));
+        var routes = fetched["messages"]!.AsArray()
+            .ToLookup(message => Handle((string)message!["data"]!, (int)message["attempt"]!));
+        foreach (var messages in routes)
+        {
+            JsonArray tokens = [.. messages.Select(message => message!["token"]!.DeepClone())];
+            await node.PostAsync($"{Path}/{messages.Key}", new() { ["tokens"] = tokens });
+        }
+
+        Handled.AddRange(routes[Acknowledge].Select(message => (string)message!["data"]!));
     }
+
+    public Task LeaveAsync() => node.PostAsync($"{Path}/leave");
 
     public async Task<long> FigureAsync(string name) => (long)(await node.GetAsync(Path))[name]!;
 
