@@ -43,6 +43,7 @@ internal static class BenchmarkCommand
         ["latest-size"] = () => new LatestSize(),
         ["entities"] = () => new Entities(),
         ["groups"] = () => new ConsumerGroupRate(),
+        ["failing-keys"] = () => new FailingKeys(),
         ["mqtt-connect"] = () => new MqttConnects(),
         ["mqtt"] = () => new MqttRate(),
         ["mqtt-memory"] = () => new MqttMemory(),
@@ -70,7 +71,7 @@ internal static class BenchmarkCommand
     private static readonly Option<double?> Seconds = new("--seconds")
     {
         Description = "How long the measured part lasts: 10; compare 3, slow-link and fleet 60. "
-            + "growth: the idle period, 2.",
+            + "growth: the idle period, 2. failing-keys: the least time for which keys fail.",
     };
 
     private static readonly Option<double?> WarmUp = new("--warm-up")
@@ -198,12 +199,13 @@ internal static class BenchmarkCommand
     private static readonly Option<string?> Only = new("--only")
     {
         Description = "growth, large-topic, mqtt: the parts to run, separated by commas. compare: "
-            + "the numbers of callers. Default: all.",
+            + "the numbers of callers. groups --build: the numbers of keys. Default: all.",
     };
 
     private static readonly Option<DirectoryInfo[]> Builds = new("--build")
     {
-        Description = "mqtt, seat-keys: the folder of another build of gossip. mqtt takes several.",
+        Description = "groups, mqtt, seat-keys: the folder of another build of gossip. mqtt takes "
+            + "several.",
     };
 
     private static readonly Option<DirectoryInfo?> Data = new("--data")
@@ -289,7 +291,7 @@ internal static class BenchmarkCommand
         {
             "scale" => Scale.NodesUnlessSaid,
             "budgets" => Budgets.NodesUnlessSaid,
-            "latest" or "latest-size" or "signalr" or "deployments" => 3,
+            "latest" or "latest-size" or "signalr" or "deployments" or "failing-keys" => 3,
             "first-minute" => 1,
             _ => 5,
         },

@@ -8,6 +8,7 @@ return args switch
     [NodeWorker.Verb] => await new NodeWorker().RunAsync(Console.In, Console.Out),
     [HubWorker.Verb] => await new HubWorker().RunAsync(Console.In, Console.Out),
     [AgeingWorker.Verb] => await new AgeingWorker().RunAsync(Console.In, Console.Out),
+    [FailingKeysWorker.Verb] => await new FailingKeysWorker().RunAsync(Console.In, Console.Out),
     [LargeTopicWorker.Verb] => await new LargeTopicWorker().RunAsync(Console.In, Console.Out),
     [MemoryWorker.Verb] => await new MemoryWorker().RunAsync(Console.In, Console.Out),
     [RequestWorker.GossipVerb] =>

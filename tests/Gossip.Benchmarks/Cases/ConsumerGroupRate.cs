@@ -1,7 +1,7 @@
-using Gossip.Actors;
+using System.Globalization;
 using Gossip.Benchmarks.Cluster;
 using Gossip.Benchmarks.Peers;
-using Microsoft.Extensions.Logging.Abstractions;
+using Gossip.Benchmarks.Worker;
 using NATS.Client.JetStream;
 using NATS.Client.JetStream.Models;
 
@@ -10,83 +10,114 @@ namespace Gossip.Benchmarks.Cases;
 /// <summary>
 /// Measures how fast a consumer group works off a backlog, and how much memory it needs for that
 /// and for ten times as much. A JetStream pull consumer with explicit acknowledgements then gets
-/// the same backlog. All workers run in this process, and their handlers only count.
+/// the same backlog. All workers run in this process, and their handlers only count. If another
+/// build is given, the case compares the two builds instead.
 /// </summary>
 internal sealed class ConsumerGroupRate : ICase
 {
     private const int Backlog = 100_000;
     private const int Publishers = 256;
-    private const string Topic = "orders";
 
     private static readonly TimeSpan Deadline = TimeSpan.FromMinutes(10);
 
     public async Task RunAsync(Settings settings, Report report)
     {
-        var (count, payload) = (settings.Count ?? Backlog, new byte[settings.Size]);
+        var count = settings.Count ?? Backlog;
+        if (settings.Builds is [var folder, ..])
+        {
+            var other = new OtherBuild(folder);
+            foreach (var keys in settings.Only is [] ? ["0", "10000", "1"] : settings.Only)
+            {
+                await CompareAsync(
+                    other, settings, count, int.Parse(keys, CultureInfo.InvariantCulture), report);
+            }
+
+            return;
+        }
+
         using var cluster = new NodeCluster(settings);
-        await MeasureGossipAsync(cluster, settings, count, payload, report);
+        await MeasureGossipAsync(cluster, settings, count, report);
         if (settings.Against.Contains("jetstream"))
         {
-            await MeasureJetStreamAsync(cluster, settings, count, payload, report);
+            await MeasureJetStreamAsync(cluster, settings, count, new byte[settings.Size], report);
         }
     }
 
     private static async Task MeasureGossipAsync(
-        NodeCluster cluster, Settings settings, int count, byte[] payload, Report report)
+        NodeCluster cluster, Settings settings, int count, Report report)
     {
-        var nodes = new List<GossipNode>();
-        try
+        await using var service = new GroupService();
+        await service.StartAsync(cluster.Folder, settings.Nodes);
+        foreach (var total in new[] { count, 10 * count })
         {
-            while (nodes.Count < settings.Nodes)
+            await service.FillAsync(total, settings.Size, keys: 0);
+            for (var run = 0; run < settings.Repetitions; run++)
             {
-                var options = new GossipOptions
-                {
-                    DataDirectory = Path.Combine(cluster.Folder, $"node{nodes.Count}"),
-                    Listen = "127.0.0.1:0",
-                    Bootstrap = [.. nodes.Select(node => node.Address!)],
-                    Topics = [new(Topic)],
-                    Cluster = false,
-                };
-                nodes.Add(await GossipNode.StartAsync(
-                    options, NullLoggerFactory.Instance, TimeProvider.System, default));
+                var before = GC.GetTotalMemory(forceFullCollection: true);
+                var tally = new Tally(total, []);
+                var workers = await service.JoinAsync($"group-{total}-{run}", tally.Add);
+                await tally.Half.Task.WaitAsync(Deadline);
+                GC.Collect();
+                var bytes = GC.GetGCMemoryInfo(GCKind.FullBlocking).PromotedBytes - before;
+                Add(report, "gossip", tally, await FinishAsync(tally, workers), bytes);
             }
-
-            foreach (var (more, total) in new[] { (count, count), (9 * count, 10 * count) })
-            {
-                await PublishAsync(more, () => nodes[0].PublishAsync(Topic, payload));
-                await NodeCluster.UntilAsync(
-                    async () => (await Task.WhenAll(nodes.Select(n => n.TopicsAsync(default))))
-                        .All(topics => topics.Sum(t => t.Statistics.Payloads) >= total),
-                    Deadline,
-                    "The backlog was not replicated.");
-                for (var run = 0; run < settings.Repetitions; run++)
-                {
-                    await WorkOffAsync(nodes, $"group-{total}-{run}", total, report);
-                }
-            }
-        }
-        finally
-        {
-            await Task.WhenAll(nodes.Select(node => node.DisposeAsync().AsTask()));
         }
     }
 
-    private static async Task WorkOffAsync(
-        List<GossipNode> nodes, string group, int count, Report report)
+    /// <summary>The builds work in pairs of runs, and take turns at being the first.</summary>
+    private static async Task CompareAsync(
+        OtherBuild other, Settings settings, int count, int keys, Report report)
     {
-        var (before, tally) = (GC.GetTotalMemory(forceFullCollection: true), new Tally(count, []));
-        var workers = await Task.WhenAll(nodes.Select(node =>
-            node.Groups.JoinAsync<ReadOnlyMemory<byte>>(
-                Topic,
-                group,
-                (_, _) => tally.Add(),
-                new() { JoinTimeout = TimeSpan.Zero })));
-        await tally.Half.Task.WaitAsync(Deadline);
-        GC.Collect();
-        var bytes = GC.GetGCMemoryInfo(GCKind.FullBlocking).PromotedBytes - before;
+        using var cluster = new NodeCluster(settings);
+        await using var present = new GroupService();
+        await using var former = (IAsyncDisposable)other.Create(typeof(GroupService));
+        dynamic[] services = [present, former];
+        foreach (var (index, service) in services.Index())
+        {
+            await service.StartAsync(Path.Combine(cluster.Folder, $"build{index}"), settings.Nodes);
+            await service.FillAsync(count, settings.Size, keys);
+        }
+
+        List<Taken[]> pairs = [];
+        var began = TimeProvider.System.GetTimestamp();
+        for (var run = 0; pairs.Count < Math.Max(1, settings.Repetitions); run++)
+        {
+            var elapsed = TimeProvider.System.GetElapsedTime(began);
+            var pair = new Taken[2];
+            foreach (var index in new[] { run % 2, 1 - (run % 2) })
+            {
+                GC.Collect();
+                var tally = new Tally(count, []);
+                IAsyncDisposable[] workers =
+                    await services[index].JoinAsync($"group-{run}", new Func<Task>(tally.Add));
+                pair[index] = await FinishAsync(tally, workers);
+            }
+
+            pairs.AddRange(elapsed.TotalSeconds >= settings.WarmUpSeconds ? [pair] : []);
+        }
+
+        report.Add(new()
+        {
+            ["case"] = "groups",
+            ["keys"] = keys,
+            ["messages_per_second"] = Math.Round(Median(pair => count / pair[0].Seconds)),
+            ["other_per_second"] = Math.Round(Median(pair => count / pair[1].Seconds)),
+            ["cpu_microseconds"] = Median(pair => pair[0].CpuSeconds * 1e6 / count),
+            ["ratio"] = Median(pair => pair[1].Seconds / pair[0].Seconds),
+
+            // The system counts CPU time in hundredths of a second.
+            ["cpu_ratio"] = Median(pair => pair[0].CpuSeconds / Math.Max(0.01, pair[1].CpuSeconds)),
+        });
+
+        double Median(Func<Taken[], double> figure) =>
+            Load.Percentile([.. pairs.Select(figure).Order()], 0.5);
+    }
+
+    private static async Task<Taken> FinishAsync(Tally tally, IAsyncDisposable[] workers)
+    {
         var taken = await tally.Done.Task.WaitAsync(Deadline);
         await Task.WhenAll(workers.Select(worker => worker.DisposeAsync().AsTask()));
-        Add(report, "gossip", tally, taken, bytes);
+        return taken;
     }
 
     private static async Task MeasureJetStreamAsync(
