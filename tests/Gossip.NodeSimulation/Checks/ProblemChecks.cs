@@ -118,6 +118,8 @@ internal sealed class ProblemChecks(World world)
                 accidents.Include(FaultKinds.Hindrance, machine, instance.CreatedAt),
             NodeProblemCodes.TopicNotStored => instance.HasLostSeat
                 || accidents.Include(FaultKinds.Hindrance, machine, world.Now - StoreErrorAge),
+            NodeProblemCodes.StoreUnavailable => instance.HasLostSeat
+                || accidents.Include(FaultKinds.Hindrance, machine, recently),
             NodeProblemCodes.TopicBehind => accidents.Include(~FaultKinds.Clock, since: recently),
             NodeProblemCodes.SeatUnreachable => world.Separations.WereUnreachable(recently),
             NodeProblemCodes.SeatUnreadable => !world.CatchUps.Applies

@@ -33,12 +33,15 @@ internal sealed class SimulatedSession(SimulatedSeat seat, Seat? taken, Action t
             HasLostCommits |= _lastCommit is not null && _lastCommit != seat.LastCommit;
             return HasLostCommits
                 ? throw new StoreException(StoreFault.Io, "The database has lost commits.")
+                {
+                    IsPermanent = true,
+                }
                 : _connection ??= SqliteSession.OpenWriter(seat.File);
         }
     }
 
     public static StoreException SeatLost() =>
-        new(StoreFault.Locked, "This instance has lost its seat.");
+        new(StoreFault.Locked, "This instance has lost its seat.") { IsPermanent = true };
 
     public override void Execute(string sql) => Connection.Execute(sql);
 

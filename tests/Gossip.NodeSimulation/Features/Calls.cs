@@ -1,4 +1,5 @@
 using Gossip.Actors;
+using Gossip.Actors.Storage;
 
 namespace Gossip.NodeSimulation;
 
@@ -35,6 +36,27 @@ internal static class Calls
             {
                 instance.CheckCause(name, e);
                 throw;
+            }
+        });
+
+    /// <summary>
+    /// Like <see cref="KeepRunningReliably"/>, for a subscription, which must wait through a full
+    /// disk and through an outage of the database.
+    /// </summary>
+    public static void KeepReading(this Instance instance, string name, Func<Task> read) =>
+        instance.KeepRunningReliably(name, async () =>
+        {
+            try
+            {
+                await read();
+            }
+            catch (GossipException e) when (e.InnerException is StoreException
+            {
+                Fault: StoreFault.Io or StoreFault.Full,
+                IsPermanent: false,
+            })
+            {
+                throw new InvalidOperationException($"The {name} did not wait for its store.", e);
             }
         });
 

@@ -40,7 +40,7 @@ internal sealed class CursorReader(TopicFeature topic, bool stopsAtEnd)
         var move = ++_moves;
         topic.World.Ledger.Count(
             AfterDiskLoss, instance.Store.Generation > 0 && _cursor is not null);
-        instance.KeepRunningReliably("cursor", () => ReadAsync(instance, move));
+        instance.KeepReading("cursor", () => ReadAsync(instance, move));
     }
 
     public IEnumerable<Finding> FindUnmet() => _inbox.FindMissing("cursor-skipped");

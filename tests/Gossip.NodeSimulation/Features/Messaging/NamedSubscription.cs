@@ -37,7 +37,7 @@ internal sealed class NamedSubscription(TopicFeature topic, Inbox inbox)
     public void Start(Instance instance)
     {
         _reader = instance;
-        instance.KeepRunningReliably("named subscription", () => ReadAsync(instance));
+        instance.KeepReading("named subscription", () => ReadAsync(instance));
     }
 
     private async Task ReadAsync(Instance instance)

@@ -18,7 +18,7 @@ internal sealed class Subscriptions(TopicFeature topic)
             new(topic, $"The named subscription at {instance}") { Joiner = instance });
         _progress.TryAdd(instance.Store, new(topic, _named[instance.Store.Disk]));
         _progress[instance.Store].Start(instance);
-        instance.KeepRunningReliably("subscription", () => ReadWithoutNameAsync(instance));
+        instance.KeepReading("subscription", () => ReadWithoutNameAsync(instance));
     }
 
     public void Reopen(Instance instance) => _progress[instance.Store].Reopen(instance);
