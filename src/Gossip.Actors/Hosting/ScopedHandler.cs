@@ -51,6 +51,7 @@ internal sealed class ScopedHandler<THandler>
         IReadOnlyList<Message<object>> messages, string? group,
         Func<THandler, MessageContext, Task> handle, CancellationToken stop)
     {
+        var running = 0;
         var scope = _scopes.CreateAsyncScope();
         await using (scope.ConfigureAwait(false))
         {
@@ -62,16 +63,28 @@ internal sealed class ScopedHandler<THandler>
                 Group = group,
                 CancellationToken = stop,
             };
-            var run = _review?.RunAsync(context.Services, () => RunAllAsync(context));
-            await (run ?? RunFromAsync(0, context)).ConfigureAwait(false);
-            if (messages.Count > 1 && (context.Refusal ?? context.Failure) is { } caught)
+            try
             {
-                // Middleware that gives up on a failed message must not drop the others with it.
-                ExceptionDispatchInfo.Throw(caught);
+                var run = _review?.RunAsync(context.Services, () => RunAllAsync(context));
+                await (run ?? RunFromAsync(0, context)).ConfigureAwait(false);
+            }
+            catch (Exception) when (context.Refusal is not null)
+            {
+                // Outer middleware may have replaced the refusal, which is thrown below.
+            }
+
+            // Middleware that gives up on a message must not drop the others with it.
+            if (messages.Count > 1 && (context.Refusal ?? Abandoned() ?? context.Failure) is { } e)
+            {
+                ExceptionDispatchInfo.Throw(e);
             }
 
             return context.Reply;
         }
+
+        Exception? Abandoned() => Volatile.Read(ref running) == 0
+            ? null
+            : new TimeoutException("Middleware has not waited for the handler of a batch.");
 
         async Task<bool> RunAllAsync(MessageContext context)
         {
@@ -81,6 +94,7 @@ internal sealed class ScopedHandler<THandler>
 
         async Task RunInnerAsync(int step, MessageContext context)
         {
+            Interlocked.Increment(ref running);
             try
             {
                 context.Failure = null;
@@ -90,6 +104,10 @@ internal sealed class ScopedHandler<THandler>
             {
                 context.Failure = e;
                 throw;
+            }
+            finally
+            {
+                Interlocked.Decrement(ref running);
             }
         }
 

@@ -243,6 +243,55 @@ public sealed class BatchHandlerTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Outer_middleware_that_replaces_the_exception_does_not_hide_the_refusal()
+    {
+        _script.Reading = Reading.Before;
+        await StartAsync(gossip => gossip.UseMiddleware<Wrapping>().UseMiddleware<ForOneMessage>()
+            .WithConsumerGroup<Exporter, Order>(Topic, Group, Options));
+
+        await HandleAsync(Orders(64, keys: 16));
+
+        Assert.Contains("MessageContext.Messages", Assert.Single(_script.Warnings));
+    }
+
+    [Fact]
+    public async Task Middleware_that_stops_waiting_drops_only_the_message_that_hangs()
+    {
+        _script.Before = batch => batch.Any(message => message.Value.Id == 21)
+            ? new TaskCompletionSource().Task
+            : Task.CompletedTask;
+        await StartAsync(gossip => gossip.UseMiddleware<Impatient>()
+            .WithConsumerGroup<Exporter, Order>(Topic, Group, Options));
+
+        await HandleAsync(Orders(64, keys: 16));
+
+        AssertHandledInOrder(Enumerable.Range(0, 64).Except([21]), keys: 16);
+    }
+
+    [Fact]
+    public async Task Other_handlers_get_half_of_a_batch_that_has_failed_slowly()
+    {
+        var end = new TaskCompletionSource();
+        _script.Before = async batch =>
+        {
+            // The search hangs in its first half, until the other half is handled.
+            var slowly = Task.Delay(TimeSpan.FromMilliseconds(300), TimeProvider.System);
+            await (batch.Count == 64 ? slowly
+                : batch[0].Value.Id == _script.Passes.First()[0] ? end.Task
+                : Task.CompletedTask);
+            Assert.NotEqual(64, batch.Count);
+        };
+        await StartAsync(Options with { MaxConcurrency = 2 });
+
+        await Node.PublishBatchAsync(Topic, Orders(64, keys: 64));
+
+        await UntilAsync(() => _script.Handled.Count == 32);
+        end.SetResult();
+        await Node.Groups.WaitUntilIdleAsync(Topic, Group);
+        AssertHandledInOrder(Enumerable.Range(0, 64), keys: 64);
+    }
+
+    [Fact]
     public async Task The_parts_of_a_failed_batch_neither_repeat_nor_lose_its_outputs()
     {
         _script.Before = async batch =>
@@ -466,6 +515,23 @@ public sealed class BatchHandlerTests : IAsyncLifetime
             script.Notes.Enqueue($"{context.Messages.Count}");
             return next(context);
         }
+    }
+
+    internal sealed class Wrapping : IMessageMiddleware
+    {
+        public async Task InvokeAsync(MessageContext context, MessageDelegate next)
+        {
+            if (await Record.ExceptionAsync(() => next(context)) is { } error)
+            {
+                throw new IOException("The message has failed.", error);
+            }
+        }
+    }
+
+    internal sealed class Impatient : IMessageMiddleware
+    {
+        public Task InvokeAsync(MessageContext context, MessageDelegate next) =>
+            Task.WhenAny(next(context), Task.CompletedTask);
     }
 
     /// <summary>Was written without batches in mind, and gives up on a message that fails.

@@ -134,7 +134,9 @@ internal sealed class GroupAdministration(NodeContext node, GroupParts groups)
                     + "messages and dead letters.");
             }
 
-            await Task.Delay(GiveUpPollInterval, node.Time, stop).ConfigureAwait(false);
+            // Each look for the dead letter lists them all, so a longer wait looks less often.
+            var pause = GiveUpPollInterval + (node.Time.GetElapsedTime(began) / 4);
+            await Task.Delay(pause, node.Time, stop).ConfigureAwait(false);
             if (node.Stopping.IsCancellationRequested)
             {
                 throw CallErrors.Stopped;

@@ -25,7 +25,7 @@ internal sealed class GroupHandler<T>
 
     /// <summary>Quick handlers of single messages share one exchange with the actor.</summary>
     public int FetchSize(BatchSizer sizer) =>
-        BatchSizeMax is > 1 and var max ? Math.Min(max, sizer.Size) : 256;
+        _many is null ? 256 : Math.Min(BatchSizeMax, sizer.Size);
 
     public Task InvokeAsync(Message<T>[] messages, CancellationToken stop) =>
         _one is not null ? _one(messages[0], stop) : _many!(messages, stop);

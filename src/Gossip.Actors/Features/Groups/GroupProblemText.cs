@@ -90,7 +90,7 @@ internal static class GroupProblemText
         var (cause, remedy) = stall.Cause switch
         {
             StallCause.Held => (
-                $"The handler or client that has message {id} has not finished it.",
+                $"The handler or client that has message {id} has not finished it, or its batch.",
                 "Find out what it waits for, or restart it. If a handler needs this long, raise "
                 + "StuckAfter."),
             StallCause.Retried => (

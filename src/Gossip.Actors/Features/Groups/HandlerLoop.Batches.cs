@@ -34,6 +34,7 @@ internal sealed partial class HandlerLoop<T>
                     SendSettlements();
                 }
 
+                var began = node.Time.GetTimestamp();
                 var first = messages.Length > 1
                     ? await AttemptAsync(deliveries, messages, null).ConfigureAwait(false)
                     : await HandleAsync(reader, open[0]).ConfigureAwait(false);
@@ -53,6 +54,14 @@ internal sealed partial class HandlerLoop<T>
                     sizer.Note(messages.Length, hasPassed);
                     failures = hasPassed ? 0 : failures + (messages.Length == 1 ? 1 : 0);
                     _unexplained = failures > 0 ? null : _unexplained;
+
+                    // A search among failures that take long leaves the rest to other handlers.
+                    if (!hasPassed && open.Count > sizer.Size
+                        && node.Time.GetElapsedTime(began) > MessagePicker.SlowAfter)
+                    {
+                        open[sizer.Size..].ForEach(Return);
+                        open.RemoveRange(sizer.Size, open.Count - sizer.Size);
+                    }
                 }
             }
 

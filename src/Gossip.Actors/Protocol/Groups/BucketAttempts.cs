@@ -174,15 +174,15 @@ internal sealed class BucketAttempts
         }
 
         (_alone, IsChanged) = (_alone == message ? null : _alone, true);
-        if (!IsOnProbation || outcome != DeliveryOutcome.Handled || IsSuspect(message))
+        if (!IsOnProbation || outcome != DeliveryOutcome.Handled || IsSuspect(message)
+            || batch.FirstToken == _lastBatch)
         {
             return false;
         }
 
         // The first batch may have ended just before the crash, however long it took.
-        _batches += batch.FirstToken == _lastBatch ? 0 : 1;
         _lastBatch = batch.FirstToken;
-        _handlerTime += _batches > 1 ? now - batch.ActiveAt : TimeSpan.Zero;
+        _handlerTime += _batches++ > 0 ? now - batch.SentAt : TimeSpan.Zero;
         IsOnProbation = _batches < ProbationBatches && _handlerTime < ProbationTime;
         return !IsOnProbation;
     }

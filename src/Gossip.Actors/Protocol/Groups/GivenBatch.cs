@@ -16,6 +16,9 @@ internal sealed class GivenBatch(long firstToken, TimeSpan givenAt)
 
     public bool HasRetries { get; set; }
 
+    /// <summary>When the caller got it, which can be after a write.</summary>
+    public TimeSpan SentAt { get; set; } = givenAt;
+
     /// <summary>When it was given out, or any of its messages was last settled.</summary>
     public TimeSpan ActiveAt { get; set; } = givenAt;
 

@@ -346,9 +346,12 @@ internal sealed class MessagePicker(
     {
         Batch ??= new(_request.NextToken, Now);
         message.Bucket.Lease(message, Batch);
+        var countMax = fetch.MessagesMax;
         if (message.Bucket.Attempts.Begin(message))
         {
+            // A handler's batch can span many buckets, and a crash makes all of it suspects.
             message.Bucket.AwaitedWrite = _request.WriteAhead.Request();
+            countMax = IsForHandler ? Math.Min(countMax, BucketRecord.SuspectsMax) : countMax;
         }
 
         if (message.IsRetry)
@@ -357,7 +360,7 @@ internal sealed class MessagePicker(
             pace.Begin(Now);
         }
 
-        _isComplete = Batch.Leases == fetch.MessagesMax || (message.IsRetry && IsForHandler);
+        _isComplete = Batch.Leases >= countMax || (message.IsRetry && IsForHandler);
         return true;
     }
 

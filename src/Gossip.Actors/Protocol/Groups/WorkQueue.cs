@@ -419,7 +419,7 @@ internal sealed class WorkQueue
             }
 
             batch.Deadline = now + answer.Fetch.AckTimeout ?? TimeSpan.MaxValue;
-            batch.ActiveAt = now;
+            batch.SentAt = batch.ActiveAt = now;
         }
 
         outbox.Add(new GroupEffect.Fetched(answer.Fetch.Call, answer.Deliveries));
