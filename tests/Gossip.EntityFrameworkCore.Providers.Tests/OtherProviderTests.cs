@@ -71,6 +71,24 @@ public sealed class OtherProviderTests(MariaDbServer server) : IClassFixture<Mar
         Assert.Equal(1, await db.DeleteRecordsUpToAsync(long.MaxValue, default));
     }
 
+    [Theory, OnEach]
+    [Row("G59")]
+    public async Task The_inbox_records_a_large_batch_without_its_repeats(string provider)
+    {
+        await using var shop = await CreateShopAsync(provider);
+        await using var db = (await shop.StartAsync()).Open();
+        string[][] keys = [.. Enumerable.Range(0, 2500).Select(number => new[] { $"{number}" })];
+        List<int> fresh = [];
+
+        await new InboxTransaction(db, "billing", keys[..300])
+            .RunAsync(_ => Task.CompletedTask, default);
+        await new InboxTransaction(db, "billing", keys)
+            .RunAsync(indexes => Task.FromResult(fresh = indexes), default);
+
+        Assert.Equal(Enumerable.Range(300, 2200), fresh);
+        Assert.Equal(2500, await db.Set<InboxRecord>().CountAsync());
+    }
+
     [Theory, OnEach(HasSqlServer = false)]
     public async Task A_table_without_transactions_is_refused(string provider)
     {
