@@ -83,7 +83,6 @@ public sealed class Subscription : IDurableSubscription
     async IAsyncEnumerable<IncomingEntry> IDurableSubscription.FollowAsync(
         ReadPolicy policy, ReaderProgress progress, [EnumeratorCancellation] CancellationToken stop)
     {
-        _reading = stop;
         var incoming = _node.Incoming.Waiting(stop);
         var selection = policy.HasCursors ? null : incoming.SelectionOf(_id, policy);
         await foreach (var entry in
@@ -115,6 +114,7 @@ public sealed class Subscription : IDurableSubscription
             .TakeAsync((_id, Name), _reader ?? NewReader(), progress, stop)
             .ConfigureAwait(false);
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(stop, lease.Lost);
+        _reading = stop;
 
         // Another reader may have acknowledged entries since this was opened.
         await ((IDurableSubscription)this).ReloadAsync(stop).ConfigureAwait(false);
@@ -149,7 +149,7 @@ public sealed class Subscription : IDurableSubscription
     /// position-ahead, subscription-taken (by another reader), store-…, stopped.
     /// </exception>
     public Task AcknowledgeAsync(long position, CancellationToken stop = default) =>
-        _node.StoreWaits.RepeatAsync(() => MoveAsync(position, 0, mayGoBack: false, stop), stop);
+        ((IDurableSubscription)this).AcknowledgeAsync(new(position, 0), stop);
 
     /// <summary>Sets the position, forward or back; 0 is before the first entry.</summary>
     /// <exception cref="GossipException">

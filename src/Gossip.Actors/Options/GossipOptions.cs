@@ -665,7 +665,7 @@ public sealed record GossipTimeoutOptions
     /// How long the handlers of consumer groups, responders and topic actors may run when the node
     /// stops. <see cref="StopTimeout"/> and each <c>LeaveTimeout</c> grow with it, unless they are
     /// set. By default, handlers get half of the shutdown timeout of a .NET host. Without a host,
-    /// or if <see cref="StopTimeout"/> is set, they get a quarter of that setting.
+    /// or if <see cref="StopTimeout"/> is changed, they get a quarter of that setting.
     /// </summary>
     public TimeSpan? HandlerStopTimeout { get; init; }
 
@@ -683,9 +683,12 @@ public sealed record GossipTimeoutOptions
 
     internal StopPlan StopPlan => new(StopTimeout, HandlerStopTimeout);
 
-    /// <summary>Follows the host only if the application has set neither time.</summary>
+    /// <summary>
+    /// Follows the host only if both times have their defaults. A default that .NET's binder has
+    /// written back cannot be told from one that the application has set.
+    /// </summary>
     internal StopPlan StopPlanIn(TimeSpan? hostTime) =>
-        hostTime is { } time && (_stopTimeout ?? HandlerStopTimeout) is null
+        hostTime is { } time && HandlerStopTimeout is null && StopTimeout == StopPlan.Default
             ? StopPlan.Within(time)
             : StopPlan;
 }

@@ -3,6 +3,7 @@ using Akka.Hosting;
 using Gossip.Actors;
 using Gossip.Actors.Hosting;
 using Gossip.Tests.Nodes;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;

@@ -40,6 +40,8 @@ public sealed partial class BackgroundWorkTests
             ("Groups/GroupDirectory.cs", 1), ("Groups/GroupDeadLetters.cs", 1),
             ("Entities/Runtime/EntityRegion.Checkpoints.cs", 1),
         ]),
+        ("It settles messages, which the next actor gives out again if the call fails.",
+            [("Groups/BatchRun.cs", 1)]),
         ("It undoes a call that was canceled while the store did not answer.",
         [
             ("Groups/WorkerStarter.cs", 1), ("Messaging/Outgoing/PublishBudget.cs", 1),

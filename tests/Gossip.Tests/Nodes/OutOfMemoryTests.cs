@@ -63,6 +63,20 @@ public sealed class OutOfMemoryTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_topic_actor_that_never_has_the_memory_parks_for_an_operator()
+    {
+        await PublishAsync();
+        _failures = int.MaxValue;
+        var options = new TopicActorOptions { OnFailure = FailurePolicy.Skip(TimeSpan.Zero) };
+
+        await _node.AttachAsync("news", "list", () => new Lister([]), options);
+
+        await Cluster.UntilAsync(
+            () => Task.FromResult(_node.Actors()[0].ParkedAt is not null), () => "it is not parked");
+        Assert.Empty(_node.Actors()[0].SkippedMessages);
+    }
+
+    [Fact]
     public async Task A_list_of_latest_values_fails_instead_of_leaving_one_out()
     {
         var values = await _node.OpenLatestAsync<Item>("prices");

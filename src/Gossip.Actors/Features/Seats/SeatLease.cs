@@ -108,7 +108,10 @@ internal sealed class SeatLease : ISeatAdmission, IAsyncDisposable
         if (!List.IsStillHeld(Own))
         {
             throw new StoreException(
-                StoreFault.Locked, $"This instance has lost seat {Own.Id}. Restart the instance.");
+                StoreFault.Locked, $"This instance has lost seat {Own.Id}. Restart the instance.")
+            {
+                IsPermanent = true,
+            };
         }
     }
 

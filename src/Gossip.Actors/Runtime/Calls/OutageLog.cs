@@ -27,7 +27,7 @@ internal sealed partial class OutageLog(ILogger logger, TimeProvider time)
     /// <summary>Whether a database server cannot serve at the moment.</summary>
     public static bool IsCause(Exception? error) => error switch
     {
-        null => false,
+        null or StoreException { IsPermanent: true } => false,
         StoreException { IsTransient: true } => true,
 
         // Class 40 has deadlocks and serialization failures, which concern one transaction.

@@ -96,5 +96,8 @@ internal class SharedDatabase(PostgresConnections connections, long instance)
         StoreFault.Io,
         $"The database '{Name}' is behind a pooler in transaction mode, which cannot keep the lock "
         + "of a seat. Connect to the server directly, or through a pooler in session mode.",
-        inner: inner);
+        inner: inner)
+    {
+        IsPermanent = true,
+    };
 }

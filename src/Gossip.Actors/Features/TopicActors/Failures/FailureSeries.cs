@@ -45,8 +45,10 @@ internal sealed class FailureSeries(TopicActorOptions options, int failuresMax)
         _count++;
         var policy = options.OnFailure;
 
-        // A message that succeeded before is part of the state, and is not to blame.
+        // A message that succeeded before is part of the state, and is not to blame. Nor is one
+        // that meets a lack of memory, which only an operator may skip.
         var mayGiveUp = fault is { Entry: not null, WasReplaying: false }
+            && fault.InnerException?.GetBaseException() is not OutOfMemoryException
             && policy.GivesUpAfter is not null;
         var passed = now - _since;
         var isOver = passed >= policy.GivesUpAfter

@@ -34,7 +34,6 @@ internal sealed class TopicActorFault(long? position, Exception inner)
         // Akka wraps twice what a constructor throws.
         ActorInitializationException { InnerException: { } made } =>
             new(null, made is TypeLoadException { InnerException: { } inner } ? inner : made),
-        TopicActorFault { InnerException: OutOfMemoryException } => null,
         TopicActorFault known => known,
         PastLostException => new(null, thrown),
         SkippedMessagesLostException => new(null, thrown) { Messages = 0 },
