@@ -119,6 +119,17 @@ public sealed class HandlerShutdownTests
         Assert.Equal(["slow"], _rig.Messages);
     }
 
+    [Fact]
+    [Row("G55")]
+    public void Times_that_the_binder_of_dotnet_has_written_back_still_follow_the_host()
+    {
+        var times = new ConfigurationBuilder()
+            .AddInMemoryCollection([new("AcksTimeout", "00:00:20")]).Build()
+            .Get<GossipTimeoutOptions>()!;
+
+        Assert.Equal(TimeSpan.FromSeconds(15), times.StopPlanIn(TimeSpan.FromSeconds(30)).Handlers);
+    }
+
     [Theory]
     [Row("G55")]
     [InlineData(30, "only 15 s. To give them the whole time, raise HostOptions.ShutdownTimeout")]

@@ -72,7 +72,8 @@ public sealed class OutOfMemoryTests : IAsyncLifetime
         await _node.AttachAsync("news", "list", () => new Lister([]), options);
 
         await Cluster.UntilAsync(
-            () => Task.FromResult(_node.Actors()[0].ParkedAt is not null), () => "it is not parked");
+            () => Task.FromResult(_node.Actors()[0].ParkedAt is not null),
+            () => "it is not parked");
         Assert.Empty(_node.Actors()[0].SkippedMessages);
     }
 
