@@ -116,8 +116,10 @@ internal sealed partial class NodeLifecycle(
             if (stage == StopStage.Handlers && time.GetElapsedTime(began) < rest.Extra)
             {
                 // The later stages do not inherit the time that the handlers have left unused.
+#pragma warning disable RS0030 // Both sources were created with the node's clock, and keep it.
                 deadline.CancelAfter(rest.Deadline);
                 handover.CancelAfter(rest.Handover);
+#pragma warning restore RS0030
             }
 
             late ??= deadline.IsCancellationRequested
