@@ -32,8 +32,11 @@ internal sealed class QuietLogs(ILoggerFactory inner) : ILoggerFactory
 
         public void Log<TState>(
             LogLevel logLevel, EventId eventId, TState state, Exception? exception,
-            Func<TState, Exception?, string> formatter) =>
-            inner.Log(Lower(logLevel), eventId, state, exception, formatter);
+            Func<TState, Exception?, string> formatter)
+        {
+            var level = Lower(logLevel);
+            inner.Log(level, eventId, state, exception, formatter);
+        }
 
         private static LogLevel Lower(LogLevel level) =>
             level == LogLevel.Error && IsOwnWork.Value ? LogLevel.Debug : level;

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using Gossip.Actors;
-using Gossip.Actors.Hosting;
 using Microsoft.EntityFrameworkCore;
 
 namespace Gossip.EntityFrameworkCore.Trials;

@@ -387,7 +387,7 @@ public sealed class BatchHandlerTests : IAsyncLifetime
         var worker = await Node.Groups.JoinForBatchesAsync<Order>(Topic, Group, (batch, stop) =>
         {
             _script.Notes.Enqueue($"{batch.Count}");
-            return Task.Delay(Timeout.Infinite, stop);
+            return Task.Delay(Timeout.InfiniteTimeSpan, TimeProvider.System, stop);
         }, Options with { LeaveTimeout = TimeSpan.FromMilliseconds(500) });
         await UntilAsync(() => !_script.Notes.IsEmpty);
 

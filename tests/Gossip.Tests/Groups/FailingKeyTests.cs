@@ -29,7 +29,7 @@ public sealed class FailingKeyTests
         await GroupRig.UntilAsync(() => failures > 20 * 11, () => $"{failures} failures");
         await _rig.UntilAsync(node, status => status.Lag == 20);
         Assert.Equal(180, _rig.Handled.Count);
-        Assert.InRange(log.With("failed to handle").Count(), 1, 8);
+        Assert.InRange(log.With("failed to handle").Length, 1, 8);
         await cluster.StopAsync(node);
         node = await cluster.StartAsync("a", null);
         await PublishAsync(node, "canceled");

@@ -54,8 +54,10 @@ public sealed class CanceledCallTests(PostgresServer server)
             var waiting = running.Where(call => !call.Value.IsCompleted).ToList();
             await stop.CancelAsync();
 
-            await Task.WhenAny(
-                Task.WhenAll(running.Values), Task.Delay(Deadline, TimeProvider.System));
+            await Task.WhenAll(running.Values).WaitAsync(Deadline, TimeProvider.System)
+                .ConfigureAwait(
+                    ConfigureAwaitOptions.SuppressThrowing
+                    | ConfigureAwaitOptions.ContinueOnCapturedContext);
             Assert.Empty(running.Where(call => !call.Value.IsCompleted).Select(call => call.Key));
             Assert.Empty(
                 from call in running
