@@ -85,9 +85,12 @@ internal sealed partial class HandlerLoop<T>(
             var began = node.Time.GetTimestamp();
             for (var next = 0; next < batch.Length && !worker.IsLeaving; next++)
             {
-                var settlement = await HandleAsync(reader, batch[next]).ConfigureAwait(false);
+                // For the quickest handlers, reading the clock is a twentieth of the whole cost.
+                var handling = HandleAsync(reader, batch[next]);
+                var readsClock = !handling.IsCompleted || next % 16 == 0;
+                var settlement = await handling.ConfigureAwait(false);
                 if (!run.Add(settlement) || settlement.Outcome != DeliveryOutcome.Handled
-                    || node.Time.GetElapsedTime(began) >= _batchTime)
+                    || (readsClock && node.Time.GetElapsedTime(began) >= _batchTime))
                 {
                     break;
                 }

@@ -1,3 +1,5 @@
+using System.Runtime.InteropServices;
+
 namespace Gossip.Actors.Protocol;
 
 /// <summary>
@@ -9,20 +11,20 @@ internal sealed class FinishedRanges
     private readonly List<(GroupEpoch Epoch, MessageRange Range)> _ranges = [];
     private readonly Dictionary<(LogKey Log, ulong Buckets), int> _last = [];
 
+    /// <summary>The range that grew last, which the next message of a batch continues.</summary>
+    private int _recent;
+
     public bool IsEmpty => _ranges.Count == 0;
 
     public void Add(GroupEpoch epoch, MessageRange range)
     {
         var key = (range.Log, range.Buckets);
-        if (_last.TryGetValue(key, out var index)
-            && _ranges[index] is var last && last.Range.To == range.From && last.Epoch.Is(epoch))
+        if (!TryExtend(_recent, epoch, range)
+            && !(_last.TryGetValue(key, out _recent) && TryExtend(_recent, epoch, range)))
         {
-            _ranges[index] = (epoch, last.Range with { To = range.To });
-            return;
+            _last[key] = _recent = _ranges.Count;
+            _ranges.Add((epoch, range));
         }
-
-        _last[key] = _ranges.Count;
-        _ranges.Add((epoch, range));
     }
 
     /// <summary>Whether a message of a bucket was finished in an epoch. It is a search.</summary>
@@ -50,5 +52,23 @@ internal sealed class FinishedRanges
     {
         _ranges.Clear();
         _last.Clear();
+    }
+
+    private bool TryExtend(int index, GroupEpoch epoch, MessageRange range)
+    {
+        if (index >= _ranges.Count)
+        {
+            return false;
+        }
+
+        ref var last = ref CollectionsMarshal.AsSpan(_ranges)[index];
+        if (last.Range.To != range.From || last.Range.Buckets != range.Buckets
+            || last.Range.Log != range.Log || !last.Epoch.Is(epoch))
+        {
+            return false;
+        }
+
+        last.Range = last.Range with { To = range.To };
+        return true;
     }
 }
