@@ -237,8 +237,8 @@ public sealed class WaitingKeyTests
         group.Run(10);
         var before = group.Attempts;
 
-        group.Run(30);
-        Assert.InRange(group.Attempts - before, 1, 31 * (50 + Buckets.Count));
+        group.Run(90);
+        Assert.InRange(group.Attempts - before, 1, 91 * (50 + Buckets.Count));
         group.Handler = _ => Succeeds;
         group.Run(15, () => group.IsFinished);
         Assert.True(group.IsFinished);
