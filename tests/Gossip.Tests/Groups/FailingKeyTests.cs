@@ -81,6 +81,21 @@ public sealed class FailingKeyTests
     }
 
     [Fact]
+    public async Task A_dead_letter_names_the_inner_cause_of_its_failure()
+    {
+        await using var cluster = new Cluster(onDisk: false);
+        var node = await cluster.StartAsync("a", null);
+        _rig.Before = (_, _) => throw new IOException("See inside.", new FormatException("Long."));
+        await _rig.PublishAsync(node, "bad");
+
+        await _rig.JoinAsync(node, "a", GroupRig.Options with { MaxAttempts = 1 });
+
+        await _rig.UntilAsync(node, status => status is { DeadLetters: 1, Lag: 0 });
+        var letter = await node.Groups.ReadDeadLettersAsync("news", "invoicing").SingleAsync();
+        Assert.Equal("IOException: See inside. ---> FormatException: Long.", letter.Error);
+    }
+
+    [Fact]
     public async Task Running_out_of_memory_is_no_attempt()
     {
         await using var cluster = new Cluster(onDisk: false);

@@ -95,8 +95,8 @@ internal static class GroupProblemText
                 + "StuckAfter."),
             StallCause.Retried => (
                 $"Message {id} keeps being retried, and the later messages with its key wait.",
-                "Fix the error that its handler or client reports. The message becomes a dead "
-                + "letter after twelve hours, or after MaxAttempts failures if that is set."),
+                "Fix the error, which this node's log or the client shows. The message becomes a "
+                + "dead letter after twelve hours, or after MaxAttempts failures if that is set."),
             StallCause.TooManyWaiting => (
                 "So many messages wait for others that have failed or are slow that all keys there "
                 + $"wait. The limit is {MessagePicker.WaitingMax} messages for the whole group.",
@@ -133,6 +133,7 @@ internal static class GroupProblemText
         };
         var place = stall.Cause == StallCause.MessagesMissing
             ? AtMissingMessages
+            : stall.Cause == StallCause.Retried ? "for some keys"
             : $"in {NameOf(stall.Buckets)}";
         if (stall is { Cause: StallCause.TooManyWaiting }
             or { Cause: StallCause.Retried or StallCause.EndsProcess, IsFailing: true })
@@ -142,7 +143,8 @@ internal static class GroupProblemText
             remedy += " You can list the failing messages with their keys "
                 + $"({ShellCommand.Format("gossip group failing", one[..2])}), retry one now "
                 + $"({ShellCommand.Format("gossip group retry", one)}), or make it a dead letter "
-                + $"({ShellCommand.Format("gossip group give-up", one)}).";
+                + $"({ShellCommand.Format("gossip group give-up", one)}), which the later messages "
+                + "of its key then overtake.";
         }
 
         return ($"Work is stuck {place}. {cause}", remedy);

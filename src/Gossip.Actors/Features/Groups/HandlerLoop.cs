@@ -214,6 +214,13 @@ internal sealed partial class HandlerLoop<T>(
             var isLast = isFinal || delivery.IsLast;
             failureLog.Write(worker, delivery, isLast, e);
             var error = MessageFailure.ErrorOf(PermanentFailureException.FindIn(e) ?? e);
+            if (!isFinal && unreadable is null && e.GetBaseException() is var cause
+                && !error.Contains(cause.Message, StringComparison.Ordinal))
+            {
+                // An exception of EF Core, for example, only refers to its inner one.
+                error += $" ---> {MessageFailure.ErrorOf(cause)}";
+            }
+
             worker.LastError = error;
             return new(delivery.Token, DeliveryOutcome.Failed, error)
             {
