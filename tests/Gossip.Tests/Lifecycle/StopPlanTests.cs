@@ -44,7 +44,7 @@ public sealed partial class StopPlanTests
     [InlineData(2, null, null, 2.5, 10)]
     [InlineData(86_400, null, null, 900, 900)]
     [InlineData(30, 1, null, 1, 10)]
-    [InlineData(30, null, 10, 2.5, 10)]
+    [InlineData(30, null, 12, 3, 10)]
     public void Handlers_get_half_of_the_time_of_a_host_unless_a_time_is_set(
         int host, int? setting, int? stopTimeout, double handlers, double leave)
     {
@@ -58,7 +58,7 @@ public sealed partial class StopPlanTests
         Assert.Equal(handlers, plan.TopicActorHandlers.TotalSeconds);
         Assert.Equal(leave, plan.LeaveTime(StopPlan.Default).TotalSeconds);
         Assert.Equal(7, plan.LeaveTime(TimeSpan.FromSeconds(7)).TotalSeconds);
-        Assert.Equal(6.5, plan.Handover.TotalSeconds);
+        Assert.Equal(times.StopPlan.Handover, plan.Handover);
     }
 
     [Fact]

@@ -48,16 +48,17 @@ public sealed class OutOfMemoryTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_topic_actor_neither_skips_the_message_nor_counts_a_failure()
+    public async Task A_topic_actor_retries_the_message_although_its_policy_would_skip_it()
     {
-        var receipts = await PublishAsync();
+        await PublishAsync();
         _failures = 4;
         var seen = new ConcurrentQueue<string>();
         var options = new TopicActorOptions { OnFailure = FailurePolicy.Skip(TimeSpan.Zero) };
 
         await _node.AttachAsync("news", "list", () => new Lister(seen), options);
 
-        await _node.WaitForActorAsync("list", receipts[^1]);
+        await Cluster.UntilAsync(
+            () => Task.FromResult(seen.Contains("c")), () => string.Join(' ', seen));
         Assert.Equal(["a", "b", "c"], seen.Distinct());
         Assert.Empty(_node.Actors()[0].SkippedMessages);
     }
