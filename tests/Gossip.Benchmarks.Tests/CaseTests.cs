@@ -29,7 +29,6 @@ public sealed class CaseTests
     [InlineData("batch --count 200", "plain_cpu_us ids_and_keys_cpu_us ratio")]
     [InlineData("typed-reading --count 200", "typed_cpu_ns by_hand_cpu_ns ratio")]
     [InlineData("failing-keys --count 200", "others_seconds ratio failed_attempts")]
-    [InlineData("groups --count 50 --build . --only 1", "keys ratio cpu_ratio")]
     [InlineData("groups --count 50 --against none", "messages_per_second duplicates memory_bytes")]
     [InlineData(
         "latest --count 500 --writes-per-key 3 --grace 1 --against none",

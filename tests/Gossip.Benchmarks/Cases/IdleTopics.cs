@@ -13,7 +13,8 @@ internal sealed class IdleTopics : ICase
     private static readonly (string Kind, Func<GossipNode, string, Task> Use)[] Kinds =
     [
         ("plain", (_, _) => Task.CompletedTask),
-        ("latest", (node, topic) => node.OpenLatestAsync(topic)),
+        ("latest", (node, topic) =>
+            node.OpenLatestAsync(topic, new() { AllowMessagesWithoutKey = true })),
         ("group", (node, topic) => node.Groups.JoinAsync<string>(
             topic, "idle", (_, _) => Task.CompletedTask, new() { MaxConcurrency = 1 })),
     ];
