@@ -25,7 +25,7 @@ public sealed class FailingKeyTests
         await PublishAsync(node, "placed");
         await _rig.JoinAsync(node, "a", options);
 
-        // Release 0.6.0 gave up after ten attempts.
+        // By default, a message gets more than ten attempts.
         await GroupRig.UntilAsync(() => failures > 20 * 11, () => $"{failures} failures");
         await _rig.UntilAsync(node, status => status.Lag == 20);
         Assert.Equal(180, _rig.Handled.Count);
