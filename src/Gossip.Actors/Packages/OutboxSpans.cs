@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Gossip.Actors.Diagnostics;
 using Gossip.Actors.Protocol;
 
@@ -6,12 +7,16 @@ namespace Gossip.Actors.Packages;
 /// <summary>Shows in a trace that a message was added to an outbox.</summary>
 internal static class OutboxSpans
 {
+    /// <inheritdoc cref="UntracedScope"/>
+    public static IDisposable EnterUntraced() => UntracedScope.Enter();
+
     /// <summary>Serializes a message in a span, unless it already has a trace context.</summary>
     public static SerializedMessage Create(
         string topic, OutgoingMessage message,
         Func<string, OutgoingMessage, SerializedMessage> serialize)
     {
-        if (!MessageTracing.IsOn || message.Headers?.ContainsKey(Payload.TraceParent) == true)
+        if (!MessageTracing.IsOn || ActivityContext.TryParse(
+            message.Headers?.GetValueOrDefault(Payload.TraceParent), traceState: null, out _))
         {
             return serialize(topic, message);
         }

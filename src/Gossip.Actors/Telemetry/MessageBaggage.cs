@@ -16,8 +16,10 @@ internal static class MessageBaggage
 
     private const string Prefix = "gossip-";
 
-    /// <summary>Half of the members that W3C Trace Context allows.</summary>
-    private const int ItemsMax = 16;
+    /// <summary>The limit of W3C Trace Context, which drops the last members first.</summary>
+    private const int MembersMax = 32;
+
+    private const int ItemsMax = MembersMax / 2;
 
     /// <summary>The limit of W3C Trace Context for the value of a member.</summary>
     private const int ItemLengthMax = 256;
@@ -70,7 +72,7 @@ internal static class MessageBaggage
 
     /// <summary>Returns a trace state without its baggage, which exporters must not get.</summary>
     public static string? RemoveFrom(string? state) =>
-        state?.Contains(Prefix, StringComparison.Ordinal) == true ? Join(OthersIn(state)) : state;
+        state is null ? null : Join(OthersIn(state));
 
     /// <summary>An application can choose a propagator that keeps baggage in its process.</summary>
     private static bool IsPropagated(Activity span)
@@ -82,7 +84,7 @@ internal static class MessageBaggage
     }
 
     private static string? Join(IEnumerable<string> members) =>
-        string.Join(',', members) is { Length: > 0 } state ? state : null;
+        string.Join(',', members.Take(MembersMax)) is { Length: > 0 } state ? state : null;
 
     private static string[] MembersOf(string? state) =>
         state?.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)

@@ -117,8 +117,11 @@ internal static class MessageTracing
         {
             KeyValuePair<string, string>[] context =
                 traceState is null ? [new(Parent, id)] : [new(Parent, id), new(State, traceState)];
+
+            // An invalid context is replaced, together with its state.
+            var others = payload.Headers.RemoveAll(header => header.Key is Parent or State);
             return ContextOf(payload) == default
-                ? payload with { Headers = payload.Headers.AddRange(context) }
+                ? payload with { Headers = others.AddRange(context) }
                 : payload;
         }
 
@@ -183,10 +186,13 @@ internal static class MessageTracing
         }
 
         // A message without a context gets that of this span, so it must not join another's trace.
-        var parent = isInBackground && !created.Contains(default) ? ChooseParent(created) : default;
+        // Only then is the span a producer.
+        var givesContext = created.Contains(default);
         return Source.StartActivity(
-            ActivityKind.Producer, parent, TagsOf("publish", "send", topic.Value, payloads.Length),
-            LinksTo(created), name: $"publish {topic}");
+            givesContext ? ActivityKind.Producer : ActivityKind.Client,
+            isInBackground && !givesContext ? ChooseParent(created) : default,
+            TagsOf("publish", "send", topic.Value, payloads.Length), LinksTo(created),
+            name: $"publish {topic}");
     }
 
     /// <summary>

@@ -176,6 +176,7 @@ internal sealed class RelayService(
 
     private async Task PollAsync(Action<string> wake, CancellationToken stop)
     {
+        using var untraced = OutboxSpans.EnterUntraced();
         _copyCheckedAt ??= outbox.Time.GetTimestamp();
         if (_hasFailed || outbox.Time.GetElapsedTime(_copyCheckedAt.Value) > CopyCheckInterval)
         {

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using Gossip.Actors;
 using Gossip.Actors.Diagnostics;
+using Gossip.Actors.Packages;
 using Gossip.Actors.Protocol;
 using Gossip.Tests.Nodes;
 
@@ -210,6 +211,62 @@ public sealed class SpanTests : IDisposable
 
         var message = await node.SubscribeAsync<string>(Topic.Value).FirstAsync();
         Assert.DoesNotContain("tracestate", message.Headers.Keys);
+    }
+
+    [Theory, Row("G56")]
+    [InlineData("traceparent")]
+    [InlineData("unrelated")]
+    public async Task An_invalid_context_is_replaced_together_with_its_state(string header)
+    {
+        await using var node = await StartAsync();
+        var payload =
+            Text("a") with { Headers = [new(header, "invalid"), new("tracestate", "a=1")] };
+
+        await node.PublishAsync(Topic, [payload], new PublishOptions(), default);
+
+        var stored = Assert.Single(await node.ReadAsync(Topic, 0, 10)).Payloads[0];
+        Assert.Equal(
+            [new("traceparent", Assert.Single(_spans).Id!)],
+            stored.Headers.Where(each => each.Key != "unrelated"));
+    }
+
+    [Theory, Row("G56")]
+    [InlineData(0, 40)]
+    [InlineData(16, 30)]
+    public async Task A_trace_state_has_at_most_32_members(int baggageItems, int otherMembers)
+    {
+        await using var node = await StartAsync();
+        var others = Enumerable.Range(0, otherMembers).Select(i => $"vendor{i}=1").ToArray();
+        using var request = new Activity("request").Start();
+        request.TraceStateString = string.Join(',', others);
+        for (var i = 0; i < baggageItems; i++)
+        {
+            request.AddBaggage($"key{i}", "value");
+        }
+
+        await node.PublishAsync(Topic.Value, "text");
+
+        var message = await node.SubscribeAsync<string>(Topic.Value).FirstAsync();
+        var members = message.Headers["tracestate"].Split(',');
+        Assert.Equal(others[..(32 - baggageItems)], members[baggageItems..]);
+    }
+
+    [Fact, Row("G56")]
+    public async Task Only_the_span_that_gives_a_message_its_context_is_a_producer()
+    {
+        await using var node = await StartAsync();
+        var headers = new Dictionary<string, string> { ["traceparent"] = "invalid" };
+        var row = OutboxSpans.Create(
+            Topic.Value, OutgoingMessage.Of("saved") with { Headers = headers }, node.Serialize);
+
+        await node.PublishAsync(
+            Topic, [Text("saved") with { Headers = [.. row.Headers] }], new PublishOptions(),
+            default);
+        await node.PublishAsync(Topic.Value, "direct");
+
+        Assert.Equal(
+            ["create spans: Producer", "publish spans: Client", "publish spans: Producer"],
+            _spans.Select(span => $"{span.DisplayName}: {span.Kind}"));
     }
 
     private static Payload Text(string text) => new(System.Text.Encoding.UTF8.GetBytes(text));
