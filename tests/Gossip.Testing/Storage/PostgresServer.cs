@@ -27,6 +27,9 @@ public sealed class PostgresServer : IAsyncLifetime
         .Concat((Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator))
         .FirstOrDefault(folder => File.Exists(Path.Combine(folder, "initdb")));
 
+    /// <summary>The folder of this server's programs.</summary>
+    public string? Installation { get; init; } = Programs;
+
     /// <summary>Only benchmarks need it: tests end the server, and never its machine.</summary>
     public bool UsesFsync { get; init; }
 
@@ -40,7 +43,7 @@ public sealed class PostgresServer : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        if (Programs is not null)
+        if (Installation is not null)
         {
             await RunAsync("initdb", "-U", "gossip", "-E", "UTF8", "--no-locale", "--no-sync");
             if (Address is not null)
@@ -55,7 +58,7 @@ public sealed class PostgresServer : IAsyncLifetime
 
     public async Task DisposeAsync()
     {
-        if (Programs is not null)
+        if (Installation is not null)
         {
             var isRunning = File.Exists($"{_folder}/postmaster.pid");
             await (isRunning ? KillAsync() : Task.CompletedTask);
@@ -92,7 +95,7 @@ public sealed class PostgresServer : IAsyncLifetime
     /// <summary>Starts a copy of this server that follows it by streaming replication.</summary>
     public async Task<PostgresServer> CreateStandbyAsync()
     {
-        var standby = new PostgresServer();
+        var standby = new PostgresServer { Installation = Installation };
         await standby.RunAsync(
             "pg_basebackup", "-h", _folder, "-U", "gossip", "--write-recovery-conf",
             "--checkpoint=fast", "--no-sync");
@@ -141,7 +144,7 @@ public sealed class PostgresServer : IAsyncLifetime
     private async Task RunAsync(string program, params string[] arguments)
     {
         using var run = Process.Start(new ProcessStartInfo(
-            Path.Combine(Programs!, program), ["-D", _folder, .. arguments])
+            Path.Combine(Installation!, program), ["-D", _folder, .. arguments])
         {
             UserName = Environment.IsPrivilegedProcess ? "nobody" : "", // It refuses to be root.
             WorkingDirectory = "/",

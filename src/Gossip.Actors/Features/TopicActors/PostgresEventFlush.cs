@@ -14,7 +14,7 @@ internal static class PostgresEventFlush
     private const string IsNeeded = "SELECT current_setting('synchronous_commit') = 'off' "
         + "OR current_setting('synchronous_standby_names') <> ''";
 
-    private const string CommitSynchronously = $"{PostgresStandbyWait.EnableWarning}; "
+    private const string CommitSynchronously = "SET LOCAL client_min_messages = warning; "
         + "SELECT set_config('synchronous_commit', 'on', true) "
         + "WHERE current_setting('synchronous_commit') = 'off'";
 

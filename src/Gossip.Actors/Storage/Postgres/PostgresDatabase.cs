@@ -71,7 +71,7 @@ internal class PostgresDatabase(PostgresConnections connections) : ISqlDatabase
     /// <param name="prepare">What it throws ends the connection.</param>
     public PostgresConnection Connect(Action<PostgresConnection> prepare)
     {
-        var connection = connections.Open(SessionSetup);
+        var connection = connections.Open(connections.HaveOwnSessions ? SessionSetup : "");
         try
         {
             prepare(connection);

@@ -16,6 +16,12 @@ internal sealed class PostgresPacketChannel : IPacketChannel
     private const string Notify =
         "SELECT count(pg_notify(name, payload)) FROM unnest(?1, ?2) AS packets(name, payload)";
 
+    /// <summary>
+    /// The server frees its queue while it adds notifications, so a full queue stays full until
+    /// somebody asks for its size. Source: PostgreSQL, src/backend/commands/async.c.
+    /// </summary>
+    private const string FreeQueue = "SELECT pg_notification_queue_usage();";
+
     /// <summary>A closed channel keeps its listening connection for at most this long.</summary>
     private const int WaitMilliseconds = 1000;
 
@@ -102,7 +108,7 @@ internal sealed class PostgresPacketChannel : IPacketChannel
         {
             connection.Driver.Notification += (_, notice) => Deliver(notice.Payload, received);
             connection.Scalar(
-                $"{PostgresWriterSession.KeepAlive} LISTEN {NameOf(instance, _secret)}");
+                $"{PostgresWriterSession.KeepAlive} {FreeQueue} LISTEN {NameOf(instance, _secret)}");
         });
 
     private bool ReceiveAll(PostgresConnection listener)
@@ -115,7 +121,7 @@ internal sealed class PostgresPacketChannel : IPacketChannel
                 listener.WaitForNotification(WaitMilliseconds);
                 if (clock.GetElapsedTime(listener.Answered) >= HeartbeatInterval)
                 {
-                    listener.Scalar(EndFrozenListeners);
+                    listener.Scalar($"{FreeQueue} {EndFrozenListeners}");
                 }
             }
 

@@ -133,7 +133,6 @@ internal sealed class PostgresSeatReader(SharedDatabase database, string network
         /// that. Planning a comparison takes longer than running it, so its plan is kept.
         /// </summary>
         private const string Setup = """
-            SET default_transaction_read_only = on;
             SET lock_timeout = '100ms';
             SELECT set_config(name, 'force_generic_plan', false) FROM pg_settings
                 WHERE name = 'plan_cache_mode'
@@ -145,6 +144,9 @@ internal sealed class PostgresSeatReader(SharedDatabase database, string network
         {
             _prefix = SeatSchema.PrefixOf(seat);
             Begin(writes: false);
+
+            // Npgsql would take a read-only default of this session for the state of its host.
+            Run("SET TRANSACTION READ ONLY");
             try
             {
                 return read(this);

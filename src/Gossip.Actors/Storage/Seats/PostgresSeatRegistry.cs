@@ -60,7 +60,6 @@ internal sealed class PostgresSeatRegistry(
     public Task<byte[]> OpenAsync(CancellationToken stop) => RunAsync(
         () =>
         {
-            database.ThrowIfSessionsAreShared();
             database.ThrowUnlessUtf8(Session);
             (_list, _secret, var hasMoved, var copy) = SeatSchema.Open(Session, database, user);
             if (copy == CopyChoice.Clear)

@@ -46,22 +46,6 @@ internal class SharedDatabase(PostgresConnections connections, long instance)
     public static string SessionNameOf(long instance) =>
         string.Create(CultureInfo.InvariantCulture, $"gossip-{instance:x16}");
 
-    /// <summary>
-    /// Refuses a pooler in transaction mode, which gives the first connection's session to the
-    /// second, or moves the first to another one. It runs before any setting could leak.
-    /// </summary>
-    public void ThrowIfSessionsAreShared()
-    {
-        using var first = Connections.OpenDriver();
-        var backend = FindBackend(first);
-        using var second = Connections.OpenDriver();
-        using var pinned = second.BeginTransaction();
-        if (FindBackend(second) == backend || FindBackend(first) != backend)
-        {
-            throw PoolerRefusal(inner: null);
-        }
-    }
-
     public override Exception Map(Exception e) => e switch
     {
         PostgresException { SqlState: SeatSchema.SeatLost } => new StoreException(
@@ -72,7 +56,7 @@ internal class SharedDatabase(PostgresConnections connections, long instance)
         {
             IsPermanent = true,
         },
-        PostgresException { SqlState: SeatSchema.SessionChanged } => PoolerRefusal(e),
+        PostgresException { SqlState: SeatSchema.SessionChanged } => Reword(e, PostgresPooler.Refusal),
         PostgresException { SqlState: PostgresErrorCodes.LockNotAvailable } =>
             Reword(e, "has a lock on a seat that was not released in time"),
         PostgresException { SqlState: PostgresErrorCodes.InsufficientPrivilege } =>
@@ -80,24 +64,6 @@ internal class SharedDatabase(PostgresConnections connections, long instance)
         _ => base.Map(e),
     };
 
-    /// <summary>Returns the process of the server that runs a connection's next statement.
-    /// </summary>
-    private static int FindBackend(NpgsqlConnection connection)
-    {
-        using var command = new NpgsqlCommand("SELECT pg_backend_pid()", connection);
-        command.CommandTimeout = PostgresConnector.TimeoutSecondsMax;
-        return (int)command.ExecuteScalar()!;
-    }
-
     private StoreException Reword(Exception e, string advice) =>
         (PostgresErrors.Classify(e) with { Advice = advice }).ToException(Name, e);
-
-    private StoreException PoolerRefusal(Exception? inner) => new(
-        StoreFault.Io,
-        $"The database '{Name}' is behind a pooler in transaction mode, which cannot keep the lock "
-        + "of a seat. Connect to the server directly, or through a pooler in session mode.",
-        inner: inner)
-    {
-        IsPermanent = true,
-    };
 }

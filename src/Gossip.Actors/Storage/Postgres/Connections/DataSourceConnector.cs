@@ -8,32 +8,26 @@ namespace Gossip.Actors.Storage;
 /// <summary>
 /// Opens connections with the password and the certificates of the application's data source. It
 /// clones the source's connections, which leaves the pool to the application. Where a clone would
-/// lack a root certificate or a password, it borrows connections from the pool instead.
+/// lack a root certificate, it borrows connections from the pool instead.
 /// </summary>
 internal sealed class DataSourceConnector(NpgsqlDataSource source)
     : PostgresConnector(source.ConnectionString)
 {
-    /// <summary>It exists from Npgsql 9 on, and uses the asynchronous password provider.</summary>
-    private static readonly CloneAsync? CloneWithAsync = typeof(NpgsqlConnection)
-        .GetMethod("CloneWithAsync", [typeof(string), typeof(CancellationToken)])
-        ?.CreateDelegate<CloneAsync>();
+    private readonly bool _borrows =
+        NpgsqlInternals.ReadPassword is null || NeedsOwnCertificate(source);
 
-    private volatile Mode _mode = NeedsOwnCertificate(source) ? Mode.Borrow : Mode.Undecided;
+    private volatile Provider _provider;
 
-    private delegate ValueTask<NpgsqlConnection> CloneAsync(
-        NpgsqlConnection template, string settings, CancellationToken stop);
-
-    private enum Mode
+    private enum Provider
     {
         Undecided,
-        Clone,
-        CloneAsynchronously,
-        Borrow,
+        Synchronous,
+        Asynchronous,
     }
 
     public override void End(NpgsqlConnection connection, bool hasFailed)
     {
-        if (_mode == Mode.Borrow && connection.State == ConnectionState.Open)
+        if (_borrows && connection.State == ConnectionState.Open)
         {
             // After a failure, the idle connections of the pool lead to the same server.
             var reason = hasFailed ? new IOException() : null;
@@ -46,26 +40,25 @@ internal sealed class DataSourceConnector(NpgsqlDataSource source)
         connection.Dispose();
     }
 
-    /// <summary>The first way that gets a password is kept.</summary>
     protected override NpgsqlConnection OpenWith(NpgsqlConnectionStringBuilder settings)
     {
         using var deadline =
             new CancellationTokenSource(TimeSpan.FromSeconds(settings.Timeout), RealTime.Clock);
-        var mode = _mode == Mode.Undecided ? Mode.Clone : _mode;
-        NpgsqlConnection connection;
-        try
+        if (_borrows)
         {
-            connection = Create(mode, settings.ConnectionString, deadline.Token);
-        }
-        catch (NpgsqlException) when (_mode == Mode.Undecided)
-        {
-            // The password provider may be only asynchronous.
-            mode = CloneWithAsync is null ? Mode.Borrow : Mode.CloneAsynchronously;
-            connection = Create(mode, settings.ConnectionString, deadline.Token);
+            return Borrow(deadline.Token);
         }
 
-        _mode = mode;
-        return mode == Mode.Borrow ? connection : OpenOrDispose(connection);
+        // Npgsql keeps a data source for each connection string that it has seen. A clone would put
+        // each new token into its string, unless that already has a password.
+        var password = FindPassword(deadline.Token);
+        using var template = source.CreateConnection();
+        var connection = template.CloneWith("Host=unused;Password=unused");
+        connection.ConnectionString = settings.ConnectionString;
+#pragma warning disable CS0618 // Its replacement needs a data source, which cannot be cloned.
+        connection.ProvidePasswordCallback = password is null ? null : (_, _, _, _) => password;
+#pragma warning restore CS0618
+        return OpenOrDispose(connection);
     }
 
     /// <summary>A clone would trust the system's authorities instead of the source's.</summary>
@@ -89,16 +82,25 @@ internal sealed class DataSourceConnector(NpgsqlDataSource source)
         }
     }
 
-    private NpgsqlConnection Create(Mode mode, string settings, CancellationToken stop)
+    /// <summary>A provider may be only asynchronous. The first way that works is kept.</summary>
+    private string? FindPassword(CancellationToken stop)
     {
-        using var template = source.CreateConnection();
-        return mode switch
+        try
         {
-            Mode.Clone => template.CloneWith(settings),
-            Mode.Borrow => Borrow(stop),
-            _ => CloneWithAsync!(template, settings, stop).AsTask().WaitAsync(stop)
-                .GetAwaiter().GetResult(),
-        };
+            return Ask(_provider == Provider.Undecided ? Provider.Synchronous : _provider);
+        }
+        catch (NpgsqlException) when (_provider == Provider.Undecided)
+        {
+            return Ask(Provider.Asynchronous);
+        }
+
+        string? Ask(Provider way)
+        {
+            var password = NpgsqlInternals.ReadPassword!(source, way == Provider.Asynchronous, stop)
+                .AsTask().WaitAsync(stop).GetAwaiter().GetResult();
+            _provider = way;
+            return password;
+        }
     }
 
     private NpgsqlConnection Borrow(CancellationToken stop)

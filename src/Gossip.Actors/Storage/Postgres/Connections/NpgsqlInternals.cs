@@ -5,13 +5,23 @@ using Npgsql;
 namespace Gossip.Actors.Storage;
 
 /// <summary>
-/// Reaches the three parts of Npgsql that have no public equivalent. They exist in versions 8.0.3
+/// Reaches the four parts of Npgsql that have no public equivalent. They exist in versions 8.0.3
 /// to 11.0.0, and each caller has a slower alternative for a version that lacks them.
 /// </summary>
 internal static class NpgsqlInternals
 {
     private const BindingFlags Members =
         BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic;
+
+    /// <summary>Asks a source's password provider, synchronously or not.</summary>
+    public delegate ValueTask<string?> PasswordReader(
+        NpgsqlDataSource source, bool isAsynchronous, CancellationToken stop);
+
+    public static PasswordReader? ReadPassword { get; } =
+        typeof(NpgsqlDataSource).GetMethod("GetPassword", Members) is { } method
+            ? (PasswordReader?)Delegate.CreateDelegate(
+                typeof(PasswordReader), method, throwOnBindFailure: false)
+            : null;
 
     /// <summary>
     /// Only closing the socket ends a synchronous call at once. A cancellation is a request to the

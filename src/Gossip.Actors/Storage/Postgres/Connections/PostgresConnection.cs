@@ -1,5 +1,6 @@
 using System.Data;
 using System.Net.Sockets;
+using Gossip.Actors.Diagnostics;
 using Gossip.Actors.Threading;
 using Npgsql;
 
@@ -65,6 +66,7 @@ internal sealed class PostgresConnection(
     /// <exception cref="NpgsqlException">Also stands for every loss of the connection.</exception>
     public T Call<T>(Func<T> call)
     {
+        using var untraced = UntracedScope.Enter();
         var began = RealTime.Clock.GetTimestamp();
         Volatile.Write(ref _callBegan, began);
         try

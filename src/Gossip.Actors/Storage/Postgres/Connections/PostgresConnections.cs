@@ -15,6 +15,9 @@ internal sealed class PostgresConnections(PostgresConnector connector, ILogger? 
     /// <summary>What the manual asks an administrator to allow for each node.</summary>
     public const int CountMax = 8;
 
+    /// <summary>The oldest release of PostgreSQL that has all settings of the node.</summary>
+    private const int VersionMin = 12;
+
     private const string Standby = "standby";
     private const string ReadOnly = "read-only";
 
@@ -33,6 +36,7 @@ internal sealed class PostgresConnections(PostgresConnector connector, ILogger? 
 
     private PostgresSilenceWatch? _watch;
     private volatile string? _fault;
+    private volatile bool _isChecked;
     private long _interrupted;
 
     public PostgresConnector Connector => connector;
@@ -51,35 +55,16 @@ internal sealed class PostgresConnections(PostgresConnector connector, ILogger? 
         ? RealTime.Clock.GetElapsedTime(then)
         : null;
 
-    /// <summary>Opens a connection that is neither configured nor watched.</summary>
-    public NpgsqlConnection OpenDriver()
-    {
-        try
-        {
-            return connector.Open();
-        }
-        catch (Exception e) when (e is not PostgresException)
-        {
-            // A server that refuses a new connection, as a full one does, serves the open ones.
-            NoteInterruption();
-            _fault = e is StoreException
-                ? e.Message
-                : PostgresErrors.Classify(e).ToException(connector.Name, e).Message;
-            throw;
-        }
-    }
-
     /// <summary>Opens a connection to a server that accepts writes.</summary>
     /// <param name="setup">Statements that configure the session.</param>
     /// <exception cref="NpgsqlException">The server cannot be reached, or refuses.</exception>
     /// <exception cref="StoreException">The server or a setting cannot be used.</exception>
     public PostgresConnection Open(string setup)
     {
-        var connection =
-            new PostgresConnection(this, OpenDriver(), HaveOwnSessions ? DrawToken() : null);
-        Add(connection);
+        var connection = OpenUnconfigured();
         try
         {
+            ThrowIfUnsuitable(connection);
             var mark = connection.Token is { } token
                 ? string.Create(
                     CultureInfo.InvariantCulture, $"SELECT pg_advisory_lock_shared({token});")
@@ -170,13 +155,59 @@ internal sealed class PostgresConnections(PostgresConnector connector, ILogger? 
     private void NoteInterruption() =>
         Volatile.Write(ref _interrupted, RealTime.Clock.GetTimestamp());
 
-    private void Add(PostgresConnection connection)
+    private NpgsqlConnection OpenDriver()
     {
+        try
+        {
+            return connector.Open();
+        }
+        catch (Exception e) when (e is not PostgresException)
+        {
+            // A server that refuses a new connection, as a full one does, serves the open ones.
+            NoteInterruption();
+            _fault = e is StoreException
+                ? e.Message
+                : PostgresErrors.Classify(e).ToException(connector.Name, e).Message;
+            throw;
+        }
+    }
+
+    private PostgresConnection OpenUnconfigured()
+    {
+        var connection =
+            new PostgresConnection(this, OpenDriver(), HaveOwnSessions ? DrawToken() : null);
         lock (_gate)
         {
             _open.Add(connection);
             _watch ??= HaveOwnSessions ? new(this) : null;
         }
+
+        return connection;
+    }
+
+    /// <summary>Runs before the first setting, which a pooler could pass to other clients.
+    /// </summary>
+    private void ThrowIfUnsuitable(PostgresConnection connection)
+    {
+        if (_isChecked || !HaveOwnSessions)
+        {
+            return;
+        }
+
+        var version = connection.Driver.PostgreSqlVersion.Major;
+        var refusal = version < VersionMin
+            ? $"runs on PostgreSQL {version}. Upgrade it to PostgreSQL {VersionMin} or later"
+            : PostgresPooler.SharesSessions(connection, OpenUnconfigured) ? PostgresPooler.Refusal
+            : null;
+        if (refusal is not null)
+        {
+            throw new StoreException(StoreFault.Io, $"The database '{connector.Name}' {refusal}.")
+            {
+                IsPermanent = true,
+            };
+        }
+
+        _isChecked = true;
     }
 
     private void Close(PostgresConnection connection, bool leavesOrphan)

@@ -1,3 +1,4 @@
+using Gossip.Actors.Diagnostics;
 using Npgsql;
 
 namespace Gossip.Actors.Storage;
@@ -41,6 +42,7 @@ internal class PostgresConnector(string connectionString)
     /// <param name="timeoutSeconds">Replaces the timeout of the connection string.</param>
     public NpgsqlConnection Open(int? timeoutSeconds = null)
     {
+        using var untraced = UntracedScope.Enter();
         var settings = new NpgsqlConnectionStringBuilder(_settings.ConnectionString)
         {
             Timeout = timeoutSeconds ?? _settings.Timeout,
@@ -85,6 +87,9 @@ internal class PostgresConnector(string connectionString)
         var settings = ParseForWriting(connectionString);
         (settings.Pooling, settings.Enlist) = (false, false);
         settings.MaxAutoPrepare = 100;
+
+        // Npgsql would skip a host for 10 seconds after one session has failed or was read-only.
+        settings.HostRecheckSeconds = 0;
 #pragma warning disable CA1853 // This Remove throws for a keyword that its version does not know.
         if (settings.ContainsKey(Multiplexing))
 #pragma warning restore CA1853

@@ -50,6 +50,9 @@ internal static class PostgresErrors
 
     private const string SeeLog = "See the log of its server";
 
+    private static readonly PostgresError SessionLost = Reconnect(
+        "has lost the state of a session. If it is behind a pooler, set that to session mode");
+
     private static readonly PostgresError Unreachable = Reconnect(Unusable);
 
     private static readonly PostgresError Damaged = Refuse(
@@ -63,6 +66,12 @@ internal static class PostgresErrors
 
     public static PostgresError Classify(Exception e) => e switch
     {
+        PostgresException
+        {
+            SqlState: PostgresErrorCodes.ProgramLimitExceeded, Routine: "PreCommit_Notify",
+        } => Wait(
+            "has a full queue of notifications. End the session that keeps it from being emptied, "
+            + "which the log of its server names"),
         PostgresException { SqlState: var code } => ClassifyCode(code) ?? ClassifyClass(code[..2]),
         StoreException { InnerException: { } cause } => ClassifyOpening(cause),
         FormatException => Damaged,
@@ -109,6 +118,13 @@ internal static class PostgresErrors
         PostgresErrorCodes.UndefinedTable or PostgresErrorCodes.UndefinedFunction
             or PostgresErrorCodes.InvalidColumnReference or PostgresErrorCodes.InvalidSchemaName =>
             Wait($"lacks a part of the node's schema. {HowToComplete}"),
+        PostgresErrorCodes.UndefinedColumn or PostgresErrorCodes.AmbiguousColumn
+            or PostgresErrorCodes.DuplicateColumn or PostgresErrorCodes.DuplicateTable
+            or PostgresErrorCodes.DatatypeMismatch or PostgresErrorCodes.WrongObjectType => Altered,
+        PostgresErrorCodes.DuplicatePreparedStatement => SessionLost,
+        PostgresErrorCodes.SyntaxError => Refuse(
+            "cannot parse a statement. If the application turns off the switch "
+            + "Npgsql.EnableSqlRewriting, turn it on"),
         PostgresErrorCodes.DiskFull =>
             Wait("is out of space. Free space on its server", StoreFault.Full),
         PostgresErrorCodes.TooManyConnections => Wait(
@@ -132,11 +148,10 @@ internal static class PostgresErrors
     {
         // A connection has failed, or the server is starting or stopping.
         "08" or "57" => Unreachable,
-        "0A" => Refuse("lacks a feature that the node needs. Use PostgreSQL 11 or later"),
+        "0A" => Refuse("lacks a feature that the node needs. Use PostgreSQL 12 or later"),
 
         // A prepared statement, a portal or a savepoint is missing.
-        "26" or "34" or "3B" => Reconnect(
-            "has lost the state of a session. If it is behind a pooler, set that to session mode"),
+        "26" or "34" or "3B" => SessionLost,
         "28" => Refuse(
             "refuses the login. Check the user, the password and the server's pg_hba.conf"),
         "3D" => Wait("does not exist. Create it, or check the connection string"),
@@ -144,9 +159,9 @@ internal static class PostgresErrors
         // A deadlock, a serialization failure, or a snapshot that is too old.
         "40" or "72" => Wait("has rolled back a transaction because of another one. Try again"),
 
-        // The statement does not fit the tables, or a trigger or a constraint rejects it.
-        "09" or "21" or "22" or "23" or "27" or "2B" or "2F" or "38" or "39" or "42" or "44"
-            or "HV" or "P0" => Altered,
+        // A value does not fit the tables, or a trigger or a constraint rejects it.
+        "09" or "21" or "22" or "23" or "27" or "2B" or "2F" or "38" or "39" or "44" or "HV"
+            or "P0" => Altered,
         "53" => Wait($"is short of memory or another resource. {SeeLog}"),
         "54" => Refuse("cannot store a value this large. Use a shorter name or key"),
         "55" => Wait("is using an object that the node needs. Try again"),
@@ -154,7 +169,7 @@ internal static class PostgresErrors
         // The server's files, its configuration, or the server itself.
         "58" or "F0" or "XX" => Wait($"has an internal failure. {SeeLog}"),
 
-        // The remaining classes concern statements that the node does not send.
+        // The remaining errors have no known cause in the statements that the node sends.
         _ => Refuse($"has rejected a statement. {SeeLog}"),
     };
 

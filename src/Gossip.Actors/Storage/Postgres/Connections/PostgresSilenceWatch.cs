@@ -1,3 +1,4 @@
+using Gossip.Actors.Diagnostics;
 using Gossip.Actors.Threading;
 using Npgsql;
 
@@ -92,6 +93,7 @@ internal sealed class PostgresSilenceWatch : IDisposable
             return HasAnyAnswered() ? null : [];
         }
 
+        using var untraced = UntracedScope.Enter();
         NpgsqlConnection connection;
         try
         {
