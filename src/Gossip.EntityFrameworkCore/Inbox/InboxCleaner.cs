@@ -32,6 +32,7 @@ internal sealed class InboxCleaner(DbOutbox outbox)
 
     private async Task DeleteAllOldAsync(CancellationToken stop)
     {
+        using var untraced = OutboxSpans.EnterUntraced();
         var hasMore = outbox.Options.InboxRetention != Timeout.InfiniteTimeSpan;
         while (hasMore)
         {

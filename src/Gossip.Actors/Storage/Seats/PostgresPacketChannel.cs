@@ -107,8 +107,8 @@ internal sealed class PostgresPacketChannel : IPacketChannel
         _database.Connect(connection =>
         {
             connection.Driver.Notification += (_, notice) => Deliver(notice.Payload, received);
-            connection.Scalar(
-                $"{PostgresWriterSession.KeepAlive} {FreeQueue} LISTEN {NameOf(instance, _secret)}");
+            var name = NameOf(instance, _secret);
+            connection.Scalar($"{PostgresWriterSession.KeepAlive} {FreeQueue} LISTEN {name}");
         });
 
     private bool ReceiveAll(PostgresConnection listener)

@@ -56,7 +56,8 @@ internal class SharedDatabase(PostgresConnections connections, long instance)
         {
             IsPermanent = true,
         },
-        PostgresException { SqlState: SeatSchema.SessionChanged } => Reword(e, PostgresPooler.Refusal),
+        PostgresException { SqlState: SeatSchema.SessionChanged } =>
+            Reword(e, PostgresPooler.Refusal),
         PostgresException { SqlState: PostgresErrorCodes.LockNotAvailable } =>
             Reword(e, "has a lock on a seat that was not released in time"),
         PostgresException { SqlState: PostgresErrorCodes.InsufficientPrivilege } =>
