@@ -36,7 +36,10 @@ public sealed class FaultTests(SharedWorker worker)
     [InlineData("database-cut at=A for=4", "~: store-io", "has seat")]
     [InlineData("database-restart at=A for=4", "B .*cannot renew", "seat-lost")]
     [InlineData("database-restore at=A for=5", @"destroyed: \[~messages-1~\]", "Delete")]
-    [InlineData("pause at=A for=40\n50 stop at=B for=1", "A .*seat-lost", "Delete")]
+    [InlineData("pause at=A for=45\n55 stop at=B for=1", "~: ok", "seat-lost")]
+    [InlineData(
+        "pause at=A for=45\n4 database-cut at=A for=40\n55 stop at=B for=1", "A .*seat-lost",
+        "Delete")]
     [InlineData("scale-up at=A kill for=1", "replicated the vacant seat 3", "Delete")]
     [InlineData("scale-up at=A for=1\n8 next-day at=A", "Seat 3 was deleted", "seat-lost")]
     [InlineData("seat-lock at=A for=25\n4 stop at=B for=1", "B .*seat-unreadable", "seat-lost")]

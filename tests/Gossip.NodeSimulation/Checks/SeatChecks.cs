@@ -63,8 +63,13 @@ internal sealed class SeatChecks(World world)
 
     /// <summary>For the other checks, the loss of a seat is an outage that ends with a kill.
     /// </summary>
-    public void CheckEviction(Instance instance)
+    public void CheckEviction(Instance instance, bool hasSession)
     {
+        if (hasSession)
+        {
+            world.Ledger.Add(new("seats.taken-with-session", $"{instance} was still connected."));
+        }
+
         if (instance.Process.HasExited || instance.HasLostSeat)
         {
             return;
@@ -72,7 +77,8 @@ internal sealed class SeatChecks(World world)
 
         instance.HasLostSeat = true;
         world.Ledger.Count(Evicted);
-        if (!world.Accidents.Include(Silence, instance.Machine, instance.CreatedAt))
+        var (machine, since) = (instance.Machine, instance.CreatedAt);
+        if (!world.Accidents.Include(FaultKinds.DatabaseOutage, machine, since))
         {
             world.Ledger.Add(new("seats.lost-without-cause", $"{instance} has lost its seat."));
         }

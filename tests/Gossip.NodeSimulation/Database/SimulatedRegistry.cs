@@ -224,8 +224,7 @@ internal sealed class SimulatedRegistry : ISeatRegistry
         if (!seat.Row.IsReleased && seat.Row.Claim.Instance == seat.Row.Occupant
             && _database.FindClient(seat.Row.Occupant) is { } former)
         {
-            _database.Checks?.CheckEviction(former.Instance);
-            former.Disconnect(TimeSpan.Zero);
+            _database.Checks?.CheckEviction(former.Instance, former.HasLock);
         }
 
         return seat;

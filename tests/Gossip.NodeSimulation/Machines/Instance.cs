@@ -126,7 +126,7 @@ internal sealed class Instance
     {
         if (!_stopRequest.Task.IsCompleted)
         {
-            Machine.Database?.Checks?.CheckEviction(this);
+            Machine.Database?.Checks?.CheckEviction(this, hasSession: false);
             End(Ending.Stop);
         }
     }

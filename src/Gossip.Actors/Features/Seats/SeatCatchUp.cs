@@ -10,7 +10,8 @@ namespace Gossip.Actors.Runtime;
 /// </summary>
 /// <remarks>
 /// Callers that can wait catch up themselves. A job does it for the others: for readiness after a
-/// start or a join, for a step that polls its gate, and to find out whether a failure has ended.
+/// start or a join, for a step that polls its gate, when a seat is found frozen, and to find out
+/// whether a failure has ended.
 /// </remarks>
 internal sealed class SeatCatchUp(
     NodeContext node, SeatLease lease, SeatQuestions questions, SeatGroups groups,
@@ -31,6 +32,9 @@ internal sealed class SeatCatchUp(
     private readonly Lock _gate = new();
     private readonly Pulse _openings = new();
     private readonly SharedQuestion<SeatList> _list = new(_ => lease.Registry.ListAsync(default));
+
+    private HashSet<SeatClaim> _frozen = [];
+    private TimeSpan _foundFrozenAt;
 
     private TimeSpan Timeout => node.Options.Times.CatchUpTimeout;
 
@@ -323,6 +327,7 @@ internal sealed class SeatCatchUp(
     /// </summary>
     private Task AttemptOpenAsync()
     {
+        NoticeFrozenSeats();
         List<Task> ended = [];
         List<Followed> due = [];
         lock (_gate)
@@ -354,10 +359,25 @@ internal sealed class SeatCatchUp(
         return Task.WhenAll(ended);
     }
 
+    /// <summary>
+    /// Nobody takes a frozen seat to read it, but it can have the only copy of its last messages.
+    /// </summary>
+    private void NoticeFrozenSeats()
+    {
+        HashSet<SeatClaim> frozen = [.. outputs.Facts.Seats!.Frozen.Select(seat => seat.Claim)];
+        if (!frozen.IsSubsetOf(_frozen))
+        {
+            _foundFrozenAt = node.Now.Elapsed;
+            _followed.Values.ToList().ForEach(Open);
+        }
+
+        _frozen = frozen;
+    }
+
     private bool NeedsAttempt(Followed followed) =>
         topics.Has(followed.Topic.Id) && _followed[followed.Topic.Id] == followed
         && (!followed.FirstEnded.Task.IsCompleted || followed.Failure is not null
-            || node.Now.Elapsed < followed.WantedUntil);
+            || node.Now.Elapsed < followed.WantedUntil || followed.Last?.AskedAt < _foundFrozenAt);
 
     private async Task AttemptAsync(Followed followed)
     {

@@ -21,7 +21,7 @@ internal static partial class SeatLog
 
     [LoggerMessage(1603, LogLevel.Information,
         "The instance in seat {seat} has stopped renewing it. The start waits for up to {seconds} "
-        + "seconds, until that instance returns or its seat becomes vacant.")]
+        + "seconds, in case that instance has ended and its seat becomes vacant.")]
     public static partial void WaitingForSeat(this ILogger logger, long seat, double seconds);
 
     [LoggerMessage(1604, LogLevel.Warning,

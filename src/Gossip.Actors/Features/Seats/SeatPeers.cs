@@ -6,8 +6,8 @@ using Gossip.Actors.Transport;
 namespace Gossip.Actors.Runtime;
 
 /// <summary>
-/// Makes the node's peers follow the seats: it dials the occupied ones, forgets the vacant ones,
-/// and disconnects an instance that has lost its seat.
+/// Makes the node's peers follow the seats: it dials the occupied ones, forgets the vacant and
+/// frozen ones, and disconnects an instance that has lost its seat.
 /// </summary>
 internal sealed class SeatPeers(
     NodeContext node, PeerAdministration peers, PeerConnections connections, SeatLinks? links)
@@ -32,7 +32,7 @@ internal sealed class SeatPeers(
         var routes = links?.Follow(view) ?? [];
         DialOccupied(view, routes);
         NameHolders(view, routes);
-        ForgetVacant(view);
+        ForgetAway(view);
     }
 
     public IEnumerable<NodeProblem> FindProblems(SeatView view) =>
@@ -76,11 +76,11 @@ internal sealed class SeatPeers(
 
     /// <summary>A reading connects with the seat's key, so each taking is forgotten again.
     /// </summary>
-    private void ForgetVacant(SeatView view)
+    private void ForgetAway(SeatView view)
     {
-        var vacant = view.Vacant.Where(seat => view.List.StateOf(seat) == SeatState.Vacant)
+        var away = view.Away.Where(seat => view.List.StateOf(seat) != SeatState.BeingRead)
             .ToDictionary(seat => (seat.Id, seat.Claim), seat => seat.Did);
-        vacant.Keys.Except(_forgotten).ToList().ForEach(key => peers.Forget(vacant[key]));
-        _forgotten = [.. vacant.Keys];
+        away.Keys.Except(_forgotten).ToList().ForEach(key => peers.Forget(away[key]));
+        _forgotten = [.. away.Keys];
     }
 }

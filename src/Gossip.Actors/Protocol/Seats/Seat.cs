@@ -69,6 +69,12 @@ internal enum SeatState
 
     /// <summary>Its instance has not been heard from, but may still return.</summary>
     Silent,
+
+    /// <summary>
+    /// Its instance has been silent for the whole lease, but its session is alive. It keeps the
+    /// seat, and nobody waits for it.
+    /// </summary>
+    Frozen,
     Vacant,
 
     /// <summary>It is vacant, and an instance is replicating from it.</summary>

@@ -11,8 +11,9 @@ namespace Gossip.Actors.Protocol;
 internal sealed record SeatList(ImmutableArray<Seat> Seats, TimeSpan ServerUptime, int Format)
 {
     /// <summary>
-    /// How long a seat stays with an instance that does not renew it. It outlasts the pauses of a
-    /// busy process, and the time that instances need to reconnect to a restarted server.
+    /// How long others wait for an instance that does not renew its seat. It outlasts the time that
+    /// instances need to reconnect to a restarted server, and the time that the server needs to end
+    /// the sessions of a machine that has vanished.
     /// </summary>
     public static readonly TimeSpan Lease = TimeSpan.FromSeconds(30);
 
@@ -47,8 +48,9 @@ internal sealed record SeatList(ImmutableArray<Seat> Seats, TimeSpan ServerUptim
     public Seat? Find(Did did) => Seats.FirstOrDefault(seat => seat.Did == did);
 
     /// <summary>
-    /// The lock alone decides nothing, because a frozen process keeps it and a restart of the
-    /// server frees it.
+    /// An occupant keeps its seat while it has its lock. A free lock decides nothing soon after a
+    /// restart of the server, which frees all of them. A reader has nothing to lose, so its taking
+    /// ends with the lease.
     /// </summary>
     public SeatState StateOf(Seat seat)
     {
@@ -56,10 +58,14 @@ internal sealed record SeatList(ImmutableArray<Seat> Seats, TimeSpan ServerUptim
         var isTakenForReading = seat.Claim.Instance != seat.Occupant;
         return seat.IsReleased ? SeatState.Vacant
             : isTakenForReading ? (hasExpired ? SeatState.Vacant : SeatState.BeingRead)
-            : hasExpired && ServerUptime >= Lease ? SeatState.Vacant
+            : hasExpired && ServerUptime >= Lease
+                ? (seat.IsLocked ? SeatState.Frozen : SeatState.Vacant)
             : seat.IsLocked && seat.SinceRenewal < SilentAfter ? SeatState.Held
             : SeatState.Silent;
     }
+
+    /// <summary>Whether an instance runs in a seat, or has only just fallen silent.</summary>
+    public bool IsAwaited(Seat seat) => StateOf(seat) is SeatState.Held or SeatState.Silent;
 
     public bool IsUnoccupied(Seat seat) => StateOf(seat) is SeatState.Vacant or SeatState.BeingRead;
 
@@ -69,7 +75,7 @@ internal sealed record SeatList(ImmutableArray<Seat> Seats, TimeSpan ServerUptim
     /// reconnecting after an outage of which a new instance knows nothing.
     /// </remarks>
     public bool MayRun(Seat seat) => seat.Claim.Instance == seat.Occupant
-        ? !seat.IsReleased && (seat.SinceUse < OutageMax || !IsUnoccupied(seat))
+        ? !seat.IsReleased && (seat.SinceUse < OutageMax || IsAwaited(seat))
         : seat.SinceUse < OutageMax && seat.SinceRenewal < NoticeTime;
 
     /// <summary>Lists who may run in the other seats; null if the own seat is in doubt.</summary>
@@ -85,7 +91,7 @@ internal sealed record SeatList(ImmutableArray<Seat> Seats, TimeSpan ServerUptim
     /// would run every consumer group.
     /// </summary>
     public IEnumerable<Seat> FindOutdated() =>
-        Seats.Where(seat => seat.HasOutdatedHolder && !IsUnoccupied(seat));
+        Seats.Where(seat => seat.HasOutdatedHolder && IsAwaited(seat));
 
     /// <summary>
     /// Lists those that an earlier list had too. One list can be wrong, because the server frees
@@ -118,7 +124,7 @@ internal sealed record SeatList(ImmutableArray<Seat> Seats, TimeSpan ServerUptim
     /// <param name="waited">For how long the instance has been asking.</param>
     public SeatChoice Choose(string application, TimeSpan waited)
     {
-        // Only a renewal shows that an instance is alive. Without one, its seat becomes vacant.
+        // Only a renewal shows that an instance is alive. Without one, it soon counts as gone.
         if (FindOutdated().MinBy(seat => seat.SinceRenewal) is { } outdated)
         {
             return outdated.SinceRenewal < waited

@@ -52,8 +52,13 @@ internal sealed record SeatView(SeatList List, Seat Own, TimeSpan AsOf)
     private ImmutableDictionary<SeatClaim, (TimeSpan Since, bool WasMet)> UnreachedBefore
     { get; init; } = [];
 
-    /// <summary>The other seats in which an instance runs, or may still run.</summary>
-    public IEnumerable<Seat> Occupied => Others.Where(seat => !IsVacant(seat));
+    /// <summary>The other seats in which an instance runs, or is expected back soon.</summary>
+    public IEnumerable<Seat> Occupied => Others.Where(seat => !IsAway(seat));
+
+    /// <summary>The other seats that are vacant, or whose instances are frozen.</summary>
+    public IEnumerable<Seat> Away => Others.Where(IsAway);
+
+    public IEnumerable<Seat> Frozen => Away.Where(seat => !List.IsUnoccupied(seat));
 
     public IEnumerable<Seat> Vacant => Others.Where(IsVacant);
 
@@ -89,7 +94,10 @@ internal sealed record SeatView(SeatList List, Seat Own, TimeSpan AsOf)
     /// </summary>
     public bool IsVacant(Seat seat) => List.IsUnoccupied(seat) && !IsConnected(seat);
 
-    public bool IsVacant(Did peer) => List.Find(peer) is { } seat && IsVacant(seat);
+    /// <summary>Whether nobody waits for a seat, because it is vacant or frozen.</summary>
+    public bool IsAway(Seat seat) => !List.IsAwaited(seat) && !IsConnected(seat);
+
+    public bool IsAway(Did peer) => List.Find(peer) is { } seat && IsAway(seat);
 
     public bool IsConnected(Seat seat) =>
         seat.Claim.Instance == seat.Occupant && Connected.Contains(seat.Claim);

@@ -108,8 +108,8 @@ internal sealed class NodeFacts
         set => _restrictions = value;
     }
 
-    /// <summary>Whether a key is that of a vacant seat, for which nobody waits.</summary>
-    public bool IsVacant(Did peer) => Seats?.IsVacant(peer) == true;
+    /// <summary>Whether a key is that of a vacant or frozen seat, for which nobody waits.</summary>
+    public bool IsVacant(Did peer) => Seats?.IsAway(peer) == true;
 
     /// <summary>Whether nobody waits for a peer in a topic, because its tables can be read.
     /// </summary>
