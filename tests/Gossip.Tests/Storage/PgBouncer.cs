@@ -17,7 +17,13 @@ internal sealed class PgBouncer : IDisposable
     public string Url =>
         $"postgres://gossip@{Uri.EscapeDataString(_folder)}:6432/pooled?connect_timeout=120";
 
-    public static async Task<PgBouncer> StartAsync(string database, string mode = "session")
+    /// <summary>The same for Npgsql, whose reset of a session would hide what is left in it.
+    /// </summary>
+    public string ConnectionString => $"Host={_folder};Port=6432;Database=pooled;Username=gossip;"
+        + "Timeout=120;Command Timeout=120;No Reset On Close=true";
+
+    public static async Task<PgBouncer> StartAsync(
+        string database, string mode = "session", string setting = "")
     {
         var server = new NpgsqlConnectionStringBuilder(database);
         var pooler = new PgBouncer();
@@ -29,6 +35,7 @@ internal sealed class PgBouncer : IDisposable
             unix_socket_dir = {pooler._folder}
             auth_type = any
             pool_mode = {mode}
+            {setting}
             """);
         if (!OperatingSystem.IsWindows())
         {
