@@ -1,8 +1,12 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
 using Gossip.EntityFrameworkCore.Trials;
 using Gossip.TestKit;
 using Gossip.Tests;
+using Gossip.Tests.Nodes;
 using Gossip.Tests.Storage;
 using Microsoft.Extensions.DependencyInjection;
+using Npgsql;
 
 namespace Gossip.EntityFrameworkCore.Tests;
 
@@ -51,6 +55,36 @@ public sealed class IdleOutboxTests(PostgresServer server) : DatabaseTests(serve
 
         Assert.Equal(1, _mailed);
         Assert.Empty(app.Log.With("clock").Concat(app.Log.With("is behind")));
+    }
+
+    [Theory, On(Provider.Postgres), Row("G56")]
+    public async Task Polls_have_a_parent_that_is_not_recorded(Provider provider)
+    {
+        await using var shop = await CreateShopAsync(provider);
+        var host = new NpgsqlConnectionStringBuilder(shop.Connection).Host;
+        ConcurrentQueue<Activity> statements = [];
+        using var listener = new ActivityListener
+        {
+            ShouldListenTo = source => source.Name == "Npgsql",
+            Sample = (ref ActivityCreationOptions<ActivityContext> _) =>
+                ActivitySamplingResult.AllData,
+            ActivityStopped = span =>
+            {
+                if (span.Tags.Any(tag => tag.Value == host))
+                {
+                    statements.Enqueue(span);
+                }
+            },
+        };
+        ActivitySource.AddActivityListener(listener);
+
+        await shop.StartAsync(FastPolling);
+
+        // The checks of the start run once, and may begin traces.
+        await Cluster.UntilAsync(
+            () => Task.FromResult(statements.ToArray().TakeLast(30)
+                .Count(span => span.Parent?.Recorded == false) == 30),
+            () => "Statements still begin traces.");
     }
 
     private async Task JoinGroupsAsync(ShopInstance app)
