@@ -96,19 +96,22 @@ internal sealed class PostgresSeatRegistry(
 
     public Task<SeatList> ListAsync(CancellationToken stop) => RunAsync(List, stop);
 
-    /// <summary>A renewal that a crash of the server loses does no harm.</summary>
-    public Task<bool> RenewAsync(SeatRenewal renewal, CancellationToken stop) => TransactAsync(
+    /// <summary>
+    /// A renewal that a crash of the server loses does no harm. It opens no transaction, in which
+    /// the server would end the session of a frozen instance, and with it the lock of the seat.
+    /// </summary>
+    public Task<bool> RenewAsync(SeatRenewal renewal, CancellationToken stop) => RunAsync(
         () =>
         {
-            Session.Run("SET LOCAL synchronous_commit = off");
+            var where = $"WHERE {IsHeld} AND set_config('synchronous_commit', 'off', true) = 'off'";
             if (renewal.Read is { } read)
             {
-                Session.Run($"UPDATE {Seats} SET renewed_at = now() WHERE {IsHeld}", KeyOf(read));
+                Session.Change($"UPDATE {Seats} SET renewed_at = now() {where}", KeyOf(read));
             }
 
             Session.Change(
                 $"UPDATE {Seats} SET renewed_at = now(), used_at = now(), address = ?4, "
-                + $"topics_version = ?5 WHERE {IsHeld}",
+                + $"topics_version = ?5 {where}",
                 [.. KeyOf(renewal.Own), renewal.Address, renewal.TopicsVersion]);
             var wasInterrupted = _renewedOn != Session.Connections;
             _renewedOn = Session.Connections;
@@ -306,28 +309,10 @@ internal sealed class PostgresSeatRegistry(
     /// </summary>
     private bool TryLock(Seat seen)
     {
-        if (!seen.IsReleased && seen.Claim.Instance == seen.Occupant)
-        {
-            if (!List().IsStillUnoccupied(seen))
-            {
-                return false;
-            }
-
-            EndConnectionsOf(seen.Occupant);
-        }
-
         Session.Scalar(
             "SELECT 1 FROM pg_advisory_xact_lock(?1, ?2)", SeatSchema.LockClass, (int)seen.Id);
         return List().IsStillUnoccupied(seen);
     }
-
-    /// <summary>
-    /// The sessions of another login stay, but can commit nothing, and the server ends their open
-    /// transactions.
-    /// </summary>
-    private void EndConnectionsOf(long instance) => Session.Execute(PostgresSessions.Terminate(
-        "SELECT pid FROM pg_stat_activity WHERE datname = current_database() "
-        + $"AND application_name = '{SharedDatabase.SessionNameOf(instance)}'"));
 
     /// <summary>The mark of a topic that was left is that of <see cref="SqlLeftTopics"/>.</summary>
     private ImmutableArray<SeatTopic> ReadTopics(Seat seat)

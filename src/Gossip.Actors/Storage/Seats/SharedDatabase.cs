@@ -42,7 +42,7 @@ internal class SharedDatabase(PostgresConnections connections, long instance)
 
     private long Instance => instance;
 
-    /// <summary>Lets the taker of a seat find the connections of its former occupant.</summary>
+    /// <summary>Lets an administrator find the sessions of an instance.</summary>
     public static string SessionNameOf(long instance) =>
         string.Create(CultureInfo.InvariantCulture, $"gossip-{instance:x16}");
 
