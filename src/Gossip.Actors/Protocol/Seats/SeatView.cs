@@ -52,6 +52,9 @@ internal sealed record SeatView(SeatList List, Seat Own, TimeSpan AsOf)
     private ImmutableDictionary<SeatClaim, (TimeSpan Since, bool WasMet)> UnreachedBefore
     { get; init; } = [];
 
+    /// <summary>The keys of the seats that were deleted while this instance was running.</summary>
+    private ImmutableHashSet<Did> Deleted { get; init; } = [];
+
     /// <summary>The other seats in which an instance runs, or is expected back soon.</summary>
     public IEnumerable<Seat> Occupied => Others.Where(seat => !IsAway(seat));
 
@@ -77,6 +80,9 @@ internal sealed record SeatView(SeatList List, Seat Own, TimeSpan AsOf)
         Unreached = Occupied.Where(seat => !IsConnected(seat)).DistinctBy(seat => seat.Claim)
             .ToImmutableDictionary(seat => seat.Claim, seat => FindAbsence(seat, previous)),
         UnreachedBefore = previous?.Unreached ?? [],
+        Deleted = previous?.Deleted.Union(
+            previous.List.Seats.Select(seat => seat.Did).Except(List.Seats.Select(s => s.Did)))
+            ?? [],
     };
 
     /// <summary>Returns since when a peer that has just connected had been running unreached.
@@ -97,7 +103,10 @@ internal sealed record SeatView(SeatList List, Seat Own, TimeSpan AsOf)
     /// <summary>Whether nobody waits for a seat, because it is vacant or frozen.</summary>
     public bool IsAway(Seat seat) => !List.IsAwaited(seat) && !IsConnected(seat);
 
-    public bool IsAway(Did peer) => List.Find(peer) is { } seat && IsAway(seat);
+    /// <summary>The same for a key, which can also be that of a seat that has been deleted.
+    /// </summary>
+    public bool IsAway(Did peer) =>
+        List.Find(peer) is { } seat ? IsAway(seat) : Deleted.Contains(peer);
 
     public bool IsConnected(Seat seat) =>
         seat.Claim.Instance == seat.Occupant && Connected.Contains(seat.Claim);

@@ -108,7 +108,8 @@ internal sealed class NodeFacts
         set => _restrictions = value;
     }
 
-    /// <summary>Whether a key is that of a vacant or frozen seat, for which nobody waits.</summary>
+    /// <summary>Whether nobody waits for a key, because its seat is vacant, frozen or deleted.
+    /// </summary>
     public bool IsVacant(Did peer) => Seats?.IsAway(peer) == true;
 
     /// <summary>Whether nobody waits for a peer in a topic, because its tables can be read.
@@ -130,7 +131,7 @@ internal sealed class NodeFacts
     public IEnumerable<Did> FindAwaitedMembers(NodeContext node) =>
         from key in Members.Remembered
         where key != node.Self.Did
-        where Seats?.List.Find(key) is null ? node.Options.HasSeatlessMembers : !IsVacant(key)
+        where !IsVacant(key) && (HasSeatHere(key) || node.Options.HasSeatlessMembers)
         select key;
 
     /// <summary>How far a topic has delivered each log.</summary>
