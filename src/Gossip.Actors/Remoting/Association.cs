@@ -162,6 +162,15 @@ internal sealed class Association : AssociationHandle
     public override void Disassociate() => _ = CloseAsync("the connection was closed");
 #pragma warning restore CS0672
 
+    /// <inheritdoc cref="PeerLink.OnRedialed"/>
+    public void OnRedialed()
+    {
+        foreach (var link in _links)
+        {
+            link.OnRedialed();
+        }
+    }
+
     /// <summary>Makes a session end with the connection; false when that is closed.</summary>
     public bool Bind(PeerLink link)
     {

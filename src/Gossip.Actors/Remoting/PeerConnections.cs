@@ -191,6 +191,11 @@ internal sealed class PeerConnections(
             AcceptedNonListening(accepted.Peer);
         }
 
+        foreach (var older in _associations.Values.Where(other => other.Peer == accepted.Peer))
+        {
+            older.OnRedialed();
+        }
+
         return _associations[accepted.Number] = accepted;
     }
 

@@ -35,6 +35,7 @@ internal sealed class PeerLink(
     private long _unconfirmed;
     private volatile bool _isLost;
     private volatile bool _isSilent;
+    private volatile bool _isRedialed;
 
     private long _ungranted = sizes.CreditBytes - InitialWindow;
     private long _owed;
@@ -108,7 +109,13 @@ internal sealed class PeerLink(
             Grant();
         }
 
-        return _inbound is not null && _inbound == message.Origin && sender.Equals(_recipient);
+        var isOwn = _inbound is not null && _inbound == message.Origin && sender.Equals(_recipient);
+        if (isOwn)
+        {
+            _isRedialed = false;
+        }
+
+        return isOwn;
     }
 
     /// <summary>
@@ -157,7 +164,17 @@ internal sealed class PeerLink(
     }
 
     /// <summary>Called on the reader's thread while a large frame is arriving.</summary>
-    public void OnPartReceived(int bytes) => _session.Tell(new Signal.FramePart(id, bytes));
+    public void OnPartReceived(int bytes)
+    {
+        _isRedialed = false;
+        _session.Tell(new Signal.FramePart(id, bytes));
+    }
+
+    /// <inheritdoc cref="PeerSession.IsRedialed"/>
+    public bool IsRedialed => _isRedialed;
+
+    /// <summary>Called when the peer has opened another connection.</summary>
+    public void OnRedialed() => _isRedialed = true;
 
     /// <summary>Called on the reader's thread if that frame was for another actor.</summary>
     public void OnForeignFrame() => _session.Tell(new Signal.ForeignFrame(id));

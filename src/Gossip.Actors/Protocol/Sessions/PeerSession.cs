@@ -70,6 +70,12 @@ internal sealed class PeerSession(
     /// <summary>Reads whether two processes are connected with the peer's key.</summary>
     internal Func<bool> IsPeerKeyShared { get; init; } = () => false;
 
+    /// <summary>
+    /// Whether the peer has opened another connection since anything last arrived in this session.
+    /// It may have given this one up, so a slow transfer no longer explains its silence.
+    /// </summary>
+    internal Func<bool> IsRedialed { get; init; } = () => false;
+
     private LinkMonitor Monitor => field ??= new(link, options, Say);
 
     private bool SharesGroups => isMember || !options.GroupsMembersOnly;
@@ -124,7 +130,7 @@ internal sealed class PeerSession(
                 End(reason, GoodbyeCode.None, outbox);
                 break;
             case Signal.LivenessDue due:
-                if (due.IsPeerWaiting || Monitor.MayPause(now.Elapsed))
+                if (due.IsPeerWaiting || (Monitor.MayPause(now.Elapsed) && !IsRedialed()))
                 {
                     _liveness.Hear(now.Elapsed);
                 }

@@ -129,6 +129,7 @@ internal sealed class ConnectionTable(NodeContext node, NodeFacts facts)
             OwnStage = () => facts.Stage,
             RequestScopes = facts.RequestScopes,
             IsPeerKeyShared = () => facts.SharedKeys.Contains(peer),
+            IsRedialed = () => link.IsRedialed,
         });
     }
 }
