@@ -14,7 +14,9 @@ public sealed class SeatRulesTests
     [Theory]
     [InlineData(true, 1, 100, "Held")]
     [InlineData(true, 10, 100, "Silent")]
-    [InlineData(true, 30, 100, "Vacant")]
+    [InlineData(true, 30, 100, "Frozen")]
+    [InlineData(true, 100_000, 100_000, "Frozen")]
+    [InlineData(true, 30, 29, "Silent")]
     [InlineData(false, 0, 100, "Vacant")]
     [InlineData(false, 0, 29, "Silent")]
     [InlineData(false, 500, 29, "Silent")]
@@ -129,6 +131,23 @@ public sealed class SeatRulesTests
         Assert.Equal(new SeatChoice.Take(read), ListOf(read).Choose("shop", SeatList.Lease));
         Assert.Equal(new SeatChoice.Wait(), ListOf(silent).Choose("shop", SeatList.Lease));
         Assert.Equal(new SeatChoice.Create(), ListOf(silent).Choose("shop", Now));
+    }
+
+    [Fact]
+    [Row("G56")]
+    public void A_frozen_seat_is_neither_awaited_nor_taken_read_or_deleted()
+    {
+        var silence = TimeSpan.FromDays(2);
+        var frozen = Held(2) with { SinceRenewal = silence, SinceUse = silence };
+        var view = ViewOf(frozen);
+
+        Assert.Equal(new SeatChoice.Create(), view.List.Choose("shop", TimeSpan.Zero));
+        Assert.False(view.List.IsStillUnoccupied(frozen));
+        Assert.Empty(view.FindUnread(_ => true));
+        Assert.Empty(WithReading(view, frozen.Occupant).FindDeletable(_ => true));
+        Assert.Empty(view.Occupied);
+        Assert.Equal([frozen], view.Frozen);
+        Assert.Equal([frozen], (view with { Connected = [frozen.Claim] }).Occupied);
     }
 
     [Fact]

@@ -104,6 +104,43 @@ public sealed class SharedDatabaseTests(PostgresServer server) : IClassFixture<P
     }
 
     [StoreFact]
+    [Row("G56")]
+    public async Task An_instance_that_stops_renewing_keeps_its_seat_and_hides_no_message()
+    {
+        await using var shop = await CreateAsync(server);
+        var (frozen, other) = (await shop.StartAsync(Isolate), await shop.StartAsync(Isolate));
+        await UntilAsync(() => other.Readiness.Known.IsEmpty, "The other instance is not ready.");
+        await frozen.PublishAsync(Topic, new Order(1));
+        var taking = $"SELECT number FROM gossip_seats.seats WHERE id = {SeatOf(frozen)}";
+        var before = await shop.QueryAsync(taking);
+
+        // Without renewals and connections to others, it looks like a process at a breakpoint.
+        await shop.QueryAsync($"""
+            BEGIN;
+            LOCK gossip_seats.seats IN SHARE ROW EXCLUSIVE MODE;
+            UPDATE gossip_seats.seats SET renewed_at = now() - interval '45 s'
+                WHERE id = {SeatOf(frozen)};
+            CREATE FUNCTION skip() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NULL; END';
+            CREATE TRIGGER skip_renewals BEFORE UPDATE ON gossip_seats.seats FOR EACH ROW
+                WHEN (OLD.id = {SeatOf(frozen)} AND NEW.number = OLD.number)
+                EXECUTE FUNCTION skip();
+            COMMIT
+            """);
+
+        await UntilAsync(() => other.Seats!.View.Frozen.Any(), "The seat is not frozen.");
+        Assert.Equal([1], await ReadAsync(other, 1));
+        Assert.NotEqual(frozen.Did, (await shop.StartAsync(Isolate)).Did);
+        await shop.QueryAsync("DROP FUNCTION skip CASCADE");
+        await frozen.PublishAsync(Topic, new Order(2));
+        await UntilAsync(() => !other.Seats!.View.Away.Any(), "The seat is still frozen.");
+        Assert.Equal(before, await shop.QueryAsync(taking));
+        Assert.False(frozen.Seats!.Lost.IsCompleted);
+
+        static GossipOptions Isolate(GossipOptions options) =>
+            options with { Listen = null, DatabaseLink = false, Topics = [new(Topic)] };
+    }
+
+    [StoreFact]
     public async Task An_instance_on_a_copy_of_the_database_cannot_join_the_original()
     {
         await using var shop = await CreateAsync(server);

@@ -15,15 +15,63 @@ internal static class FreezeFaults
         await FreezeAsync(stage, 20, 22);
     }
 
-    /// <summary>Its seat is taken by the new instance, or by one that reads it.</summary>
+    /// <summary>
+    /// The instance keeps its seat, although the others read vacant seats and a new one starts.
+    /// </summary>
     public static async Task FreezeBeyondLeaseAsync(SeatStage stage)
+    {
+        var (rig, fleet) = (stage.Rig, stage.Fleet);
+        if (rig.Settings.Builds != SeatBuilds.Current)
+        {
+            // The last release takes the seat of a frozen instance.
+            await LoseSeatAsync(stage);
+            return;
+        }
+
+        var frozen = await fleet.ClaimOneAsync(stage.Random);
+        var taking = await rig.QueryAsync<long>(AskForTaking(frozen), frozen.Service);
+        rig.Note($"{frozen} is frozen");
+        await frozen.FreezeAsync();
+        await Task.WhenAll(stage.PauseAsync(45, 50), StartAnotherAsync(stage.Toss() ? 10 : 35));
+        var isKept = await rig.QueryAsync<long>(AskForTaking(frozen), frozen.Service) == taking;
+        rig.Checks.Judge(SeatCheck.FrozenSeat, isKept, $"the frozen {frozen} has lost its seat");
+        await frozen.ResumeAsync();
+
+        // The first call can fail, because the server ends a session that idles in a transaction.
+        await rig.UntilAsync(
+            async () => frozen.Exit.IsCompleted || await PublishAsync(rig, frozen) is not null,
+            $"{frozen} publishes nothing after its freeze");
+        rig.Checks.Judge(
+            SeatCheck.FrozenSeat, !frozen.Exit.IsCompleted, $"{frozen} has ended after its freeze");
+        await fleet.StopAsync(frozen);
+
+        async Task StartAnotherAsync(double seconds)
+        {
+            await rig.PauseAsync(seconds);
+            await fleet.StartAsync(frozen.Service);
+        }
+    }
+
+    /// <summary>
+    /// The server ends the sessions of a frozen instance. Its seat is then taken by the new
+    /// instance, or by one that reads it.
+    /// </summary>
+    public static async Task LoseSeatAsync(SeatStage stage)
     {
         var (rig, fleet, early) = (stage.Rig, stage.Fleet, stage.Toss() ? 1 : 0);
         var frozen = await fleet.ClaimOneAsync(stage.Random);
-        var query = $"SELECT number FROM gossip_seats.seats WHERE did = '{frozen.Did}'";
+        var query = AskForTaking(frozen);
         var taking = await rig.QueryAsync<long>(query, frozen.Service);
-        rig.Note($"{frozen} is frozen");
+        rig.Note($"{frozen} is frozen, and loses its sessions");
         await frozen.FreezeAsync();
+        await stage.PauseAsync(10, 20);
+        await rig.QueryAsync<long>(
+            $"""
+            SELECT count(pg_terminate_backend(pid)) FROM pg_stat_activity, gossip_seats.seats
+            WHERE did = '{frozen.Did}'
+                AND application_name = 'gossip-' || lpad(to_hex(occupant), 16, '0')
+            """,
+            frozen.Service);
         await fleet.StartAsync(frozen.Service, early);
         await rig.UntilAsync(
             async () =>
@@ -35,8 +83,7 @@ internal static class FreezeFaults
         await fleet.StartAsync(frozen.Service, 1 - early);
 
         // The call waits in the pipe, and so races with the instance's discovery of its loss.
-        var topic = SeatLayout.FirstTopicOf(frozen.Service);
-        var publish = frozen.CallAsync($"publish {topic} {rig.Ledger.NextNumber()}");
+        var publish = PublishAsync(rig, frozen);
         frozen.Doom();
         await frozen.ResumeAsync();
         await fleet.ExpectExitAsync(frozen, code: 1);
@@ -97,6 +144,13 @@ internal static class FreezeFaults
             bool IsOver() => instance.IsReady || instance.Exit.IsCompleted;
         }
     }
+
+    private static string AskForTaking(SeatInstance instance) =>
+        $"SELECT number FROM gossip_seats.seats WHERE did = '{instance.Did}'";
+
+    private static Task<string?> PublishAsync(SeatRig rig, SeatInstance instance) =>
+        instance.CallAsync(
+            $"publish {SeatLayout.FirstTopicOf(instance.Service)} {rig.Ledger.NextNumber()}");
 
     private static async Task FreezeAsync(SeatStage stage, double secondsMin, double secondsMax)
     {
