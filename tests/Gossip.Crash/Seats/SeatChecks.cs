@@ -73,6 +73,9 @@ internal enum SeatCheck
     /// <summary>An instance that has lost its seat acknowledges nothing.</summary>
     Fencing,
 
+    /// <summary>A frozen instance whose sessions are alive continues in its seat.</summary>
+    FrozenSeat,
+
     /// <summary>An instance starts, and it ends with the right exit code.</summary>
     Exit,
 
@@ -87,6 +90,10 @@ internal enum SeatCheck
 
     /// <summary>A restore succeeds, and no instance writes to its partial schema.</summary>
     Restore,
+
+    /// <summary>A service repeats the messages that it had handled since its restored dump.
+    /// </summary>
+    Rewind,
 
     /// <summary>A copy of a database exchanges no messages with the services, reports their
     /// refusal, and causes no problem there.</summary>

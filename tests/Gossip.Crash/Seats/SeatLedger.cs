@@ -12,6 +12,7 @@ internal sealed class SeatLedger(SeatTimeline timeline)
     private readonly ConcurrentDictionary<Delivery, Debt> _owed = [];
 
     private readonly ConcurrentDictionary<Delivery, Handling> _first = [];
+    private readonly ConcurrentDictionary<Delivery, TimeSpan> _last = [];
     private readonly ConcurrentDictionary<string, double> _figures = [];
     private long _lastNumber;
 
@@ -48,6 +49,8 @@ internal sealed class SeatLedger(SeatTimeline timeline)
 
     public void RecordHandling(Delivery delivery, Handling handling)
     {
+        _last.AddOrUpdate(
+            delivery, handling.Time, (_, other) => other < handling.Time ? handling.Time : other);
         if (!_first.TryAdd(delivery, handling))
         {
             Count("repeated_messages");
@@ -57,6 +60,9 @@ internal sealed class SeatLedger(SeatTimeline timeline)
     }
 
     public Handling? FindFirst(Delivery delivery) => _first.GetValueOrDefault(delivery);
+
+    public bool WasHandledAfter(Delivery delivery, TimeSpan time) =>
+        _last.GetValueOrDefault(delivery) > time;
 
     public IEnumerable<Delivery> FindUnhandled(TimeSpan dueBy) => _owed
         .Where(owed => owed.Value.Due <= dueBy && !_first.ContainsKey(owed.Key))

@@ -96,7 +96,8 @@ internal sealed class SeatRun(SeatSettings settings, Action<string> log)
             await PerformRoundAsync([SeatFault.Upgrade]);
         }
 
-        using var rounds = SeatFault.Plan(settings.Faults, new(seeds.Next())).GetEnumerator();
+        var faults = settings.Faults.Where(fault => fault.Applies(settings));
+        using var rounds = SeatFault.Plan(faults, new(seeds.Next())).GetEnumerator();
         while (!IsOver() && rounds.MoveNext())
         {
             await PerformRoundAsync(rounds.Current);

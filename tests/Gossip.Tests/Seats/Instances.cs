@@ -1,7 +1,9 @@
 using System.Collections.Concurrent;
+using System.Diagnostics;
 using Gossip.Actors;
 using Gossip.Tests.Nodes;
 using Gossip.Tests.Storage;
+using Npgsql;
 
 namespace Gossip.Tests.Seats;
 
@@ -95,6 +97,23 @@ internal sealed class Instances(string database) : IAsyncDisposable
     }
 
     public Task<object?> QueryAsync(string sql) => PostgresServer.QueryAsync(database, sql);
+
+    /// <summary>Returns statements that the driver can run, without the commands of psql.</summary>
+    public async Task<string> DumpAsync(params string[] options)
+    {
+        var settings = new NpgsqlConnectionStringBuilder(database);
+        string[] arguments =
+            ["-h", settings.Host!, "-U", "gossip", "--inserts", .. options, settings.Database!];
+        using var dump = Process.Start(
+            new ProcessStartInfo(Path.Combine(PostgresServer.Programs!, "pg_dump"), arguments)
+            {
+                RedirectStandardOutput = true,
+            })!;
+        var lines = (await dump.StandardOutput.ReadToEndAsync()).Split('\n');
+        await dump.WaitForExitAsync();
+        Assert.Equal(0, dump.ExitCode);
+        return string.Join('\n', lines.Where(line => !line.StartsWith('\\')));
+    }
 
     public async Task<long> CountSeatsAsync() =>
         (long)(await QueryAsync("SELECT count(*) FROM gossip_seats.seats"))!;

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Gossip.Actors;
 using Gossip.Actors.Storage;
 using Gossip.Tests.Nodes;
@@ -28,13 +27,13 @@ public sealed class SeatSchemaTests(PostgresServer server) : IClassFixture<Postg
         await (await shop.StartAsync()).DisposeAsync();
         await UntilDisconnectedAsync(shop);
         await shop.QueryAsync(change);
-        var before = await DumpAsync(shop);
+        var before = await shop.DumpAsync();
 
         var refusal =
             await Assert.ThrowsAsync<GossipException>(() => shop.StartAsync(parts: Impatient));
 
         Assert.Contains("is incomplete", refusal.Message, StringComparison.Ordinal);
-        Assert.Equal(before, await DumpAsync(shop));
+        Assert.Equal(before, await shop.DumpAsync());
         await shop.QueryAsync(refusal.Message.Split("with: ")[1]);
         await (await shop.StartAsync()).PublishAsync(Topic, new Order(1));
     }
@@ -61,7 +60,7 @@ public sealed class SeatSchemaTests(PostgresServer server) : IClassFixture<Postg
         await using var shop = await CreateAsync(server);
         var first = await shop.StartAsync();
         await first.PublishAsync(Topic, new Order(1));
-        var dump = await DumpAsync(shop, "--clean");
+        var dump = await shop.DumpAsync("--clean");
         var younger = await shop.StartAsync();
         await younger.DisposeAsync();
         await first.DisposeAsync();
@@ -86,7 +85,7 @@ public sealed class SeatSchemaTests(PostgresServer server) : IClassFixture<Postg
         var log = new TestLog(Cluster.Topic, 1);
         await using var store = await PostgresStore.OpenAsync(shop.Database, null, default);
         await store.JoinAsync(Cluster.Topic, null, default);
-        var dump = await DumpAsync(shop, "--clean");
+        var dump = await shop.DumpAsync("--clean");
         await store.CommitAsync(log.Append(1, 1, 1), 1, default);
 
         await shop.QueryAsync(dump);
@@ -106,7 +105,7 @@ public sealed class SeatSchemaTests(PostgresServer server) : IClassFixture<Postg
         await using var shop = await CreateAsync(server);
         await (await shop.StartAsync()).DisposeAsync();
         await UntilDisconnectedAsync(shop);
-        var dump = await DumpAsync(shop);
+        var dump = await shop.DumpAsync();
         await using var copy = await CreateAsync(server);
         await using var restore = new NpgsqlConnection(copy.Database);
         await restore.OpenAsync();
@@ -268,21 +267,4 @@ public sealed class SeatSchemaTests(PostgresServer server) : IClassFixture<Postg
         async () => await shop.QueryAsync("SELECT count(*) FROM pg_stat_activity "
             + "WHERE datname = current_database() AND application_name LIKE 'gossip-%'") is 0L,
         () => "An instance is still connected.");
-
-    /// <summary>Returns statements that the driver can run, without the commands of psql.</summary>
-    private static async Task<string> DumpAsync(Instances shop, params string[] options)
-    {
-        var settings = new NpgsqlConnectionStringBuilder(shop.Database);
-        string[] arguments =
-            ["-h", settings.Host!, "-U", "gossip", "--inserts", .. options, settings.Database!];
-        using var dump = Process.Start(
-            new ProcessStartInfo(Path.Combine(PostgresServer.Programs!, "pg_dump"), arguments)
-            {
-                RedirectStandardOutput = true,
-            })!;
-        var lines = (await dump.StandardOutput.ReadToEndAsync()).Split('\n');
-        await dump.WaitForExitAsync();
-        Assert.Equal(0, dump.ExitCode);
-        return string.Join('\n', lines.Where(line => !line.StartsWith('\\')));
-    }
 }

@@ -44,6 +44,7 @@ internal sealed class ConsumerGroupsActor(
                 GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / HeapDivisor)),
             IsMembersOnly = Node.Options.GroupsMembersOnly,
             ReadsSeats = topic => groups.Seats?.Covers(topic) == true,
+            Seats = groups.ListSeats,
         };
     }
 

@@ -42,6 +42,9 @@ internal sealed class GroupParts
     /// <summary>Null unless the node has a seat in a shared database.</summary>
     public ISeatCatchUp? Seats { get; init; }
 
+    /// <inheritdoc cref="GroupCoordinator.Seats"/>
+    public Func<SeatList?> ListSeats { get; init; } = () => null;
+
     public GroupDeadLetters DeadLetters { get; }
 
     public FailingMessages Failing { get; }
@@ -59,6 +62,7 @@ internal sealed class GroupParts
         {
             Peers = peers,
             Seats = seats,
+            ListSeats = () => frame.Facts.Seats?.List,
         };
         var (directory, lifecycle) = (groups.Directory, frame.Lifecycle);
         frame.Problems.AddSource(directory.FindProblems);

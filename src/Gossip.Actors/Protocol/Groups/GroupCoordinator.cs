@@ -58,6 +58,9 @@ internal sealed class GroupCoordinator(LocalNode self, ISigner signer, Func<ulon
     /// <summary>Selects the topics in which the node catches up with other seats.</summary>
     public Predicate<TopicId> ReadsSeats { get; init; } = _ => false;
 
+    /// <summary>Returns the seats of the node's shared database, or null without one.</summary>
+    public Func<SeatList?> Seats { get; init; } = () => null;
+
     /// <summary>
     /// A hub has each of its groups once for every site. Four such groups for 1,000 sites, with
     /// their dead letters, stay below the limit on topics, and no guest can add any.
@@ -288,6 +291,7 @@ internal sealed class GroupCoordinator(LocalNode self, ISigner signer, Func<ulon
             group = new(id, self, signer, draw, Turn, Budget, now)
             {
                 ReadsSeats = () => ReadsSeats(id.Topic),
+                Seats = () => ReadsSeats(id.Topic) ? Seats() : null,
                 Unregistered = () => GroupsOf(id.Topic).Where(other => other.Queue is null)
                     .Select(other => (other.Id.Name, other.State)),
             };

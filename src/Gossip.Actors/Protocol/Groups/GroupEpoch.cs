@@ -20,7 +20,8 @@ internal sealed record GroupEpoch(long Number, ulong Id)
     /// <summary>The messages of the dead-letter topic that were sent back or discarded.</summary>
     public MessageFrontier SentBack { get; init; } = MessageFrontier.Empty;
 
-    /// <summary>Null after a reset, and in progress that release 0.2.0 has stored.</summary>
+    /// <summary>Null after a reset by release 0.6.0 or in a memory topic, and in progress that
+    /// release 0.2.0 has stored.</summary>
     public GroupStart? Start { get; init; }
 
     /// <summary>Whether progress means the same in both epochs.</summary>

@@ -34,6 +34,9 @@ internal sealed class GroupReplica(
     private readonly StatusExchange _others =
         new(id, self, signer, draw, start.UnixMilliseconds * 1000);
 
+    private readonly OutsideProgress _outside =
+        new(id, self.Did, (start.UnixMilliseconds * 1000) + 1);
+
     private readonly MissingMessages _missing = new();
     private GroupState _state = GroupState.None;
     private GroupWorker? _worker;
@@ -71,6 +74,9 @@ internal sealed class GroupReplica(
 
     /// <summary>Whether workers continue from the progress that other seats have stored.</summary>
     public required Func<bool> ReadsSeats { get; init; }
+
+    /// <summary>The seats of the database that stores the progress; null without one.</summary>
+    public required Func<SeatList?> Seats { get; init; }
 
     /// <summary>Lists the groups of the topic that have no worker on this node.</summary>
     public required Func<IEnumerable<(string Name, GroupState State)>> Unregistered { get; init; }
@@ -133,11 +139,15 @@ internal sealed class GroupReplica(
             _state = _state with { Duplicates = _state.Duplicates + duplicates };
         }
 
-        var (merged, isComplete) = _state.MergeWithinLimits(status.State);
-        Adopt(merged, outbox);
-        if (!isComplete)
+        var offered = Seats() is { } seats
+            ? _outside.Admit(status, sender.Did, _state, seats, outbox)
+            : status.State;
+        MergeFromPeer(offered, outbox);
+        if (!ReferenceEquals(offered, status.State))
         {
-            outbox.Refuse(RefusalCode.LimitReached, $"group '{id.Name}' has too many logs");
+            // The author does not list what it takes to be handled, so no loss would be reported.
+            var unlisted = _missing.Unhandled(_state).Intersect(status.State.Progress);
+            status = status with { Missing = status.Missing.Union(unlisted) };
         }
 
         if (_others.Overtake(status))
@@ -180,6 +190,11 @@ internal sealed class GroupReplica(
                 _worker?.Start = _worker.Settings.HasStart ? new(time, draw(), skipped) : null;
                 break;
             case GroupSignal.SeatsRead(_, var request):
+                if (Seats() is { } seats && _outside.NoteSeatsRead(_state, seats) is { } deferred)
+                {
+                    MergeFromPeer(deferred, outbox);
+                }
+
                 _worker?.NoteSeatsRead(request);
                 _isChanged = true;
                 break;
@@ -220,7 +235,11 @@ internal sealed class GroupReplica(
                 ReplaceState(_state.Exists ? _state : created, call, outbox);
                 break;
             case GroupCall.Reset(_, var call, var progress) { Letters: var letters }:
-                var reset = _state.Discard(letters).Reset(draw(), progress);
+                // A memory topic forgets logs, which a start would keep.
+                var epoch = draw();
+                var reset = _state.Discard(letters).Reset(
+                    epoch, progress,
+                    Memory is null ? new(clock.UnixMilliseconds, epoch, progress) : null);
                 ReplaceState(WithoutPastLosses(reset), call, outbox);
                 break;
             case GroupCall.Reopen(_, var call, var messages, var letters) when !_state.IsDeleted:
@@ -323,6 +342,16 @@ internal sealed class GroupReplica(
             $"The consumer group '{id.Name}' still has workers: {string.Join(", ", workers)}. Stop "
             + "them first. A worker that was killed, or that served HTTP clients, is listed for "
             + "some seconds longer."));
+    }
+
+    private void MergeFromPeer(GroupState offered, Outbox outbox)
+    {
+        var (merged, isComplete) = _state.MergeWithinLimits(offered);
+        Adopt(merged, outbox);
+        if (!isComplete)
+        {
+            outbox.Refuse(RefusalCode.LimitReached, $"group '{id.Name}' has too many logs");
+        }
     }
 
     /// <param name="merged">This node's state, merged with that of another one.</param>

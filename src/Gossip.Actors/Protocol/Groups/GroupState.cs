@@ -153,13 +153,15 @@ internal sealed record GroupState
     }
 
     /// <summary>Starts an epoch in which only these messages count as handled.</summary>
-    public GroupState Reset(ulong id, MessageFrontier progress) => this with
-    {
-        Exists = true,
-        Epoch = new(NextNumber, id) { SentBack = Epoch.SentBack },
-        Progress = progress,
-        Records = Records.WithoutAttempts(),
-    };
+    /// <remarks>A start keeps them apart from the messages that are handled later.</remarks>
+    public GroupState Reset(ulong id, MessageFrontier progress, GroupStart? start = null) =>
+        this with
+        {
+            Exists = true,
+            Epoch = new(NextNumber, id) { SentBack = Epoch.SentBack, Start = start },
+            Progress = progress,
+            Records = Records.WithoutAttempts(),
+        };
 
     /// <summary>Starts an epoch in which the messages of dead letters are handled again.</summary>
     public GroupState Reopen(ulong id, MessageFrontier messages, MessageFrontier letters) =>

@@ -15,7 +15,8 @@ internal sealed record SeatFault(string Name, Func<SeatStage, Task> PerformAsync
         new("replace-all", DeploymentFaults.ReplaceAllAsync),
         new("scale-to-zero", DeploymentFaults.ScaleToZeroAsync),
         new("short-freeze", FreezeFaults.FreezeBrieflyAsync),
-        new("long-freeze", FreezeFaults.FreezeBeyondLeaseAsync),
+        new("long-freeze", FreezeFaults.FreezeBeyondLeaseAsync) { RunsAlone = true },
+        new("lost-seat", FreezeFaults.LoseSeatAsync),
         new("lone-freeze", FreezeFaults.FreezeAloneAsync) { RunsAlone = true },
         new("slow-start", FreezeFaults.StartSlowlyAsync),
         new("stale-sessions", FreezeFaults.LeaveStaleSessionsAsync),
@@ -24,6 +25,12 @@ internal sealed record SeatFault(string Name, Func<SeatStage, Task> PerformAsync
         new("stale-seat", LinkFaults.IsolateStaleSeatAsync),
         new("restart", stage => ServerFaults.RestartAsync(stage, 0, 3)),
         new("long-restart", stage => ServerFaults.RestartAsync(stage, 40, 45)),
+        new("service-restore", ServiceRestoreFault.PerformAsync)
+        {
+            RunsAlone = true,
+            Applies = settings =>
+                settings is { Databases: SeatDatabases.Separate, Builds: SeatBuilds.Current },
+        },
     ];
 
     /// <summary>The faults of a managed database. A <see cref="SeatRecovery"/> follows each.
@@ -43,6 +50,9 @@ internal sealed record SeatFault(string Name, Func<SeatStage, Task> PerformAsync
     public static readonly IReadOnlyList<SeatFault> All = [.. Usual, .. Managed];
 
     public bool RunsAlone { get; init; }
+
+    /// <summary>Whether a trial with these settings can have this fault.</summary>
+    public Predicate<SeatSettings> Applies { get; init; } = _ => true;
 
     /// <summary>
     /// Returns endless rounds of overlapping faults. Each kind occurs once before any is repeated.

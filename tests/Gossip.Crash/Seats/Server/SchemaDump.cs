@@ -25,15 +25,15 @@ internal sealed class SchemaDump(PostgresServer server, string path)
     /// <summary>Copies a whole database of the server into an empty one.</summary>
     public async Task CopyAsync(string original, string copy)
     {
-        ThrowIfFailed(await RunAsync("pg_dump", [.. ConnectTo(original), "-Fc", "-f"]));
-        ThrowIfFailed(await RunAsync("pg_restore", ConnectTo(copy)));
-
-        string[] ConnectTo(string database) =>
-        [
-            "-h", _database.Host!, "-U", _database.Username!,
-            "-d", new NpgsqlConnectionStringBuilder(database).Database!,
-        ];
+        await CreateWholeAsync(original);
+        await RestoreWholeAsync(copy);
     }
+
+    public async Task CreateWholeAsync(string database) =>
+        ThrowIfFailed(await RunAsync("pg_dump", [.. ConnectTo(database), "-Fc", "-f"]));
+
+    public async Task RestoreWholeAsync(string database) =>
+        ThrowIfFailed(await RunAsync("pg_restore", ConnectTo(database)));
 
     /// <summary>Restores it over a slow link, and returns the errors of pg_restore.</summary>
     /// <param name="options">Further options of pg_restore.</param>
@@ -79,6 +79,12 @@ internal sealed class SchemaDump(PostgresServer server, string path)
             throw new SeatTrialException(result.Errors);
         }
     }
+
+    private string[] ConnectTo(string database) =>
+    [
+        "-h", _database.Host!, "-U", _database.Username!,
+        "-d", new NpgsqlConnectionStringBuilder(database).Database!,
+    ];
 
     /// <summary>The line that ends the rows of a table is kept, so that an empty table counts.
     /// </summary>

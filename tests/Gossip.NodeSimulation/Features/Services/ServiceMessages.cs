@@ -4,7 +4,8 @@ namespace Gossip.NodeSimulation;
 
 /// <summary>
 /// Each service publishes to a topic of its own, which a group of the other one handles. Every
-/// acknowledged message must be handled, and first in the order of its key.
+/// acknowledged message must be handled, and first in the order of its key. The shop must handle it
+/// again if a restore of its database has undone that.
 /// </summary>
 internal sealed class ServiceMessages(ServicesFeature feature)
 {
@@ -27,8 +28,8 @@ internal sealed class ServiceMessages(ServicesFeature feature)
     {
         var (own, other) = instance.Machine.IsNeighbor ? (Billing, Shop) : (Shop, Billing);
         instance.KeepRunning("worker", () => instance.Node.Groups.JoinAsync<string>(
-            TopicOf(other), own, (delivery, _) => HandleAsync(instance, delivery.Value), new(),
-            instance.Stopping));
+            TopicOf(other), own, (delivery, _) => HandleAsync(instance, delivery.Value),
+            new() { Owner = new(own, 1) }, instance.Stopping));
     }
 
     public async Task PublishAsync(Instance instance, Command step)
@@ -43,10 +44,33 @@ internal sealed class ServiceMessages(ServicesFeature feature)
         message.AcknowledgedAt = error is null ? World.Now : null;
     }
 
-    public IEnumerable<Finding> FindUnmet() =>
+    public IEnumerable<Finding> FindUnmet() => FindUnhandled().Concat(FindUnrepeated());
+
+    private IEnumerable<Finding> FindUnhandled() =>
         from message in _sent.Values
         where message is { AcknowledgedAt: not null, IsHandled: false } && !MayBeLost(message)
         select feature.Describe("unhandled", $"The other service has not handled {message.Text}.");
+
+    /// <summary>
+    /// An instance that is slow to notice the restore passes its own progress on, and a later
+    /// restore can bring that back. The image must have the group.
+    /// </summary>
+    private IEnumerable<Finding> FindUnrepeated()
+    {
+        var invoices = _sent.Values.Where(message => message.By.Machine.IsNeighbor).ToList();
+        if (World.Accidents.All.Where(accident => accident.Kind == FaultKinds.DatabaseRestore)
+                .ToList() is not [{ Until: { } end } restore]
+            || World.Accidents.Include(FaultKinds.Slowdown | FaultKinds.DatabaseCut)
+            || !invoices.Exists(message => message.FirstHandledAt < restore.From - 1.Seconds()))
+        {
+            return [];
+        }
+
+        return
+            from message in invoices
+            where message.FirstHandledAt > restore.From && message.LastHandledAt < end
+            select feature.Describe("not-rewound", $"The shop has not repeated {message.Text}.");
+    }
 
     private bool MayBeLost(Sent message) => !message.By.Machine.IsNeighbor
         && World.Accidents.Include(FaultKinds.DatabaseRestore, since: message.BeganAt);
@@ -57,10 +81,13 @@ internal sealed class ServiceMessages(ServicesFeature feature)
         if (_sent.GetValueOrDefault(text) is not { } message)
         {
             feature.Fail("copy-reaches-production", $"{instance} has handled '{text}'.");
+            return Task.CompletedTask;
         }
-        else if (!message.IsHandled)
+
+        message.LastHandledAt = World.Now;
+        if (!message.IsHandled)
         {
-            message.IsHandled = true;
+            message.FirstHandledAt = World.Now;
             CheckOrder(instance, message);
         }
 
@@ -87,6 +114,10 @@ internal sealed class ServiceMessages(ServicesFeature feature)
     {
         public TimeSpan? AcknowledgedAt { get; set; }
 
-        public bool IsHandled { get; set; }
+        public TimeSpan? FirstHandledAt { get; set; }
+
+        public TimeSpan? LastHandledAt { get; set; }
+
+        public bool IsHandled => FirstHandledAt is not null;
     }
 }
