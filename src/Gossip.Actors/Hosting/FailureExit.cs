@@ -22,10 +22,17 @@ internal static class FailureExit
         var ownsProcess = !IsTestHost(services);
         host.ApplicationStopping.Register(() =>
         {
-            if (ownsProcess && HostSettings.StopsAfterFailedService(services)
-                && HasEndedService(services))
+            try
             {
-                Fail();
+                if (ownsProcess && HostSettings.StopsAfterFailedService(services)
+                    && HasEndedService(services))
+                {
+                    Fail();
+                }
+            }
+            catch (ObjectDisposedException)
+            {
+                // Akka.Hosting stops the application after the host was disposed of without a stop.
             }
         });
         if (node.Seats is { } seats)
