@@ -91,6 +91,13 @@ public sealed record GossipDependencies
     /// </summary>
     internal Task StartGate { get; init; } = Task.CompletedTask;
 
+    /// <summary>
+    /// Whether the seats of a shared database have one set of tables. Only tests set it, because
+    /// that store cannot import the tables of earlier seats yet.
+    /// </summary>
+    internal bool UsesOneStore { get; init; } =
+        AppContext.TryGetSwitch("Gossip.Testing.OneStore", out var isOn) && isOn;
+
     /// <summary>Replaces the connection to the shared database, in a test.</summary>
     internal Func<SeatUser, ISeatRegistry>? CreateSeatRegistry { get; init; }
 

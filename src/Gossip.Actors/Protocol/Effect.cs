@@ -85,6 +85,13 @@ internal abstract record Effect
     public sealed record Persist(TopicCommit Commit) : Effect;
 
     /// <summary>
+    /// Replaces a topic's state machine, which has no commit running, by one that is loaded from
+    /// the store. That one gets all unanswered calls. The answers that follow this effect wait for
+    /// it, so that a caller can read what it has written.
+    /// </summary>
+    internal sealed record Reload : Effect;
+
+    /// <summary>
     /// Read the headers held in these slots. Answered by <see cref="Signal.HeadersLookedUp"/>.
     /// </summary>
     public sealed record LookUpHeaders(

@@ -102,6 +102,7 @@ internal static class Routing
         Signal.FoundEqual(var topic, _) => To(new MachineId.Topic(topic)),
         Signal.Refetch(var topic, _) => To(new MachineId.Topic(topic)),
         Signal.Stored(var topic, _) => To(new MachineId.Topic(topic)),
+        Signal.FollowDue(var topic) => To(new MachineId.Topic(topic)),
         Signal.HeadersLookedUp(var topic, _, _, _) => To(new MachineId.Topic(topic)),
         Signal.HeadersLoaded(var topic, _, _) => To(new MachineId.Topic(topic)),
         Signal.ErasuresChanged => To(new MachineId.VersionVectors()),

@@ -134,8 +134,18 @@ internal abstract record Signal : Akka.Event.IDeadLetterSuppression
     public sealed record PublishKeyLookedUp(
         Signal.Publish Asked, StoredPublish? Published) : Signal;
 
-    /// <summary>The commit with this number is durable.</summary>
-    public sealed record Stored(TopicId Topic, long Batch) : Signal;
+    /// <summary>The commit with this number is durable, unless the news say otherwise.</summary>
+    public sealed record Stored(TopicId Topic, long Batch) : Signal
+    {
+        /// <summary>Null unless other nodes share the store.</summary>
+        internal StoreNews? News { get; init; }
+    }
+
+    /// <summary>Other nodes may have written to a shared store.</summary>
+    internal sealed record FollowDue(TopicId Topic) : Signal;
+
+    /// <summary>Is answered when the topic has all that a shared store had at this call.</summary>
+    internal sealed record Follow(TopicId Topic, CallId Call) : Called(Topic, Call);
 
     /// <summary>Headers held in the slots that were looked up.</summary>
     public sealed record HeadersLookedUp(
@@ -504,6 +514,9 @@ internal abstract record Signal : Akka.Event.IDeadLetterSuppression
 
         /// <summary>Whether the peer is a cluster member.</summary>
         internal bool IsMember { get; init; }
+
+        /// <summary>Whether the peer keeps the topic in the same rows as this node.</summary>
+        internal bool SharesStore { get; init; }
 
         /// <summary>
         /// The peer's process, if it reads <see cref="GossipMessage.LogGuard"/>; otherwise null.

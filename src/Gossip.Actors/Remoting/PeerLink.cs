@@ -51,6 +51,9 @@ internal sealed class PeerLink(
     /// </summary>
     public bool IsVacantSeat { get; init; }
 
+    /// <summary>Whether the peer has a seat in this instance's database.</summary>
+    public bool HasSeatHere { get; init; }
+
     /// <summary>The address that the peer advertises; null if it does not listen.</summary>
     public string? ListenAddress { get; init; }
 

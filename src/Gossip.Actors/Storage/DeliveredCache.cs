@@ -104,6 +104,31 @@ internal sealed class DeliveredCache
         }
     }
 
+    /// <summary>
+    /// Adds the entries of a commit to a shared store together with those of other nodes. The topic
+    /// is dropped unless these are all entries after a position, as they are stored.
+    /// </summary>
+    public void Follow(TopicCommit commit, StoreNews news, long after)
+    {
+        var own = commit.Entries.ToDictionary(entry => entry.Dot);
+        var placed = commit.Placements.Zip(news.Positions)
+            .Where(each => each.Second > after && own.ContainsKey(each.First.Dot))
+            .Select(each => (Position: each.Second, Entry: own[each.First.Dot]))
+            .UnionBy(news.Entries, each => each.Position).OrderBy(each => each.Position).ToList();
+        lock (_gate)
+        {
+            if (placed.Count != news.Position - after || !news.Logs.IsEmpty || commit.IsRevision)
+            {
+                _topics.Remove(commit.Topic);
+            }
+            else if (placed.Count > 0)
+            {
+                Evict(EarlierBytesMax, EarlierEntriesMax, sparesNext: true);
+                placed.ForEach(each => Add(commit.Topic, new(each.Position, Detached(each.Entry))));
+            }
+        }
+    }
+
     /// <summary>Reads a page; null when the cache lacks the next position.</summary>
     public ImmutableArray<DeliveredEntry>? Read(
         TopicId topic, long after, int entriesMax, int bytesMax)

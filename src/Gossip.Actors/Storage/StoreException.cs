@@ -56,6 +56,13 @@ public sealed class StoreException(
         $"'{store}' has schema version {version} and was written by a newer version of Gossip. "
         + $"This version supports up to {known}. Upgrade Gossip, or use another store.");
 
+    internal static StoreException Uncertain(string store, Exception cause) => new(
+        StoreFault.Io,
+        $"The last commit to '{store}' may not be durable ({cause.Message}). The node continues "
+        + "when it can write again. Check the disk or the database server, and its log.",
+        outcomeUnknown: true,
+        cause);
+
     internal static StoreException Closed(string store) =>
         new(StoreFault.Closed, $"The store '{store}' is closed. Start the node again.");
 }

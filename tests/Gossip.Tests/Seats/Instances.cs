@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using Gossip.Actors;
+using Gossip.Actors.Storage;
 using Gossip.Tests.Nodes;
 using Gossip.Tests.Storage;
 using Npgsql;
@@ -18,6 +19,8 @@ internal sealed class Instances(string database) : IAsyncDisposable
 
     public LoggedWarnings Warnings { get; init; } = new();
 
+    public bool UsesOneStore { get; init; } = new GossipDependencies().UsesOneStore;
+
     public GossipOptions Options => new()
     {
         SharedDatabase = database,
@@ -28,6 +31,12 @@ internal sealed class Instances(string database) : IAsyncDisposable
 
     public static async Task<Instances> CreateAsync(PostgresServer server) =>
         new(await server.CreateDatabaseAsync());
+
+    public static async Task<Instances> CreateWithOneStoreAsync(PostgresServer server) =>
+        new(await server.CreateDatabaseAsync()) { UsesOneStore = true };
+
+    public static SharedStore StoreOf(GossipNode node) =>
+        node.Seats!.Store!;
 
     public static long SeatOf(GossipNode node) => node.Seats!.View.Own.Id;
 
@@ -59,7 +68,7 @@ internal sealed class Instances(string database) : IAsyncDisposable
         Func<GossipOptions, GossipOptions>? with = null, GossipDependencies? parts = null,
         TimeProvider? time = null)
     {
-        parts ??= new();
+        parts = (parts ?? new()) with { UsesOneStore = UsesOneStore };
         parts.Messages.Add<Order>("order");
         parts.Messages.Add<EventWriter.Written>("written");
         var node = await GossipNode.StartAsync(

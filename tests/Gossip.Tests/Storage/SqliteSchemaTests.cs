@@ -39,7 +39,7 @@ public sealed class SqliteSchemaTests : SqliteTestBase
 
     [Theory]
     [InlineData(SqlQueries.DeliveredQuery, "USING INDEX entries_by_position")]
-    [InlineData(SqlTopicCache.IslandsQuery, "USING INDEX entries_by_slot")]
+    [InlineData(SqlLogRecords.IslandsQuery, "USING INDEX entries_by_slot")]
     public async Task The_queries_of_every_start_and_page_use_an_index(string query, string index)
     {
         await FillAsync(1);

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Collections.Immutable;
 using Gossip.Actors.Diagnostics;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Storage;
@@ -36,6 +37,8 @@ internal sealed class SeatCatchUp(
     private HashSet<SeatClaim> _frozen = [];
     private TimeSpan _foundFrozenAt;
 
+    private bool UsesOneStore => lease.Own.Format == Seat.OneStoreFormat;
+
     private TimeSpan Timeout => node.Options.Times.CatchUpTimeout;
 
     public static SeatCatchUp Build(NodeFrame frame, SeatLease lease, TopicConditions conditions)
@@ -43,7 +46,10 @@ internal sealed class SeatCatchUp(
         var (node, topics, outputs) = (frame.Node, frame.Topics, frame.Outputs);
         var questions = new SeatQuestions(node, lease, frame.Facts);
         var groups = new SeatGroups(
-            node, lease.Registry.Reader, questions, topics, frame.Router, outputs.Calls);
+            node, lease.Registry.Reader, questions, topics, frame.Router, outputs.Calls)
+        {
+            Store = frame.Storage.Features.Database as SharedStore,
+        };
         return new(node, lease, questions, groups, outputs, frame.Calls, topics, conditions);
     }
 
@@ -260,6 +266,12 @@ internal sealed class SeatCatchUp(
     private async Task<SeatFailure?> TryReachAsync(Followed followed)
     {
         var (topic, fetch) = (followed.Topic, followed.Fetch);
+        if (UsesOneStore)
+        {
+            await FollowAsync(topic.Id).ConfigureAwait(false);
+            return null;
+        }
+
         SeatAnswer answer;
         try
         {
@@ -286,6 +298,11 @@ internal sealed class SeatCatchUp(
 
         return failure ?? answer.LatestFailure;
     }
+
+    private Task<ImmutableArray<Receipt>> FollowAsync(TopicId topic) => calls
+        .CallAsync<ImmutableArray<Receipt>>(
+            new MachineId.Topic(topic), call => new Signal.Follow(topic, call))
+        .WaitAsync(node.Stopping);
 
     private async Task<SeatFailure?> FetchAsync(Followed followed, SeatAnswer answer)
     {

@@ -28,6 +28,9 @@ internal sealed class SeatGroups
         (_router, _calls, _reading) = (router, calls, new(ReadAsync));
     }
 
+    /// <summary>Null unless all seats share one store.</summary>
+    public SharedStore? Store { get; init; }
+
     /// <summary>
     /// Merges the groups of a topic as they are at a moment after this call. A seat that cannot be
     /// read is waited for until the catch-up timeout. Without it, messages can only be repeated.
@@ -40,7 +43,8 @@ internal sealed class SeatGroups
             var reading = await _reading.AskAsync(topic.Id).ConfigureAwait(false);
             foreach (var (seat, group, state) in reading.States[topic.Id])
             {
-                if (await _questions.IsInScopeAsync(seat, topic).ConfigureAwait(false))
+                if (Store is not null
+                    || await _questions.IsInScopeAsync(seat, topic).ConfigureAwait(false))
                 {
                     await RestoreAsync(group, state).ConfigureAwait(false);
                 }
@@ -59,6 +63,17 @@ internal sealed class SeatGroups
 
     private async Task<Reading> ReadAsync(IReadOnlyCollection<TopicId> topics)
     {
+        if (Store is not null)
+        {
+            var all = await Store.ReadOtherGroupsAsync(topics, default).ConfigureAwait(false);
+            var decoded =
+                from seat in all.GroupBy(row => row.Seat, row => (row.Group, row.State))
+                from stored in GroupRows.DecodeAll(seat)
+                where stored.State is not null
+                select (seat.Key, stored.Group, stored.State!);
+            return new(decoded.ToLookup(stored => stored.Group.Topic), FailingSince: null);
+        }
+
         var answer = await _questions.AskAsync(topics.First()).ConfigureAwait(false);
         var failingSince = answer.LatestFailure?.Since;
         List<(long Seat, GroupId Group, GroupState State)> states = [];

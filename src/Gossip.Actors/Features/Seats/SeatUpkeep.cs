@@ -25,6 +25,9 @@ internal sealed class SeatUpkeep(
 
     public SeatView View => watch.View;
 
+    /// <summary>Null unless all seats share one store.</summary>
+    public SharedStore? Store { get; private init; }
+
     /// <inheritdoc cref="SeatWatch.Lost"/>
     public Task Lost => field ??= LogLossAsync();
 
@@ -51,13 +54,21 @@ internal sealed class SeatUpkeep(
         var peers = new SeatPeers(node, administration, dialer, links);
         var services = new OtherServices(node, lease, facts, all, frame.Outputs.PeerProblems);
         var seats =
-            new SeatUpkeep(node, frame.Problems, watch, peers, topics, vacant, catchUp, services);
+            new SeatUpkeep(node, frame.Problems, watch, peers, topics, vacant, catchUp, services)
+            {
+                Store = frame.Storage.Features.Database as SharedStore,
+            };
 
         var (lifecycle, jobs) = (frame.Lifecycle, frame.Jobs);
         frame.Problems.AddSource(seats.FindProblems);
         lifecycle.OnStart(StartStage.Store, stop => seats.BeginAsync(jobs, stop));
         lifecycle.OnStart(StartStage.Services, stop => seats.JoinTopicsAsync(jobs, stop));
         lifecycle.OnStart(StartStage.CatchUp, stop => seats.ConnectAsync(jobs, stop));
+        if (seats.Store is { } shared)
+        {
+            StorePoll.AddTo(frame, shared);
+        }
+
         lifecycle.OnStop(StopStage.Close, stop => stop.WaitAsync(seats.ReadingEnded));
         return seats;
     }

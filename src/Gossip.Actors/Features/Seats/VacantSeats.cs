@@ -41,7 +41,8 @@ internal sealed class VacantSeats(
 
     public async Task DeleteAsync(CancellationToken stop)
     {
-        foreach (var seat in watch.View.FindDeletable(IsJoined).ToList())
+        foreach (var seat in watch.View.FindDeletable(IsJoined)
+            .Where(seat => seat.Format < Seat.OneStoreFormat).ToList())
         {
             if (await lease.Registry.TryDeleteAsync(seat, stop).ConfigureAwait(false))
             {

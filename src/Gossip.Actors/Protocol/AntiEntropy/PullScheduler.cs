@@ -50,6 +50,10 @@ internal sealed class PullScheduler(TopicState topic, GossipOptions options, Lan
 
     public HistorySkipping History => field ??= new(topic, options, Ages);
 
+    /// <summary>The number of the last request before a reload, whose answers can still arrive.
+    /// </summary>
+    public long Inherited { get; private set; }
+
     private bool AreEntriesCheap => topic.RecentEntryBytes <= CheapBytesMax;
 
     /// <summary>
@@ -70,6 +74,8 @@ internal sealed class PullScheduler(TopicState topic, GossipOptions options, Lan
             }
         }
     }
+
+    public void Continue(PullScheduler former) => Inherited = _request = former._request;
 
     /// <summary>Requests slots that the peer did not offer but may hold, without blame.</summary>
     public void Hope(Link link, LogId log, IntervalSet slots) => _sources.GetValueOrDefault(link)

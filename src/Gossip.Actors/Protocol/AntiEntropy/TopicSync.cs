@@ -11,6 +11,9 @@ internal sealed class TopicSync(
     ErasureSync erasures)
 {
     private readonly SortedDictionary<Link, Did> _subscribers = [];
+
+    /// <summary>The subscribers that can have what this node's store lacks.</summary>
+    private readonly SortedSet<Link> _sources = [];
     private readonly SortedDictionary<(Link Link, bool IsOurs), RoundCatchUp> _catchUps = [];
     private readonly UnavailableSlotSearch _unavailable =
         new(UnavailableSlotSearch.PatienceOf(options), topic);
@@ -53,7 +56,7 @@ internal sealed class TopicSync(
                 outbox.Add(new Effect.Credit(link, bytes));
                 break;
             case Signal.Refetch(_, var damaged):
-                refetch.Ask(damaged, Subscribers, outbox);
+                refetch.Ask(damaged, _sources, outbox);
                 break;
             case Signal.Received(var link, _, GossipMessage.PullResponse said, var bytes)
                 when said.Request == EntryRefetch.Request:
@@ -95,9 +98,14 @@ internal sealed class TopicSync(
     private void Note(Signal.Subscribed subscribed, ClockReading now, Outbox outbox)
     {
         var (link, did, _, isSubscribed) = subscribed;
-        if (isSubscribed)
+        if (isSubscribed && subscribed.SharesStore)
         {
             _subscribers[link] = did;
+        }
+        else if (isSubscribed)
+        {
+            _subscribers[link] = did;
+            _sources.Add(link);
             if (subscribed.IsMember)
             {
                 _members[link] = subscribed.KeepsLess;
@@ -119,6 +127,7 @@ internal sealed class TopicSync(
     private void Drop(Link link)
     {
         _subscribers.Remove(link);
+        _sources.Remove(link);
         _members.Remove(link);
         _archives.Remove(link);
         Pulls.Drop(link);
@@ -156,6 +165,13 @@ internal sealed class TopicSync(
             return;
         }
 
+        if (!_sources.Contains(link))
+        {
+            topic.Next.Follows |= id is not null || rows.Any(IsAhead);
+            Track(link, id, rows, outbox);
+            return;
+        }
+
         rows = _archives.Clip(link, rows);
         List<LogDigest> offered =
             [.. Pulls.Ages.IsNew() ? _archives.WithoutPostponed(link, rows, now) : rows];
@@ -177,11 +193,22 @@ internal sealed class TopicSync(
             outbox.After(_unavailable.Patience, new Signal.PullDue(topic.Id));
         }
 
-        var catchUp = new RoundCatchUp(topic, Pulls, link, round, rows);
-        _catchUps[(link, round.IsOurs)] = catchUp;
-        catchUp.Judge([.. catchUp.Open]);
-        FinishIfDone(catchUp, outbox);
+        Track(link, round, rows, outbox);
     }
+
+    private void Track(Link link, RoundId? id, ImmutableArray<LogDigest> rows, Outbox outbox)
+    {
+        if (id is { } round)
+        {
+            var catchUp = new RoundCatchUp(topic, Pulls, link, round, rows);
+            _catchUps[(link, round.IsOurs)] = catchUp;
+            catchUp.Judge([.. catchUp.Open]);
+            FinishIfDone(catchUp, outbox);
+        }
+    }
+
+    private bool IsAhead(LogDigest shown) =>
+        shown.Holdings.Last > (topic.Logs.GetValueOrDefault(shown.Log)?.Holdings.Last ?? 0);
 
     /// <summary>
     /// Starts to track revoked logs that a peer shows without any entry, and returns them. A digest
@@ -221,7 +248,7 @@ internal sealed class TopicSync(
 
     /// <summary>Takes the slots that no connected peer could serve.</summary>
     public (LogId Log, IntervalSet Slots)[] TakeUnserved(ClockReading now) =>
-        _unavailable.Take(Subscribers, Pulls, now);
+        _unavailable.Take(_sources, Pulls, now);
 
     /// <summary>Compares a peer's claim about a slot with the stored header.</summary>
     public void Confirm(Signal.HeadersLookedUp found, LookupReason.OfClaim claim, Outbox outbox)
@@ -245,7 +272,12 @@ internal sealed class TopicSync(
         var pull = pipeline?.Finish(said.Request, now.Elapsed);
         if (pipeline is null || (pull is null && !pipeline.TakeLate(said.Request)))
         {
-            outbox.Refuse(RefusalCode.MessageUnexpected, $"{link}: an answer without a request");
+            if (said.Request > Pulls.Inherited)
+            {
+                outbox.Refuse(
+                    RefusalCode.MessageUnexpected, $"{link}: an answer without a request");
+            }
+
             outbox.Add(new Effect.Credit(link, bytes));
             return;
         }
@@ -482,7 +514,7 @@ internal sealed class TopicSync(
     }
 
     private bool IsPassedOver(Link link) =>
-        _restrictions.PassesOver(_subscribers[link], _subscribers.Values);
+        _restrictions.PassesOver(_subscribers[link], _sources.Select(each => _subscribers[each]));
 
     private bool IsHeld(Entry entry) =>
         topic.Logs.TryGetValue(entry.Header.Log, out var state)

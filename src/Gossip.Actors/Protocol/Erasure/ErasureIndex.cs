@@ -85,6 +85,20 @@ internal sealed class ErasureIndex
         .Where(statement => !statement.IsApplied && _topic.Policy.Allows(statement.Erasure))
         .Select(statement => statement.Erasure.Dot));
 
+    /// <summary>Examines waiting statements whose entries another node has just stored.</summary>
+    public void ReviewHeld(IReadOnlySet<LogId> logs)
+    {
+        foreach (var statement in logs.Count == 0 ? [] : _recent.Waiting)
+        {
+            var (log, seq) = statement.Erasure.Dot;
+            if (logs.Contains(log) && _topic.Logs[log].Holds(seq))
+            {
+                statement.IsReviewed = true;
+                _topic.Next.ErasureSlots.Add(statement.Erasure.Dot);
+            }
+        }
+    }
+
     /// <summary>
     /// Returns the entry without the payloads that a recent statement erases, so that they are not
     /// passed on. Older erasures are applied by the commit.

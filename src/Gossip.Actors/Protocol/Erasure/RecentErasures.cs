@@ -37,6 +37,11 @@ internal sealed class RecentErasures
     public IEnumerable<Statement> All =>
         _slots.Values.SelectMany(slot => slot).OrderBy(statement => statement.Number);
 
+    /// <summary>The statements that may be for an entry which another node is about to store.
+    /// </summary>
+    public IEnumerable<Statement> Waiting => _slots.Values.SelectMany(slot => slot)
+        .Where(statement => !statement.IsApplied && !statement.IsReviewed);
+
     public IReadOnlyList<Statement> At(Dot dot) =>
         _slots.TryGetValue(dot, out var slot) ? slot : Array.Empty<Statement>();
 
@@ -83,6 +88,9 @@ internal sealed class RecentErasures
 
         /// <summary>Whether the store has a tombstone for its entry.</summary>
         public bool IsApplied { get; set; }
+
+        /// <summary>Whether it was compared with an entry that another node has stored.</summary>
+        public bool IsReviewed { get; set; }
 
         public bool IsInherited { get; set; }
     }

@@ -29,19 +29,30 @@ internal sealed class Lanes(
 
     private readonly Queue<EntryId> _oldest = [];
 
+    /// <summary>The peers with the same store. They are in no mesh, and only told to read it.
+    /// </summary>
+    private readonly SortedDictionary<Link, Did> _sharers = [];
+
+    public bool SharesStore(Link link) => _sharers.ContainsKey(link);
+
     /// <summary>Takes which peers carry the topic, and what they want pushed.</summary>
     public void Hear(Signal signal, ClockReading now, Outbox outbox)
     {
         switch (signal)
         {
+            case Signal.Subscribed { IsSubscribed: true, SharesStore: true } sharer:
+                _sharers[sharer.Link] = sharer.Did;
+                break;
             case Signal.Subscribed { IsSubscribed: true } subscribed:
                 mesh.Add(subscribed);
                 break;
             case Signal.Subscribed(var link, _, _, _):
                 mesh.Remove(link);
+                _sharers.Remove(link);
                 break;
             case Signal.PeerDown(var link, _):
                 mesh.Remove(link);
+                _sharers.Remove(link);
                 break;
             case Signal.Received(var link, _, GossipMessage.MeshControl control, var bytes):
                 Hear(link, control, now, outbox);
@@ -82,8 +93,40 @@ internal sealed class Lanes(
     }
 
     /// <summary>Pushes entries that this node wrote, in one log after the other.</summary>
-    public void PushOwn(Entry[] entries, Predicate<Did> isRecipient, Outbox outbox) =>
+    public void PushOwn(Entry[] entries, Predicate<Did> isRecipient, Outbox outbox)
+    {
         Push(entries, null, outbox, isRecipient);
+        if (entries.Length > 0)
+        {
+            TellSharers(isRecipient, outbox);
+        }
+    }
+
+    /// <summary>Tells the peers with the same store that it has changed.</summary>
+    public void TellSharers(Predicate<Did> isRecipient, Outbox outbox)
+    {
+        foreach (var (link, peer) in _sharers)
+        {
+            if (isRecipient(peer))
+            {
+                outbox.Send(link, new GossipMessage.Announcement(topic.Id, [], []));
+            }
+        }
+    }
+
+    /// <summary>
+    /// Takes entries from a shared store. Those that its other nodes have written are pushed on,
+    /// because a peer outside that store may be connected only to this node.
+    /// </summary>
+    public void RelayFollowed(Entry[] entries, Outbox outbox)
+    {
+        if (mesh.All.Length > 0)
+        {
+            Remember(entries, arePushed: true);
+            var written = Array.FindAll(entries, e => _sharers.ContainsValue(e.Header.Log.Author));
+            Push(written, default(Link), outbox);
+        }
+    }
 
     /// <summary>Takes new entries that a peer pushed, and pushes them on at once.</summary>
     public void Relay(Link from, Entry[] entries, Outbox outbox)

@@ -105,6 +105,32 @@ internal sealed class Delivery(TopicState topic, long position)
         }
     }
 
+    /// <summary>Takes the last position from a shared store, which numbers the entries.</summary>
+    public void MoveTo(long last) => (Position, SkippedTo) = (last, last);
+
+    /// <summary>
+    /// Takes a log that other nodes have changed in a shared store. What they have stored but not
+    /// delivered is tried with the next commit, and so is what has waited for this log.
+    /// </summary>
+    public void Follow(LogState log, long deliveredBefore)
+    {
+        if (log.Delivered > deliveredBefore)
+        {
+            _blocked.Remove(log.Log);
+        }
+
+        _gaps.Update(log);
+        Past.Update(log);
+        if (!log.IsAllDelivered || _blocked.WaitingOn(log.Log, Dot.SeqMax).Any())
+        {
+            topic.Next.Touched.Add(log.Log);
+        }
+        else
+        {
+            Headers.RemoveLog(log.Log);
+        }
+    }
+
     /// <summary>
     /// Queues an entry that arrived after its slot was given up. It is delivered with the next
     /// batch, unless a closure or retention removes it before.

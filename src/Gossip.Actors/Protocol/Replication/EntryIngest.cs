@@ -93,6 +93,11 @@ internal sealed class EntryIngest(
         var header = entry.Header;
         var state = topic.LogOf(header.Log);
         var isLate = state.IsMissed(header.Seq);
+        if (state.Lost.Contains(header.Seq))
+        {
+            topic.Next.Revised.Add(header.Log);
+        }
+
         state.Add(header, entry.Id);
         topic.RecentEntryBytes = Math.Max(entry.Size, (topic.RecentEntryBytes ?? 0) * 7 / 8);
         topic.Next.Entries.Add(entry);

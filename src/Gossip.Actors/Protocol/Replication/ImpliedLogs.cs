@@ -53,6 +53,17 @@ internal sealed class ImpliedLogs(TopicState topic)
         }
     }
 
+    /// <summary>Records a log whose newly delivered entries this node has not read.</summary>
+    public void Follow(LogState log)
+    {
+        AddTip(log.Log);
+        if (log.ImpliedAt == log.Delivered)
+        {
+            _impliers.Remove(log.Log);
+            _tips.Remove(log.Log);
+        }
+    }
+
     /// <summary>
     /// Records that an entry follows deleted entries, and presumes that they named the older logs
     /// of which one entry remains. Retention leaves such an entry of every old log, so each new

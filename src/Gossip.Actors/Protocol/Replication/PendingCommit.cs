@@ -16,6 +16,25 @@ internal sealed class PendingCommit
 
     public List<DeliveryPosition> Placements { get; } = [];
 
+    /// <inheritdoc cref="TopicCommit.Floors"/>
+    public List<Dot> Floors { get; } = [];
+
+    /// <inheritdoc cref="TopicCommit.Revised"/>
+    public HashSet<LogId> Revised { get; } = [];
+
+    /// <summary>Whether a shared store must be asked for news, even with nothing to write.
+    /// </summary>
+    public bool Follows { get; set; }
+
+    /// <summary>The calls that wait for those news.</summary>
+    public List<CallId> Followers { get; } = [];
+
+    /// <summary>The logs that other nodes have changed in a shared store.</summary>
+    public ImmutableArray<LogRecord> FollowedLogs { get; private set; } = [];
+
+    /// <summary>The entries that those nodes have placed.</summary>
+    public Entry[] FollowedEntries { get; private set; } = [];
+
     /// <summary>Our own entries, the publishes in each, and its position.</summary>
     public List<(Entry Entry, ImmutableArray<Signal.Publish> Publishes, long Position)> Publishes
     { get; } = [];
@@ -134,7 +153,10 @@ internal sealed class PendingCommit
         Entries.Count == 0 && Placements.Count == 0 && Proofs.Count == 0 && Credits.Count == 0
         && Policies.Count == 0 && Revoked.Count == 0 && Erasures.Count == 0 && Bounds.Count == 0
         && Reopened.Count == 0 && Unconfirmed is null && PositionGap is null && Shutdown is null
-        && Forgotten.Count == 0;
+        && Forgotten.Count == 0 && !Follows;
+
+    /// <inheritdoc cref="TopicCommit.IsOwn"/>
+    public bool IsOwn => Entries.Count == Publishes.Count && Placements.Count == Publishes.Count;
 
     /// <summary>Whether peers must learn of this commit as soon as it is durable.</summary>
     public bool IsUrgent => this is not
@@ -179,10 +201,9 @@ internal sealed class PendingCommit
     public void AddMissed(long entries) => Missed = long.CreateSaturating((Int128)Missed + entries);
 
     /// <summary>Builds the commit: all that must be durable before it is announced.</summary>
-    public TopicCommit ToCommit(
-        TopicState topic, long number, ulong? ownIncarnation, ClockReading now)
+    public TopicCommit ToCommit(TopicState topic, long number, ClockReading now)
     {
-        Describe(topic);
+        Logs = Describe(topic, Touched);
         var commit = new TopicCommit
         {
             Topic = topic.Id,
@@ -200,15 +221,47 @@ internal sealed class PendingCommit
                 ? [.. Keys()]
                 : [],
             RecoveredKeys = [.. RecoveredKeys],
-            OwnIncarnation = ownIncarnation,
             Unconfirmed = Unconfirmed,
             PositionGap = PositionGap,
             LastMissed = LastMissed,
             Forgotten = [.. Forgotten],
+            Floors = [.. Floors],
+            Revised = Revised.Count == 0 ? [] : [.. Revised.Order()],
+            IsOwn = IsOwn,
         };
         return topic.Name.IsInMemory && StoredPolicy.PartOf(commit, topic) is { } part
             ? commit with { DiskPart = part }
             : commit;
+    }
+
+    /// <summary>Takes the positions that a shared store has given to the placements.</summary>
+    public void Renumber(ImmutableArray<long> positions)
+    {
+        for (var i = 0; i < positions.Length; i++)
+        {
+            Placements[i] = Placements[i] with { Position = positions[i] };
+        }
+
+        for (var i = 0; i < Publishes.Count; i++)
+        {
+            var own = Publishes[i];
+            own.Position = Placements.FindLast(placed => placed.Dot == own.Entry.Dot).Position;
+            Publishes[i] = own;
+        }
+    }
+
+    /// <summary>Adds what other nodes have stored to all that is told of this commit.</summary>
+    public void AddFollowed(
+        TopicState topic, SortedSet<LogId> logs, ImmutableArray<(long, Entry Entry)> placed)
+    {
+        FollowedLogs = Describe(topic, logs);
+        FollowedEntries = [.. placed.Select(each => each.Entry)];
+        Touched.UnionWith(logs);
+        Entries.AddRange(FollowedEntries);
+        foreach (var (position, entry) in placed)
+        {
+            Placements.Add(new(entry.Dot, position) { WrittenAt = entry.Header.Time });
+        }
     }
 
     /// <summary>Lists what was published, and where it lies once this is durable.</summary>
@@ -233,11 +286,11 @@ internal sealed class PendingCommit
         .Where(p => p.Publish.Key is not null)
         .Select(p => new PublishKeyRecord(p.Publish.Key!.Value, p.Place));
 
-    /// <summary>Records the state and the digest of each touched log.</summary>
-    private void Describe(TopicState topic)
+    /// <summary>Records the digests of logs, and returns their states.</summary>
+    private ImmutableArray<LogRecord> Describe(TopicState topic, SortedSet<LogId> logs)
     {
-        var records = ImmutableArray.CreateBuilder<LogRecord>(Touched.Count);
-        foreach (var log in Touched)
+        var records = ImmutableArray.CreateBuilder<LogRecord>(logs.Count);
+        foreach (var log in logs)
         {
             var state = topic.Logs[log];
             if (state.IsKnown || Reopened.Exists(reopened => reopened.Log == log))
@@ -256,6 +309,6 @@ internal sealed class PendingCommit
             }
         }
 
-        Logs = records.DrainToImmutable();
+        return records.DrainToImmutable();
     }
 }

@@ -37,14 +37,25 @@ internal sealed class TopicReplica : IStateMachine
 
     /// <summary>Null in a durable topic.</summary>
     private readonly MemoryUpkeep? _memory;
+
+    /// <summary>Null unless other nodes share the store.</summary>
+    private readonly StoreFollower? _follower;
     private PendingCommit? _committing;
+    private bool _isReplaced;
 
     /// <summary>The commit that waits for its erasures to be looked up.</summary>
     private TopicCommit? _prepared;
     private long _commits;
 
+    /// <param name="record">What is stored.</param>
+    /// <param name="self">This node.</param>
+    /// <param name="signer">Its key.</param>
+    /// <param name="options">Its settings.</param>
+    /// <param name="draw">Returns random numbers.</param>
+    /// <param name="former">The replica before a reload, of which peers notice nothing.</param>
     public TopicReplica(
-        TopicRecord record, LocalNode self, ISigner signer, GossipOptions options, Func<ulong> draw)
+        TopicRecord record, LocalNode self, ISigner signer, GossipOptions options, Func<ulong> draw,
+        TopicReplica? former = null)
     {
         var author = new LocalAuthor(self, signer, draw);
         var rules = new EntryValidator(self.Network, record.Topic, signer);
@@ -62,7 +73,7 @@ internal sealed class TopicReplica : IStateMachine
         _ingest = new(_topic, rules, _forks, _delivery, _own);
         _policy = new(_topic, self);
         _reopening = new(_topic, _ingest, _forks);
-        _mesh = new(_topic.Id, options.Mesh, draw);
+        _mesh = former?._mesh ?? new(_topic.Id, options.Mesh, draw);
         _lanes = new(_topic, _mesh, rules, self.Did, options);
         (_rules, _author) = (rules, author);
         _erasures = new(_topic, rules, options, new(_topic.Id, options.Times.PullTimeout));
@@ -79,6 +90,11 @@ internal sealed class TopicReplica : IStateMachine
             : null;
         _limits = new(_topic, options, self.Did);
         _missed = new(_topic, hadDelivered: record.Position > 0);
+        _follower = record.IsShared ? new(_topic, _delivery) : null;
+        if (former is not null)
+        {
+            _sync.Pulls.Continue(former._sync.Pulls);
+        }
     }
 
     /// <inheritdoc cref="LimitChoice.Declared"/>
@@ -86,6 +102,9 @@ internal sealed class TopicReplica : IStateMachine
     {
         init => _limits.Declared = value;
     }
+
+    /// <inheritdoc cref="MissedRevisions"/>
+    internal NodeEvent[] Missed { private get; init; } = [];
 
     /// <inheritdoc cref="AgeAdoption.IsNew"/>
     internal Func<bool> IsNew
@@ -144,6 +163,11 @@ internal sealed class TopicReplica : IStateMachine
         var before = _topic.Next.Entries.Count;
         _erasures.Hear(signal, now, outbox);
         Receive(signal, now, outbox);
+        if (_isReplaced)
+        {
+            return;
+        }
+
         _guard.Handle(signal, outbox);
         _memory?.Handle(signal, now, outbox);
         if (signal is Signal.Received received)
@@ -180,7 +204,8 @@ internal sealed class TopicReplica : IStateMachine
     {
         if (_topic.Next is { Touched.Count: 0, ChangesRights: false, ErasureSlots.Count: 0 }
             and { PositionGap: null, Shutdown: null, Forgotten.Count: 0, FollowsStart: false }
-            && _topic.Next.Skips.Count == 0 && !_own.HasWork && !_rotation.IsDue)
+            && _topic.Next is { Skips.Count: 0, Follows: false }
+            && !_own.HasWork && !_rotation.IsDue)
         {
             return;
         }
@@ -232,14 +257,14 @@ internal sealed class TopicReplica : IStateMachine
         if (next.ErasureCommit is { } erasures)
         {
             _pacing.Flush(outbox); // No payload may be sent after its erasure.
-            _prepared = next.ToCommit(_topic, ++_commits, null, now);
+            _prepared = next.ToCommit(_topic, ++_commits, now);
             outbox.Add(erasures.Lookup);
             return;
         }
 
-        next.IsPushed = _memory is null
+        next.IsPushed = _memory is null && _follower is null
             && next.AllowsEarlyPush && _sync.Subscribers.Count > 0 && _own.TryBeginEarlyPush();
-        outbox.Add(new Effect.Persist(next.ToCommit(_topic, ++_commits, _own.TakeUnstored(), now)));
+        Persist(next.ToCommit(_topic, ++_commits, now), outbox);
         if (next.IsPushed)
         {
             _pacing.Push(next.Written, mayWait: true, now.Elapsed, outbox);
@@ -259,7 +284,39 @@ internal sealed class TopicReplica : IStateMachine
             return;
         }
 
-        outbox.Add(new Effect.Persist(commit with { OwnIncarnation = _own.TakeUnstored() }));
+        Persist(commit, outbox);
+    }
+
+    /// <summary>A node that only follows a shared store writes nothing to it.</summary>
+    private void Persist(TopicCommit commit, Outbox outbox) => outbox.Add(new Effect.Persist(
+        (_follower is null || !commit.OnlyFollows) && _own.TakeUnstored() is { } incarnation
+            ? commit with { OwnIncarnation = incarnation }
+            : commit));
+
+    /// <summary>Concludes a commit to a shared store, with what other nodes have written.</summary>
+    private void Conclude(PendingCommit stored, StoreNews news, ClockReading now, Outbox outbox)
+    {
+        // Own entries are told with their push, which may wait for more.
+        if (news.HasWritten && stored is not { IsOwn: true, Publishes: not [] })
+        {
+            _lanes.TellSharers(_ => true, outbox);
+        }
+
+        if (_follower!.TryApply(stored, news, outbox))
+        {
+            Conclude(stored, now, outbox);
+            _lanes.RelayFollowed(stored.FollowedEntries, outbox);
+            return;
+        }
+
+        _isReplaced = true;
+        outbox.Add(new Effect.Reload());
+        if (!news.IsRefused)
+        {
+            _pacing.Push(stored.Written, mayWait: false, now.Elapsed, outbox);
+            CommitReport.Acknowledge(stored, _deduplication, outbox);
+            CommitReport.RaiseEvents(stored, _topic.Name, outbox);
+        }
     }
 
     /// <summary>Called when a commit is durable: only now is anybody told, in this order.</summary>
@@ -271,6 +328,7 @@ internal sealed class TopicReplica : IStateMachine
         }
 
         _status.Take(stored.Logs);
+        _status.Take(stored.FollowedLogs);
         if (stored.ChangesRights)
         {
             _policy.Show(outbox);
@@ -281,6 +339,7 @@ internal sealed class TopicReplica : IStateMachine
         _topic.Advance(stored, outbox); // Before the push: a peer's head counts only after ours.
         Push(stored, now, outbox);
         CommitReport.Acknowledge(stored, _deduplication, outbox);
+        stored.Followers.ForEach(call => outbox.Add(new Effect.Acknowledge(call, [])));
         if (stored.ChangesRights)
         {
             _policy.Tell(outbox);
@@ -345,6 +404,18 @@ internal sealed class TopicReplica : IStateMachine
                 break;
             case Signal.Rotate rotate:
                 _rotation.Ask(rotate, outbox);
+                break;
+            case Signal.FollowDue:
+                _topic.Next.Follows = true;
+                break;
+            case Signal.Follow(_, var call):
+                _topic.Next.Follows = true;
+                _topic.Next.Followers.Add(call);
+                break;
+            case Signal.Received(var link, _, GossipMessage.Announcement, var bytes)
+                when _lanes.SharesStore(link):
+                _topic.Next.Follows = true;
+                outbox.Add(new Effect.Credit(link, bytes));
                 break;
             case Signal.Received(var link, _, GossipMessage.Announcement said, var bytes):
                 var before = _topic.Next.Entries.Count;
@@ -413,11 +484,19 @@ internal sealed class TopicReplica : IStateMachine
             case Signal.HeadersLoaded loaded when !_own.Take(loaded):
                 _delivery.Headers.AddLoaded(loaded.Log, loaded.Headers);
                 break;
-            case Signal.Stored(_, var number):
+            case Signal.Stored(_, var number) { News: var news }:
                 Invariant.Holds(number == _commits && _committing is not null, "stored twice");
                 var stored = _committing!;
                 _committing = null;
-                Conclude(stored, now, outbox);
+                if (news is null)
+                {
+                    Conclude(stored, now, outbox);
+                }
+                else
+                {
+                    Conclude(stored, news, now, outbox);
+                }
+
                 break;
             case Signal.PushDue:
                 _pacing.FlushIfDue(now.Elapsed, outbox);
@@ -468,6 +547,7 @@ internal sealed class TopicReplica : IStateMachine
         _topic.Next.Touched.UnionWith(pending.Select(log => log.Log));
         _topic.Next.FollowsStart = _topic.Logs.Count > 0;
         _status.Show(outbox);
+        Array.ForEach(Missed, happened => outbox.Add(new Effect.RaiseEvent(happened)));
     }
 
     /// <summary>

@@ -139,6 +139,7 @@ internal sealed class TopicState
         var log = LogOf(closure.Log);
         Next.Closed.Add(new(Name, closure, log.Close(closure, idBefore)));
         Next.Clip(log);
+        Next.Revised.Add(log.Log);
         outbox.Count(Counter.LogsClosed);
         if (closure.Proof.Statement is not null)
         {
@@ -156,6 +157,7 @@ internal sealed class TopicState
     {
         Next.Revoked.Add(new(Name, log.Log, end, log.Revoke(end, idBefore)));
         Next.Clip(log);
+        Next.Revised.Add(log.Log);
     }
 
     /// <summary>Raises the end that the policy gave a log, over these stored entries.</summary>
@@ -164,6 +166,7 @@ internal sealed class TopicState
         Next.Reopened.Add(new(Name, log.Log, log.PolicyEnd));
         log.Reopen(end, stored);
         Next.Touched.Add(log.Log);
+        Next.Revised.Add(log.Log);
         if (IsPolicyLog(log.Log))
         {
             Policy.Touch();

@@ -97,6 +97,17 @@ internal sealed class UndeliveredHeaders(TopicState topic)
         _arrived[dot] = header;
     }
 
+    /// <summary>Removes the header of an entry that the next commit no longer has.</summary>
+    public void RemoveArrived(Dot dot) => _arrived.Remove(dot);
+
+    /// <summary>Removes the headers of a log that another node has delivered.</summary>
+    public void RemoveLog(LogId log)
+    {
+        _next.Remove(log);
+        _unread.Remove(log);
+        _cache.RemoveLog(log);
+    }
+
     /// <summary>Adds headers that were read back.</summary>
     public void AddLoaded(LogId log, ImmutableArray<SignedHeader> headers)
     {

@@ -21,6 +21,7 @@ internal static class LogTruncation
             {
                 var lost = state.Lost.Slots;
                 Change(topic, state, state.Trim(floor), state.Lost.Slots - lost);
+                topic.Next.Floors.Add(new(log, floor));
             }
         }
     }
@@ -53,6 +54,7 @@ internal static class LogTruncation
             if (floor > state.FloorMax)
             {
                 Change(topic, state, state.Trim(floor), 0);
+                topic.Next.Floors.Add(new(log, floor));
             }
         }
 
@@ -91,6 +93,7 @@ internal static class LogTruncation
             // Every node that is new to a memory topic finds the beginnings of its logs gone.
             var isExpected = topic.Name.IsInMemory && state.Delivered == 0;
             Change(topic, state, 0, isExpected ? 0 : state.Lost.Slots - lost);
+            topic.Next.Revised.Add(log);
             undelivered += CountUndelivered(state, state.Lost.Except(before));
         }
 
@@ -106,6 +109,7 @@ internal static class LogTruncation
             topic.Next.AddMissed(CountUndelivered(state, IntervalSet.Of(state.FirstGap.Value)));
             state.LoseGap();
             Change(topic, state, 0, 0);
+            topic.Next.Revised.Add(state.Log);
         }
     }
 

@@ -10,6 +10,12 @@ internal sealed record Seat(long Id, Did Did, string Application)
     /// <summary>The address of an occupant that accepts only links through the database.</summary>
     public const string LinkOnly = "none";
 
+    /// <summary>
+    /// The format of a seat that has no tables of its own. It is far above the versions of those
+    /// tables, so that an instance which needs them leaves the seat alone.
+    /// </summary>
+    public const int OneStoreFormat = 100;
+
     /// <summary>Who has taken the seat last, to run in it or to read it.</summary>
     public SeatClaim Claim { get; init; }
 

@@ -172,7 +172,8 @@ internal sealed record SeatView(SeatList List, Seat Own, TimeSpan AsOf)
         Topics.GetValueOrDefault(seat.Id)?.ContainsKey(topic) == true;
 
     private bool IsUnread(Seat seat, TopicName topic) =>
-        Has(seat, topic) && Readings.GetValueOrDefault(seat.Id)?.Covers(seat, topic) != true;
+        seat.Format < Seat.OneStoreFormat && Has(seat, topic)
+        && Readings.GetValueOrDefault(seat.Id)?.Covers(seat, topic) != true;
 
     private bool IsLeft(TopicName topic) => List.Left.Contains(topic)
         || (CompanionTopics.SourceOf(topic) is { } source

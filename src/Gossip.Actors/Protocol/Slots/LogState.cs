@@ -24,26 +24,7 @@ internal sealed class LogState
     }
 
     public LogState(LogRecord record, IEnumerable<OutOfOrderEntry> islands)
-    {
-        (Log, HeadId, Closure) = (record.Log, record.HeadId, record.Closure);
-        (Delivered, DeliveredId) = (record.Delivered, record.DeliveredId);
-        (PolicyEnd, Skipped) = (record.PolicyEnd, record.Skipped);
-        ImpliedAt = record.ImpliedAt;
-        (Floor, FloorMax) = (record.Floor, record.FloorMax);
-        _lost = record.Lost.IsEmpty
-            ? null
-            : new(Log, record.Lost, islands.Where(edge => edge.Dot.Seq <= record.Head));
-        foreach (var entry in islands.Where(island => island.Dot.Seq > record.Head))
-        {
-            _islands = _islands.Add(entry.Dot.Seq, entry);
-        }
-
-        var aboveGaps = _islands.IsEmpty
-            ? IntervalSet.Empty
-            : IntervalSet.Of(_islands.Keys.Select(seq => new SeqRange(seq, seq)));
-        Holdings = new(ServedFrom, record.Head, aboveGaps);
-        Absorb();
-    }
+        : this(record.Log) => Load(record, islands);
 
     public LogId Log { get; }
 
@@ -190,6 +171,31 @@ internal sealed class LogState
                 : _islands.Select(i => KeyValuePair.Create(i.Key, i.Value.Id))
                     .Concat(disputed.Select(e => KeyValuePair.Create(e.Header.Seq, e.Id))),
             ClosedAt));
+
+    /// <summary>Replaces all that is stored of the log.</summary>
+    public void Load(LogRecord record, IEnumerable<OutOfOrderEntry> islands)
+    {
+        (HeadId, Closure) = (record.HeadId, record.Closure);
+        (Delivered, DeliveredId) = (record.Delivered, record.DeliveredId);
+        (PolicyEnd, Skipped) = (record.PolicyEnd, record.Skipped);
+        ImpliedAt = record.ImpliedAt;
+        (Floor, FloorMax) = (record.Floor, record.FloorMax);
+        _lost = record.Lost.IsEmpty
+            ? null
+            : new(Log, record.Lost, islands.Where(edge => edge.Dot.Seq <= record.Head));
+        _islands = _islands.Clear();
+        foreach (var entry in islands.Where(island => island.Dot.Seq > record.Head))
+        {
+            _islands = _islands.Add(entry.Dot.Seq, entry);
+        }
+
+        var aboveGaps = _islands.IsEmpty
+            ? IntervalSet.Empty
+            : IntervalSet.Of(_islands.Keys.Select(seq => new SeqRange(seq, seq)));
+        Holdings = new(ServedFrom, record.Head, aboveGaps);
+        ExpectedHead = ExpectedHead?.Header.Seq > Holdings.Head ? ExpectedHead : null;
+        Absorb();
+    }
 
     /// <summary>The id in a slot, where it is known without reading the store.</summary>
     public EntryId? IdAt(long seq) =>

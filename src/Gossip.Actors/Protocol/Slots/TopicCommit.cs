@@ -181,6 +181,29 @@ public sealed record TopicCommit
 
     /// <summary>The incarnation this node writes under from now on; null: no change.</summary>
     public ulong? OwnIncarnation { get; init; }
+
+    /// <summary>The new floors of the logs that are trimmed, in the order of the trims.</summary>
+    internal ImmutableArray<Dot> Floors { get; init; } = [];
+
+    /// <summary>The logs whose end, lost slots or skipped slots change.</summary>
+    internal ImmutableArray<LogId> Revised { get; init; } = [];
+
+    /// <summary>Whether it adds no entries and no positions but those of this node's own.</summary>
+    internal bool IsOwn { get; init; }
+
+    /// <summary>
+    /// Whether it does more than add and trim entries. A shared store cannot merge such a commit
+    /// with those of other nodes.
+    /// </summary>
+    internal bool IsRevision => this is not
+    {
+        Revised: [], Policies: [], Erasures: [], ErasuresDropped: [], Tombstones: [], Erased: [],
+        Restored: [], DeletedHeads: [], RecoveredKeys: [], LastMissed: null,
+    }
+        || Placements.Any(placed => placed.IsLate);
+
+    /// <summary>Whether it only asks a shared store what other nodes have written.</summary>
+    internal bool OnlyFollows => this is { Entries: [], Placements: [], Floors: [] } && !IsRevision;
 }
 
 /// <summary>
@@ -231,4 +254,11 @@ public sealed record TopicRecord
 
     /// <summary>All entries that a memory topic holds, in the order of their arrival.</summary>
     internal ImmutableArray<Entry> InMemory { get; init; } = [];
+
+    /// <summary>Whether other nodes write to the same rows; see <see cref="StoreFollower"/>.
+    /// </summary>
+    internal bool IsShared { get; init; }
+
+    /// <summary>What those nodes have erased since this one last loaded the topic.</summary>
+    internal ImmutableArray<Erasure> ErasedByOthers { get; init; } = [];
 }

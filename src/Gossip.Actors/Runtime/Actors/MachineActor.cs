@@ -59,6 +59,9 @@ internal abstract class MachineActor : UntypedActor, IWithTimers
                 Take(awaited.Signal);
                 Effects.Calls.Answer(awaited.Call, true);
                 break;
+            case Due { Asker: { } asker } when asker != StateMachine:
+                // A reload has replaced the state machine that asked for it.
+                break;
             case Due due when due.For == this && due.At > Node.Now.Elapsed:
                 TellLater(due.At - Node.Now.Elapsed, due.Signal);
                 break;
@@ -131,8 +134,15 @@ internal abstract class MachineActor : UntypedActor, IWithTimers
     protected override void PostStop()
     {
         _stopped.Cancel();
-        foreach (var debt in _owed.Debts)
+        ReturnOwedBytes();
+    }
+
+    /// <summary>Call it when the state machine has ended.</summary>
+    protected void ReturnOwedBytes()
+    {
+        foreach (var debt in _owed.Debts.ToArray())
         {
+            _owed.Note(debt);
             Perform(debt);
         }
     }
@@ -143,7 +153,7 @@ internal abstract class MachineActor : UntypedActor, IWithTimers
     /// ms, since one of 10 ms, Akka's default, takes 2 % of a core from an idle node.
     /// </summary>
     private void TellLater(TimeSpan delay, Signal signal) =>
-        _ = TellAsync(new(this, Node.Now.Elapsed + delay, signal), delay);
+        _ = TellAsync(new(this, Node.Now.Elapsed + delay, signal, StateMachine), delay);
 
     private async Task TellAsync(Due due, TimeSpan delay)
     {
@@ -159,9 +169,10 @@ internal abstract class MachineActor : UntypedActor, IWithTimers
 
     private async Task AnswerFromStoreAsync(Effect effect)
     {
+        var asker = StateMachine;
         if (await AskStoreAsync(effect).ConfigureAwait(false) is { } answer)
         {
-            Answer(answer);
+            Ref.Tell(new Due(this, default, answer, asker), ActorRefs.NoSender);
         }
     }
 
@@ -187,7 +198,8 @@ internal abstract class MachineActor : UntypedActor, IWithTimers
     public sealed record Awaited(Signal Signal, CallId Call) : IDeadLetterSuppression;
 
     /// <summary>An answer or a timer, for the one state machine that asked for it.</summary>
-    private sealed record Due(MachineActor For, TimeSpan At, Signal Signal)
+    private sealed record Due(
+        MachineActor For, TimeSpan At, Signal Signal, IStateMachine? Asker = null)
         : IDeadLetterSuppression;
 
     private sealed record Failed(MachineActor For, Exception Reason);

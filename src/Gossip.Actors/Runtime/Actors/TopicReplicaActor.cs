@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Akka.Event;
 using Gossip.Actors.Diagnostics;
 using Gossip.Actors.Platform;
 using Gossip.Actors.Protocol;
@@ -19,7 +20,16 @@ internal sealed class TopicReplicaActor(
     ReplayCheck replays)
     : RestartingActor(machine, node, effects)
 {
+    /// <summary>Null unless other nodes write to the topic's rows too.</summary>
+    private readonly SharedStore? _shared =
+        topic.Name.IsInMemory ? null : StoreFeatures.Of(store).Database as SharedStore;
+
     private volatile bool _hasStored;
+
+    /// <summary>What a reload holds back; null while none runs.</summary>
+    private Reloading? _reloading;
+
+    private ReloadJournal Journal => field ??= new();
 
     protected override IEnumerable<Signal> InitialSignals
     {
@@ -52,7 +62,11 @@ internal sealed class TopicReplicaActor(
         // Before the load, which may fail with another fault.
         Supervised.HasUncertainCommit |=
             Supervised.LastFault is StoreException { OutcomeUnknown: true };
+        return await LoadAsync(former: null).ConfigureAwait(false);
+    }
 
+    private async Task<TopicReplica> LoadAsync(TopicReplica? former)
+    {
         var record = await store.LoadAsync(topic, Generation, Node.Stopping).ConfigureAwait(false);
         watermarks.SetGaps(topic.Id, record.PositionGaps);
         watermarks.RecordInitial(topic.Id, record.Position);
@@ -68,8 +82,11 @@ internal sealed class TopicReplicaActor(
         {
             FindUnreachedSince = peer => facts.Seats?.FindUnreachedSince(peer),
         };
-        return new TopicReplica(record, Node.Self, signer, Node.Options, RandomSource.NextNumber)
+        return new(record, Node.Self, signer, Node.Options, RandomSource.NextNumber, former)
         {
+            Missed = record.IsShared && facts.DeliveryOf(topic.Id) is { } before
+                ? MissedRevisions.Between(before, record)
+                : [],
             IsNew = () => facts.FirstCopies.ContainsKey(topic.Id),
             NeedsHistory = NeedsHistory,
             Needed = facts.NeededPeriods.GetValueOrDefault(topic.Id),
@@ -103,21 +120,56 @@ internal sealed class TopicReplicaActor(
 
     protected override void OnReceive(object message)
     {
-        if (message is Attachment(var props, var name))
+        switch (message)
         {
-            // A child that is just ending still has its name.
-            Sender.Tell(Context.ActorOf(props, Context.Child(name).IsNobody() ? name : null));
+            case Attachment(var props, var name):
+                // A child that is just ending still has its name.
+                Sender.Tell(Context.ActorOf(props, Context.Child(name).IsNobody() ? name : null));
+                break;
+            case Signal signal when _reloading is not null:
+                _reloading.Signals.Add(signal);
+                break;
+            case Signal signal when _shared is not null && StateMachine is not null:
+                TakeShared(signal);
+                break;
+            case Reloaded(var reloading, var load) when reloading == _reloading:
+                EndReload(reloading, load);
+                break;
+            case NotFollowed(var by, var stored, var error) when by == this:
+                Journal.Follows.ToList().ForEach(call => Refuse(call, error));
+                Take(stored);
+                break;
+            case Reloaded or NotFollowed:
+                // It belongs to the actor before a restart.
+                break;
+            default:
+                base.OnReceive(message);
+                break;
         }
-        else
-        {
-            base.OnReceive(message);
-        }
+    }
+
+    protected override void PostStop()
+    {
+        base.PostStop();
+        _reloading?.Signals.ForEach(signal => Effects.Undeliverable.Handle(signal, LastFault));
     }
 
     protected override void Perform(Effect effect)
     {
         switch (effect)
         {
+            case Effect.Acknowledge(var call, _) when _shared is not null:
+                Answer(call, effect);
+                break;
+            case Effect.Decline(var call, _, _) when _shared is not null:
+                Answer(call, effect);
+                break;
+            case Effect.Reload:
+                BeginReload();
+                break;
+            case Effect.Persist(var commit) when _shared is not null && commit.OnlyFollows:
+                Run(FollowAsync(_shared, commit));
+                break;
             case Effect.Persist(var commit):
                 Run(PersistAsync(commit));
                 break;
@@ -153,8 +205,93 @@ internal sealed class TopicReplicaActor(
         }
     }
 
+    /// <summary>Peers with the same store can tell nothing about its losses.</summary>
+    private void TakeShared(Signal signal)
+    {
+        if (signal is Signal.Subscribed peer && connections.Find(peer.Link)?.HasSeatHere == true)
+        {
+            signal = peer with { SharesStore = true, GuardingInstance = null };
+        }
+
+        Journal.Note(signal);
+        Take(signal);
+    }
+
+    private void Answer(CallId call, Effect answer)
+    {
+        Journal.NoteAnswer(call);
+        if (_reloading is null)
+        {
+            base.Perform(answer);
+        }
+        else
+        {
+            _reloading.Answers.Add(answer);
+        }
+    }
+
+    private void Refuse(CallId call, GossipException error)
+    {
+        Journal.NoteAnswer(call);
+        Effects.Calls.Fail(call, error);
+    }
+
+    private void BeginReload()
+    {
+        var (reloading, former) = (_reloading = new(), (TopicReplica)StateMachine!);
+        StateMachine = null;
+        Run(ReloadAsync());
+
+        async Task ReloadAsync()
+        {
+            var load = LoadAsync(former);
+            await ((Task)load).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            Ref.Tell(new Reloaded(reloading, load), ActorRefs.NoSender);
+        }
+    }
+
+    /// <summary>What was written before is acknowledged even if the load has failed.</summary>
+    private void EndReload(Reloading reloading, Task<TopicReplica> load)
+    {
+        ReturnOwedBytes();
+        if (!load.IsCompletedSuccessfully)
+        {
+            reloading.Answers.ForEach(base.Perform);
+            Run(load);
+            return;
+        }
+
+        (StateMachine, _reloading) = (load.Result, null);
+        var signals = Journal.ListSignals();
+        Take(new Signal.Started());
+        reloading.Answers.ForEach(base.Perform);
+        foreach (var signal in InitialSignals.Concat(signals).Concat(reloading.Signals))
+        {
+            OnReceive(signal);
+        }
+    }
+
+    /// <summary>A topic that has nothing to write keeps running through an outage.</summary>
+    private async Task FollowAsync(SharedStore shared, TopicCommit commit)
+    {
+        var stored = new Signal.Stored(commit.Topic, commit.Number);
+        try
+        {
+            Answer(stored with
+            {
+                News = await shared.ExchangeAsync(commit, Generation).ConfigureAwait(false),
+            });
+        }
+        catch (StoreException e)
+        {
+            var unchanged = stored with { News = new() { Position = watermarks.Of(topic.Id) } };
+            Ref.Tell(new NotFollowed(this, unchanged, CallErrors.Of(e)), ActorRefs.NoSender);
+        }
+    }
+
     private async Task PersistAsync(TopicCommit commit)
     {
+        StoreNews? news = null;
         await faults.NoteAsync(commit.Topic, CommitAsync()).ConfigureAwait(false);
         _hasStored = true;
         if (commit.PositionGap is { } gap)
@@ -162,7 +299,13 @@ internal sealed class TopicReplicaActor(
             watermarks.AddGap(commit.Topic, gap);
         }
 
-        Answer(new Signal.Stored(commit.Topic, commit.Number));
+        if (news is { IsRefused: false } && commit.OwnIncarnation is not null)
+        {
+            // Otherwise every reload would begin another log.
+            Supervised.HasUncertainCommit = false;
+        }
+
+        Answer(new Signal.Stored(commit.Topic, commit.Number) { News = news });
 
         async Task CommitAsync()
         {
@@ -178,7 +321,15 @@ internal sealed class TopicReplicaActor(
             }
 
             // What follows may run on the store's own thread, so it must not block.
-            await StoreEffects.CommitInlineAsync(store, commit, Generation).ConfigureAwait(false);
+            if (_shared is null)
+            {
+                await StoreEffects.CommitInlineAsync(store, commit, Generation)
+                    .ConfigureAwait(false);
+            }
+            else
+            {
+                news = await _shared.ExchangeAsync(commit, Generation).ConfigureAwait(false);
+            }
         }
     }
 
@@ -256,4 +407,19 @@ internal sealed class TopicReplicaActor(
     /// Request for a child, which restarts with its parent; the answer is its reference.
     /// </summary>
     public sealed record Attachment(Props Props, string Name);
+
+    private sealed record Reloaded(Reloading Of, Task<TopicReplica> Load) : IDeadLetterSuppression;
+
+    private sealed record NotFollowed(
+        TopicReplicaActor By, Signal.Stored Unchanged, GossipException Error)
+        : IDeadLetterSuppression;
+
+    private sealed class Reloading
+    {
+        /// <summary>The signals that have arrived since it began.</summary>
+        public List<Signal> Signals { get; } = [];
+
+        /// <summary>The answers to the last commit.</summary>
+        public List<Effect> Answers { get; } = [];
+    }
 }

@@ -63,7 +63,8 @@ internal sealed partial class RollbackWatch(NodeContext node, NodeFacts facts, I
         var mayHaveHeld = isRejoined || Database is null || record.PositionGaps.Contains(1);
         return new()
         {
-            IsJoined = !isStored,
+            // A shared store notices a restore by itself, and has then ended logs and positions.
+            IsJoined = !isStored || record.IsShared,
             ReadPeers = () => facts.Peers,
             IsLossKnown = () => Volatile.Read(ref _isRevealed) == 1 || IsRecovering
                 || Database?.MovedReason is not null
@@ -71,7 +72,7 @@ internal sealed partial class RollbackWatch(NodeContext node, NodeFacts facts, I
             IsLossRevealed = () => Volatile.Read(ref _isRevealed) == 1,
             IsTimeUnknown = () => node.Clock.Judge().IsTimeUnknown,
             ContinuesPositions = !isRejoined && Database?.MovedReason is null,
-            FindGapEnd = Database is null
+            FindGapEnd = Database is null || record.IsShared
                 ? null
                 : used => SqlPositionGaps.HighAfter(used, node.Time.GetUtcNow()),
         };

@@ -83,7 +83,11 @@ internal static class SeatSetup
             ?? Assembly.GetEntryAssembly()?.GetName().Name
             ?? throw new GossipException(
                 "options-invalid", "The application has no name. Set application-name.");
-        return new(options.Network, application, (long)RandomSource.NextNumber(), parts.Copies);
+        return new(options.Network, application, (long)RandomSource.NextNumber(), parts.Copies)
+        {
+            UsesOneStore = parts.UsesOneStore,
+            RegionOf = topic => options.ScopeOf(topic) == TopicScope.Region ? options.Region : "",
+        };
     }
 
     private static SharedDatabase Describe(

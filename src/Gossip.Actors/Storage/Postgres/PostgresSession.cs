@@ -12,6 +12,7 @@ internal class PostgresSession(PostgresDatabase database) : SqlSession
     private readonly List<(string Sql, object?[] Values)> _waiting = [];
     private PostgresConnection? _connection;
     private Transaction _transaction;
+    private bool _isCollecting;
 
     private enum Transaction
     {
@@ -23,7 +24,11 @@ internal class PostgresSession(PostgresDatabase database) : SqlSession
         Open,
     }
 
+    public bool IsConnected => _connection?.IsUsable == true;
+
     protected PostgresDatabase Database => database;
+
+    protected bool IsInTransaction => _transaction != Transaction.None;
 
     /// <inheritdoc cref="PostgresDatabase.CreateWriteCheck"/>
     protected string? WriteCheck { get; set; }
@@ -41,7 +46,7 @@ internal class PostgresSession(PostgresDatabase database) : SqlSession
     public override void Run(string sql, params object?[] values)
     {
         _waiting.Add((sql, values));
-        if (_transaction == Transaction.None)
+        if (_transaction == Transaction.None && !_isCollecting)
         {
             Flush();
         }
@@ -147,6 +152,60 @@ internal class PostgresSession(PostgresDatabase database) : SqlSession
         }
     }
 
+    /// <summary>
+    /// Returns the one row of a query, after the server has ended the batch. Outside a transaction,
+    /// the query commits together with the statements that run before it.
+    /// </summary>
+    protected object[] ReadRow(string sql, object[] values, Action? before = null)
+    {
+        _isCollecting = true;
+        before?.Invoke();
+        _isCollecting = false;
+        _waiting.Add((sql, values));
+        var row = Send(batch =>
+        {
+            using var reader = batch.ExecuteReader();
+            reader.Read();
+            var columns = new object[reader.FieldCount];
+            reader.GetValues(columns);
+
+            // Closing the reader would also wait for the commit, but would hide its timeout.
+            reader.NextResult();
+            return columns;
+        });
+        OnExecuted();
+        return row;
+    }
+
+    /// <summary>Runs work on a new connection, before the statements that wait for it.</summary>
+    protected virtual void Interpose(Action work)
+    {
+        var (waiting, transaction) = (_waiting.ToArray(), _transaction);
+        _waiting.Clear();
+        _transaction = Transaction.None;
+        try
+        {
+            work();
+        }
+        catch
+        {
+            Dispose();
+            throw;
+        }
+        finally
+        {
+            _waiting.Clear();
+            _waiting.AddRange(waiting);
+            _transaction = transaction;
+        }
+    }
+
+    /// <summary>Called after <see cref="OnConnected"/>, when the session has the connection.
+    /// </summary>
+    protected virtual void OnOpened()
+    {
+    }
+
     /// <inheritdoc cref="PostgresDatabase.Translate"/>
     protected virtual string Translate(string sql) => database.Translate(sql);
 
@@ -165,8 +224,6 @@ internal class PostgresSession(PostgresDatabase database) : SqlSession
     {
     }
 
-    private bool IsConnected => _connection?.IsUsable == true;
-
     /// <summary>Opens a new one if that is necessary and possible.</summary>
     protected PostgresConnection Connection
     {
@@ -179,6 +236,7 @@ internal class PostgresSession(PostgresDatabase database) : SqlSession
                     ? throw new NpgsqlException(
                         "The connection was closed during a transaction", new IOException())
                     : database.Connect(OnConnected);
+                OnOpened();
             }
 
             if (_transaction != Transaction.Open)

@@ -13,7 +13,7 @@ namespace Gossip.Actors.Storage;
 /// session then runs nothing until a test write succeeds. That confirms all earlier commits,
 /// because standbys receive the server's log in order.
 /// </remarks>
-internal sealed class PostgresWriterSession(PostgresDatabase database) : PostgresSession(database)
+internal class PostgresWriterSession(PostgresDatabase database) : PostgresSession(database)
 {
     /// <summary>Ends a session within 20 s when a node's machine vanishes.</summary>
     public const string KeepAlive = """
@@ -31,12 +31,13 @@ internal sealed class PostgresWriterSession(PostgresDatabase database) : Postgre
         """;
 
     /// <summary>A transaction waits for standbys only if it has changed a row.</summary>
-    private const string TestWrite = "UPDATE meta SET value = value WHERE key = 'schema'";
+    private const string TestWrite =
+        $"UPDATE meta SET value = value WHERE {SeatRows.And}key = 'schema'";
 
     /// <summary>The lock waits for a commit that the previous connection has left running.
     /// </summary>
     private const string ReadMark =
-        "BEGIN; SELECT value FROM meta WHERE key = 'commit' FOR UPDATE; ROLLBACK";
+        $"BEGIN; SELECT value FROM meta WHERE {SeatRows.And}key = 'commit' FOR UPDATE; ROLLBACK";
 
     /// <summary>
     /// How long the failure of a test write also stands for later ones. Otherwise each waiting job
@@ -90,16 +91,41 @@ internal sealed class PostgresWriterSession(PostgresDatabase database) : Postgre
         }
 
         EnsureBegun(); // A reconnect looks for the mark before this one.
-        SetMeta("commit", _tried = EpochFile.Draw());
+        CommitMarked(mark =>
+        {
+            SetMeta("commit", mark);
+            base.Commit();
+        });
+    }
+
+    /// <summary>Runs a query that writes, as a transaction of its own in one round trip.</summary>
+    protected object[] CommitAlone(string query, object[] values)
+    {
+        object[] row = [];
+        CommitMarked(mark => row = ReadRow(query, values, () => SetMeta("commit", mark)));
+        return row;
+    }
+
+    protected override void Interpose(Action work)
+    {
+        // After a failure, the mark to look for is that of the last commit which was sent.
+        var (writes, tried) = (_writes, _tried);
+        base.Interpose(work);
+        (_writes, _tried) = (writes, tried);
+    }
+
+    private void CommitMarked(Action<string> commit)
+    {
+        var mark = _tried = EpochFile.Draw();
         try
         {
-            base.Commit();
-            _committed = _tried;
+            commit(mark);
+            _committed = mark;
         }
         catch (StoreException e) when (e.OutcomeUnknown)
         {
             // The primary has this commit, so a failover that loses it must be detected.
-            _committed = _tried;
+            _committed = mark;
             throw;
         }
         catch (NpgsqlException)

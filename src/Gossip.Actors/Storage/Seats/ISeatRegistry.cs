@@ -75,7 +75,19 @@ internal enum SeatUse
 /// <param name="Instance">Its random id.</param>
 /// <param name="Copies">Null if it has no environment.</param>
 internal sealed record SeatUser(
-    string Network, string Application, long Instance, CopyGuard? Copies = null);
+    string Network, string Application, long Instance, CopyGuard? Copies = null)
+{
+    /// <summary>Whether its seat is a row, and all seats share one set of tables.</summary>
+    public bool UsesOneStore { get; init; }
+
+    /// <inheritdoc cref="SharedSeat.RegionOf"/>
+    public Func<TopicName, string?> RegionOf { get; init; } = _ => "";
+
+    /// <summary>The format of the seats that it creates.</summary>
+    public int Format => UsesOneStore ? Seat.OneStoreFormat : PostgresSchema.Version;
+
+    public SharedSeat Describe(Seat seat) => new(seat.Id, seat.Did, Network, RegionOf);
+}
 
 /// <param name="Own">The seat in which the instance runs.</param>
 /// <param name="Read">The seat that it is reading, if any.</param>

@@ -11,7 +11,7 @@ namespace Gossip.Actors.Storage;
 /// Seats of other releases are read as they are, so a migration must keep the columns that this
 /// class and <see cref="SeatQueries"/> use.
 /// </remarks>
-internal sealed class PostgresSeatReader(SharedDatabase database, string network)
+internal sealed class PostgresSeatReader(SharedDatabase database, SeatUser user)
     : ISeatReader, IDisposable
 {
     private static readonly string AllSeats =
@@ -45,7 +45,12 @@ internal sealed class PostgresSeatReader(SharedDatabase database, string network
         _turns.RunAsync(() => Compare(_turns.Session, own, seats, topics), stop);
 
     public Task<T> ReadAsync<T>(long seat, Func<SqlSession, T> read, CancellationToken stop) =>
-        _turns.RunAsync(() => _turns.Session.Read(seat, read), stop);
+        _turns.RunAsync(() => _turns.Session.Read(sql => Translate(sql, seat), read), stop);
+
+    /// <summary>Makes a statement of the store concern one seat.</summary>
+    public string Translate(string sql, long seat) => user.UsesOneStore
+        ? SeatRows.Apply(sql, seat)
+        : SeatDatabase.AddPrefix(sql, SeatSchema.PrefixOf(seat));
 
     public void Dispose() => _turns.Dispose();
 
@@ -95,7 +100,7 @@ internal sealed class PostgresSeatReader(SharedDatabase database, string network
         var positions = ImmutableDictionary.CreateBuilder<TopicId, long>();
         var ids = topics.Select(topic => topic.Hash.ToArray()).ToArray();
         var sql = FindStatement(own, seats);
-        foreach (var row in session.Rows(sql, ids, network, own.Id, PostgresSchema.Version))
+        foreach (var row in session.Rows(sql, ids, user.Network, own.Id, PostgresSchema.Version))
         {
             if (row.GetInt64(0) != 0)
             {
@@ -138,11 +143,11 @@ internal sealed class PostgresSeatReader(SharedDatabase database, string network
                 WHERE name = 'plan_cache_mode'
             """;
 
-        private string? _prefix;
+        private Func<string, string>? _translate;
 
-        public T Read<T>(long seat, Func<SqlSession, T> read)
+        public T Read<T>(Func<string, string> translate, Func<SqlSession, T> read)
         {
-            _prefix = SeatSchema.PrefixOf(seat);
+            _translate = translate;
             Begin(writes: false);
 
             // Npgsql would take a read-only default of this session for the state of its host.
@@ -154,12 +159,11 @@ internal sealed class PostgresSeatReader(SharedDatabase database, string network
             finally
             {
                 Rollback();
-                _prefix = null;
+                _translate = null;
             }
         }
 
-        protected override string Translate(string sql) =>
-            _prefix is null ? sql : SeatDatabase.AddPrefix(sql, _prefix);
+        protected override string Translate(string sql) => _translate?.Invoke(sql) ?? sql;
 
         protected override void OnConnected(PostgresConnection connection) =>
             connection.Scalar(Setup);

@@ -44,7 +44,7 @@ internal sealed class PostgresSeatRegistry(
 
     private readonly SharedSession<SeatListSession> _turns = new(database, new(database));
 
-    private readonly PostgresSeatReader _reader = new(database, user.Network);
+    private readonly PostgresSeatReader _reader = new(database, user);
     private long _list;
     private byte[] _secret = [];
     private int _renewedOn = 1;
@@ -130,9 +130,9 @@ internal sealed class PostgresSeatRegistry(
 
             return Session.Rows(
                     $"INSERT INTO {Seats}(id, network, application, did, private_key, holder, "
-                    + $"occupant) VALUES(?1, ?2, ?3, ?4, ?5, ?6, ?6) RETURNING {Columns}",
+                    + $"occupant, format) VALUES(?1, ?2, ?3, ?4, ?5, ?6, ?6, ?7) RETURNING {Columns}",
                     SeatSchema.DrawSeatId(Session), user.Network, user.Application, $"{did}", key,
-                    user.Instance)
+                    user.Instance, user.UsesOneStore ? user.Format : 0)
                 .Select(SeatOf).Single();
         },
         stop);
@@ -177,7 +177,10 @@ internal sealed class PostgresSeatRegistry(
 
     public Task<SqlStore> OpenStoreAsync(Seat taken, SeatUse use, CancellationToken stop) =>
         database.RunAsync<SqlStore>(
-            () => SeatStore.Open(new(database, taken, use, _list), time, stop), stop);
+            () => user.UsesOneStore
+                ? new OneStoreDatabase(database, taken, _list).Open(user.Describe(taken), time)
+                : SeatStore.Open(new(database, taken, use, _list), time, stop),
+            stop);
 
     public Task<ImmutableArray<SeatTopic>> ReadTopicsAsync(Seat seat, CancellationToken stop) =>
         RunAsync(() => seat.Format == 0 ? [] : ReadTopics(seat), stop);
@@ -296,7 +299,7 @@ internal sealed class PostgresSeatRegistry(
         // What has interrupted this instance may have kept the others from renewing. A promoted
         // standby, for example, has run for long.
         var reachable = Math.Min(uptime, database.SinceInterruption?.TotalSeconds ?? uptime);
-        return new(seats, TimeSpan.FromSeconds(reachable), PostgresSchema.Version)
+        return new(seats, TimeSpan.FromSeconds(reachable), user.Format)
         {
             ServerTime = now,
             Left = [.. left.Select(name => new TopicName(PostgresText.Unescape(name)))],
@@ -319,16 +322,16 @@ internal sealed class PostgresSeatRegistry(
     {
         const string Sql = $"""
             SELECT t.name, (SELECT max(substr(s.name, length(?1) + 1)) FROM subscriptions s
-                WHERE s.topic = t.number AND starts_with(s.name, ?1))
-            FROM topics t WHERE NOT EXISTS (
-                SELECT 1 FROM meta m WHERE m.key = '{SqlLeftTopics.Prefix}' || encode(t.id, 'hex'))
+                WHERE {SeatRows.And}s.topic = t.number AND starts_with(s.name, ?1))
+            FROM {SeatRows.Topics} t WHERE {SeatRows.And}NOT EXISTS (SELECT 1 FROM meta m
+                WHERE {SeatRows.And}m.key = '{SqlLeftTopics.Prefix}' || encode(t.id, 'hex'))
             """;
         try
         {
             return
             [
                 .. Session
-                    .Rows(SeatDatabase.AddPrefix(Sql, SeatSchema.PrefixOf(seat.Id)), latestMark)
+                    .Rows(_reader.Translate(Sql, seat.Id), latestMark)
                     .Select(row => new SeatTopic(new(row.GetText(0)), row.GetValue(1) as string))
                     .Where(topic => topic.Name is { IsPublic: true, IsInMemory: false }),
             ];

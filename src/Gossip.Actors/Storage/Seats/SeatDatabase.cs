@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Globalization;
 using System.Text.RegularExpressions;
 using Gossip.Actors.Protocol;
 
@@ -59,10 +58,8 @@ internal sealed partial class SeatDatabase(SharedDatabase shared, Seat seat, Sea
         return translated;
     }
 
-    public override string? CreateWriteCheck(PostgresConnection connection) => string.Create(
-        CultureInfo.InvariantCulture,
-        $"CALL {SeatSchema.Name}.check_seat({seat.Id}, {seat.Claim.Number}, "
-        + $"{seat.Claim.Instance}, {list}, {connection.Scalar("SELECT pg_backend_pid()")})");
+    public override string? CreateWriteCheck(PostgresConnection connection) =>
+        SeatSchema.CreateCheck(connection, seat, list);
 
     /// <summary>Finds a name after a keyword that introduces a table, or before a column.</summary>
     [GeneratedRegex(

@@ -105,6 +105,11 @@ internal static class SeatSchema
             session.Scalar("SELECT 1 FROM pg_advisory_xact_lock(?1, 0)", LockClass);
             CreateOrCheck(session, database, user.Network);
             session.Execute(PostgresTables.AddReplicaIdentity($"{Name}.format"));
+            if (user.UsesOneStore)
+            {
+                SharedSchema.CreateOrCheck(session, database.Name, HowToGiveUp);
+            }
+
             var list = (long)session.Scalar($"SELECT '{Name}.seats'::regclass::oid::bigint")!;
             var copy = SeatEnvironments.Record(session, user, database.Name);
             var secret = ReadOrCreateSecret(session, user.Network);
@@ -112,6 +117,13 @@ internal static class SeatSchema
         });
         return found;
     }
+
+    /// <inheritdoc cref="PostgresDatabase.CreateWriteCheck"/>
+    public static string CreateCheck(PostgresConnection connection, Seat seat, long list) =>
+        string.Create(
+            CultureInfo.InvariantCulture,
+            $"CALL {Name}.check_seat({seat.Id}, {seat.Claim.Number}, {seat.Claim.Instance}, "
+            + $"{list}, {connection.Scalar("SELECT pg_backend_pid()")})");
 
     public static byte[]? ReadSecret(SqlSession session, string network) =>
         session.Scalar($"SELECT member_secret FROM {Name}.networks WHERE name = ?1", network)

@@ -36,6 +36,7 @@ internal class SharedDatabase(PostgresConnections connections, long instance)
         SELECT pg_advisory_lock_shared({Instance});
         SET application_name = '{SessionNameOf(Instance)}';
         SET idle_in_transaction_session_timeout = '20s';
+        SET search_path TO {SeatSchema.Name};
         SET default_transaction_isolation = 'read committed';
         {SeatAccess.UseOwnerRole}
         """);

@@ -30,11 +30,14 @@ internal static class SqlActorRows
 
     public static readonly string[] Tables = ["actor_events", "actor_snapshots"];
 
+    private const string Row =
+        $"({SeatRows.Column}actor, seq, bytes, created) VALUES({SeatRows.Value}?1, ?2, ?3, ?4)";
+
     private const string InRange =
-        "actor = ?1 AND seq BETWEEN ?2 AND ?3 AND created BETWEEN ?4 AND ?5";
+        $"{SeatRows.And}actor = ?1 AND seq BETWEEN ?2 AND ?3 AND created BETWEEN ?4 AND ?5";
 
     public static void AddEvent(SqlSession session, string actor, ActorRow row) => session.Run(
-        "INSERT INTO actor_events VALUES(?1, ?2, ?3, ?4)", actor, row.Seq, row.Bytes, row.Created);
+        $"INSERT INTO actor_events{Row}", actor, row.Seq, row.Bytes, row.Created);
 
     public static List<ActorRow> ReadEvents(SqlSession session, ActorRange range, long max) =>
     [
@@ -43,11 +46,11 @@ internal static class SqlActorRows
             [.. ValuesOf(range), max]).Select(RowOf),
     ];
 
-    public static long FindLastEvent(SqlSession session, string actor) =>
-        session.Scalar("SELECT max(seq) FROM actor_events WHERE actor = ?1", actor) as long? ?? 0;
+    public static long FindLastEvent(SqlSession session, string actor) => session.Scalar(
+        $"SELECT max(seq) FROM actor_events WHERE {SeatRows.And}actor = ?1", actor) as long? ?? 0;
 
     public static void WriteSnapshot(SqlSession session, string actor, ActorRow row) => session.Run(
-        "INSERT INTO actor_snapshots VALUES(?1, ?2, ?3, ?4) ON CONFLICT(actor, seq) "
+        $"INSERT INTO actor_snapshots{Row} ON CONFLICT({SeatRows.Column}actor, seq) "
         + "DO UPDATE SET bytes = excluded.bytes, created = excluded.created",
         actor, row.Seq, row.Bytes, row.Created);
 

@@ -23,11 +23,12 @@ internal sealed class HotRow
     /// The second statement runs only if the first has changed nothing, because the row is missing
     /// or another transaction has just changed it.
     /// </summary>
-    private HotRow(string table, string[] key, string changes, string plain, string fallback)
+    private HotRow(
+        string table, string scope, string[] key, string changes, string plain, string fallback)
     {
         var (last, parameter) = (key[^1], $"?{key.Length}");
         var prefix = string.Concat(key[..^1].Select((column, i) => $"{column} = ?{i + 1} AND "));
-        var current = $"SELECT ctid FROM {table} WHERE {prefix}{Find(last, parameter)}";
+        var current = $"SELECT ctid FROM {table} WHERE {scope}{prefix}{Find(last, parameter)}";
         var direct = $"UPDATE {table} SET {changes} WHERE ctid = ({current}) RETURNING 1";
         (_plain, _forVersions) = (plain, $"WITH direct AS ({direct}) {fallback}");
     }
@@ -38,20 +39,23 @@ internal sealed class HotRow
     {
         var plain = $"UPDATE {table} SET {changes} WHERE number = ?1";
         return new(
-            table, ["number"], changes, plain, $"{plain} AND NOT EXISTS(SELECT FROM direct)");
+            table, "", ["number"], changes, plain, $"{plain} AND NOT EXISTS(SELECT FROM direct)");
     }
 
-    /// <summary>Describes an insert or update. The parameters are the key and then the columns.
+    /// <summary>
+    /// Describes an insert or update of one of the <see cref="SeatRows"/>. The parameters are the
+    /// key and then the columns.
     /// </summary>
     public static HotRow Upsert(string table, string[] key, params string[] columns)
     {
         string[] all = [.. key, .. columns];
-        var parameters = string.Join(", ", all.Select((_, i) => $"?{i + 1}"));
+        var parameters = SeatRows.Value + string.Join(", ", all.Select((_, i) => $"?{i + 1}"));
         var changes = string.Join(", ", columns.Select((c, i) => $"{c} = ?{key.Length + i + 1}"));
-        var insert = $"INSERT INTO {table}({string.Join(", ", all)})";
-        var update = $"ON CONFLICT({string.Join(", ", key)}) DO UPDATE SET {changes}";
+        var insert = $"INSERT INTO {table}({SeatRows.Column}{string.Join(", ", all)})";
+        var update =
+            $"ON CONFLICT({SeatRows.Column}{string.Join(", ", key)}) DO UPDATE SET {changes}";
         return new(
-            table, key, changes, $"{insert} VALUES({parameters}) {update}",
+            table, SeatRows.And, key, changes, $"{insert} VALUES({parameters}) {update}",
             $"{insert} SELECT {parameters} WHERE NOT EXISTS(SELECT FROM direct) {update}");
     }
 

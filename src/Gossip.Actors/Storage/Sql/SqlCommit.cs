@@ -87,6 +87,10 @@ internal sealed class SqlCommit(SqlSession session, SqlTopicCache topics)
         }
     }
 
+    public static void WriteIncarnation(SqlSession session, long topic, ulong own) => session.Run(
+        $"UPDATE {SeatRows.Topics} SET own_incarnation = ?2 WHERE {SeatRows.And}number = ?1",
+        topic, unchecked((long)own));
+
     private void WriteEntries(SqlTopic topic, TopicCommit commit)
     {
         var placed = commit.Placements.ToDictionary(p => p.Dot, p => p.Position);
@@ -322,9 +326,7 @@ internal sealed class SqlCommit(SqlSession session, SqlTopicCache topics)
 
         if (commit.OwnIncarnation is { } own)
         {
-            session.Run(
-                "UPDATE topics SET own_incarnation = ?2 WHERE number = ?1",
-                topic.Number, unchecked((long)own));
+            WriteIncarnation(session, topic.Number, own);
         }
     }
 }

@@ -11,7 +11,7 @@ internal static class SqlConsumers
 
     private const string Query =
         "SELECT name, position, payloads FROM subscriptions "
-        + $"WHERE topic = {SqlQueries.TopicNumber}";
+        + $"WHERE {SeatRows.And}topic = {SqlQueries.TopicNumber}";
 
     private static readonly HotRow Position =
         HotRow.Upsert("subscriptions", ["topic", "name"], "position", "payloads");
@@ -33,8 +33,8 @@ internal static class SqlConsumers
         foreach (var (list, ids) in SqlRowLists.Of(rows))
         {
             session.Run(
-                "DELETE FROM subscriptions "
-                + $"WHERE topic IN (SELECT number FROM topics WHERE id IN ({list})) "
+                $"DELETE FROM subscriptions WHERE {SeatRows.And}topic IN "
+                + $"(SELECT number FROM {SeatRows.Topics} WHERE {SeatRows.And}id IN ({list})) "
                 + $"AND name = ?{ids.Length + 1}",
                 [.. ids, name]);
         }
@@ -48,7 +48,7 @@ internal static class SqlConsumers
             + "+ (SELECT count(*) FROM entries WHERE topic = topics.number "
             + "AND entries.position > ?2 AND entries.position <= forgotten_to) "
             + "- (SELECT count(*) FROM entries WHERE topic = topics.number "
-            + "AND entries.position < -greatest(?2, forgotten_to)) FROM topics WHERE id = ?1",
+            + $"AND entries.position < -greatest(?2, forgotten_to)) FROM {SqlQueries.OfTopic}",
             topic.Hash.ToArray(), position) ?? throw CommitValidator.TopicUnknown(topic));
 
     /// <summary>
@@ -59,14 +59,14 @@ internal static class SqlConsumers
         SqlSession session, TopicId topic, long after, long last) => (long)session.Scalar(
             "SELECT CASE WHEN forgotten_to <= ?2 THEN ?3 - ?2 ELSE (SELECT count(*) FROM entries "
             + "WHERE topic = topics.number AND entries.position BETWEEN -?3 AND -?2 - 1) "
-            + $"+ {SqlPositionGaps.Count("?2", "?3")} END FROM topics WHERE id = ?1",
+            + $"+ {SqlPositionGaps.Count("?2", "?3")} END FROM {SqlQueries.OfTopic}",
             topic.Hash.ToArray(), after, last)!;
 
     public static DeliveryHistory History(SqlSession session, TopicId topic) => session
         .Rows(
             "SELECT history, taken_back, forgotten, forgotten_to, "
             + "(SELECT coalesce(string_agg(name, ','), '') FROM former_actors "
-            + "WHERE topic = topics.number) FROM topics WHERE id = ?1",
+            + $"WHERE topic = topics.number) FROM {SqlQueries.OfTopic}",
             topic.Hash.ToArray())
         .Select(row => new DeliveryHistory(
             Convert.ToHexString(SqlRowMapper.Bytes(row, 0)),
@@ -89,7 +89,7 @@ internal static class SqlConsumers
         }
         else
         {
-            session.Run("DELETE FROM meta WHERE key = ?1", ActorPrefix + name);
+            session.DeleteMeta(ActorPrefix + name);
         }
     }
 

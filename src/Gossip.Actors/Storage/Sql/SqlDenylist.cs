@@ -9,7 +9,9 @@ internal static class SqlDenylist
     public static ImmutableArray<DenylistEntry> Read(SqlSession session) =>
     [
         .. session
-            .Rows("SELECT did, kind, reason, since, until FROM exclusions ORDER BY did, kind")
+            .Rows(
+                $"SELECT did, kind, reason, since, until FROM exclusions WHERE {SeatRows.And}true "
+                + "ORDER BY did, kind")
             .Select(row => new DenylistEntry(
                 Did.FromKey(row.GetFieldValue<byte[]>(0)),
                 (DenylistKind)row.GetInt32(1),
@@ -17,8 +19,9 @@ internal static class SqlDenylist
     ];
 
     public static void Write(SqlSession session, DenylistEntry entry) => session.Run(
-        "INSERT INTO exclusions(did, kind, reason, since, until) VALUES(?1, ?2, ?3, ?4, ?5) "
-        + "ON CONFLICT(did, kind) DO UPDATE SET reason = excluded.reason, "
+        $"INSERT INTO exclusions({SeatRows.Column}did, kind, reason, since, until) "
+        + $"VALUES({SeatRows.Value}?1, ?2, ?3, ?4, ?5) "
+        + $"ON CONFLICT({SeatRows.Column}did, kind) DO UPDATE SET reason = excluded.reason, "
         + "since = excluded.since, until = excluded.until",
         entry.Did.Key.ToArray(),
         (long)entry.Kind,
@@ -27,5 +30,6 @@ internal static class SqlDenylist
         entry.Until);
 
     public static void Remove(SqlSession session, Did did, DenylistKind kind) => session.Run(
-        "DELETE FROM exclusions WHERE did = ?1 AND kind = ?2", did.Key.ToArray(), (long)kind);
+        $"DELETE FROM exclusions WHERE {SeatRows.And}did = ?1 AND kind = ?2",
+        did.Key.ToArray(), (long)kind);
 }

@@ -18,7 +18,8 @@ internal static class SqlGroups
             .. session
                 .Rows(
                     "SELECT topics.id, consumer_groups.name, state FROM consumer_groups "
-                    + "JOIN topics ON topics.number = consumer_groups.topic")
+                    + "JOIN topics ON topics.number = consumer_groups.topic "
+                    + $"WHERE {SeatRows.And}true")
                 .Select(row => (
                     Id: new GroupId(new(Hash.Read(SqlRowMapper.Bytes(row, 0))), row.GetText(1)),
                     State: SqlRowMapper.Bytes(row, 2)))
@@ -26,9 +27,25 @@ internal static class SqlGroups
         ];
     }
 
+    /// <summary>Reads what the other seats of a shared store have for some topics of this one.
+    /// </summary>
+    public static List<(GroupId Group, byte[] State, long Seat)> ReadOfOtherSeats(
+        SqlSession session, long seat, IEnumerable<TopicId> topics) =>
+    [
+        .. from ids in SqlRowLists.Of(topics.Select(topic => new object?[] { topic.Hash.ToArray() }))
+           from row in session.Rows(
+               "SELECT t.id, g.name, g.state, g.seat FROM seat_topics t JOIN consumer_groups g "
+               + $"ON g.topic = t.number AND g.seat <> t.seat WHERE t.id IN ({ids.List}) "
+               + $"AND t.seat = ?{ids.Values.Length + 1}",
+               [.. ids.Values, seat])
+           let id = new GroupId(new(SqlRowMapper.Id(row, 0).Hash), row.GetText(1))
+           select (id, SqlRowMapper.Bytes(row, 2), row.GetInt64(3)),
+    ];
+
     public static void Write(SqlSession session, SqlTopic topic, string name, byte[] state) =>
         State.Write(session, topic.Number, name, state);
 
     public static void Remove(SqlSession session, SqlTopic topic, string name) => session.Run(
-        "DELETE FROM consumer_groups WHERE topic = ?1 AND name = ?2", topic.Number, name);
+        $"DELETE FROM consumer_groups WHERE {SeatRows.And}topic = ?1 AND name = ?2",
+        topic.Number, name);
 }

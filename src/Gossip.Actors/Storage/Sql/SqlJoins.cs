@@ -50,11 +50,12 @@ internal sealed class SqlJoins(
 
         var together = TakeWaiting();
         List<(Join Join, long Number)> added = [];
-        var gaps = IntervalSet.Empty;
+        IntervalSet? gaps = null;
         try
         {
             session.Transact(() =>
             {
+                (session as ISharedSession)?.LimitIdleTime();
                 (added, gaps) = Insert(together);
                 AddSubscriptions(added);
                 if (!added.Exists(row => row.Join == own))
@@ -72,7 +73,10 @@ internal sealed class SqlJoins(
         foreach (var (join, _) in added)
         {
             join.IsWritten = true;
-            topics.NoteEmpty(join.Topic.Id, gaps);
+            if (gaps is not null)
+            {
+                topics.NoteEmpty(join.Topic.Id, gaps);
+            }
         }
     }
 
@@ -99,11 +103,19 @@ internal sealed class SqlJoins(
         }
     }
 
-    /// <summary>Returns the topics whose id and name were new, and the gaps that they got.
+    /// <summary>
+    /// Returns the topics whose id and name were new, and the gaps that they got. Those are null in
+    /// a shared store, where a topic that is new to this node need not be empty.
     /// </summary>
-    private (List<(Join Join, long Number)> Added, IntervalSet Gaps) Insert(List<Join> joins)
+    private (List<(Join Join, long Number)> Added, IntervalSet? Gaps) Insert(List<Join> joins)
     {
         var byId = joins.ToDictionary(join => join.Topic.Id);
+        if (session is ISharedSession { Seat: var seat })
+        {
+            var joined = SharedTopics.Join(session, seat, joins.Select(join => join.Topic));
+            return (joined.ConvertAll(topic => (byId[topic.Id], topic.Number)), null);
+        }
+
         var rows = joins.Select(join => new object?[]
         {
             join.Topic.Id.Hash.ToArray(), join.Topic.Name.Value, RandomSource.NextBytes(8),
@@ -131,7 +143,10 @@ internal sealed class SqlJoins(
             select new object?[] { topic.Number, name, 0L };
         foreach (var (list, values) in SqlRowLists.Of(rows))
         {
-            session.Run($"INSERT INTO subscriptions(topic, name, position) VALUES {list}", values);
+            session.Run(
+                $"INSERT INTO subscriptions({SeatRows.Column}topic, name, position) "
+                + $"SELECT {SeatRows.Value}* FROM (VALUES {list}) AS added",
+                values);
         }
     }
 

@@ -52,7 +52,8 @@ internal static class SqlLeftTopics
     {
         session.SetMeta(KeyOf(topic.Id), Deleting);
         session.Run(
-            "UPDATE topics SET own_incarnation = NULL WHERE id = ?1", topic.Id.Hash.ToArray());
+            $"UPDATE {SeatRows.Topics} SET own_incarnation = NULL WHERE {SeatRows.And}id = ?1",
+            topic.Id.Hash.ToArray());
         foreach (var actor in SqlConsumers.ActorNames(session).Select(stored => stored.Name)
             .Where(name => name[..name.LastIndexOf('/')] == topic.Name.Value))
         {
@@ -76,7 +77,9 @@ internal static class SqlLeftTopics
         var (id, name) = (topic.Id.Hash.ToArray(), topic.Name.Value);
         var (used, isNameTaken) = (0L, false);
         foreach (var other in session
-            .Rows("SELECT id FROM topics WHERE name = ?1 AND id <> ?2", name, id)
+            .Rows(
+                $"SELECT id FROM {SeatRows.Topics} WHERE {SeatRows.And}name = ?1 AND id <> ?2",
+                name, id)
             .Select(row => new TopicId(SqlRowMapper.Id(row, 0).Hash)).ToList())
         {
             isNameTaken = session.GetMeta(KeyOf(other)) is null;
@@ -97,7 +100,7 @@ internal static class SqlLeftTopics
             {
             }
 
-            session.Run("DELETE FROM meta WHERE key = ?1", KeyOf(topic.Id));
+            session.DeleteMeta(KeyOf(topic.Id));
         }
 
         return used;
@@ -120,6 +123,13 @@ internal static class SqlLeftTopics
     private static bool DeleteNext(SqlSession session, SqlTopicCache topics, TopicId id)
     {
         var topic = topics.Get(id, id);
+        if (session is ISharedSession)
+        {
+            SharedTopics.Leave(session, topic.Number);
+            session.SetMeta(KeyOf(id), Deleted);
+            return false;
+        }
+
         var policyLogs = session
             .Rows(
                 $"SELECT {SqlRowMapper.HeaderColumns} FROM policies WHERE topic = ?1", topic.Number)
@@ -239,7 +249,9 @@ internal static class SqlLeftTopics
         topic.Hash.ToArray())!;
 
     private static void Rename(SqlSession session, TopicId topic, string name) =>
-        session.Run("UPDATE topics SET name = ?2 WHERE id = ?1", topic.Hash.ToArray(), name);
+        session.Run(
+            $"UPDATE {SeatRows.Topics} SET name = ?2 WHERE {SeatRows.And}id = ?1",
+            topic.Hash.ToArray(), name);
 
     private static string KeyOf(TopicId topic) => $"{Prefix}{topic}";
 

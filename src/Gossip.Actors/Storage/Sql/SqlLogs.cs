@@ -23,14 +23,20 @@ internal sealed class SqlLogs(SqlSession session, long topic)
     private readonly Dictionary<LogId, SqlLog> _known = [];
     private bool _knowsAll;
 
+    /// <summary>Other nodes add logs to a shared store at any time.</summary>
+    private bool MayLack => !_knowsAll || session is ISharedSession;
+
     public SqlLog this[LogId id] =>
         Find(id) ?? throw new KeyNotFoundException($"The log {id} is not stored.");
 
     public void Add(LogId id, SqlLog log) => _known.Add(id, log);
 
+    /// <summary>Whether the log has been read, so that finding it takes no query.</summary>
+    public bool Knows(LogId id) => _known.ContainsKey(id);
+
     public SqlLog? Find(LogId id)
     {
-        if (!_knowsAll && !_known.ContainsKey(id))
+        if (MayLack && !_known.ContainsKey(id))
         {
             AddRows(session.Rows(QueryForOne, [topic, .. SqlRowMapper.Key(id)]));
         }
@@ -40,7 +46,7 @@ internal sealed class SqlLogs(SqlSession session, long topic)
 
     public IReadOnlyDictionary<LogId, SqlLog> ReadAll()
     {
-        AddRows(_knowsAll ? [] : session.Rows(Query, topic));
+        AddRows(MayLack ? session.Rows(Query, topic) : []);
         _knowsAll = true;
         return _known;
     }

@@ -72,7 +72,7 @@ internal static class SqlMessageIds
                 + "AND admission_id = ?5) AND own.seq BETWEEN ?6 AND ?7 "
                 + "AND m.hash = own.hash AND m.content = own.content "
                 + "AND (m.log <> own.log OR m.seq <> own.seq OR m.item <> own.item) "
-                + $"AND logs.number = m.log AND {IsUndisputed}",
+                + $"AND logs.number = m.log AND {SeatRows.InTopicAnd}{IsUndisputed}",
                 [topic.Hash.ToArray(), .. SqlRowMapper.Key(log), slots.First, slots.Last])
             .Select(row => (
                 Slot: new MessageSlot(row.GetInt64(11), row.GetInt32(12)),
@@ -87,13 +87,14 @@ internal static class SqlMessageIds
     /// <summary>Deletes some expired rows; returns whether more may be left.</summary>
     public static bool Expire(SqlSession session, long before) => ExpiredMax <= session.Change(
         "DELETE FROM message_ids WHERE (log, seq, item) IN (SELECT m.log, m.seq, m.item "
-        + "FROM logs CROSS JOIN message_ids m WHERE m.log = logs.number AND m.seq < floor_max "
-        + $"AND m.time < ?1 LIMIT {ExpiredMax})",
+        + $"FROM logs CROSS JOIN message_ids m WHERE {SeatRows.InTopicAnd}m.log = logs.number "
+        + $"AND m.seq < floor_max AND m.time < ?1 LIMIT {ExpiredMax})",
         before);
 
     public static KeyValuePair<Did, long>[] ReadMembers(SqlSession session) =>
     [
-        .. from row in session.Rows("SELECT did, seen FROM cluster_members")
+        .. from row in session.Rows(
+               $"SELECT did, seen FROM cluster_members WHERE {SeatRows.And}true")
            let key = SqlRowMapper.Bytes(row, 0)
            where Did.TryFromKey(key, out _) // A damaged row must not keep the node from starting.
            select KeyValuePair.Create(Did.FromKey(key), row.GetInt64(1)),
@@ -101,20 +102,22 @@ internal static class SqlMessageIds
 
     public static void WriteMembers(SqlSession session, KeyValuePair<Did, long>[] members) =>
         session.Transact(() => Array.ForEach(members, member => session.Run(
-            "INSERT INTO cluster_members(did, seen) VALUES(?1, ?2) "
-            + "ON CONFLICT(did) DO UPDATE SET seen = excluded.seen",
+            $"INSERT INTO cluster_members({SeatRows.Column}did, seen) "
+            + $"VALUES({SeatRows.Value}?1, ?2) "
+            + $"ON CONFLICT({SeatRows.Column}did) DO UPDATE SET seen = excluded.seen",
             member.Key.Key.ToArray(), member.Value)));
 
     public static void DeleteMembers(SqlSession session, Did[] members) =>
         session.Transact(() => Array.ForEach(members, member => session.Run(
-            "DELETE FROM cluster_members WHERE did = ?1", member.Key.ToArray())));
+            $"DELETE FROM cluster_members WHERE {SeatRows.And}did = ?1", member.Key.ToArray())));
 
     public static HashSet<Did> ReadAuthors(SqlSession session) =>
     [
         .. session
             .Rows(
                 $"SELECT {SqlRowMapper.LogColumns} FROM logs "
-                + "WHERE EXISTS (SELECT 1 FROM message_ids m WHERE m.log = logs.number)")
+                + $"WHERE {SeatRows.InTopicAnd}"
+                + "EXISTS (SELECT 1 FROM message_ids m WHERE m.log = logs.number)")
             .Select(row => SqlRowMapper.Log(row, 0).Author),
     ];
 
@@ -161,7 +164,7 @@ internal static class SqlMessageIds
         .. session
             .Rows(
                 $"SELECT {Columns} FROM message_ids m JOIN logs ON logs.number = m.log "
-                + $"WHERE m.hash = ?1 AND {IsUndisputed}",
+                + $"WHERE {SeatRows.InTopicAnd}m.hash = ?1 AND {IsUndisputed}",
                 BytesOf(hash))
             .Select(MessageOf).Where(counts).Take(IMessageIdStore.CopiesMax),
     ];
@@ -174,7 +177,7 @@ internal static class SqlMessageIds
             row.GetInt32(5), row.GetInt64(7)),
         row.GetInt64(8));
 
-    private static byte[] BytesOf(UInt128 hash)
+    public static byte[] BytesOf(UInt128 hash)
     {
         var bytes = new byte[16];
         BinaryPrimitives.WriteUInt128BigEndian(bytes, hash);

@@ -42,13 +42,14 @@ internal static class SqlPositionGaps
         var used = (long)session.Scalar("SELECT coalesce(max(position), 0) FROM topics")!;
         var high = HighAfter(Math.Max(used, LastHigh(session) ?? 0), time.GetUtcNow());
         session.SetMeta(HighKey, high.ToString(CultureInfo.InvariantCulture));
-
-        // SQLite cannot parse ON CONFLICT after a SELECT that has no WHERE.
-        session.Run(
-            "INSERT INTO position_gaps(topic, low, high) SELECT number, position, ?1 FROM topics "
-            + "WHERE true ON CONFLICT(topic, low) DO UPDATE SET high = excluded.high",
-            high);
+        AddToAllTopics(session, high);
     }
+
+    /// <summary>SQLite cannot parse ON CONFLICT after a SELECT that has no WHERE.</summary>
+    public static void AddToAllTopics(SqlSession session, long high) => session.Run(
+        "INSERT INTO position_gaps(topic, low, high) SELECT number, position, ?1 FROM topics "
+        + "WHERE true ON CONFLICT(topic, low) DO UPDATE SET high = excluded.high",
+        high);
 
     /// <summary>Adds a gap to a running topic, and to all topics that are joined later.</summary>
     public static void AddToTopic(SqlSession session, long topic, SeqRange gap)
@@ -64,13 +65,14 @@ internal static class SqlPositionGaps
     /// <summary>
     /// Adds and returns the gap of new topics: the lost commits may have joined them too.
     /// </summary>
-    public static IntervalSet AddToNewTopics(SqlSession session, List<long> topics)
-    {
-        if (topics.Count == 0 || LastHigh(session) is not { } high)
-        {
-            return IntervalSet.Empty;
-        }
+    public static IntervalSet AddToNewTopics(SqlSession session, List<long> topics) =>
+        topics.Count > 0 && LastHigh(session) is { } high
+            ? AddToNewTopics(session, topics, high)
+            : IntervalSet.Empty;
 
+    /// <summary>As above, for a gap with a known end.</summary>
+    public static IntervalSet AddToNewTopics(SqlSession session, List<long> topics, long high)
+    {
         var rows = topics.Select(topic => new object?[] { topic, 0L, high });
         foreach (var (list, values) in SqlRowLists.Of(rows))
         {

@@ -31,7 +31,8 @@ internal static class SqlPublishKeys
 
     /// <summary>Whether this store committed the key, even in an entry that is disputed.</summary>
     public static bool Exists(SqlSession session, long topic, PublishKey key) => session.Scalar(
-        $"SELECT 1 FROM {Own} WHERE topic = ?1 AND key = ?2", topic, key.Value) is not null;
+        $"SELECT 1 FROM {Own} WHERE {SeatRows.And}topic = ?1 AND key = ?2",
+        topic, key.Value) is not null;
 
     /// <summary>Writes the keys of a commit.</summary>
     public static void Write(
@@ -62,8 +63,8 @@ internal static class SqlPublishKeys
     /// <summary>Deletes some keys from before a time; returns whether more may be left.</summary>
     public static bool Expire(SqlSession session, long before) => ExpiredMax <= Tables.Sum(
         table => session.Change(
-            $"DELETE FROM {table} WHERE (topic, key) IN "
-            + $"(SELECT topic, key FROM {table} WHERE time < ?1 LIMIT {ExpiredMax})",
+            $"DELETE FROM {table} WHERE {SeatRows.And}(topic, key) IN "
+            + $"(SELECT topic, key FROM {table} WHERE {SeatRows.And}time < ?1 LIMIT {ExpiredMax})",
             before));
 
     /// <summary>Moves the times with a clock that was set, so that no key expires early.</summary>
@@ -72,15 +73,16 @@ internal static class SqlPublishKeys
         foreach (var table in Tables)
         {
             session.Run(
-                $"UPDATE {table} SET time = time + ?1 WHERE time BETWEEN ?2 AND ?3",
+                $"UPDATE {table} SET time = time + ?1 WHERE {SeatRows.And}time BETWEEN ?2 AND ?3",
                 leap.By, leap.First, leap.Last);
         }
     }
 
     /// <summary>The statement replaces only a disputed publish, which does not count.</summary>
     private static string Insert(string table) =>
-        $"INSERT INTO {table} AS k(topic, key, log, seq, first, count, id, position, content, "
-        + "time) VALUES(?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10) ON CONFLICT(topic, key) "
+        $"INSERT INTO {table} AS k({SeatRows.Column}topic, key, log, seq, first, count, id, "
+        + $"position, content, time) VALUES({SeatRows.Value}?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, "
+        + $"?10) ON CONFLICT({SeatRows.Column}topic, key) "
         + "DO UPDATE SET log = excluded.log, seq = excluded.seq, first = excluded.first, "
         + "count = excluded.count, id = excluded.id, position = excluded.position, "
         + "content = excluded.content, time = excluded.time "
@@ -93,7 +95,7 @@ internal static class SqlPublishKeys
             + "coalesce(nullif(k.position, 0), (SELECT e.position FROM entries e "
             + "WHERE e.log = k.log AND e.seq = k.seq), 0), content "
             + $"FROM {table} k JOIN logs ON logs.number = k.log "
-            + $"WHERE k.topic = {SqlQueries.TopicNumber} AND key = ?2 "
+            + $"WHERE {SeatRows.And}k.topic = {SqlQueries.TopicNumber} AND key = ?2 "
             + "AND (closed_at IS NULL OR k.seq < closed_at)",
             topic.Hash.ToArray(), key)
         .Select(row => new StoredPublish(

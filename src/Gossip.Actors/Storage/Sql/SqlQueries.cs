@@ -9,7 +9,11 @@ internal static class SqlQueries
     /// <summary>The number of the topic whose id is the first parameter.</summary>
     /// <remarks>It searches like <see cref="HotRow.Find"/>, but must be a constant.</remarks>
     public const string TopicNumber =
-        "(SELECT number FROM topics WHERE id BETWEEN ?1 AND ?1 ORDER BY id DESC LIMIT 1)";
+        $"(SELECT number FROM {SeatRows.Topics} WHERE {SeatRows.And}"
+        + "id BETWEEN ?1 AND ?1 ORDER BY id DESC LIMIT 1)";
+
+    /// <summary>The row of <c>topics</c> for that id.</summary>
+    public const string OfTopic = $"topics WHERE number = {TopicNumber}";
 
     public const string DeliveredQuery =
         $"SELECT size, position, {SqlRowMapper.EntryColumns}, "
@@ -27,8 +31,9 @@ internal static class SqlQueries
 
     public static ImmutableArray<TopicRef> Topics(SqlSession session) =>
     [
-        .. session.Rows("SELECT id, name FROM topics ORDER BY name").Select(row => new TopicRef(
-            new(SqlRowMapper.Id(row, 0).Hash), new(row.GetText(1)))),
+        .. session
+            .Rows($"SELECT id, name FROM {SeatRows.Topics} WHERE {SeatRows.And}true ORDER BY name")
+            .Select(row => new TopicRef(new(SqlRowMapper.Id(row, 0).Hash), new(row.GetText(1)))),
     ];
 
     public static ImmutableArray<Entry> Read(
@@ -53,11 +58,12 @@ internal static class SqlQueries
     ];
 
     public static ImmutableArray<DeliveredEntry> ReadDelivered(
-        SqlSession session, TopicId topic, long after, int entriesMax, int bytesMax)
+        SqlSession session, TopicId topic, long after, long bound, int entriesMax, int bytesMax)
     {
         // One transaction, so that the page and the count of missing entries agree.
         session.Begin(writes: false);
         var page = session.Page(DeliveredQuery, entriesMax, bytesMax, topic.Hash.ToArray(), after)
+            .TakeWhile(row => row.GetInt64(1) <= bound)
             .Select(row => new DeliveredEntry(
                 row.GetInt64(1), SqlRowMapper.Entry(row, 2, session.Files))
             {
@@ -121,8 +127,8 @@ internal static class SqlQueries
     [
         .. session
             .Rows(
-                "SELECT t.id, CAST(sum(l.bytes) AS BIGINT) FROM topics t "
-                + "JOIN logs l ON l.topic = t.number WHERE l.entries > 0 GROUP BY t.id")
+                $"SELECT t.id, CAST(sum(l.bytes) AS BIGINT) FROM {SeatRows.Topics} t JOIN logs l "
+                + $"ON l.topic = t.number WHERE {SeatRows.And}l.entries > 0 GROUP BY t.id")
             .Select(row => (new TopicId(SqlRowMapper.Id(row, 0).Hash), row.GetInt64(1))),
     ];
 

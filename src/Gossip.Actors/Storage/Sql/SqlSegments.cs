@@ -47,24 +47,42 @@ internal static class SqlSegments
     /// <summary>Removes the entries below the floor.</summary>
     public static void Trim(SqlSession session, long topic, SqlLog log, long floor)
     {
-        var gone = session
+        var deleted = Delete(session, topic, log, floor);
+        Account(session, topic, log, floor, deleted);
+        log.Tally = log.Tally.Without(deleted.Tally, deleted.Tally.Oldest);
+        log.FloorMax = floor;
+    }
+
+    /// <summary>The bulk of a trim. It changes no row that the addition of an entry changes.
+    /// </summary>
+    public static DeletedEntries Delete(SqlSession session, long topic, SqlLog log, long floor)
+    {
+        var deleted = session
             .Rows(
-                "SELECT count(*), coalesce(sum(payload_count), 0), coalesce(sum(size), 0) " + Below,
+                "SELECT count(*), coalesce(sum(payload_count), 0), coalesce(sum(size), 0), "
+                + "coalesce((SELECT time FROM entries WHERE log = ?1 AND seq >= ?2 ORDER BY seq "
+                + $"LIMIT 1), 0), 0, count(position), coalesce(max(position), 0) {Below}",
                 log.Number, floor)
-            .Select(
-                row => new LogStatistics(row.GetInt64(0), row.GetInt64(1), row.GetInt64(2), 0, 0))
+            .Select(row => new DeletedEntries(
+                SqlRowMapper.Tally(row, 0), row.GetInt64(5), row.GetInt64(6)))
             .Single();
         session.Run(
             "DELETE FROM late WHERE topic = ?3 AND position IN (SELECT position " + Below + ")",
             log.Number, floor, topic);
-        session.Run(
-            "UPDATE topics SET forgotten = forgotten + (SELECT count(position) " + Below
-            + "), forgotten_to = greatest(forgotten_to, coalesce((SELECT max(position) " + Below
-            + "), 0)) WHERE number = ?3",
-            log.Number, floor, topic);
         session.Run("DELETE " + Below, log.Number, floor);
         session.Files?.Trim(log.Number, floor);
         SqlEntryAges.Trim(session, log, floor);
+        return deleted;
+    }
+
+    /// <summary>The rest of a trim, except for the row of the log.</summary>
+    public static void Account(
+        SqlSession session, long topic, SqlLog log, long floor, DeletedEntries deleted)
+    {
+        session.Run(
+            "UPDATE topics SET forgotten = forgotten + ?2, "
+            + "forgotten_to = greatest(forgotten_to, ?3) WHERE number = ?1",
+            topic, deleted.Placed, deleted.LastPosition);
         session.Run(
             "DELETE FROM segments WHERE log = ?1 AND number < ?2",
             log.Number, Segment.NumberOf(floor));
@@ -72,11 +90,6 @@ internal static class SqlSegments
         {
             Recount(session, log, Segment.FloorAt(floor));
         }
-
-        var oldest = session.Scalar(
-            "SELECT time FROM entries WHERE log = ?1 ORDER BY seq LIMIT 1", log.Number);
-        log.Tally = log.Tally.Without(gone, oldest as long? ?? 0);
-        log.FloorMax = floor;
     }
 
     /// <summary>
@@ -186,3 +199,9 @@ internal static class SqlSegments
             log.Number, number);
     }
 }
+
+/// <summary>What a trim has deleted of one log.</summary>
+/// <param name="Tally">Their sums. Its oldest time is that of the first entry that is left.</param>
+/// <param name="Placed">How many had a position.</param>
+/// <param name="LastPosition">The highest of those positions.</param>
+internal readonly record struct DeletedEntries(LogStatistics Tally, long Placed, long LastPosition);

@@ -14,11 +14,12 @@ internal abstract class SqlSession : IDisposable
     public virtual IPayloadFiles? Files => null;
 
     /// <summary>What follows FROM to find the entries whose ids are from ?1 to ?2.</summary>
-    public virtual string EntriesById => "entries WHERE id BETWEEN ?1 AND ?2";
+    public virtual string EntriesById =>
+        $"entries WHERE {SeatRows.InTopicAnd}id BETWEEN ?1 AND ?2";
 
     /// <summary>A condition for the keys of the table <c>meta</c> that have a constant prefix.
     /// </summary>
-    public virtual string KeyStartsWith(string prefix) => $"key LIKE '{prefix}%'";
+    public virtual string KeyStartsWith(string prefix) => $"{SeatRows.And}key LIKE '{prefix}%'";
 
     /// <summary>Runs statements once, without preparing them.</summary>
     public abstract void Execute(string sql);
@@ -82,10 +83,13 @@ internal abstract class SqlSession : IDisposable
 
     /// <summary>Reads a value that the store keeps about itself; null when there is none.</summary>
     public string? GetMeta(string key) =>
-        Rows("SELECT value FROM meta WHERE key = ?1", key)
+        Rows($"SELECT value FROM meta WHERE {SeatRows.And}key = ?1", key)
             .Select(row => row.IsDBNull(0) ? null : row.GetText(0)).FirstOrDefault();
 
     public void SetMeta(string key, string? value) => Meta.Write(this, key, value);
+
+    public void DeleteMeta(string key) =>
+        Run($"DELETE FROM meta WHERE {SeatRows.And}key = ?1", key);
 
     public abstract void Dispose();
 }

@@ -76,6 +76,10 @@ public abstract class SqlStore
     /// <summary>Called whenever a read meets a damaged entry, whoever reads.</summary>
     internal Action<StoreException>? Damaged { get; set; }
 
+    private protected SqlReaders Reads => _reads;
+
+    private protected DeliveredCache Cache => _cache;
+
     private SqlTopicRemoval Removal { get; }
 
     public Task TryWriteAsync(CancellationToken stop) => Writer.TryWriteAsync(stop);
@@ -98,8 +102,16 @@ public abstract class SqlStore
     Task ITopicRemovalStore.DeleteLeftAsync(CancellationToken stop) =>
         Removal.DeleteLeftAsync(stop);
 
-    public Task<TopicRecord> LoadAsync(TopicRef topic, long generation, CancellationToken stop) =>
-        Writer.LoadAsync(topic, generation, stop);
+    public Task<TopicRecord> LoadAsync(TopicRef topic, long generation, CancellationToken stop)
+    {
+        if (Writer.Shared is not null)
+        {
+            // Another node may have erased what the cache holds.
+            _cache.Forget(topic.Id);
+        }
+
+        return Writer.LoadAsync(topic, generation, stop);
+    }
 
     public Task CommitAsync(TopicCommit commit, long generation, CancellationToken stop) =>
         CommitAsync(commit, generation, continuesInline: false, stop);
@@ -111,6 +123,7 @@ public abstract class SqlStore
     internal async Task CommitAsync(
         TopicCommit commit, long generation, bool continuesInline, CancellationToken stop)
     {
+        Invariant.Holds(Writer.Shared is null, "a shared store answers a commit with its news");
         _cache.Invalidate(commit);
         try
         {
@@ -150,7 +163,8 @@ public abstract class SqlStore
             ? Task.FromResult(page)
             : ReadDurableAsync(
                 topic,
-                session => SqlQueries.ReadDelivered(session, topic, after, entriesMax, bytesMax),
+                session => SqlQueries.ReadDelivered(
+                    session, topic, after, BoundOf(topic), entriesMax, bytesMax),
                 stop);
 
     /// <summary>An entity answers a repeated command from what it has read, for example.</summary>
@@ -196,7 +210,11 @@ public abstract class SqlStore
 
     public Task<ImmutableArray<StoredEntry>> LocateAsync(
         EntryId first, EntryId last, int max, CancellationToken stop) =>
-        _reads.ReadAsync(session => SqlQueries.Locate(session, first, last, max), stop);
+        _reads.ReadAsync(
+            session => ImmutableArray.CreateRange(
+                SqlQueries.Locate(session, first, last, max),
+                entry => entry with { Position = Clip(entry.Topic, entry.Position) }),
+            stop);
 
     public Task<StoredPublish?> FindKeyAsync(
         TopicId topic, PublishKey key, CancellationToken stop) =>
@@ -248,9 +266,16 @@ public abstract class SqlStore
         }
 
         return await FindDurableAsync(
-                session => SqlMessageIds.Find(session, hashes, counts),
+                session => Array.ConvertAll(
+                    SqlMessageIds.Find(session, hashes, counts),
+                    found => Array.ConvertAll(found, Clipped)),
                 Writer.Tail.MayHold(hashes), stop)
             .ConfigureAwait(false);
+
+        IdentifiedMessage Clipped(IdentifiedMessage message) => message with
+        {
+            Receipt = message.Receipt with { Position = Clip(topic, message.Receipt.Position) },
+        };
     }
 
     /// <summary>
@@ -373,7 +398,7 @@ public abstract class SqlStore
 
     Task<TimeSpan> IEntryAgeStore.FollowClockAsync(
         Effect.FollowClock reading, CancellationToken stop) => Writer.WithAsync(
-        (session, _) => SqlSegments.FollowClock(session, reading),
+        (session, _) => Writer.Shared is null ? SqlSegments.FollowClock(session, reading) : default,
         session => Writer.Tail.MayHold(commit => commit.Arrived > reading.UnixMilliseconds)
             || SqlSegments.FindLeap(session, reading).By != 0,
         stop);
@@ -419,6 +444,12 @@ public abstract class SqlStore
             await CloseAsync().ConfigureAwait(false);
         }
     }
+
+    /// <summary>Returns the last position of a topic that readers may see.</summary>
+    private protected virtual long BoundOf(TopicId topic) => long.MaxValue;
+
+    /// <summary>Returns 0 for a position that readers may not see yet.</summary>
+    private protected virtual long Clip(TopicId topic, long position) => position;
 
     /// <summary>Completes when all commits that readers can see are durable.</summary>
     private protected virtual Task ConfirmCommitsAsync(CancellationToken stop) =>

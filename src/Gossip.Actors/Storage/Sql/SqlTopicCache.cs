@@ -1,4 +1,3 @@
-using System.Data.Common;
 using Gossip.Actors.Protocol;
 
 namespace Gossip.Actors.Storage;
@@ -9,12 +8,6 @@ namespace Gossip.Actors.Storage;
 /// </summary>
 internal sealed class SqlTopicCache(SqlSession session)
 {
-    public const string IslandsQuery =
-        "SELECT seq, id, prev FROM entries WHERE log = ?1 AND seq > ?2 AND seq < ?3 ORDER BY seq";
-
-    private const string EdgeQuery =
-        "SELECT seq, id, prev FROM entries WHERE log = ?1 AND seq = ?2";
-
     private readonly Dictionary<TopicId, SqlTopic> _known = [];
     private readonly Dictionary<TopicId, long> _generations = [];
 
@@ -69,7 +62,7 @@ internal sealed class SqlTopicCache(SqlSession session)
 
         _empty.Remove(topic);
         known = session
-            .Rows("SELECT number, position FROM topics WHERE id = ?1", topic.Hash.ToArray())
+            .Rows($"SELECT number, position FROM {SqlQueries.OfTopic}", topic.Hash.ToArray())
             .Select(row => new SqlTopic(session, row.GetInt64(0)) { Position = row.GetInt64(1) })
             .SingleOrDefault();
         if (known is null)
@@ -92,9 +85,9 @@ internal sealed class SqlTopicCache(SqlSession session)
         var topic = Get(id, name);
         Advance(id, name, generation);
         var own = session.Scalar(
-            "SELECT own_incarnation FROM topics WHERE number = ?1", topic.Number);
-        var (records, withIslands) = SqlLogRecords.Read(session, topic.Number);
-        var withGaps = records.Where(log => !log.Lost.IsEmpty || withIslands.Contains(log.Log));
+            $"SELECT own_incarnation FROM {SeatRows.Topics} WHERE {SeatRows.And}number = ?1",
+            topic.Number);
+        var (records, islands) = SqlLogRecords.Read(session, topic);
         return new()
         {
             Topic = id,
@@ -104,7 +97,7 @@ internal sealed class SqlTopicCache(SqlSession session)
             PositionGaps = SqlPositionGaps.Read(session, topic.Number),
             Unconfirmed = SqlUnconfirmedKeys.Read(session, topic.Number),
             Logs = records,
-            Islands = [.. withGaps.SelectMany(r => Islands(topic.Logs[r.Log].Number, r))],
+            Islands = islands,
             Policies =
             [
                 .. session
@@ -118,17 +111,6 @@ internal sealed class SqlTopicCache(SqlSession session)
             ErasureTallies = ErasureTally.Of(SqlTombstones.ReadAll(session, topic), records),
         };
     }
-
-    /// <summary>Reads out-of-order entries: those above the head, and the edges.</summary>
-    private IEnumerable<OutOfOrderEntry> Islands(long log, LogRecord record) => session
-        .Rows(IslandsQuery, log, record.Head, record.ClosedAt ?? long.MaxValue)
-        .Select(row => Island(record.Log, row))
-        .Concat(record.Edges.SelectMany(seq => session
-            .Rows(EdgeQuery, log, seq)
-            .Select(row => Island(record.Log, row))));
-
-    private static OutOfOrderEntry Island(LogId log, DbDataReader row) =>
-        new(new(log, row.GetInt64(0)), SqlRowMapper.Id(row, 1), SqlRowMapper.Id(row, 2));
 }
 
 /// <summary>One topic as the writer knows it.</summary>

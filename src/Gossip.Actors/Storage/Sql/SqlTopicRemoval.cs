@@ -90,6 +90,7 @@ internal sealed class SqlTopicRemoval(SqlStore store, SqlReaders reads, Delivere
     {
         _undeleted[topic.Id] = true;
         session.Transact(() => SqlLeftTopics.Mark(session, topic));
+        store.Writer.Shared?.Followed.Forget(topic.Id);
     }
 
     private bool DeleteSome(SqlSession session, SqlTopicCache topics, TopicId topic)

@@ -55,6 +55,7 @@ internal sealed class SqlWriter
         _commit = new(session, _topics);
         Joins = new(this, session, _topics, _commit);
         _tail = session is SqliteSession sqlite ? new(sqlite, _topics, Tail) : null;
+        Shared = session is ISharedSession ? new(database, session, _topics, _commit) : null;
         _loop = SystemServices.Current.StartLoop(RunNext);
     }
 
@@ -69,6 +70,9 @@ internal sealed class SqlWriter
     public int Progress => _progress;
 
     public SqlJoins Joins { get; }
+
+    /// <summary>Null unless other nodes write to the same tables.</summary>
+    public SharedWriter? Shared { get; }
 
     /// <summary>The commits that are durable, but not in the tables yet.</summary>
     public TailView Tail { get; } = new();
@@ -86,6 +90,14 @@ internal sealed class SqlWriter
     public Task CommitAsync(
         TopicCommit commit, long generation, bool continuesInline, CancellationToken stop) =>
         DoAsync(new Job(continuesInline) { Commit = commit, Generation = generation }, stop);
+
+    /// <inheritdoc cref="SharedStore.ExchangeAsync"/>
+    public async Task<StoreNews> ExchangeAsync(TopicCommit commit, long generation)
+    {
+        var job = new Job(continuesInline: true) { Commit = commit, Generation = generation };
+        await DoAsync(job, CancellationToken.None).ConfigureAwait(false);
+        return job.News!;
+    }
 
     /// <summary>
     /// Does work after all waiting jobs, on the writer's thread and connection. The tail is merged
@@ -136,7 +148,8 @@ internal sealed class SqlWriter
         await DoAsync(job, stop).ConfigureAwait(false);
         return record;
 
-        void Load() => record = _topics.Load(topic, generation);
+        void Load() =>
+            record = Shared?.Followed.Load(topic, generation) ?? _topics.Load(topic, generation);
     }
 
     /// <summary>
@@ -339,7 +352,7 @@ internal sealed class SqlWriter
 
     private void Commit(List<Job> group, long bytes)
     {
-        var failure = Write(() => Apply(group), Committing);
+        var failure = Shared is null ? Write(() => Apply(group), Committing) : Exchange(group);
         if (failure is null && group is [var only] && bytes <= TailAdmission.BytesMax)
         {
             // Telling the caller and the peers of a small commit takes less than waking a thread.
@@ -352,6 +365,24 @@ internal sealed class SqlWriter
             job.Failure = failure ?? job.Failure;
             job.End();
         }
+    }
+
+    /// <summary>Each job gets its own failure. That of a mere follow is no fault of the writer.
+    /// </summary>
+    private Exception? Exchange(List<Job> group)
+    {
+        using var _ = CpuProfile.Measure(Stage.Store);
+        var writes = group.FindAll(job => !job.Commit!.OnlyFollows);
+        if (writes.Count == 0)
+        {
+            Shared!.Exchange(group);
+            return null;
+        }
+
+        Committing(() => Shared!.Exchange(group));
+        _fault = writes.Select(job => job.Failure).OfType<StoreException>()
+            .FirstOrDefault(failure => !_database.IsOfOneBatch(failure))?.Message;
+        return null;
     }
 
     /// <summary>Moves the tail to the tables. Returns why that failed; null if it did not.
@@ -392,7 +423,9 @@ internal sealed class SqlWriter
             var isRolledBack = TryRollback();
             var isUnknown = isEnding && !(isRolledBack && _database.IsKnownRollback(e));
             _tail?.OnFailed(isUnknown);
-            return isUnknown ? OutcomeUnknown(e) : _database.Map(e);
+            return isUnknown
+                ? _lost = StoreException.Uncertain(_database.Name, e)
+                : _database.Map(e);
         }
 
         _tail?.OnCommitted();
@@ -471,13 +504,6 @@ internal sealed class SqlWriter
         ? new(StoreFault.Io, fault, outcomeUnknown: true)
         : null;
 
-    private StoreException OutcomeUnknown(Exception e) => _lost = new(
-        StoreFault.Io,
-        $"The last commit to '{_database.Name}' may not be durable ({e.Message}). The node "
-        + "continues when it can write again. Check the disk or the database server, and its log.",
-        outcomeUnknown: true,
-        e);
-
     /// <summary>Returns why nothing may be written since such a commit; null when it may.</summary>
     private StoreException? Recover()
     {
@@ -499,7 +525,7 @@ internal sealed class SqlWriter
     }
 
     /// <summary>A commit, which shares its transaction with others, or other work.</summary>
-    private sealed class Job(bool continuesInline = false)
+    private sealed class Job(bool continuesInline = false) : SharedWriter.IRequest
     {
         private readonly TaskCompletionSource _done = new(
             continuesInline
@@ -517,6 +543,8 @@ internal sealed class SqlWriter
 
         /// <summary>A read that takes the place of the work if the merge fails.</summary>
         public Action? Preview { get; init; }
+
+        public StoreNews? News { get; set; }
 
         public Exception? Failure { get; set; }
 

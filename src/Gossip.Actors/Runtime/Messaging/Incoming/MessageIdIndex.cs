@@ -46,12 +46,21 @@ internal sealed class MessageIdIndex(
             }
 
             await MessagePositions.AddAsync(storage.Store, found, stop).ConfigureAwait(false);
+            if (storage.Features.Database is SharedStore shared && !topic.Name.IsInMemory
+                && found.Any(each => each.Any(IsOfOtherNode)))
+            {
+                await shared.ConfirmOtherSeatsAsync(stop).ConfigureAwait(false);
+            }
+
             return found;
         }
         catch (StoreException e)
         {
             throw CallErrors.Of(e);
         }
+
+        bool IsOfOtherNode(IdentifiedMessage stored) =>
+            stored.Receipt.Dot.Log.Author != node.Self.Did;
 
         bool IsKnown(IdentifiedMessage stored) =>
             (ignoresWindow || stored.Time > latest || IsInWindow(stored))

@@ -1,0 +1,95 @@
+using Gossip.Actors.Protocol;
+
+namespace Gossip.Actors.Storage;
+
+/// <summary>
+/// The tables that all seats share: those of a store of one node, in which a column tells whose
+/// each private row is. They are created once, so no later start changes the catalog.
+/// </summary>
+internal static class SharedSchema
+{
+    /// <summary>
+    /// A physical restore or a failover changes the start time of the server. A logical restore or
+    /// a copy changes the database, the table, or the transaction that wrote the row.
+    /// </summary>
+    public const string RunMark = $"""
+        SELECT concat_ws(' ', extract(epoch FROM pg_postmaster_start_time()),
+            (SELECT oid FROM pg_database WHERE datname = current_database()), tableoid, xmin)
+        FROM {SeatSchema.Name}.format
+        """;
+
+    /// <summary>The version of <see cref="PostgresSchema"/> from which these tables derive.
+    /// </summary>
+    private const int BaseVersion = 13;
+
+    /// <summary>
+    /// No index has a column that an append changes, so that the server can keep each new version
+    /// of a row on its page.
+    /// </summary>
+    private static readonly string Changes = $"""
+        ALTER TABLE topics DROP CONSTRAINT topics_id_key, DROP CONSTRAINT topics_name_key,
+            DROP own_incarnation, ADD network text NOT NULL, ADD scope text NOT NULL,
+            ADD changes bigint NOT NULL DEFAULT 0, ADD reshaped bigint NOT NULL DEFAULT 0,
+            ADD revision bigint NOT NULL, ADD UNIQUE(network, scope, id);
+        ALTER TABLE logs ADD changed bigint NOT NULL DEFAULT 0;
+        ALTER TABLE tombstones ADD changed bigint NOT NULL DEFAULT 0;
+        ALTER TABLE former_actors REPLICA IDENTITY FULL;
+        CREATE TABLE seat_topics(
+            seat integer NOT NULL, id bytea NOT NULL, name text COLLATE "C" NOT NULL,
+            number bigint NOT NULL, own_incarnation bigint,
+            PRIMARY KEY(seat, id), UNIQUE(number, seat));
+        CREATE TABLE run(
+            is_only boolean PRIMARY KEY DEFAULT true, mark text NOT NULL, gap bigint NOT NULL);
+        INSERT INTO run(mark, gap) VALUES(({RunMark}), 0);
+        {AddSeat("meta", "seat, key")}
+        {AddSeat("subscriptions", "topic, seat, name")}
+        {AddSeat("consumer_groups", "topic, seat, name")}
+        {AddSeat("keys", "seat, topic, key")}
+        {AddSeat("recovered_keys", "seat, topic, key")}
+        {AddSeat("exclusions", "seat, did, kind")}
+        {AddSeat("cluster_members", "seat, did")}
+        {AddSeat("actor_events", "seat, actor, seq")}
+        {AddSeat("actor_snapshots", "seat, actor, seq")}
+        """;
+
+    private static IEnumerable<string> Parts =>
+    [
+        .. PostgresTables.WithKeys(
+            [.. PostgresSchema.TablesOf(BaseVersion), .. SqlActorRows.Tables, "seat_topics", "run"]),
+        AppendFunction.Name, AppendFunction.Lock,
+    ];
+
+    /// <summary>Call it in a transaction, with the lock of the schema.</summary>
+    /// <exception cref="StoreException">The tables are incomplete, or cannot be used yet.
+    /// </exception>
+    public static void CreateOrCheck(SqlSession session, string database, string giveUp)
+    {
+        const string Formats = $"SELECT min(format), max(format) FROM {SeatSchema.Name}.seats";
+        var (oldest, newest) = session.Rows(Formats)
+            .Select(row => (row.GetValue(0) as int?, row.GetValue(1) as int?)).Single();
+        if (oldest < Seat.OneStoreFormat)
+        {
+            throw new StoreException(
+                StoreFault.Io,
+                $"The database '{database}' has seats with tables of their own, which this instance "
+                + "cannot import.");
+        }
+
+        var tables = PostgresTables.Read(session, SeatSchema.Name);
+        if (newest is not null || tables.Parts.Overlaps(Parts))
+        {
+            tables.ThrowUnlessComplete(Parts, database, giveUp);
+            return;
+        }
+
+        session.Execute($"SET LOCAL search_path TO {SeatSchema.Name}");
+        PostgresSchema.CreateTables(session, BaseVersion);
+        session.Execute(SqlActorRows.Definition);
+        session.Execute(Changes);
+        session.Execute(AppendFunction.Definition);
+    }
+
+    private static string AddSeat(string table, string key) =>
+        $"ALTER TABLE {table} ADD seat integer NOT NULL, DROP CONSTRAINT {table}_pkey, "
+        + $"ADD PRIMARY KEY({key});";
+}

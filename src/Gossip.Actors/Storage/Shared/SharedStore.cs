@@ -1,0 +1,125 @@
+using Gossip.Actors.Protocol;
+
+namespace Gossip.Actors.Storage;
+
+/// <summary>
+/// One seat's view of the tables that all seats of a database share. It shows the entries of a topic
+/// only as far as this node has followed it. Otherwise a handler could publish an answer whose clock
+/// lacks the question. See docs/internals/one-store.md.
+/// </summary>
+internal sealed class SharedStore : SqlStore
+{
+    /// <summary>The key in <c>meta</c> of the run in which the seat was last used.</summary>
+    private const string MarkKey = "run_mark";
+
+    private readonly ISharedSession _writing;
+    private readonly SharedRun _run;
+    private long _reloads;
+
+    private SharedStore(
+        ISqlDatabase database, SqlSession writing, SharedRun run, string description,
+        string? movedReason)
+        : base(database, writing, new(), movedReason)
+    {
+        (_writing, _run, Description) = ((ISharedSession)writing, run, description);
+        _writing.Reconnected = () => run.Enter(Followed.All);
+    }
+
+    public override string Description { get; }
+
+    /// <summary>Is told of a topic in which a caller has found an entry that is not followed yet.
+    /// </summary>
+    public Action<TopicId>? FoundNews { get; set; }
+
+    /// <summary>How often a topic had to be loaded again.</summary>
+    public long Reloads => Interlocked.Read(ref _reloads);
+
+    internal override bool HasLostCommits => _writing.HasLostCommits || _run.HasLostEntries;
+
+    private FollowedTopics Followed => Writer.Shared!.Followed;
+
+    /// <param name="database">Its readers' statements must pass <see cref="SeatRows.Apply"/>.
+    /// </param>
+    /// <param name="writing">An <see cref="ISharedSession"/>, which the store then owns.</param>
+    /// <param name="description">See <see cref="IEntryStore.Description"/>.</param>
+    /// <param name="time">The node's clock.</param>
+    public static SharedStore Open(
+        ISqlDatabase database, SqlSession writing, string description, TimeProvider time)
+    {
+        var run = new SharedRun(writing, time);
+        ((ISharedSession)writing).Reconnected = () => run.Enter([]);
+        run.Enter([]);
+        var moved = writing.GetMeta(MarkKey) is not { } mark || mark == run.Mark
+            ? null
+            : StoreLoss.Describe(
+                $"seat {((ISharedSession)writing).Seat.Id}",
+                "the database server was restarted, replaced or restored since the seat was last "
+                + "used");
+        writing.Transact(() =>
+        {
+            writing.SetMeta("schema", $"{Seat.OneStoreFormat}");
+            writing.SetMeta(MarkKey, run.Mark);
+        });
+        return new(database, writing, run, description, moved);
+    }
+
+    /// <summary>
+    /// Writes a commit, which may be empty, and returns what other nodes have written. The caller's
+    /// code may continue on the store's own thread, and so must not block.
+    /// </summary>
+    /// <exception cref="StoreException">Nothing was written, or the outcome is unknown.</exception>
+    public async Task<StoreNews> ExchangeAsync(TopicCommit commit, long generation)
+    {
+        Cache.Invalidate(commit);
+        var before = Followed.PositionOf(commit.Topic);
+        var news = await Writer.ExchangeAsync(commit, generation).ConfigureAwait(false);
+        if (news.MustReload)
+        {
+            Interlocked.Increment(ref _reloads);
+        }
+        else
+        {
+            Cache.Follow(commit, news, before);
+        }
+
+        return news;
+    }
+
+    /// <summary>Lists the topics in which other nodes have written, in one statement.</summary>
+    public Task<List<TopicId>> FindChangedAsync(CancellationToken stop) =>
+        Reads.ReadBesideTailAsync(Followed.FindChanged, stop);
+
+    /// <summary>Reads the states that all seats have stored for the groups of some topics.
+    /// </summary>
+    public Task<List<(GroupId Group, byte[] State, long Seat)>> ReadOtherGroupsAsync(
+        IEnumerable<TopicId> topics, CancellationToken stop) => Reads.ReadBesideTailAsync(
+        session => SqlGroups.ReadOfOtherSeats(session, _writing.Seat.Id, topics), stop);
+
+    /// <summary>
+    /// Returns when all that readers can see is durable. A commit of another seat shows even if it
+    /// has stopped waiting for a synchronous standby, and only a later write proves that it is there.
+    /// </summary>
+    public Task ConfirmOtherSeatsAsync(CancellationToken stop) => Writer.WriteAsync(
+        (session, _) => session.Transact(() => { }), stop);
+
+    private protected override long BoundOf(TopicId topic) => Followed.PositionOf(topic);
+
+    private protected override long Clip(TopicId topic, long position)
+    {
+        if (position <= BoundOf(topic))
+        {
+            return position;
+        }
+
+        FoundNews?.Invoke(topic);
+        return 0;
+    }
+
+    private protected override Task ConfirmCommitsAsync(CancellationToken stop) =>
+        _writing.ConfirmAsync(Writer, stop);
+
+    /// <summary>A writer that has reconnected has found its last commit, so nothing was lost.
+    /// </summary>
+    private protected override Task CloseAsync() =>
+        Writer.CloseAsync(session => session.Transact(() => session.SetMeta(MarkKey, _run.Mark)));
+}
