@@ -224,6 +224,12 @@ public sealed class Subscription : IDurableSubscription
             if (mayGoBack)
             {
                 await _withdrawals.ForgetAsync(Name, stop).ConfigureAwait(false);
+                if (_storage.Features.Database is SharedStore shared)
+                {
+                    await _storage.DoAsync(_ => shared.Writer.WriteAsync(
+                        (session, _) => SeatSubscriptions.NoteReset(session, _id, Name), stop))
+                        .ConfigureAwait(false);
+                }
             }
 
             if (mayGoBack || isForward)

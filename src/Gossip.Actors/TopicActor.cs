@@ -263,7 +263,7 @@ public abstract class TopicActor : ReceiveActor
             _isLate = _current.Late.Count > 0 && MessageKinds.IsAny(
                 payloads[i], _current.Late, Messages);
             _published!.HasEarlyMessages |= !_isLate;
-            IsReplaying = !_isLate && bookmark.HasHandled(position, i);
+            IsReplaying = !_isLate && (_published.IsStored || bookmark.HasHandled(position, i));
             if (_index is not null)
             {
                 bookmark.EnterMessage(position, i);
@@ -301,6 +301,7 @@ public abstract class TopicActor : ReceiveActor
         _context.Bookmark.Begin(
             Bookmark.Fingerprint($"{GetType().Module.ModuleVersionId}"),
             Bookmark.Fingerprint(string.Join(' ', types)), begin.Position, begin.Id);
+        _context.Application?.Begin(types);
         _position = begin.Position;
         _context.Feed.Tell(new TopicActorMessage.Begun(_state is not null, refusal, NeedsWholePast)
         {
@@ -321,8 +322,16 @@ public abstract class TopicActor : ReceiveActor
     {
         var bookmark = IsBookmarked ? _context.Bookmark : null;
         bookmark?.Enter(entry);
-        IsReplaying = bookmark?.HasHandled(entry.Position, null) is true;
-        var output = new TopicActorOutput(_context, entry, IsReplaying);
+        var application = IsBookmarked ? _context.Application : null;
+        var unread = application?.FindUnreadAt(entry.Position);
+        if (unread is [_, ..])
+        {
+            _current = _current with { Late = [.. _current.Late.Union(unread)] };
+        }
+
+        IsReplaying = unread is not null || bookmark?.HasHandled(entry.Position, null) is true;
+        var output =
+            new TopicActorOutput(_context, entry, IsReplaying) { IsStored = unread is not null };
         (_published, _unknown) = (output, null);
 
         // An actor that replays its past handles what was traced long ago.
@@ -341,6 +350,7 @@ public abstract class TopicActor : ReceiveActor
             }
 
             _position = entry.Position;
+            application?.Advance(entry.Position);
         }
         catch (Exception e) when (e is not OperationCanceledException
             || !_context.Stopping.IsCancellationRequested)

@@ -46,6 +46,11 @@ public static class ReplicatedEntities
 
         var history = await log.HistoryAsync(stop).ConfigureAwait(false);
         var host = new EntityHost(node, topic, entity.TypeName, history.Id);
+        if (entity.HasSideEffects && log.SharedStore is { } shared)
+        {
+            await VacantEffects.BeginAsync(host, shared, stop).AbandonOn(stop).ConfigureAwait(false);
+        }
+
         node.Conditions.AddEntityClass(node.GetTopic(topic).Id, host.Type);
         var registration = new TopicActorRegistration(topic, host.Type, entity.ActorIn(host))
         {

@@ -31,6 +31,8 @@ public abstract class ReplicatedEntity
     /// <inheritdoc cref="TopicActorRegistration.Traits"/>
     internal abstract string Traits { get; }
 
+    internal abstract bool HasSideEffects { get; }
+
     /// <summary>Is told when a member of an event or a state does not fit its JSON.</summary>
     internal Action<Type, Exception>? OnIncomplete { get; set; }
 
@@ -98,7 +100,7 @@ public abstract class ReplicatedEntity<TCommand, TEvent, TState> : ReplicatedEnt
         StoredEvent<TEvent, TState> stored, CancellationToken stop) => Task.CompletedTask;
 
     /// <summary>Whether the class overrides <see cref="OnStoredAsync"/>.</summary>
-    internal bool HasSideEffects => ((Delegate)OnStoredAsync).Method.DeclaringType
+    internal sealed override bool HasSideEffects => ((Delegate)OnStoredAsync).Method.DeclaringType
         != typeof(ReplicatedEntity<TCommand, TEvent, TState>);
 
     internal sealed override string Traits =>

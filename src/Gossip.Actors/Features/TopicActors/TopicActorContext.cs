@@ -32,6 +32,8 @@ internal sealed class TopicActorContext(
 
     public Bookmark Bookmark => progress.Bookmark;
 
+    public ApplicationProgress? Application => progress.Application;
+
     public ReaderProgress Reader => progress.Reader;
 
     public Type ActorType => typeof(TopicActor);

@@ -16,6 +16,10 @@ internal sealed class TopicActorOutput(
 
     public bool IsEmpty => _items.Count == 0;
 
+    /// <summary>Whether an instance of the application has stored the output of this entry.
+    /// </summary>
+    public bool IsStored { get; init; }
+
     /// <summary>Whether the entry has messages that no earlier version skipped.</summary>
     public bool HasEarlyMessages { get; set; }
 
@@ -30,7 +34,7 @@ internal sealed class TopicActorOutput(
         context.Check(topic, payload, joins);
 
         // A memory topic forgets publish keys with its entries, so it would not notice a repeat.
-        if (!topic.IsInMemory || !isReplay || isLate)
+        if (isLate || !(IsStored || (topic.IsInMemory && isReplay)))
         {
             // Only a single message has copies. Several are named by their entry.
             var inputs = _inputs ??= entry.Payloads;

@@ -25,6 +25,9 @@ internal sealed class TopicActorProgress(
 
     public Bookmark Bookmark => bookmark;
 
+    /// <summary>Null unless all seats share one store.</summary>
+    public ApplicationProgress? Application { get; init; }
+
     /// <summary>Unlike <see cref="Position"/>, it also moves within an entry.</summary>
     public ReaderProgress Reader { get; } = new(ReaderKind.TopicActor, registration.Name)
     {

@@ -7,7 +7,8 @@ using Microsoft.Extensions.Logging;
 namespace Gossip.Actors.Runtime;
 
 /// <summary>The topic actors that this node runs.</summary>
-internal sealed class TopicActors(TopicActorParts parts) : IDisposable
+internal sealed class TopicActors(TopicActorParts parts, ProgressRecords? records = null)
+    : IDisposable
 {
     private readonly ConcurrentDictionary<(TopicName, string), TopicActorProgress> _attached =
         new();
@@ -39,10 +40,11 @@ internal sealed class TopicActors(TopicActorParts parts) : IDisposable
         {
             Seat = node.Options.HasSeat ? frame.Storage.Features.Database : null,
         };
-        var actors = new TopicActors(new(
+        var parts = new TopicActorParts(
             node, frame.Storage, frame.Watermarks, frame.Facts, outputs.ReaderWatch,
             outputs.ReplayHolds, outputs.Events, host, messaging.Types,
-            new StoredActorNames(node, frame.Storage.Store, seats), persistence));
+            new StoredActorNames(node, frame.Storage.Store, seats), persistence);
+        var actors = new TopicActors(parts, ProgressRecords.Build(frame));
         frame.Problems.AddSource(actors.FindProblems);
         lifecycle.OnStart(StartStage.Services, _ => actors.Stored.BeginAsync(node.Stopping));
         lifecycle.OnStop(StopStage.Handlers, async stop =>
@@ -99,7 +101,11 @@ internal sealed class TopicActors(TopicActorParts parts) : IDisposable
             .ConfigureAwait(false);
         parts.Persistence.Prepare();
         var id = $"{topicName}/{name}/{history.Id}";
-        var progress = new TopicActorProgress(registration, topic, id, _bookmarks.Open(id));
+        var progress = new TopicActorProgress(registration, topic, id, _bookmarks.Open(id))
+        {
+            Application = records is null ? null : await parts.Storage
+                .AskAsync(_ => records.OpenAsync(id, stop)).ConfigureAwait(false),
+        };
         await VerifyAsync(progress, stop).ConfigureAwait(false);
         await Stored.CompareAsync(registration).WaitAsync(stop).ConfigureAwait(false);
         if (_isStopping)

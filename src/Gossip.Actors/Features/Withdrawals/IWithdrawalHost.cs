@@ -23,6 +23,9 @@ internal interface IWithdrawalHost
     /// <summary>Whether a peer is connected and shares the topic.</summary>
     bool IsConnected(TopicId topic, Did peer);
 
+    /// <summary>Whether this node publishes the forked messages of an author again.</summary>
+    bool ActsFor(TopicId topic, Did author) => author == Self;
+
     /// <summary>Sends entries of one log to their author.</summary>
     void ReturnToAuthor(TopicId topic, ImmutableArray<Entry> entries);
 }

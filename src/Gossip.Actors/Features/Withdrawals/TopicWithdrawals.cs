@@ -64,6 +64,10 @@ internal sealed class TopicWithdrawals(
         {
             foreach (var log in _logs.Values.Where(log => !log.IsEmpty))
             {
+                // Another instance may have discarded some.
+                var settled = await _marks.ReadAsync(log.Log, stop).ConfigureAwait(false);
+                log.Seqs.Where(settled.Contains).ToList()
+                    .ForEach(seq => log.Set(seq, messages: 0, isSafeToRepublish: false));
                 await UpdateAsync(log, log.Slots, isComplete, stop).ConfigureAwait(false);
             }
         }
@@ -90,7 +94,7 @@ internal sealed class TopicWithdrawals(
     {
         foreach (var log in _logs.Values.Where(log => !log.IsEmpty))
         {
-            if (log.Log.Author != host.Self)
+            if (!host.ActsFor(topic.Id, log.Log.Author))
             {
                 await ReturnFirstPageAsync(log, stop).ConfigureAwait(false);
             }

@@ -17,7 +17,12 @@ internal sealed class WithdrawalMarks(IEntryStore store, TopicId topic)
     /// <exception cref="StoreException">The store cannot be read.</exception>
     public async Task<IntervalSet> ReadAsync(LogId log, CancellationToken stop)
     {
-        _settled ??= Parse(await store.ReadersAsync(topic, stop).ConfigureAwait(false));
+        // In a shared store, the other instances write the same marks.
+        if (_settled is null || StoreFeatures.Of(store).Database is SharedStore)
+        {
+            _settled = Parse(await store.ReadersAsync(topic, stop).ConfigureAwait(false));
+        }
+
         return _settled.GetValueOrDefault($"{LogKey.Of(log)}", IntervalSet.Empty);
     }
 

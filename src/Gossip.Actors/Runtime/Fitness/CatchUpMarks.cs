@@ -25,6 +25,16 @@ internal sealed class CatchUpMarks(IEntryStore store)
             _ => CatchUpMark.TimedOut,
         };
 
+    /// <summary>Whether another seat has caught up in a topic whose entries this one shares.
+    /// </summary>
+    /// <exception cref="StoreException">The store cannot be read.</exception>
+    public async Task<bool> IsInheritedAsync(TopicRef topic, CancellationToken stop) =>
+        !topic.Name.IsInMemory && StoreFeatures.Of(store).Database is SharedStore shared
+        && await shared.Writer
+            .WithAsync(
+                (session, _) => SeatSubscriptions.IsMissingInAnother(session, topic.Id, Name), stop)
+            .ConfigureAwait(false);
+
     /// <summary>
     /// Adds a topic to the store. A database writes its mark in the same commit, because a crash in
     /// between would leave an empty topic that counts as caught up.

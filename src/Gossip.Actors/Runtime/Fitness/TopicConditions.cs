@@ -130,7 +130,12 @@ internal sealed class TopicConditions(
             mark = CatchUpMark.Unfinished;
         }
 
-        if (origin == TopicOrigin.Joined || mark == CatchUpMark.Unfinished)
+        if ((origin == TopicOrigin.Joined || mark != CatchUpMark.None)
+            && await marks.IsInheritedAsync(topic, node.Stopping).ConfigureAwait(false))
+        {
+            origin = TopicOrigin.Inherited;
+        }
+        else if (origin == TopicOrigin.Joined || mark == CatchUpMark.Unfinished)
         {
             facts.FirstCopies[topic.Id] = true;
         }
@@ -381,7 +386,8 @@ internal sealed class TopicConditions(
         TopicRef topic, TopicOrigin origin, CatchUpMark mark, TopicObserver.Surroundings around)
     {
         var isEmptied = _emptiedAt.ContainsKey(topic.Id);
-        var hasCaughtUp = origin == TopicOrigin.Stored && mark == CatchUpMark.None && !isEmptied;
+        var hasCaughtUp = origin == TopicOrigin.Inherited
+            || (origin == TopicOrigin.Stored && mark == CatchUpMark.None && !isEmptied);
         var readsSeats = facts.SeatStages.ContainsKey(topic.Id);
         var repeatsCatchUp = mark == CatchUpMark.Repeated || (hasCaughtUp && readsSeats);
         var fitness = new TopicFitness(
@@ -400,6 +406,7 @@ internal sealed class TopicConditions(
             Since = node.Now.Elapsed,
             StoredMark = mark,
             RepeatsCatchUp = repeatsCatchUp,
+            IsInherited = origin == TopicOrigin.Inherited,
             Role = topic.Name.IsSignaling ? ReadinessRole.None
                 : isEmptied ? ReadinessRole.HoldsIfReceiving
                 : ChooseRole(mark, hasSource: around.HasMember || readsSeats),

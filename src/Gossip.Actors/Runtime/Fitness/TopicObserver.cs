@@ -116,7 +116,8 @@ internal sealed class TopicObserver(
     private bool SearchesMembers(TrackedTopic tracked) =>
         facts.SeatStages.ContainsKey(tracked.Topic.Id)
             ? node.Options.HasSeatlessMembers && (!tracked.RepeatsCatchUp
-                || (IsSeatOutdated && !facts.IsOnlyInThisDatabase(tracked.Topic.Id)))
+                || ((IsSeatOutdated || tracked.IsInherited)
+                    && !facts.IsOnlyInThisDatabase(tracked.Topic.Id)))
             : !IsKeptFromGuests(tracked.Topic.Name) || peers.CanHaveOlderMembers;
 
     private ImmutableArray<MemberCopy> SeatsAmong(ImmutableArray<MemberCopy> copies, TopicId id) =>

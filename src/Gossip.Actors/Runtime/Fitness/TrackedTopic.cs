@@ -26,6 +26,9 @@ internal sealed class TrackedTopic(TopicRef topic, TopicFitness fitness)
     /// </summary>
     public bool RepeatsCatchUp { get; init; }
 
+    /// <summary>If so, the node cannot tell for how long the topic has been unattended.</summary>
+    public bool IsInherited { get; init; }
+
     /// <summary>The cause that was logged last, so that each is logged once.</summary>
     public FitnessCause LoggedCause { get; set; }
 
@@ -104,6 +107,9 @@ internal enum TopicOrigin
     /// <summary>It was in the store already.</summary>
     Stored,
     Joined,
+
+    /// <summary>It is new to this node, but another seat of the same store has caught up.</summary>
+    Inherited,
 
     /// <summary>This node has just created it, so no peer has more.</summary>
     Created,

@@ -44,6 +44,12 @@ internal sealed class PassedWithdrawals(StoreAccess storage, TopicId topic)
                 store => store.WriteReaderAsync(topic, MarkOf(reader.Name, range), stop))))
                 .ConfigureAwait(false);
         }
+
+        if (storage.Features.Database is SharedStore shared)
+        {
+            await storage.DoAsync(_ => RecordForOthersAsync(shared, withdrawn, frontiers, stop))
+                .ConfigureAwait(false);
+        }
     }
 
     /// <exception cref="GossipException">store-…, stopped.</exception>
@@ -81,6 +87,31 @@ internal sealed class PassedWithdrawals(StoreAccess storage, TopicId topic)
         return new(
             new(numbers[0], (uint)numbers[1]), new((long)numbers[2], 0),
             new(mark.Position, mark.Payloads));
+    }
+
+    /// <summary>The other seats learn of a closure only when the positions are gone.</summary>
+    private async Task RecordForOthersAsync(
+        SharedStore shared, MessageFrontier withdrawn, TopicFrontiers frontiers,
+        CancellationToken stop)
+    {
+        var readers = await shared.Writer
+            .WithAsync((session, _) => SeatSubscriptions.ReadOthers(session, topic), stop)
+            .ConfigureAwait(false);
+        List<(long Topic, long Seat, ConsumerOffset Mark)> marks = [];
+        foreach (var alike in readers.Where(reader => !RemovalMarks.IsMark(reader.Place.Name))
+            .GroupBy(reader => new MessageOffset(reader.Place.Position, reader.Place.Payloads)))
+        {
+            var passed = await frontiers.BeforeAsync(alike.Key, stop).ConfigureAwait(false);
+            marks.AddRange(
+                from range in passed.Intersect(withdrawn).Ranges
+                from reader in alike
+                select (reader.Topic, reader.Seat, MarkOf(reader.Place.Name, range)));
+        }
+
+        await shared.Writer.WriteAsync(
+            (session, _) => marks.ForEach(
+                one => SeatSubscriptions.Write(session, one.Topic, one.Seat, one.Mark)),
+            stop).ConfigureAwait(false);
     }
 
     private Task<List<ConsumerOffset>> ListAsync(string subscription, CancellationToken stop) =>

@@ -86,7 +86,8 @@ internal sealed record SeatUser(
     /// <summary>The format of the seats that it creates.</summary>
     public int Format => UsesOneStore ? Seat.OneStoreFormat : PostgresSchema.Version;
 
-    public SharedSeat Describe(Seat seat) => new(seat.Id, seat.Did, Network, RegionOf);
+    public SharedSeat Describe(Seat seat) =>
+        new(seat.Id, seat.Did, Network, RegionOf) { Application = seat.Application };
 }
 
 /// <param name="Own">The seat in which the instance runs.</param>

@@ -41,6 +41,8 @@ internal static class SharedSchema
         CREATE TABLE run(
             is_only boolean PRIMARY KEY DEFAULT true, mark text NOT NULL, gap bigint NOT NULL);
         INSERT INTO run(mark, gap) VALUES(({RunMark}), 0);
+        {TopicMarks.Definition}
+        {SeatActors.Definition}
         {AddSeat("meta", "seat, key")}
         {AddSeat("subscriptions", "topic, seat, name")}
         {AddSeat("consumer_groups", "topic, seat, name")}
@@ -56,6 +58,7 @@ internal static class SharedSchema
     [
         .. PostgresTables.WithKeys(
             [.. PostgresSchema.TablesOf(BaseVersion), .. SqlActorRows.Tables, "seat_topics", "run"]),
+        .. PostgresTables.WithKeys(["topic_marks", "actor_progress"]),
         AppendFunction.Name, AppendFunction.Lock,
     ];
 

@@ -65,4 +65,7 @@ internal enum SharedLock
 /// or null if it is shared with nobody.
 /// </param>
 internal sealed record SharedSeat(
-    long Id, Did Did, string Network, Func<TopicName, string?> RegionOf);
+    long Id, Did Did, string Network, Func<TopicName, string?> RegionOf)
+{
+    public string Application { get; init; } = "";
+}

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Gossip.Actors.Protocol;
 
 namespace Gossip.Actors.Storage;
@@ -7,7 +8,7 @@ namespace Gossip.Actors.Storage;
 /// only as far as this node has followed it. Otherwise a handler could publish an answer whose clock
 /// lacks the question. See docs/internals/one-store.md.
 /// </summary>
-internal sealed class SharedStore : SqlStore
+internal sealed class SharedStore : SqlStore, IConsumerStore
 {
     /// <summary>The key in <c>meta</c> of the run in which the seat was last used.</summary>
     private const string MarkKey = "run_mark";
@@ -60,6 +61,7 @@ internal sealed class SharedStore : SqlStore
             writing.SetMeta("schema", $"{Seat.OneStoreFormat}");
             writing.SetMeta(MarkKey, run.Mark);
         });
+        SeatConsumers.Start(writing);
         return new(database, writing, run, description, moved);
     }
 
@@ -101,6 +103,33 @@ internal sealed class SharedStore : SqlStore
     /// </summary>
     public Task ConfirmOtherSeatsAsync(CancellationToken stop) => Writer.WriteAsync(
         (session, _) => session.Transact(() => { }), stop);
+
+    /// <summary>Reads the seat's own subscriptions together with the <see cref="TopicMarks"/>.
+    /// </summary>
+    public new Task<ImmutableArray<ConsumerOffset>> ReadersAsync(
+        TopicId topic, CancellationToken stop) => Reads.ReadBesideTailAsync(
+        session => SqlConsumers.Read(session, topic).AddRange(TopicMarks.Read(session, topic))
+            .Sort((one, other) => string.CompareOrdinal(one.Name, other.Name)),
+        stop);
+
+    public new Task<ConsumerOffset?> FindReaderAsync(
+        TopicId topic, string name, CancellationToken stop) => TopicMarks.IsShared(name)
+        ? Reads.ReadBesideTailAsync(session => TopicMarks.Find(session, topic, name), stop)
+        : base.FindReaderAsync(topic, name, stop);
+
+    public new Task WriteReaderAsync(TopicId topic, ConsumerOffset reader, CancellationToken stop) =>
+        TopicMarks.IsShared(reader.Name)
+            ? Writer.WriteAsync(
+                (session, all) => TopicMarks.Write(session, all.Get(topic, topic).Number, reader),
+                stop)
+            : base.WriteReaderAsync(topic, reader, stop);
+
+    public new Task RemoveReaderAsync(TopicId topic, string name, CancellationToken stop) =>
+        Writer.WriteAsync(
+            TopicMarks.IsShared(name)
+                ? (session, _) => TopicMarks.Remove(session, topic, name)
+                : (session, _) => SeatSubscriptions.Remove(session, topic, name),
+            stop);
 
     private protected override long BoundOf(TopicId topic) => Followed.PositionOf(topic);
 

@@ -46,6 +46,8 @@ internal static class SharedTopics
                 rows.Select(row => (new TopicId(SqlRowMapper.Id(row, 0).Hash), row.GetInt64(1))));
         }
 
+        SeatSubscriptions.Plan(session, seat.Id, joined.Select(topic => topic.Item2))
+            .ForEach(change => change());
         return joined;
     }
 

@@ -22,6 +22,14 @@ internal sealed class EntityTopic(
 
     public IEntryStore Store => storage.Store;
 
+    /// <summary>Null unless all seats share one store.</summary>
+    public SharedStore? SharedStore => storage.Features.Database as SharedStore;
+
+    public SeatView? Seats => outputs.Facts.Seats;
+
+    /// <summary>The last position that readers can see.</summary>
+    public long Newest => outputs.Watermarks.Of(_id);
+
     public PolicyView? Policy => outputs.Facts.Policies.Of(_id);
 
     public StatusView.Delivery? Delivery => outputs.Facts.DeliveryOf(_id);

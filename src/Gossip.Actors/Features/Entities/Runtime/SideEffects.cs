@@ -20,6 +20,9 @@ internal sealed class SideEffects<TCommand, TEvent, TState>(
 
     private readonly EntityRules<TCommand, TEvent, TState> _rules = new(entity);
     private readonly string _name = $"effects/{host.Type}";
+
+    /// <summary>Keeps the calls for a vacant seat from running beside the node's own.</summary>
+    private readonly SemaphoreSlim _turn = new(1);
     private long _position;
 
     /// <summary>The position of the last entry of which an effect failed.</summary>
@@ -43,6 +46,10 @@ internal sealed class SideEffects<TCommand, TEvent, TState>(
             Finish = Job.Step(progress.Dispose),
         };
         host.Node.Jobs.Start(job, stop);
+        if (host.Log.SharedStore is { } shared)
+        {
+            host.Node.Jobs.Start(new VacantEffects(host, shared, PerformInTurnAsync).Job, stop);
+        }
     }
 
     /// <summary>Reads the position anew: a person may have moved it past what fails.</summary>
@@ -62,7 +69,7 @@ internal sealed class SideEffects<TCommand, TEvent, TState>(
                 progress.AdvanceTo(position - 1, index);
                 try
                 {
-                    await PerformAsync(entry, payload, index, stop).ConfigureAwait(false);
+                    await PerformInTurnAsync(entry, payload, index, stop).ConfigureAwait(false);
                 }
                 catch (Exception e)
                     when (!stop.IsCancellationRequested && !node.Jobs.IsNodeStopping)
@@ -91,6 +98,20 @@ internal sealed class SideEffects<TCommand, TEvent, TState>(
         return EntityPayload.HeaderOf(payload, EntityPayload.KeyedById) is null
             ? null
             : (original ?? new MessageReference(entry.Id, index)).ToString();
+    }
+
+    private async Task PerformInTurnAsync(
+        Entry entry, Payload payload, int index, CancellationToken stop)
+    {
+        await _turn.WaitAsync(stop).ConfigureAwait(false);
+        try
+        {
+            await PerformAsync(entry, payload, index, stop).ConfigureAwait(false);
+        }
+        finally
+        {
+            _turn.Release();
+        }
     }
 
     private async Task PerformAsync(Entry entry, Payload payload, int index, CancellationToken stop)
