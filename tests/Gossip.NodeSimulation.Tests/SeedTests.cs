@@ -8,6 +8,8 @@ public sealed class SeedTests(SharedWorker worker)
     private static readonly long[] Seeds =
         [1, 2, 3, 4, 5, 6, 7, 8, 9, 52, 69, 81, 90, 158, 174, 243];
 
+    private static readonly long[] OptionalSeeds = [.. Enumerable.Range(1, 30).Select(n => (long)n)];
+
     public static TheoryData<long> FixedSeeds => [.. Seeds];
 
     [Theory]
@@ -44,6 +46,7 @@ public sealed class SeedTests(SharedWorker worker)
     public void The_fixed_seeds_use_every_feature_and_every_fault()
     {
         var used = Seeds.Select(StoryGenerator.Unrestricted.Generate)
+            .Concat(OptionalSeeds.Select(StoryGenerator.Optional.Generate))
             .SelectMany(story => story.Steps.Select(step => step.Feature ?? step.Command.Name)
                 .Concat(story.Features.Select(feature => feature.Name)));
         var all = Feature.CreateAll().Select(feature => feature.Name)

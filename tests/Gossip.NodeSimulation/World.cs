@@ -70,7 +70,8 @@ internal sealed class World : IDisposable
 
     /// <summary>All places that can have a store.</summary>
     public IEnumerable<Disk> Disks =>
-        Database?.Seats.Select(seat => seat.Disk) ?? Machines.Select(machine => machine.Disk);
+        Machines.Where(machine => machine.Database is null).Select(machine => machine.Disk)
+            .Concat(Database?.Seats.Select(seat => seat.Disk) ?? []);
 
     /// <summary>Whether the final shutdown has begun.</summary>
     public bool IsFinished { get; set; }

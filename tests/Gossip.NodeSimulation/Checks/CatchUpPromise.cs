@@ -21,9 +21,9 @@ internal sealed class CatchUpPromise(World world)
     private readonly List<(SimulatedSeat Seat, TimeSpan Since)> _locks = [];
     private readonly HashSet<Disk> _everLocked = [];
 
-    /// <summary>Whether the story has seats, and their database has all of its commits.</summary>
+    /// <summary>Whether all members have seats, and their database has all of its commits.</summary>
     public bool Applies =>
-        world.Database is not null && !world.Accidents.Include(FaultKinds.DatabaseRestore);
+        world.Story.HasOnlySeats && !world.Accidents.Include(FaultKinds.DatabaseRestore);
 
     /// <summary>Whether a call that has run in a period, by default until now, must catch up.
     /// </summary>
@@ -49,10 +49,10 @@ internal sealed class CatchUpPromise(World world)
     /// <summary>An instance that cannot read its own tables need not become ready.</summary>
     public bool WasSeatLocked(Instance instance) => _everLocked.Contains(instance.Store.Disk);
 
-    /// <summary>Returns what ends the lock. A seat without tables cannot be locked.</summary>
+    /// <summary>Returns what ends the lock. A seat without own tables cannot be locked.</summary>
     public Action Lock(SimulatedSeat? seat)
     {
-        if (seat is not { Row.Format: > 0 })
+        if (seat is not { Row.Format: > 0 } || world.Story.HasOneStore)
         {
             return () => { };
         }

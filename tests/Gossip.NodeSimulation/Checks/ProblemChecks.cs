@@ -46,7 +46,7 @@ internal sealed class ProblemChecks(World world)
         }
 
         // An instance without its database is not ready, which says enough.
-        var mustReport = instance.IsServing && (isReady || world.Database is null);
+        var mustReport = instance.IsServing && (isReady || instance.Machine.Database is null);
         foreach (var code in mustReport ? ListRequired(instance, notReadyBecause) : [])
         {
             world.Ledger.Count(Expected);
@@ -56,7 +56,7 @@ internal sealed class ProblemChecks(World world)
             }
         }
 
-        if (instance.IsServing && isReady && problems is []
+        if (instance.IsServing && isReady && problems is [] && instance.Machine.Database is not null
             && FindLasting(instance, NoticeTime)?.Kind == FaultKinds.DatabaseCut)
         {
             world.Ledger.Add(new("node.healthy-without-database", $"{instance} reports nothing."));
@@ -86,7 +86,7 @@ internal sealed class ProblemChecks(World world)
             yield return NodeProblemCodes.KeyShared;
         }
 
-        if (world.Story is { HasSeats: true, HasLink: false }
+        if (world.Story is { HasOnlySeats: true, HasLink: false }
             && FindLasting(instance, PartitionNoticeTime)?.Kind == FaultKinds.Partition)
         {
             yield return NodeProblemCodes.SeatUnreachable;
@@ -106,7 +106,7 @@ internal sealed class ProblemChecks(World world)
         && !world.Accidents.Include(FaultKinds.Slowdown, instance.Machine, at)
         && world.Accidents.All.Any(accident => accident.Until is null && accident.From <= at
             && FaultKinds.StoreFailure.HasFlag(accident.Kind)
-            && accident.Involves(instance.Machine));
+            && accident.Kind != FaultKinds.DatabaseDrop && accident.Involves(instance.Machine));
 
     private void CheckCause(Instance instance, NodeProblem problem)
     {

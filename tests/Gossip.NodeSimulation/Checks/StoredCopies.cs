@@ -30,7 +30,7 @@ internal sealed class StoredCopies(World world)
 
     /// <summary>Whether a disk has flushed a message. It may have deleted it since.</summary>
     public bool HasHeld(Disk disk, string marker) =>
-        disk.Cache.HasFlushed(marker) || FindMarkers(disk).Contains(marker);
+        disk.Tables.Cache.HasFlushed(marker) || FindMarkers(disk).Contains(marker);
 
     /// <summary>
     /// Whether enough disks other than that of an instance have held a message. An emptied disk
@@ -39,14 +39,16 @@ internal sealed class StoredCopies(World world)
     public bool HavePeersHeld(Instance instance, string marker, int count)
     {
         // The quick answer misses a marker that spans two pages, or that came with an image.
-        var others = world.Disks.Where(disk => disk != instance.Store.Disk).ToList();
+        var others = world.Disks.Where(disk => disk != instance.Store.Disk)
+            .Select(disk => disk.Tables).ToList();
         return others.Sum(disk => disk.Cache.CountHolders(marker)) >= count
             || others.Sum(disk => Math.Max(
                 disk.Cache.CountHolders(marker), HasHeld(disk, marker) ? 1 : 0)) >= count;
     }
 
     /// <summary>Returns the markers of all messages that some disk has now.</summary>
-    public HashSet<string> FindAll() => [.. world.Disks.SelectMany(FindMarkers)];
+    public HashSet<string> FindAll() =>
+        [.. world.Disks.DistinctBy(disk => disk.Tables).SelectMany(FindMarkers)];
 
     /// <summary>Replaces the content of disks or seats, and records what was lost.</summary>
     public void ReplaceDisks(string place, Action replace)
@@ -67,7 +69,7 @@ internal sealed class StoredCopies(World world)
     /// <summary>Reads a copy, because opening the store itself would change its files.</summary>
     public HashSet<string> FindMarkers(Disk disk)
     {
-        var original = Path.Combine(disk.Path, SqliteStore.FileName);
+        var original = Path.Combine(disk.Tables.Path, SqliteStore.FileName);
         if (!File.Exists(original))
         {
             return [];
@@ -77,7 +79,7 @@ internal sealed class StoredCopies(World world)
         foreach (var suffix in new[] { "", "-wal" })
         {
             var file = original + suffix;
-            var content = File.Exists(file) ? disk.Cache.ReadFlushed(file) : [];
+            var content = File.Exists(file) ? disk.Tables.Cache.ReadFlushed(file) : [];
             File.WriteAllBytes(copy + suffix, content);
         }
 

@@ -12,8 +12,8 @@ internal static class CommandLine
 
     private static readonly Option<string[]> Features = ListOption(
         "--features",
-        "Use exactly these features. Seeds add load to seats, ephemeral, akka-hosting and "
-        + "stranger.",
+        "Use exactly these features. Seeds add load to seats, ephemeral, akka-hosting, "
+        + "stranger, one-store and disk-members.",
         Feature.CreateAll().Select(f => f.Name));
 
     private static readonly Option<string[]> Faults = ListOption(

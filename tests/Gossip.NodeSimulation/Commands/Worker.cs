@@ -34,7 +34,8 @@ internal static class Worker
         HashHooks.BeginRun();
         AkkaState.BeginRun(story.Seed);
         using var world = new World(story, directory);
-        FlushHooks.FindDisk = path => world.Disks.FirstOrDefault(disk => disk.Contains(path));
+        FlushHooks.FindDisk = path =>
+            world.Disks.Select(disk => disk.Tables).FirstOrDefault(disk => disk.Contains(path));
         try
         {
             return new StoryRun(world).Run();

@@ -4,8 +4,8 @@ using Gossip.Actors.Storage;
 namespace Gossip.NodeSimulation;
 
 /// <summary>
-/// The server of the shared database. It keeps the list of seats in memory, and the store of each
-/// seat in SQLite. Like PostgreSQL, it has none of the rules for seats.
+/// The server of the shared database. It keeps the list of seats in memory, and the tables in
+/// SQLite. Like PostgreSQL, it has none of the rules for seats.
 /// </summary>
 /// <param name="world">The world.</param>
 /// <param name="prefix">Distinguishes its folders from those of other databases.</param>
@@ -28,6 +28,14 @@ internal sealed class SimulatedDatabase(World world, string prefix, byte[] secre
     public SeatChecks? Checks => world.Database == this ? world.Seats : null;
 
     public List<SimulatedSeat> Seats { get; } = [];
+
+    /// <summary>Null if each seat has its own tables.</summary>
+    public SimulatedOneStore? OneStore => field ??= world.Story.HasOneStore
+        ? new(new(world.PathOf($"{prefix}store")), () => Starts)
+        : null;
+
+    /// <summary>The machines whose connections to those tables keep breaking.</summary>
+    public List<Machine> Unsteady { get; } = [];
 
     /// <summary>The topics that the application has left.</summary>
     public HashSet<TopicName> Left { get; } = [];
@@ -115,11 +123,16 @@ internal sealed class SimulatedDatabase(World world, string prefix, byte[] secre
     public SimulatedSeat AddSeat(Did did, string application, string key)
     {
         var id = ++_lastSeat;
-        Seats.Add(new(CreateDisk(id), key) { Row = new(id, did, application) });
+        Seats.Add(new(CreateDisk(id), key)
+        {
+            Row = new(id, did, application) { Format = OneStore is null ? 0 : Seat.OneStoreFormat },
+        });
         return Seats[^1];
     }
 
-    public SeatList List() => new([.. Seats.Select(Show)], Now - _startedAt, SimulatedSeat.Format)
+    public SeatList List() => new(
+        [.. Seats.Select(Show)], Now - _startedAt,
+        OneStore is null ? SimulatedSeat.Format : Seat.OneStoreFormat)
     {
         ServerTime = (EventLoop.Origin + Now).ToUnixTimeMilliseconds(),
         Left = [.. Left],
@@ -131,8 +144,10 @@ internal sealed class SimulatedDatabase(World world, string prefix, byte[] secre
     {
         var (seats, left, notes) = (Seats.ToList(), Left.ToList(), Notes.ToList());
         var restores = seats.ConvertAll(seat => seat.CreateImage());
+        var tables = OneStore?.Disk.CreateImage();
         return () =>
         {
+            OneStore?.Disk.Load(tables!);
             Seats.Except(seats).ToList().ForEach(seat => seat.Delete());
             Seats.Clear();
             Seats.AddRange(seats);
@@ -154,12 +169,14 @@ internal sealed class SimulatedDatabase(World world, string prefix, byte[] secre
             _lastSeat = _lastSeat,
         };
         copy.Seats.AddRange(Seats.Select(seat => seat.CopyTo(copy.CreateDisk(seat.Row.Id))));
+        copy.OneStore?.Disk.Load(OneStore!.Disk.CreateImage());
         copy.Left.UnionWith(Left);
         copy.Notes.UnionWith(Notes);
         return copy;
     }
 
-    private Disk CreateDisk(long seat) => new(world.PathOf($"{prefix}seat{seat}"));
+    private Disk CreateDisk(long seat) =>
+        new(world.PathOf($"{prefix}seat{seat}")) { Tables = OneStore?.Disk };
 
     private Seat Show(SimulatedSeat seat) => seat.Row with
     {

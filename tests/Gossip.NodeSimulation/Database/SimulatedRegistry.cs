@@ -16,6 +16,10 @@ internal sealed class SimulatedRegistry : ISeatRegistry
     private readonly Dice _dice;
     private readonly SemaphoreSlim _turn = new(1);
     private readonly List<SimulatedSession> _sessions = [];
+
+    /// <summary>Null if each seat has its own tables.</summary>
+    private readonly OneStoreClient? _oneStore;
+
     private TimeSpan _lockedUntil;
     private int _connections;
     private int _channels;
@@ -27,8 +31,8 @@ internal sealed class SimulatedRegistry : ISeatRegistry
     {
         (_world, _database, Instance, User) = (world, database, instance, user);
         _dice = new(world.Story.Seed, $"{instance} {instance.Number} database");
-        Reader = new SimulatedSeatReader(
-            () => database.Seats, seat => OpenSession(seat, writer: null), TravelAsync);
+        _oneStore = user.UsesOneStore ? new(world, database, instance, user) : null;
+        Reader = new SimulatedSeatReader(() => database.Seats, OpenReader, TravelAsync);
         instance.Process.Exited += () => Disconnect(
             instance.HasLostPower ? SimulatedDatabase.KeepAliveTime : TimeSpan.Zero);
     }
@@ -54,6 +58,7 @@ internal sealed class SimulatedRegistry : ISeatRegistry
         if (!Instance.Process.HasExited)
         {
             _sessions.ForEach(session => session.Disconnect());
+            _oneStore?.Disconnect();
         }
     }
 
@@ -64,8 +69,13 @@ internal sealed class SimulatedRegistry : ISeatRegistry
         return _sessions[^1];
     }
 
-    public Task<byte[]> OpenAsync(CancellationToken stop) =>
-        RunAsync(() => _database.Secret, stop);
+    public Task<byte[]> OpenAsync(CancellationToken stop) => RunAsync(
+        () =>
+        {
+            _database.OneStore?.CreateUnlessExists();
+            return _database.Secret;
+        },
+        stop);
 
     public async Task<IPacketChannel> OpenChannelAsync(Action<byte[]> received)
     {
@@ -143,7 +153,7 @@ internal sealed class SimulatedRegistry : ISeatRegistry
     public Task<SqlStore> OpenStoreAsync(Seat taken, SeatUse use, CancellationToken stop) =>
         RunAsync<SqlStore>(
             () => FindHeld(taken) is { } seat
-                ? SimulatedSeatStore.Open(
+                ? (SqlStore?)_oneStore?.OpenStore(seat, taken) ?? SimulatedSeatStore.Open(
                     seat, taken, writer => OpenSession(seat, writer), () => _database.Starts,
                     Instance.Process.Clock)
                 : throw SimulatedSession.SeatLost(),
@@ -195,10 +205,15 @@ internal sealed class SimulatedRegistry : ISeatRegistry
         return ValueTask.CompletedTask;
     }
 
-    private static ImmutableArray<SeatTopic> TopicsOf(SimulatedSeat seat)
+    private SqlSession OpenReader(SimulatedSeat seat) =>
+        _oneStore?.OpenReader(seat) ?? OpenSession(seat, writer: null);
+
+    private ImmutableArray<SeatTopic> TopicsOf(SimulatedSeat seat)
     {
         const string Mark = LatestHolds.OptionsPrefix;
-        using var session = SqliteSession.OpenReader(seat.File);
+        using SqlSession session = _database.OneStore is { } shared
+            ? new OneStoreSession(shared.File, seat.Row.Id, new SteadyRoute())
+            : SqliteSession.OpenReader(seat.File);
         return
         [
             .. from topic in SqlLeftTopics.Joined(session)

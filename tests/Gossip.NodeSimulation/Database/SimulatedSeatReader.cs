@@ -74,7 +74,14 @@ internal sealed class SimulatedSeatReader(
             throw new StoreException(StoreFault.Locked, $"The tables of seat {id} are locked.");
         }
 
-        return read(_sessions.GetValueOrDefault(id) ?? (_sessions[id] = connect(seat)));
+        try
+        {
+            return read(_sessions.GetValueOrDefault(id) ?? (_sessions[id] = connect(seat)));
+        }
+        catch (ConnectionLostException e)
+        {
+            throw new StoreException(StoreFault.Io, e.Message);
+        }
     }
 
     private async Task<T> RunAsync<T>(Func<T> work, CancellationToken stop)

@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using Gossip.Actors.Storage;
 
 namespace Gossip.NodeSimulation;
@@ -9,6 +10,11 @@ internal sealed class Disk(string directory)
     private bool _wasEmptied;
 
     public string Path => directory;
+
+    /// <summary>The disk that has its store, which is another one for a seat of the one store.
+    /// </summary>
+    [AllowNull]
+    public Disk Tables { get => field ?? this; init; }
 
     public WriteCache Cache { get; } = new();
 

@@ -27,9 +27,10 @@ internal enum FaultKinds
     ScaleUp = 1 << 18,
     SeatLock = 1 << 19,
     ListenerLoss = 1 << 20,
+    DatabaseDrop = 1 << 21,
     Any = ~None,
 
-    DatabaseOutage = DatabaseCut | DatabaseRestart,
+    DatabaseOutage = DatabaseCut | DatabaseRestart | DatabaseDrop,
 
     /// <summary>The node's store refuses all writes.</summary>
     StoreFailure = FullDisk | DatabaseOutage,

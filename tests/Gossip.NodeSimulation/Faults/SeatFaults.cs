@@ -41,6 +41,23 @@ internal sealed class DatabaseCutFault() : SeatFault("database-cut", FaultKinds.
 }
 
 /// <summary>
+/// Keeps breaking the connections of a machine to the one store, also between a commit and its
+/// answer. A new connection usually works.
+/// </summary>
+internal sealed class DatabaseDropFault() : SeatFault("database-drop", FaultKinds.DatabaseDrop, 4)
+{
+    public override int WeightIn(Planner plan) => plan.HasOneStore ? base.WeightIn(plan) : 0;
+
+    public override string Plan(Planner plan) => $"at={plan.PickGroup()}";
+
+    protected override void Begin(Injection fault, SimulatedDatabase database)
+    {
+        database.Unsteady.Add(fault.Machine);
+        fault.UndoLater(() => database.Unsteady.Remove(fault.Machine));
+    }
+}
+
+/// <summary>
 /// Breaks only the connection on which an instance receives the packets of its links, and refuses a
 /// new one. If it is "silent", the instance needs some seconds to notice that.
 /// </summary>
@@ -112,6 +129,8 @@ internal sealed class DatabaseClockFault() : SeatFault("next-day", FaultKinds.Da
 /// </summary>
 internal sealed class SeatLockFault() : SeatFault("seat-lock", FaultKinds.SeatLock, 2)
 {
+    public override int WeightIn(Planner plan) => plan.HasOneStore ? 0 : base.WeightIn(plan);
+
     protected override void Begin(Injection fault, SimulatedDatabase database)
     {
         fault.Involve(fault.World.Machines);
@@ -132,6 +151,12 @@ internal sealed class ScaleUpFault() : SeatFault("scale-up", FaultKinds.ScaleUp,
     protected override void Begin(Injection fault, SimulatedDatabase database)
     {
         var world = fault.World;
+        if (fault.Machine.Database is null)
+        {
+            fault.End();
+            return;
+        }
+
         var name = $"{fault.Machine}{world.Accidents.All.Count}";
         var extra = new Machine(world, name, fault.Machine);
         world.Machines.Add(extra);

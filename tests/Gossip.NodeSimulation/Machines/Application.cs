@@ -63,7 +63,7 @@ internal static class Application
     public static async Task StartAsync(World world, Instance instance, IHost host)
     {
         // WithGossip blocks until it has a seat, which would stop the only thread and the time.
-        if (world.Story is { HasAkkaHosting: true, HasSeats: true })
+        if (world.Story.HasAkkaHosting && AwaitsSeat(world, instance))
         {
             var options = OptionsOf(world, instance.Machine);
             await AkkaNode.AddAsync(
@@ -91,13 +91,16 @@ internal static class Application
             var logger = provider.GetRequiredService<ILoggerFactory>().CreateLogger("Akka");
             akka.AddHocon(AkkaOfApplication, HoconAddMode.Prepend);
             akka.WithActors((system, _) => system.ActorOf(AkkaLog.Of(logger), "log"));
-            if (!world.Story.HasSeats)
+            if (!AwaitsSeat(world, instance))
             {
                 var options = OptionsOf(world, instance.Machine);
                 akka.WithGossip(options, gossip => Configure(world, instance, gossip));
             }
         });
     }
+
+    private static bool AwaitsSeat(World world, Instance instance) =>
+        world.Story.HasSeats && !world.Story.KeepsDisk(instance.Machine.Original.Name);
 
     private static void Configure(World world, Instance instance, GossipBuilder gossip)
     {
@@ -106,6 +109,7 @@ internal static class Application
             Akka = world.Story.HasAkkaHosting ? "" : Akka,
             AkkaOfVacantSeats = Akka,
             CreateSeatRegistry = user => instance.Machine.Database!.Connect(instance, user),
+            UsesOneStore = world.Story.HasOneStore,
             CreateTransport = (options, key, times, time) =>
                 new SimulatedTransport(world.Network, key.Self, times, options.Sizes, time),
             CreateLinkSecurity = (_, key, _) => new SimulatedTls(key.Self),

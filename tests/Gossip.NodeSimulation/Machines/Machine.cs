@@ -50,7 +50,9 @@ internal sealed class Machine
     public bool IsNeighbor => OtherDatabase is not null || IsStranger;
 
     /// <summary>Null unless it runs in a seat.</summary>
-    public SimulatedDatabase? Database => IsStranger ? null : OtherDatabase ?? _world.Database;
+    public SimulatedDatabase? Database => IsStranger || _world.Story.KeepsDisk(Original.Name)
+        ? null
+        : OtherDatabase ?? _world.Database;
 
     public Hardware Hardware { get; }
 

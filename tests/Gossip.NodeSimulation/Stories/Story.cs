@@ -28,10 +28,18 @@ internal sealed record Story
     /// <summary>The checks that the story fails, because of a fault that is not fixed.</summary>
     public IReadOnlyList<KnownFault> Expected { get; init; } = [];
 
-    public bool HasAkkaHosting =>
-        Features.Any(feature => feature.Name == AkkaHostingFeature.FeatureName);
+    public bool HasAkkaHosting => Find(AkkaHostingFeature.FeatureName) is not null;
 
     public bool HasSeats => Seats is not null;
+
+    /// <summary>Whether every member has a seat, so that all of them know what is committed.
+    /// </summary>
+    public bool HasOnlySeats => HasSeats && !Members.Any(KeepsDisk);
+
+    public bool HasOneStore => HasSeats && Find(OneStoreFeature.FeatureName) is not null;
+
+    /// <summary>Whether its seats have peers outside their database.</summary>
+    public bool HasOutsidePeers => !HasOnlySeats || Find(ServicesFeature.FeatureName) is not null;
 
     /// <summary>Whether seats that cannot dial each other must connect through the database.
     /// </summary>
@@ -48,6 +56,12 @@ internal sealed record Story
 
     public IReadOnlyList<string> Nodes => [.. Members, .. Sites];
 
-    private Command? Seats =>
-        Features.FirstOrDefault(feature => feature.Name == SeatsFeature.FeatureName);
+    private Command? Seats => Find(SeatsFeature.FeatureName);
+
+    /// <summary>Whether a member has a disk although others have seats.</summary>
+    public bool KeepsDisk(string member) =>
+        HasSeats && Find(DiskMembersFeature.FeatureName) is { } disks
+        && Members.Skip(1).TakeLast(disks.Has("two") && Members.Count > 3 ? 2 : 1).Contains(member);
+
+    private Command? Find(string name) => Features.FirstOrDefault(feature => feature.Name == name);
 }

@@ -28,7 +28,16 @@ internal sealed record StoryGenerator(IReadOnlyList<string> Features, IReadOnlyL
     /// <summary>These are so common that they also happen during any other fault.</summary>
     private static readonly string[] Everyday = ["partition", "partition", "stop", "kill"];
 
+    /// <summary>Seeds use these only if they are asked to. Each implies seats.</summary>
+    private static readonly string[] OnRequest =
+        [OneStoreFeature.FeatureName, DiskMembersFeature.FeatureName];
+
+    /// <summary>Its seeds have all that those of <see cref="Unrestricted"/> never have.</summary>
+    public static StoryGenerator Optional { get; } = new(OnRequest, []);
+
     public static StoryGenerator Unrestricted { get; } = new([], []);
+
+    private bool HasDiskMembers => Features.Contains(DiskMembersFeature.FeatureName);
 
     public Story Generate(long seed)
     {
@@ -44,6 +53,8 @@ internal sealed record StoryGenerator(IReadOnlyList<string> Features, IReadOnlyL
             features.Add(new StrangerFeature());
         }
 
+        features.AddRange(Feature.CreateAll().Where(
+            feature => OnRequest.Contains(feature.Name) && Features.Contains(feature.Name)));
         var hasSites = features.Exists(feature => feature.IsForSites);
         var loads = features.FindAll(feature => feature is not DeploymentFeature);
         var kind = ChoosePlotKind(seed, loads, dice);
@@ -53,7 +64,7 @@ internal sealed record StoryGenerator(IReadOnlyList<string> Features, IReadOnlyL
         var story = new Story
         {
             Seed = seed,
-            Members = MemberNames[..members],
+            Members = MemberNames[..Math.Max(members, HasDiskMembers ? 3 : 0)],
             Sites = hasSites ? SiteNames[..dice.Next(1, 4)] : [],
             Features = [.. features.OfType<DeploymentFeature>().Select(PlanDeployment)],
         };
@@ -68,6 +79,7 @@ internal sealed record StoryGenerator(IReadOnlyList<string> Features, IReadOnlyL
             story = faults.Result;
         }
 
+        story = HasDiskMembers ? AddDiskFaults(story, duration) : story;
         foreach (var feature in loads)
         {
             var own = new Dice(seed, feature.Name);
@@ -82,10 +94,34 @@ internal sealed record StoryGenerator(IReadOnlyList<string> Features, IReadOnlyL
             story = plan.Result;
         }
 
+        foreach (var feature in features.OfType<DeploymentFeature>())
+        {
+            var own = new Dice(seed, $"{feature.Name} steps");
+            var plan = new Planner(story, duration, own, $"{feature.Name}.") { Plot = plot };
+            feature.Plan(plan);
+            story = plan.Result;
+        }
+
         return story;
 
-        Command PlanDeployment(Feature feature) =>
-            Command.Parse($"{feature.Name} {feature.PlanSettings(new(seed, feature.Name))}");
+        // The checks of the link expect that all members have seats.
+        Command PlanDeployment(Feature feature) => feature is SeatsFeature && HasDiskMembers
+            ? new(feature.Name, [])
+            : Command.Parse($"{feature.Name} {feature.PlanSettings(new(seed, feature.Name))}");
+    }
+
+    /// <summary>Adds the faults that only members with disks can have.</summary>
+    private Story AddDiskFaults(Story story, double duration)
+    {
+        var disks = new Story { Members = [.. story.Members.Where(story.KeepsDisk)] };
+        var plan = new Planner(disks, duration, new(story.Seed, "disk faults"), "");
+        var allowed = ListAllowed(plan).Where(fault => FaultKinds.DiskLoss.HasFlag(fault.Kind));
+        foreach (var fault in plan.Dice.PickSeveral(allowed, plan.Dice.Pick(0, 0, 1, 2)))
+        {
+            AddFault(plan, fault, plan.PickMoment(), plan.Dice.Seconds(5, 30));
+        }
+
+        return story with { Steps = [.. story.Steps.Concat(plan.Faults).OrderBy(step => step.At)] };
     }
 
     /// <summary>It has dice of its own, so a seed has the same steps under either host.</summary>
@@ -102,8 +138,10 @@ internal sealed record StoryGenerator(IReadOnlyList<string> Features, IReadOnlyL
     {
         var all = Feature.CreateAll()
             .Where(feature => feature is not (AkkaHostingFeature or StrangerFeature))
+            .Where(feature => !OnRequest.Contains(feature.Name))
             .ToList();
-        var needsSeats = Features.Contains(ServicesFeature.FeatureName);
+        var needsSeats =
+            Features.Contains(ServicesFeature.FeatureName) || Features.Any(OnRequest.Contains);
         var given = all.FindAll(
             feature => Features.Contains(feature.Name) || (needsSeats && feature is SeatsFeature));
         if (given is not ([] or [DeploymentFeature]))
@@ -118,7 +156,7 @@ internal sealed record StoryGenerator(IReadOnlyList<string> Features, IReadOnlyL
         var chosen = dice.PickSeveral(loads, count);
         var deployment = given is [var only] ? only.Name : hasSites ? "" : dice.Pick(Deployments);
         var hasSeats = deployment == SeatsFeature.FeatureName;
-        var hasServices = hasSeats && dice.Chance(0.33);
+        var hasServices = hasSeats && dice.Chance(0.33) && !HasDiskMembers;
 
         // Handlers crash their nodes, which excuses much in other features, so they are rarer.
         var hasHandlers = dice.Chance(0.15);

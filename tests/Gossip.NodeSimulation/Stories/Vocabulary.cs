@@ -14,6 +14,7 @@ internal static partial class Vocabulary
     private static readonly Lazy<ILookup<string, string>> Shapes = new(() => Enumerable
         .Range(1, SampleSeeds)
         .Select(seed => StoryGenerator.Unrestricted.Generate(seed))
+        .Concat(Enumerable.Range(1, 40).Select(seed => StoryGenerator.Optional.Generate(seed)))
         .SelectMany(story => story.Steps.Select(step => step.Command).Concat(story.Features))
         .SelectMany(command => command.Arguments.Append("").Select(a => (command.Name, ShapeOf(a))))
         .Distinct()

@@ -1,8 +1,7 @@
 namespace Gossip.NodeSimulation;
 
 /// <summary>
-/// A way of running the members, without steps of its own. A story has at most one, apart from
-/// <see cref="AkkaHostingFeature"/> and <see cref="StrangerFeature"/>.
+/// A way of running the members. It does not change the load of the other features.
 /// </summary>
 internal abstract class DeploymentFeature : Feature
 {

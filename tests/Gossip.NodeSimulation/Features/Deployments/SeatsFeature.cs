@@ -29,6 +29,9 @@ internal sealed class SeatsFeature : DeploymentFeature
         : dice.Chance(0.4) ? "link"
         : $"link routes={dice.Pick("none", "blocked", "refused", "to-first", "from-first")}";
 
+    public override bool RunsOn(Machine machine) =>
+        base.RunsOn(machine) && machine.Database is not null;
+
     public override void Prepare()
     {
         if (Settings.Find("routes") == "blocked")
@@ -47,7 +50,11 @@ internal sealed class SeatsFeature : DeploymentFeature
         Listen = Listens(machine) ? AddressOf(machine) : null,
         Advertise = IsRefusing(machine) ? $"{World.Machines[0].Host}:{ClosedPort}" : null,
         DataDirectory = null,
-        Bootstrap = [],
+        Bootstrap =
+        [
+            .. from member in World.Story.Members.Where(World.Story.KeepsDisk)
+               select World.GetMachine(member).PeerAddress,
+        ],
         MemberSecretFile = null,
     };
 
@@ -80,7 +87,7 @@ internal sealed class SeatsFeature : DeploymentFeature
     {
         var peers =
             from node in _peers
-            where node.Value.Length != World.Machines.Count - 1
+            where node.Value.Length != World.Machines.Count - 1 && World.Story.HasOnlySeats
             select Describe("wrong-peers", $"{node.Key} lists {string.Join(", ", node.Value)}.");
         var old =
             from seat in World.Database!.List().Seats

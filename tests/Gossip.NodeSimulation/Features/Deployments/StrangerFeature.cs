@@ -110,7 +110,7 @@ internal sealed class StrangerFeature : DeploymentFeature
     }
 
     /// <summary>An instance with a seat has a new address at each start.</summary>
-    private string CreateAddress(Machine member) => World.Story.HasSeats
+    private string CreateAddress(Machine member) => member.Database is not null
         ? World.Network.AddBalancer(member.Hardware, 7700, () => SeatsFeature.AddressOf(member))
         : member.PeerAddress;
 

@@ -75,7 +75,7 @@ internal sealed class MessagesFeature : TopicFeature
         _group.Start(instance);
         _defaults.Start(instance);
         _rivals.Start(instance);
-        if (World.Database is not null)
+        if (World.Story.HasOnlySeats)
         {
             instance.Start(() => Calls.TryAsync(() => CheckReadinessInSeatAsync(instance)));
             instance.Start(() => WatchVacantSeatsAsync(instance));

@@ -149,7 +149,7 @@ internal sealed class OutboxRows(OutboxFeature feature)
             () => !instance.IsServing || accidents.FindLastChange() > row.DueAt
                 || accidents.Include(FaultKinds.Hindrance | FaultKinds.Delay, since: row.DueAt)
                 || accidents.Include(FaultKinds.Clock | FaultKinds.DiskLoss));
-        if (World.Database is not null)
+        if (World.Story.HasOnlySeats)
         {
             Expect(poll + CatchUpPromise.LatenessMax, () => MayWaitInSeat(instance, row));
         }

@@ -104,7 +104,8 @@ internal sealed class Removals(RemovalFeature feature)
         void RecordHeld()
         {
             attempt.EndedAt = World.Now;
-            attempt.Held.UnionWith(feature.Published.Where(attempt.Store.Disk.Cache.HasFlushed));
+            var cache = attempt.Store.Disk.Tables.Cache;
+            attempt.Held.UnionWith(feature.Published.Where(cache.HasFlushed));
         }
     }
 
