@@ -48,7 +48,8 @@ public static class ReplicatedEntities
         var host = new EntityHost(node, topic, entity.TypeName, history.Id);
         if (entity.HasSideEffects && log.SharedStore is { } shared)
         {
-            await VacantEffects.BeginAsync(host, shared, stop).AbandonOn(stop).ConfigureAwait(false);
+            await VacantEffects.BeginAsync(host, shared, stop).AbandonOn(stop)
+                .ConfigureAwait(false);
         }
 
         node.Conditions.AddEntityClass(node.GetTopic(topic).Id, host.Type);

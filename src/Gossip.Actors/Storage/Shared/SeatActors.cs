@@ -38,11 +38,12 @@ internal static class SeatActors
 
     public static List<ActorProgress> ReadProgress(SqlSession session, string actor) =>
     [
-        .. session.Rows($"{SelectProgress} WHERE {SeatRows.And}actor = ?1", actor).Select(ProgressOf),
+        .. session.Rows($"{SelectProgress} WHERE {SeatRows.And}actor = ?1", actor)
+            .Select(ProgressOf),
     ];
 
-    public static void WriteProgress(SqlSession session, ActorProgress progress) =>
-        Progress.Write(session, progress.Actor, progress.Version, progress.Types, progress.Position);
+    public static void WriteProgress(SqlSession session, ActorProgress progress) => Progress.Write(
+        session, progress.Actor, progress.Version, progress.Types, progress.Position);
 
     /// <summary>Returns the writes for the actors whose persistence ids have a suffix.</summary>
     public static List<Action> Plan(SqlSession session, long own, string suffix)
@@ -90,7 +91,8 @@ internal static class SeatActors
                 var differing = ReadDifferingEvents(session, mine, other.Seat);
                 if (differing.TrueForAll(one => one.Event.Type.Length == 0))
                 {
-                    sources.Add((other, differing.Count > 0 ? differing[0].Seq : mine.LastEvent + 1));
+                    var first = differing.Count > 0 ? differing[0].Seq : mine.LastEvent + 1;
+                    sources.Add((other, first));
                     break;
                 }
             }
@@ -108,7 +110,8 @@ internal static class SeatActors
                 + "FROM actor_events o WHERE o.seat = ?3 AND o.actor = ?2 AND o.seq = e.seq "
                 + "AND o.bytes = e.bytes) ORDER BY seq",
                 own.Seat, own.Actor, other)
-            .Select(row => (row.GetInt64(0), ActorEvent.Parser.ParseFrom(SqlRowMapper.Bytes(row, 1)))),
+            .Select(row => (
+                row.GetInt64(0), ActorEvent.Parser.ParseFrom(SqlRowMapper.Bytes(row, 1)))),
     ];
 
     /// <summary>The snapshot is read first, because it must not be newer than the events.</summary>
@@ -130,7 +133,8 @@ internal static class SeatActors
         [
             .. session
                 .Rows(
-                    $"SELECT seq, bytes, created FROM {table} WHERE {OfActor} AND seq >= ?3 {order}",
+                    $"SELECT seq, bytes, created FROM {table} WHERE {OfActor} AND seq >= ?3 "
+                    + order,
                     from.Seat, actor, firstSeq)
                 .Select(row => new ActorRow(
                     row.GetInt64(0), SqlRowMapper.Bytes(row, 1), row.GetInt64(2))),

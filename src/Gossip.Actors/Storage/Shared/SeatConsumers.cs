@@ -56,7 +56,8 @@ internal static class SeatConsumers
     /// </summary>
     public static void Copy(SqlSession session, long own, long topic)
     {
-        var history = (byte[])session.Scalar("SELECT history FROM topics WHERE number = ?1", topic)!;
+        var history =
+            (byte[])session.Scalar("SELECT history FROM topics WHERE number = ?1", topic)!;
         Plan(session, own, [topic], $"/{Convert.ToHexString(history)}").ForEach(change => change());
     }
 

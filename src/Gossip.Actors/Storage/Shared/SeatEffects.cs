@@ -17,8 +17,8 @@ internal sealed record InheritedEffects(string Name, long Position)
 
 /// <summary>
 /// Hands the pending <c>OnStoredAsync</c> calls of a vacant seat to a running one. One transaction
-/// moves the seat's subscription <c>effects/TYPE</c> past its last entry, and gives the running seat
-/// a subscription for the entries in between. So each call is the duty of exactly one seat.
+/// moves the seat's subscription <c>effects/TYPE</c> past its last entry, and gives the running
+/// seat a subscription for the entries in between. So each call is the duty of exactly one seat.
 /// </summary>
 internal static class SeatEffects
 {
@@ -87,7 +87,8 @@ internal static class SeatEffects
                 + $"SELECT {SeatRows.Value}topic, ?6, position FROM subscriptions "
                 + $"WHERE {IsPending} ON CONFLICT DO NOTHING",
                 [.. key, last, inherited]);
-            session.Run($"UPDATE subscriptions SET position = ?5 WHERE {IsPending}", [.. key, last]);
+            session.Run(
+                $"UPDATE subscriptions SET position = ?5 WHERE {IsPending}", [.. key, last]);
         });
     }
 

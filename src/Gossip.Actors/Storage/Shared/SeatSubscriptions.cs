@@ -30,8 +30,8 @@ internal static class SeatSubscriptions
             var after = Choose(own, copies).Rows;
             changes.AddRange(before.ExceptBy(after.Select(row => row.Name), row => row.Name)
                 .Select(row => (Action)(() => Delete(session, topic, own, row.Name))));
-            changes.AddRange(
-                after.Except(before).Select(row => (Action)(() => Write(session, topic, own, row))));
+            changes.AddRange(after.Except(before)
+                .Select(row => (Action)(() => Write(session, topic, own, row))));
         }
 
         return changes;
@@ -100,7 +100,9 @@ internal static class SeatSubscriptions
         SqlSession session, TopicId id, string name, bool isRemoval)
     {
         var own = ((ISharedSession)session).Seat.Id;
-        if (session.Scalar($"SELECT {SqlQueries.TopicNumber}", id.Hash.ToArray()) is not long topic)
+        if (name.StartsWith('\t')
+            || session.Scalar($"SELECT {SqlQueries.TopicNumber}", id.Hash.ToArray())
+                is not long topic)
         {
             return [];
         }
@@ -117,7 +119,8 @@ internal static class SeatSubscriptions
                 : [];
         }
 
-        var reached = copies.Max(copy => copy.Place?.Position + Math.Sign(copy.Place?.Payloads ?? 0));
+        var reached =
+            copies.Max(copy => copy.Place?.Position + Math.Sign(copy.Place?.Payloads ?? 0));
         var reset = new ConsumerOffset(mark, reached ?? 0)
         {
             Payloads = copies.Max(copy => copy.Resets) + 1,
@@ -163,7 +166,8 @@ internal static class SeatSubscriptions
            let name = FindSubscription(row.Value.Name)
            where name is not null
            group row.Value by (row.Topic, Name: name, row.Seat) into rows
-           group Copy.Of(rows.Key.Seat, rows.Key.Name, [.. rows]) by (rows.Key.Topic, rows.Key.Name),
+           group Copy.Of(rows.Key.Seat, rows.Key.Name, [.. rows])
+               by (rows.Key.Topic, rows.Key.Name),
     ];
 
     /// <summary>The hold of a topic actor's replay is copied by itself, and ends by its time.

@@ -103,7 +103,8 @@ public sealed class SeatConsumerTests(PostgresServer server) : IClassFixture<Pos
         await previous.AttachAsync(Topic, "billing", () => new Billing([]));
         await previous.PublishAsync(Topic, new Order(1));
         await previous.PublishAsync(Name, [WithRefund().Write(new Refund(2))]);
-        await previous.WaitForActorAsync("billing", await previous.PublishAsync(Topic, new Order(3)));
+        var third = await previous.PublishAsync(Topic, new Order(3));
+        await previous.WaitForActorAsync("billing", third);
         await previous.DisposeAsync();
 
         string[][] expected = [["1 again", "-2", "3 again"], ["1 again", "-2 again", "3 again"]];
@@ -184,6 +185,19 @@ public sealed class SeatConsumerTests(PostgresServer server) : IClassFixture<Pos
         await finished.AcknowledgeAsync(3);
         await (await nodes[1].SubscribeAsync(Name, "finished")).AcknowledgeAsync(5);
 
+        // The end of a hold of a replay is no removal of a subscription.
+        var (topic, hold) = (TopicRef.Public(Name).Id, $"\treplay/sum/{long.MaxValue}/1");
+        foreach (var node in nodes)
+        {
+            await StoreOf(node).WriteReaderAsync(topic, new(hold, 0), default);
+        }
+
+        await StoreOf(nodes[0]).RemoveReaderAsync(topic, hold, default);
+        Assert.Equal(
+            names.Select(name => $"\treset/{name}"),
+            (await StoreOf(nodes[0]).ReadersAsync(topic, default)).Select(mark => mark.Name)
+                .Where(name => name.StartsWith("\tre", StringComparison.Ordinal)));
+
         await ExpectAsync(await shop.StartAsync());
         foreach (var node in nodes)
         {
@@ -207,7 +221,7 @@ public sealed class SeatConsumerTests(PostgresServer server) : IClassFixture<Pos
         ConcurrentQueue<string> calls = [];
         var isDown = false;
         var entities = await Task.WhenAll(nodes.Select(
-            node => node.AttachEntitiesAsync(Name, new Parcel(calls, () => Volatile.Read(ref isDown)))));
+            node => node.AttachEntitiesAsync(Name, CreateParcel())));
         var vacant = nodes[0].Seats!.View.Own;
         await entities[0].AskAsync<int>("done", new Shipped());
         await Cluster.UntilAsync(async () => !await IsNeededAsync(), () => "The call is not made.");
@@ -225,7 +239,7 @@ public sealed class SeatConsumerTests(PostgresServer server) : IClassFixture<Pos
             "SELECT seat FROM gossip_seats.subscriptions WHERE name LIKE 'effects/%/%'"))!;
         var again = await shop.StartAsync();
         Assert.Equal(vacant.Id, SeatOf(again));
-        var own = await again.AttachEntitiesAsync(Name, new Parcel(calls, () => Volatile.Read(ref isDown)));
+        var own = await again.AttachEntitiesAsync(Name, CreateParcel());
         await nodes.Single(node => SeatOf(node) == heir).DisposeAsync();
         nodes[1] = again;
         Volatile.Write(ref isDown, false);
@@ -235,6 +249,8 @@ public sealed class SeatConsumerTests(PostgresServer server) : IClassFixture<Pos
         await Cluster.UntilAsync(async () => !await IsNeededAsync(), () => "A call is pending.");
 
         Assert.Equal(["done", "first", "second", "new"], calls);
+
+        Parcel CreateParcel() => new(calls, () => Volatile.Read(ref isDown));
 
         async Task<long> CountInheritedAsync() => (long)(await shop.QueryAsync(
             "SELECT count(*) FROM gossip_seats.subscriptions WHERE name LIKE 'effects/%/%'"))!;
@@ -278,9 +294,9 @@ public sealed class SeatConsumerTests(PostgresServer server) : IClassFixture<Pos
             shop, 2,
             options => OneStoreTests.InNetworkOfDisks(options) with { Members = [relay.Self] });
         await shop.QueryAsync(
-            "INSERT INTO gossip_seats.seats(network, application, did, private_key, format, holder, "
-            + $"occupant, is_released) VALUES('{RigDefaults.Network}', 'job', '{author.Self}', '', "
-            + $"{Seat.OneStoreFormat}, 1, 1, true)");
+            "INSERT INTO gossip_seats.seats(network, application, did, private_key, format, "
+            + $"holder, occupant, is_released) VALUES('{RigDefaults.Network}', 'job', "
+            + $"'{author.Self}', '', {Seat.OneStoreFormat}, 1, 1, true)");
         await UntilAsync(
             () => nodes.All(node => node.Seats!.View.Vacant.Any()), "The seat is not listed.");
         await using var peer = await HostilePeer.MeetAsync(nodes[0], relay);
@@ -297,7 +313,8 @@ public sealed class SeatConsumerTests(PostgresServer server) : IClassFixture<Pos
         await peer.PushAsync(forge.Write(1, EntryId.None, "other branch"));
         await Cluster.UntilAsync(
             async () => await shop.QueryAsync(
-                "SELECT count(*) FROM gossip_seats.topic_marks WHERE name LIKE '_withdrawn/%'") is 1L,
+                "SELECT count(*) FROM gossip_seats.topic_marks WHERE name LIKE '_withdrawn/%'")
+                is 1L,
             () => "The message is not published again.");
         await nodes[0].PublishAsync("news", "later");
 

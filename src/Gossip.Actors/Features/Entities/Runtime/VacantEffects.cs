@@ -93,7 +93,8 @@ internal sealed class VacantEffects(
             foreach (var (position, entry) in page.TakeWhile(next => next.Position <= last))
             {
                 var due = (effects.IsBy(entry.Header.Log.Author) ? entry.Payloads : []).Index()
-                    .Where(p => origins.Contains(EntityPayload.HeaderOf(p.Item, EntityPayload.Origin)))
+                    .Where(p => origins.Contains(
+                        EntityPayload.HeaderOf(p.Item, EntityPayload.Origin)))
                     .ToList();
                 foreach (var (index, payload) in due)
                 {

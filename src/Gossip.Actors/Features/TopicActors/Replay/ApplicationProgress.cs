@@ -31,7 +31,9 @@ internal sealed class ApplicationProgress(string actor, List<ActorProgress> stor
             string[] unread = [.. types];
             foreach (var version in _known.Values.OrderByDescending(version => version.Position))
             {
-                unread = version.Types.Length == 0 ? [] : [.. unread.Except(version.Types.Split('\n'))];
+                unread = version.Types.Length == 0
+                    ? []
+                    : [.. unread.Except(version.Types.Split('\n'))];
                 steps.Insert(0, (version.Position, unread));
             }
 
