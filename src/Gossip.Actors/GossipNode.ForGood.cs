@@ -131,8 +131,15 @@ public sealed partial class GossipNode
                 + "checkpoint has settled.");
         }
 
+        var signed = Seats?.Deletion is { } seats
+            ? await _node.StoreAccess.AskAsync(_ => seats.SignErasureAsync(entry, stop))
+                .ConfigureAwait(false)
+            : null;
         await _node.Messaging.Publisher
-            .AskAsync(topic, call => new Signal.Erase(topic, call, entry.Dot, entry.Id), stop)
+            .AskAsync(
+                topic,
+                call => new Signal.Erase(topic, call, entry.Dot, entry.Id) { Signed = signed },
+                stop)
             .ConfigureAwait(false);
     }
 

@@ -95,7 +95,12 @@ internal abstract record Signal : Akka.Event.IDeadLetterSuppression
 
     /// <summary>Erases the payloads of an entry.</summary>
     public sealed record Erase(TopicId Topic, CallId Call, Dot Dot, EntryId Entry)
-        : Called(Topic, Call);
+        : Called(Topic, Call)
+    {
+        /// <summary>The erasure as the entry's author has signed it; null if this node signs.
+        /// </summary>
+        internal Erasure? Signed { get; init; }
+    }
 
     /// <summary>Gives up the missing entries of a log, up to this slot.</summary>
     internal sealed record Skip(TopicId Topic, CallId Call, Dot Dot) : Called(Topic, Call);

@@ -119,6 +119,9 @@ internal sealed class SeatLease : ISeatAdmission, IAsyncDisposable
     public Task<P256Signer?> ReadKeyAsync(Seat seat, CancellationToken stop) =>
         ReadKeyAsync(Registry, seat, _passphrase, stop);
 
+    /// <exception cref="GossipException">key-…: the passphrase does not fit the key.</exception>
+    public P256Signer OpenKey(string name, string pem) => OpenKey(name, pem, _passphrase);
+
     /// <summary>Instances that know each other can reconnect without the database.</summary>
     public async Task<bool?> ConfirmAsync(Did peer, SeatClaim claim, CancellationToken stop)
     {
@@ -147,6 +150,7 @@ internal sealed class SeatLease : ISeatAdmission, IAsyncDisposable
             + "rights would belong to one seat, in which no instance may be running. Use a public "
             + "topic, which only cluster members can reach."),
         { IsInMemory: true } => Task.CompletedTask,
+        _ when Own.Format == Seat.OneStoreFormat => Task.CompletedTask,
         _ => Registry.RemoveLeftAsync([topic], stop),
     };
 
@@ -195,14 +199,14 @@ internal sealed class SeatLease : ISeatAdmission, IAsyncDisposable
     }
 
     /// <summary>A key from before the passphrase was set stays usable, and unencrypted.</summary>
+    private static P256Signer OpenKey(string name, string pem, Passphrase? passphrase) =>
+        KeyPem.Read(name, pem, KeyPem.IsEncrypted(pem) ? passphrase : null);
+
     private static async Task<P256Signer?> ReadKeyAsync(
         ISeatRegistry registry, Seat seat, Passphrase? passphrase, CancellationToken stop)
     {
         var pem = await registry.ReadKeyAsync(seat, stop).ConfigureAwait(false);
-        var name = $"The key of seat {seat.Id}";
-        return pem is null
-            ? null
-            : KeyPem.Read(name, pem, KeyPem.IsEncrypted(pem) ? passphrase : null);
+        return pem is null ? null : OpenKey($"The key of seat {seat.Id}", pem, passphrase);
     }
 
     /// <summary>The start of the node reports a database that stays unreachable.</summary>

@@ -15,6 +15,10 @@ internal static partial class SeatLog
         + "messages. Its named subscriptions and the state of its topic actors are gone.")]
     public static partial void SeatDeleted(this ILogger logger, long seat);
 
+    [LoggerMessage(1609, LogLevel.Information,
+        "Seat {seat} was deleted, because it had been vacant for a day.")]
+    public static partial void SharedSeatDeleted(this ILogger logger, long seat);
+
     [LoggerMessage(1602, LogLevel.Warning,
         "Another instance has left topic '{topic}', but the application keeps it. {reason}")]
     public static partial void TopicKept(this ILogger logger, TopicName topic, string reason);

@@ -28,6 +28,9 @@ internal sealed class SeatUpkeep(
     /// <summary>Null unless all seats share one store.</summary>
     public SharedStore? Store { get; private init; }
 
+    /// <inheritdoc cref="Store"/>
+    public SeatDeletion? Deletion { get; private init; }
+
     /// <inheritdoc cref="SeatWatch.Lost"/>
     public Task Lost => field ??= LogLossAsync();
 
@@ -42,8 +45,10 @@ internal sealed class SeatUpkeep(
     {
         var (node, facts, all, dialer) = (frame.Node, frame.Facts, frame.Topics, frame.Dialer);
         var watch = new SeatWatch(node, lease, frame.Storage, facts, all, latest, dialer);
-        var topics = new SeatTopics(
-            node, lease, watch, frame.Storage, facts, all, joining, leaving, latest);
+        var store = frame.Storage.Features.Database as SharedStore;
+        SeatTopics topics = store is null
+            ? new ListedTopics(frame, lease, watch, joining, leaving, latest)
+            : new ApplicationTopics(frame, store, lease, watch, joining, leaving, latest);
         var vacant = new VacantSeats(
             node, lease, watch, frame.Outputs, all, administration, frame.Connections, frame.Calls,
             frame.Router, groups)
@@ -56,7 +61,8 @@ internal sealed class SeatUpkeep(
         var seats =
             new SeatUpkeep(node, frame.Problems, watch, peers, topics, vacant, catchUp, services)
             {
-                Store = frame.Storage.Features.Database as SharedStore,
+                Store = store,
+                Deletion = store is null ? null : new(frame, store, lease, watch, catchUp, groups),
             };
 
         var (lifecycle, jobs) = (frame.Lifecycle, frame.Jobs);
@@ -67,6 +73,7 @@ internal sealed class SeatUpkeep(
         if (seats.Store is { } shared)
         {
             StorePoll.AddTo(frame, shared);
+            seats.Deletion!.AddToNode();
         }
 
         lifecycle.OnStop(StopStage.Close, stop => stop.WaitAsync(seats.ReadingEnded));

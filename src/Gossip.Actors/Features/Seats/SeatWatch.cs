@@ -27,6 +27,7 @@ internal sealed class SeatWatch(
 
     private ImmutableDictionary<long, SeatReading>? _readings;
     private bool _mustTestStore;
+    private long _announcements;
 
     /// <summary>Is set by <see cref="BeginAsync"/>.</summary>
     public SeatView View => facts.Seats!;
@@ -43,6 +44,10 @@ internal sealed class SeatWatch(
 
     /// <summary>Whether the other instances are told to dial this one.</summary>
     public bool IsAccepting { get; set; }
+
+    /// <summary>Has all instances look at the topics, although this one still has the same.
+    /// </summary>
+    public void AnnounceTopics() => Interlocked.Increment(ref _announcements);
 
     /// <summary>Takes over the renewals from the lease, and reads the first view.</summary>
     /// <exception cref="StoreException">The database cannot be used.</exception>
@@ -125,9 +130,10 @@ internal sealed class SeatWatch(
     }
 
     /// <summary>The sum does not depend on the order of the topics.</summary>
-    private long HashTopics() => topics.All.Aggregate(0L, (sum, topic) => unchecked(
-        sum + BitConverter.ToInt64(topic.Id.Hash.ToArray())
-        + (latest.Find(topic.Id) is null ? 0 : 1)));
+    private long HashTopics() => topics.All.Aggregate(
+        Interlocked.Read(ref _announcements) << 32,
+        (sum, topic) => unchecked(sum + BitConverter.ToInt64(topic.Id.Hash.ToArray())
+            + (latest.Find(topic.Id) is null ? 0 : 1)));
 
     private async Task ReadViewAsync(CancellationToken stop)
     {
@@ -191,6 +197,7 @@ internal sealed class SeatWatch(
     private async Task ReadTopicsAsync(SeatList list, CancellationToken stop)
     {
         var relevant = list.Seats.Where(seat => seat.Id != lease.Own.Id && !list.IsTooNew(seat)
+            && seat.Format < Seat.OneStoreFormat
             && (seat.Application == lease.Own.Application || list.IsUnoccupied(seat))).ToList();
         _topics.Keys.Except(relevant.Select(seat => seat.Id)).ToList()
             .ForEach(id => _topics.Remove(id));

@@ -7,7 +7,7 @@ namespace Gossip.Actors.Protocol;
 /// </summary>
 internal static class CompanionTopics
 {
-    private const string SchedulePrefix = "delayed/";
+    public const string SchedulePrefix = "delayed/";
     private const string RequestPrefix = TopicName.MemoryPrefix + "requests/";
 
     /// <summary>The latest-value topic in which the delayed messages of a topic wait.</summary>

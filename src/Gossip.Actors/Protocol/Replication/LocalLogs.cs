@@ -275,7 +275,7 @@ internal sealed class LocalLogs(
             return;
         }
 
-        var erasure = Erasure.Sign(dot, entry, author);
+        var erasure = asked.Signed ?? Erasure.Sign(dot, entry, author);
         if (topic.Policy.Allows(erasure))
         {
             Content.Enqueue(new(topic.Id, call, [new Payload(erasure.Encode())]) { Erases = true });

@@ -208,14 +208,15 @@ internal sealed class TopicReplicaActor(
     /// <summary>Peers with the same store can tell nothing about its losses.</summary>
     private void TakeShared(Signal signal)
     {
-        if (signal is Signal.Subscribed peer && connections.Find(peer.Link)?.HasSeatHere == true)
-        {
-            signal = peer with { SharesStore = true, GuardingInstance = null };
-        }
-
         Journal.Note(signal);
-        Take(signal);
+        Take(signal is Signal.Subscribed peer && SharesTopicWith(peer)
+            ? peer with { SharesStore = true, GuardingInstance = null }
+            : signal);
     }
+
+    /// <summary>Whether a peer keeps the topic in the same rows. Each reload asks again.</summary>
+    private bool SharesTopicWith(Signal.Subscribed peer) =>
+        connections.Find(peer.Link)?.HasSeatHere == true && !_shared!.IsApart(topic.Id, peer.Did);
 
     private void Answer(CallId call, Effect answer)
     {

@@ -36,6 +36,9 @@ internal sealed class MemberHistory
     /// <summary>The time that a test skips must not end the grace of a member.</summary>
     public Func<long> ReadClockAdvance { get; init; } = () => 0;
 
+    /// <summary>The seats of this node's database that were deleted before it started.</summary>
+    public IReadOnlySet<Did> FormerSeats { get; set; } = new HashSet<Did>();
+
     /// <summary>Completes at the next change.</summary>
     public Task NextChange => _changes.Next;
 
@@ -47,8 +50,9 @@ internal sealed class MemberHistory
     public IEnumerable<Did> Remembered => All.Where(row => row.Value > 0).Select(row => row.Key);
 
     /// <summary>Whether a node was a member when it published something at a time.</summary>
-    public bool Includes(Did author, long time) => _seen.GetValueOrDefault(author) is > 0 and var at
-        && time <= at + Grace.TotalMilliseconds + ReadClockAdvance();
+    public bool Includes(Did author, long time) => FormerSeats.Contains(author)
+        || (_seen.GetValueOrDefault(author) is > 0 and var at
+            && time <= at + Grace.TotalMilliseconds + ReadClockAdvance());
 
     /// <summary>Adds a stored time, unless a connection has told more.</summary>
     public void Restore(Did peer, long seen) => _seen.TryAdd(peer, seen);

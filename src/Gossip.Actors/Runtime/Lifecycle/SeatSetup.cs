@@ -86,6 +86,7 @@ internal static class SeatSetup
         return new(options.Network, application, (long)RandomSource.NextNumber(), parts.Copies)
         {
             UsesOneStore = parts.UsesOneStore,
+            Region = options.Region ?? "",
             RegionOf = topic => options.ScopeOf(topic) == TopicScope.Region ? options.Region : "",
         };
     }

@@ -52,9 +52,12 @@ internal sealed partial class UnlimitedGrowth(
             .Select(size => $"'{topics.NameOf(size.Topic)}' ({size.Bytes >> 20} MiB)");
         var others = unlimited.Count > NamesMax ? $" and {unlimited.Count - NamesMax} more" : "";
         var amount = FormattableString.Invariant($"{total / GiB:0.0} GiB");
+        var finding = storage.Features.Database is Storage.SharedStore
+            ? $"The database holds {amount} in topics for which this application has no retention"
+            : $"This seat holds {amount} in topics without any retention, and every other seat has "
+                + "its own copy";
         return topics.MakeReadable(
-            $"This seat holds {amount} in topics without any retention, and every other seat has "
-            + $"its own copy: {string.Join(", ", names)}{others}. To delete old messages, set "
+            $"{finding}: {string.Join(", ", names)}{others}. To delete old messages, set "
             + "retention.keep (Gossip:Retention:Keep) on all instances, for example to 30 d. "
             + "Before that, list the topics that must keep everything, such as those with entities "
             + "or kv keys, in retention.protected (Gossip:Retention:Protected).");

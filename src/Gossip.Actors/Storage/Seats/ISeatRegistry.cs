@@ -83,11 +83,17 @@ internal sealed record SeatUser(
     /// <inheritdoc cref="SharedSeat.RegionOf"/>
     public Func<TopicName, string?> RegionOf { get; init; } = _ => "";
 
+    /// <inheritdoc cref="SharedSeat.Region"/>
+    public string Region { get; init; } = "";
+
     /// <summary>The format of the seats that it creates.</summary>
     public int Format => UsesOneStore ? Seat.OneStoreFormat : PostgresSchema.Version;
 
-    public SharedSeat Describe(Seat seat) =>
-        new(seat.Id, seat.Did, Network, RegionOf) { Application = seat.Application };
+    public SharedSeat Describe(Seat seat) => new(seat.Id, seat.Did, Network, RegionOf)
+    {
+        Application = seat.Application,
+        Region = Region,
+    };
 }
 
 /// <param name="Own">The seat in which the instance runs.</param>

@@ -71,7 +71,7 @@ internal sealed class PostgresSeatRegistry(
                 logger.DatabaseMoved(database.Name);
             }
 
-            SeatPublications.Report(Session, logger);
+            SeatPublications.Report(Session, user, logger);
             return _secret;
         },
         stop);

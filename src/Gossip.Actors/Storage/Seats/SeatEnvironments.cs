@@ -40,7 +40,7 @@ internal static class SeatEnvironments
             rows.Exists(row => running.Contains(row.Of)));
         if (choice == CopyChoice.Clear)
         {
-            Clear(session, user.Network, address, running);
+            Clear(session, user, address, running);
         }
 
         session.Run(
@@ -55,13 +55,19 @@ internal static class SeatEnvironments
 
     /// <summary>The schema stays, because the role may not be allowed to create it again.</summary>
     private static void Clear(
-        SqlSession session, string network, string address, HashSet<string> running)
+        SqlSession session, SeatUser user, string address, HashSet<string> running)
     {
         if (running.Count > 0)
         {
             throw CopyGuard.Refuse(
                 $"The database '{address}' is in use by {string.Join(" and ", running)}. Nothing "
                 + "was deleted. If it is a copy, stop those instances, and start this one again.");
+        }
+
+        var network = user.Network;
+        if (user.UsesOneStore)
+        {
+            SharedClearing.Clear(session, network);
         }
 
         var ids = session.Rows($"DELETE FROM {Seats} WHERE network = ?1 RETURNING id", network)

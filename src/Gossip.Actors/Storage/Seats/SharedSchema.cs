@@ -30,14 +30,21 @@ internal static class SharedSchema
         ALTER TABLE topics DROP CONSTRAINT topics_id_key, DROP CONSTRAINT topics_name_key,
             DROP own_incarnation, ADD network text NOT NULL, ADD scope text NOT NULL,
             ADD changes bigint NOT NULL DEFAULT 0, ADD reshaped bigint NOT NULL DEFAULT 0,
-            ADD revision bigint NOT NULL, ADD UNIQUE(network, scope, id);
+            ADD revision bigint NOT NULL, ADD region text NOT NULL DEFAULT '';
+        CREATE UNIQUE INDEX topics_by_id ON topics(network, id, scope);
         ALTER TABLE logs ADD changed bigint NOT NULL DEFAULT 0;
         ALTER TABLE tombstones ADD changed bigint NOT NULL DEFAULT 0;
         ALTER TABLE former_actors REPLICA IDENTITY FULL;
         CREATE TABLE seat_topics(
             seat integer NOT NULL, id bytea NOT NULL, name text COLLATE "C" NOT NULL,
-            number bigint NOT NULL, own_incarnation bigint,
+            number bigint NOT NULL, own_incarnation bigint, application text NOT NULL,
+            did bytea NOT NULL, is_leaving integer NOT NULL DEFAULT 0,
             PRIMARY KEY(seat, id), UNIQUE(number, seat));
+        CREATE TABLE leftovers(
+            topic bigint NOT NULL, seat integer NOT NULL, PRIMARY KEY(topic, seat));
+        CREATE TABLE former_seats(
+            seat integer PRIMARY KEY, network text NOT NULL, did bytea NOT NULL,
+            private_key text NOT NULL, has_rows integer NOT NULL DEFAULT 1);
         CREATE TABLE run(
             is_only boolean PRIMARY KEY DEFAULT true, mark text NOT NULL, gap bigint NOT NULL);
         INSERT INTO run(mark, gap) VALUES(({RunMark}), 0);
@@ -54,11 +61,17 @@ internal static class SharedSchema
         {AddSeat("actor_snapshots", "seat, actor, seq")}
         """;
 
+    public static IEnumerable<string> Tables =>
+    [
+        .. PostgresSchema.TablesOf(BaseVersion), .. SqlActorRows.Tables,
+        .. Changes.Split("CREATE TABLE ").Skip(1).Select(definition => definition.Split('(')[0]),
+    ];
+
+    /// <summary>A parallel restore adds the unique indexes in any order.</summary>
     private static IEnumerable<string> Parts =>
     [
-        .. PostgresTables.WithKeys(
-            [.. PostgresSchema.TablesOf(BaseVersion), .. SqlActorRows.Tables, "seat_topics", "run"]),
-        .. PostgresTables.WithKeys(["topic_marks", "actor_progress"]),
+        .. PostgresTables.WithKeys(Tables), "topics_by_id",
+        "logs_topic_author_incarnation_admission_seq_admission_id_key",
         AppendFunction.Name, AppendFunction.Lock,
     ];
 

@@ -63,6 +63,10 @@ internal sealed class FollowedTopics(SqlSession session, SqlTopicCache topics)
            select topic,
     ];
 
+    /// <inheritdoc cref="SharedStore.IsApart"/>
+    public bool IsApart(TopicId topic, Did seat) =>
+        _followed.GetValueOrDefault(topic)?.Apart?.Contains(seat) == true;
+
     public void Forget(TopicId topic) => _followed.TryRemove(topic, out _);
 
     /// <summary>Records a revision that this node has written, and so need not load.</summary>
@@ -83,7 +87,10 @@ internal sealed class FollowedTopics(SqlSession session, SqlTopicCache topics)
         _followed[topic.Id] = version;
         return record;
 
-        TopicVersion Read(long number) => ReadVersion(session, number);
+        TopicVersion Read(long number) => ReadVersion(session, number) with
+        {
+            Apart = SharedTopics.ReadSeatsApart(session, topic.Id, number),
+        };
     }
 
     /// <summary>Returns what has changed in a topic, apart from this node's last append.</summary>
@@ -117,7 +124,7 @@ internal sealed class FollowedTopics(SqlSession session, SqlTopicCache topics)
         }
 
         return now.Revision == before.Revision
-            ? Advance(topic, now, news)
+            ? Advance(topic, now with { Apart = before.Apart }, news)
             : new() { MustReload = true };
     }
 
@@ -189,6 +196,10 @@ internal sealed class FollowedTopics(SqlSession session, SqlTopicCache topics)
 /// <param name="Position">The last position.</param>
 internal sealed record TopicVersion(long Number, long Changes, long Revision, long Position)
 {
+    /// <summary>The seats that keep the topic in another row. A new one causes a revision.
+    /// </summary>
+    public HashSet<Did>? Apart { get; init; }
+
     /// <summary>Its sum with any count of changes fits into 63 bits.</summary>
     public static long DrawRevision() => (long)(Platform.RandomSource.NextNumber() >> 2);
 }

@@ -50,11 +50,15 @@ internal enum SharedLock
     /// <summary>Lets one instance begin a run of the server. It is not of a topic.</summary>
     Run = 1,
 
+    /// <summary>Lets one instance change which seats have which topics. It is not of a topic.
+    /// </summary>
+    Members = 2,
+
     /// <summary>Lets one instance delete or revise, while the others still append.</summary>
-    Revision = 2,
+    Revision = 3,
 
     /// <summary>Lets one instance change the rows of a topic, its logs and its segments.</summary>
-    Append = 3,
+    Append = 4,
 }
 
 /// <param name="Id">The number of the seat.</param>
@@ -67,5 +71,8 @@ internal enum SharedLock
 internal sealed record SharedSeat(
     long Id, Did Did, string Network, Func<TopicName, string?> RegionOf)
 {
-    public string Application { get; init; } = "";
+    public required string Application { get; init; }
+
+    /// <summary>The region of its instance, which is empty if that has none.</summary>
+    public string Region { get; init; } = "";
 }

@@ -8,7 +8,7 @@ namespace Gossip.Actors.Storage;
 /// only as far as this node has followed it. Otherwise a handler could publish an answer whose clock
 /// lacks the question. See docs/internals/one-store.md.
 /// </summary>
-internal sealed class SharedStore : SqlStore, IConsumerStore
+internal sealed class SharedStore : SqlStore, IConsumerStore, ITopicRemovalStore
 {
     /// <summary>The key in <c>meta</c> of the run in which the seat was last used.</summary>
     private const string MarkKey = "run_mark";
@@ -27,6 +27,8 @@ internal sealed class SharedStore : SqlStore, IConsumerStore
     }
 
     public override string Description { get; }
+
+    public SharedSeat Own => _writing.Seat;
 
     /// <summary>Is told of a topic in which a caller has found an entry that is not followed yet.
     /// </summary>
@@ -50,6 +52,7 @@ internal sealed class SharedStore : SqlStore, IConsumerStore
         var run = new SharedRun(writing, time);
         ((ISharedSession)writing).Reconnected = () => run.Enter([]);
         run.Enter([]);
+        SharedTopics.Enter(writing, ((ISharedSession)writing).Seat);
         var moved = writing.GetMeta(MarkKey) is not { } mark || mark == run.Mark
             ? null
             : StoreLoss.Describe(
@@ -86,6 +89,45 @@ internal sealed class SharedStore : SqlStore, IConsumerStore
 
         return news;
     }
+
+    /// <summary>Runs a query on a connection for reading.</summary>
+    public Task<T> AskAsync<T>(Func<SqlSession, T> query, CancellationToken stop) =>
+        Reads.ReadBesideTailAsync(query, stop);
+
+    /// <summary>Runs a transaction that other instances may have to wait for.</summary>
+    public Task ChangeAsync(Action<SqlSession> work, CancellationToken stop) => Writer.WriteAsync(
+        (session, _) => session.Transact(() =>
+        {
+            _writing.LimitIdleTime();
+            work(session);
+        }),
+        stop);
+
+    /// <summary>Whether a seat keeps a topic in another row, as that of another region.</summary>
+    public bool IsApart(TopicId topic, Did seat) => Followed.IsApart(topic, seat);
+
+    async Task ITopicRemovalStore.LeaveAsync(TopicRef topic, CancellationToken stop)
+    {
+        try
+        {
+            await ChangeAsync(session => SharedLeaving.Remove(session, Own.Id, topic), stop)
+                .ConfigureAwait(false);
+        }
+        finally
+        {
+            // A write that fails may still have removed the topic.
+            await Writer.DoAsync((_, topics) => topics.Forget(topic.Id), CancellationToken.None)
+                .ConfigureAwait(false);
+            Followed.Forget(topic.Id);
+            Cache.Forget(topic.Id);
+        }
+    }
+
+    Task<ImmutableArray<TopicRef>> ITopicRemovalStore.LeftAsync(CancellationToken stop) =>
+        AskAsync(session => SharedLeaving.ReadLeft(session).ToImmutableArray(), stop);
+
+    Task ITopicRemovalStore.DeleteLeftAsync(CancellationToken stop) =>
+        SharedLeftovers.DeleteAsync(Writer, only: null, stop);
 
     /// <summary>Lists the topics in which other nodes have written, in one statement.</summary>
     public Task<List<TopicId>> FindChangedAsync(CancellationToken stop) =>

@@ -7,7 +7,7 @@ namespace Gossip.Actors.Storage;
 /// <summary>Reads and writes consumers' positions and names in the tables.</summary>
 internal static class SqlConsumers
 {
-    private const string ActorPrefix = "actor:";
+    public const string ActorPrefix = "actor:";
 
     private const string Query =
         "SELECT name, position, payloads FROM subscriptions "

@@ -24,7 +24,17 @@ internal sealed class SqlJoins(
 
         try
         {
-            await writer.WriteAsync((_, _) => Write(join), stop).ConfigureAwait(false);
+            while (true)
+            {
+                join.MustWait = false;
+                await writer.WriteAsync((_, _) => Write(join), stop).ConfigureAwait(false);
+                if (!join.MustWait)
+                {
+                    return;
+                }
+
+                await SharedLeftovers.DeleteAsync(writer, topic.Id, stop).ConfigureAwait(false);
+            }
         }
         finally
         {
@@ -90,8 +100,13 @@ internal sealed class SqlJoins(
         var (topic, first) = (join.Topic, join.First);
         var used = SqlLeftTopics.PrepareJoin(session, topics, topic);
         Insert([join]);
-        var stored = topics.Find(topic.Id) ?? throw CommitValidator.Named(topic);
-        SqlLeftTopics.SkipPositions(session, topic.Id, used);
+        if (topics.Find(topic.Id) is not { } stored)
+        {
+            join.MustWait = session is ISharedSession ? true : throw CommitValidator.Named(topic);
+            return;
+        }
+
+        SqlLeftTopics.SkipPositions(session, stored, used);
         if (first is not null)
         {
             commit.Apply(first);
@@ -158,5 +173,8 @@ internal sealed class SqlJoins(
 
         /// <summary>Only the writer's thread uses it.</summary>
         public bool IsWritten { get; set; }
+
+        /// <summary>Whether a shared store must first delete what was left of the topic.</summary>
+        public bool MustWait { get; set; }
     }
 }

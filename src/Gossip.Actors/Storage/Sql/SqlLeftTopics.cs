@@ -86,7 +86,7 @@ internal static class SqlLeftTopics
             if (!isNameTaken)
             {
                 // Only owned topics can share a name, and a name must be unique in the table.
-                used = HighestPosition(session, other);
+                used = HighestPosition(session, topics.Get(other, other));
                 Rename(session, other, $"{other.ToString()[..32]}@{topic.Name.Owner}");
             }
         }
@@ -107,29 +107,23 @@ internal static class SqlLeftTopics
     }
 
     /// <summary>Makes a topic without entries skip all positions up to one that was used.</summary>
-    public static void SkipPositions(SqlSession session, TopicId topic, long used)
+    public static void SkipPositions(SqlSession session, SqlTopic topic, long used)
     {
         if (used > 0)
         {
             // The last position of a gap must be one that was never given out.
             session.Run(
                 "INSERT INTO position_gaps(topic, low, high) "
-                + $"VALUES({SqlQueries.TopicNumber}, 0, ?2) ON CONFLICT(topic, low) "
+                + "VALUES(?1, 0, ?2) ON CONFLICT(topic, low) "
                 + "DO UPDATE SET high = greatest(position_gaps.high, excluded.high)",
-                topic.Hash.ToArray(), used + 1);
+                topic.Number, used + 1);
         }
     }
 
-    private static bool DeleteNext(SqlSession session, SqlTopicCache topics, TopicId id)
+    /// <summary>Deletes the next rows of a topic that no node has; false when none are left.
+    /// </summary>
+    public static bool DeleteNext(SqlSession session, SqlTopic topic)
     {
-        var topic = topics.Get(id, id);
-        if (session is ISharedSession)
-        {
-            SharedTopics.Leave(session, topic.Number);
-            session.SetMeta(KeyOf(id), Deleted);
-            return false;
-        }
-
         var policyLogs = session
             .Rows(
                 $"SELECT {SqlRowMapper.HeaderColumns} FROM policies WHERE topic = ?1", topic.Number)
@@ -138,18 +132,28 @@ internal static class SqlLeftTopics
             .ToHashSet();
         var logs = topic.Logs.ReadAll().Where(log => !policyLogs.Contains(log.Key))
             .Select(log => log.Value).ToArray();
+        if (DeleteEntries(session, topic, logs) || DeleteKeys(session, topic)
+            || DeleteMessageIds(session, topic))
+        {
+            return true;
+        }
+
+        Array.ForEach(logs, log => Reset(session, log));
+        Reset(session, topic);
+        return false;
+    }
+
+    private static bool DeleteNext(SqlSession session, SqlTopicCache topics, TopicId id)
+    {
         try
         {
-            if (DeleteEntries(session, topic, logs) || DeleteKeys(session, topic)
-                || DeleteMessageIds(session, topic))
+            var hasMore = DeleteNext(session, topics.Get(id, id));
+            if (!hasMore)
             {
-                return true;
+                session.SetMeta(KeyOf(id), Deleted);
             }
 
-            Array.ForEach(logs, log => Reset(session, log));
-            Reset(session, id, topic);
-            session.SetMeta(KeyOf(id), Deleted);
-            return false;
+            return hasMore;
         }
         finally
         {
@@ -223,7 +227,7 @@ internal static class SqlLeftTopics
     }
 
     /// <summary>Starts a new order of delivery, in which topic actors begin again.</summary>
-    private static void Reset(SqlSession session, TopicId id, SqlTopic topic)
+    private static void Reset(SqlSession session, SqlTopic topic)
     {
         foreach (var table in TopicTables)
         {
@@ -232,9 +236,9 @@ internal static class SqlLeftTopics
 
         if (topic.Position > 0)
         {
-            var used = HighestPosition(session, id);
+            var used = HighestPosition(session, topic);
             session.Run("DELETE FROM position_gaps WHERE topic = ?1", topic.Number);
-            SkipPositions(session, id, used);
+            SkipPositions(session, topic, used);
         }
 
         session.Run(
@@ -243,10 +247,10 @@ internal static class SqlLeftTopics
             topic.Number, RandomSource.NextBytes(8));
     }
 
-    private static long HighestPosition(SqlSession session, TopicId topic) => (long)session.Scalar(
+    private static long HighestPosition(SqlSession session, SqlTopic topic) => (long)session.Scalar(
         "SELECT greatest(position, (SELECT coalesce(max(high), 0) FROM position_gaps "
-        + "WHERE topic = topics.number)) FROM topics WHERE id = ?1",
-        topic.Hash.ToArray())!;
+        + "WHERE topic = topics.number)) FROM topics WHERE number = ?1",
+        topic.Number)!;
 
     private static void Rename(SqlSession session, TopicId topic, string name) =>
         session.Run(

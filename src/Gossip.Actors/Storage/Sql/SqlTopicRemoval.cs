@@ -90,7 +90,6 @@ internal sealed class SqlTopicRemoval(SqlStore store, SqlReaders reads, Delivere
     {
         _undeleted[topic.Id] = true;
         session.Transact(() => SqlLeftTopics.Mark(session, topic));
-        store.Writer.Shared?.Followed.Forget(topic.Id);
     }
 
     private bool DeleteSome(SqlSession session, SqlTopicCache topics, TopicId topic)

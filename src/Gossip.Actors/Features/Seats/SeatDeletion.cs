@@ -1,0 +1,178 @@
+using Gossip.Actors.Keys;
+using Gossip.Actors.Protocol;
+using Gossip.Actors.Storage;
+
+namespace Gossip.Actors.Runtime;
+
+/// <summary>
+/// Deletes the vacant seats of a store that all seats share, and keeps their keys for as long as
+/// their entries.
+/// </summary>
+internal sealed class SeatDeletion(
+    NodeFrame frame, SharedStore store, SeatLease lease, SeatWatch watch, SeatCatchUp catchUp,
+    GroupDirectory groups)
+{
+    /// <summary>A seat that is still needed can stay so for days.</summary>
+    private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(10);
+
+    /// <summary>The search for unused keys reads the rows of all logs.</summary>
+    private static readonly TimeSpan SweepInterval = TimeSpan.FromHours(1);
+
+    private TimeSpan _checkAt;
+    private TimeSpan _sweepAt;
+
+    private string Network => store.Own.Network;
+
+    /// <summary>Its first step must follow the first reading of the list, or it can miss a seat.
+    /// </summary>
+    public void AddToNode()
+    {
+        frame.Lifecycle.OnStart(StartStage.Store, RememberFormerAsync);
+        frame.Lifecycle.OnStart(StartStage.CatchUp, () => frame.Jobs.Start(new(
+            "former-seats", "The node cannot delete a vacant seat", DeleteAsync)
+        {
+            NextChange = () => watch.NextView,
+        }));
+    }
+
+    /// <summary>
+    /// Signs the erasure of an entry with the key of the seat that has written it. Returns null if
+    /// no other seat of this database has.
+    /// </summary>
+    /// <exception cref="GossipException">erase-refused.</exception>
+    /// <exception cref="StoreException">The database cannot be read.</exception>
+    public async Task<Erasure?> SignErasureAsync(Entry entry, CancellationToken stop)
+    {
+        var author = entry.Header.Log.Author;
+        if (author == lease.Own.Did)
+        {
+            return null;
+        }
+
+        var pem = (await lease.RefreshAsync(stop).ConfigureAwait(false)).Find(author) is { } seat
+            ? await lease.Registry.ReadKeyAsync(seat, stop).ConfigureAwait(false)
+            : null;
+        pem ??= await store.AskAsync(session => FormerSeats.FindKey(session, Network, author), stop)
+            .ConfigureAwait(false);
+        using var key = pem is null ? null : Open(pem, entry.Dot);
+        return key is null
+            ? null
+            : new(entry.Dot, entry.Id, author, key.Sign(Erasure.StatementOf(entry.Id)));
+    }
+
+    /// <summary>The seat of this instance stays, so an application never loses its last one.
+    /// </summary>
+    private static List<Seat> FindExpired(SeatView view) =>
+    [
+        .. from seat in view.Vacant
+           where seat.Application == view.Own.Application && seat.Format == Seat.OneStoreFormat
+           where view.List.StateOf(seat) == SeatState.Vacant
+           where seat.SinceUse >= SeatView.DeleteAfter
+           select seat,
+    ];
+
+    private P256Signer Open(string pem, Dot erased)
+    {
+        try
+        {
+            return lease.OpenKey("The key of that seat", pem);
+        }
+        catch (GossipException e)
+        {
+            throw new GossipException(
+                "erase-refused",
+                $"{erased} was written by another seat, whose key this instance cannot open. Erase "
+                + $"it on an instance that has the passphrase of that seat. {e.Message}",
+                e);
+        }
+    }
+
+    private async Task RememberFormerAsync(CancellationToken stop)
+    {
+        var former = await store.AskAsync(session => FormerSeats.Read(session, Network), stop)
+            .ConfigureAwait(false);
+        frame.Facts.Members.FormerSeats = former.Select(seat => seat.Did).ToHashSet();
+    }
+
+    private async Task DeleteAsync(CancellationToken stop)
+    {
+        var now = frame.Node.Now.Elapsed;
+        if (now >= _checkAt && FindExpired(watch.View) is [_, ..] expired)
+        {
+            await Attempts.RunEachAsync(expired, seat => TryDeleteAsync(seat, stop))
+                .ConfigureAwait(false);
+            _checkAt = now + CheckInterval;
+        }
+
+        if (now >= _sweepAt)
+        {
+            await SweepAsync(stop).ConfigureAwait(false);
+            _sweepAt = now + SweepInterval;
+        }
+    }
+
+    /// <summary>The list keeps a seat that has been used since it was seen.</summary>
+    private async Task TryDeleteAsync(Seat seat, CancellationToken stop)
+    {
+        if (!await store.AskAsync(s => FormerSeats.CanDelete(s, seat, lease.Own.Id), stop)
+                .ConfigureAwait(false)
+            || !await TrySaveGroupsAsync(seat, stop).ConfigureAwait(false)
+            || await lease.Registry.ReadKeyAsync(seat, stop).ConfigureAwait(false) is not { } key)
+        {
+            return;
+        }
+
+        await store.ChangeAsync(session => FormerSeats.Keep(session, seat, key), stop)
+            .ConfigureAwait(false);
+        _sweepAt = default;
+        if (await lease.Registry.TryDeleteAsync(seat, stop).ConfigureAwait(false))
+        {
+            frame.Node.Logger.SharedSeatDeleted(seat.Id);
+        }
+    }
+
+    private async Task<bool> TrySaveGroupsAsync(Seat seat, CancellationToken stop)
+    {
+        var topics = await store.AskAsync(s => FormerSeats.ReadTopicsWithGroups(s, seat.Id), stop)
+            .ConfigureAwait(false);
+        if (!topics.TrueForAll(frame.Topics.Has))
+        {
+            return false;
+        }
+
+        await Task.WhenAll(topics.Where(catchUp.Covers).Select(catchUp.MergeGroupsAsync))
+            .ConfigureAwait(false);
+        return await groups.FlushAsync().WaitAsync(stop).ConfigureAwait(false) is { } failure
+            ? throw failure
+            : true;
+    }
+
+    /// <summary>It also finishes the work of an instance that has ended in the middle.</summary>
+    private async Task SweepAsync(CancellationToken stop)
+    {
+        await SharedLeftovers.DeleteAsync(store.Writer, only: null, stop).ConfigureAwait(false);
+        var former = await store.AskAsync(session => FormerSeats.Read(session, Network), stop)
+            .ConfigureAwait(false);
+        if (former.Count == 0)
+        {
+            return;
+        }
+
+        var list = await lease.RefreshAsync(stop).ConfigureAwait(false);
+        foreach (var (seat, _, _) in former.Where(f => f.HasRows && list.Find(f.Seat) is null))
+        {
+            for (var hasMore = true; hasMore;)
+            {
+                await store.ChangeAsync(s => hasMore = FormerSeats.DeleteSome(s, seat), stop)
+                    .ConfigureAwait(false);
+            }
+        }
+
+        foreach (var seat in await store.AskAsync(s => FormerSeats.ReadUnused(s, Network), stop)
+            .ConfigureAwait(false))
+        {
+            await store.ChangeAsync(session => FormerSeats.Forget(session, seat), stop)
+                .ConfigureAwait(false);
+        }
+    }
+}
