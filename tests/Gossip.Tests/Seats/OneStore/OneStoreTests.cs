@@ -58,6 +58,7 @@ public sealed class OneStoreTests(PostgresServer server) : IClassFixture<Postgre
     {
         await using var shop = await CreateWithOneStoreAsync(server);
         var service = await shop.StartAsync();
+        await service.JoinAsync(new(Topic));
         for (var i = 0; i < 40; i++)
         {
             await service.PublishAsync(new TopicName(Topic), [new Payload(new byte[250_000])]);
