@@ -42,6 +42,13 @@ internal sealed class RandomCommits
             var record = RecordOf(main, state);
             var islands = state.Islands.Where(island => island.Dot.Log == main.Id)
                 .Select(island => island.Dot.Seq).ToHashSet();
+
+            // A node that has filled a gap need not have known the entries above it.
+            while (islands.Contains(record.Head + 1))
+            {
+                record = record with { Head = record.Head + 1, HeadId = main[record.Head + 1].Id };
+            }
+
             commit = _dice.Next(40) switch
             {
                 < 6 when record.Delivered > record.Floor => Trim(commit, record),

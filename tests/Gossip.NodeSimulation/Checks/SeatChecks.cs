@@ -31,6 +31,10 @@ internal sealed class SeatChecks(World world)
     public bool LooksVacant(Disk disk, TimeSpan time) =>
         IsVacant(disk, time + (_occupants[disk].HasLostPower ? SeatList.Lease : TimeSpan.Zero));
 
+    /// <summary>Whether an instance has ever left or lost a seat.</summary>
+    public bool WasVacated(Disk disk) => _seated.Exists(
+        instance => instance.Store.Disk == disk && (!instance.IsServing || instance.HasLostSeat));
+
     /// <summary>Returns the seat in which a machine has run last.</summary>
     public SimulatedSeat? FindLast(Machine machine) => _lastSeats.GetValueOrDefault(machine);
 

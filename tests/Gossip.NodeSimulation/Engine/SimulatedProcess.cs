@@ -17,11 +17,13 @@ internal sealed class SimulatedProcess : SystemServices
 
     private readonly List<object> _work = [];
     private readonly Queue<Action> _inputs = [];
+    private readonly List<SimulatedWorkLoop> _loops = [];
     private readonly Dice _bytes;
     private readonly Dice _order;
     private readonly Dice _diskTimes;
     private int _pauses;
     private bool _hasTurn;
+    private bool _isInTurn;
 
     public SimulatedProcess(EventLoop loop, Hardware hardware, long seed, string name)
     {
@@ -69,8 +71,28 @@ internal sealed class SimulatedProcess : SystemServices
     public override string MapFileAttribute(string path, string actual) =>
         Hardware.Disk.MapAttribute(path, actual);
 
-    public override IWorkLoop StartLoop(Func<TimeSpan?> step) =>
-        new SimulatedWorkLoop(this, _diskTimes, step, () => Wrote?.Invoke());
+    public override IWorkLoop StartLoop(Func<TimeSpan?> step)
+    {
+        _loops.Add(new(this, _diskTimes, step, () => Wrote?.Invoke()));
+        return _loops[^1];
+    }
+
+    /// <summary>
+    /// Runs the next step of the store's writer, if one waits, in the middle of a work item of
+    /// another process. Returns whether it did.
+    /// </summary>
+    public bool TryOvertake()
+    {
+        if (HasExited || IsPaused || _isInTurn || !_loops.Exists(loop => loop.TryHurry()))
+        {
+            return false;
+        }
+
+        var overtaken = Replacement;
+        RunTurn();
+        Replacement = overtaken;
+        return true;
+    }
 
     /// <summary>Runs an action in this process, after those that were posted earlier.</summary>
     public void Post(Action input)
@@ -152,7 +174,7 @@ internal sealed class SimulatedProcess : SystemServices
             return;
         }
 
-        Replacement = this;
+        (Replacement, _isInTurn) = (this, true);
         try
         {
             RunUntilIdle();
@@ -164,7 +186,7 @@ internal sealed class SimulatedProcess : SystemServices
         }
 
         Replacement = null;
-        _hasTurn = false;
+        (_hasTurn, _isInTurn) = (false, false);
         if (HasExited)
         {
             ReleaseResources();

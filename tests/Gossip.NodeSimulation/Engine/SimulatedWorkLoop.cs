@@ -38,8 +38,25 @@ internal sealed class SimulatedWorkLoop : IWorkLoop
         _process.Loop.Schedule(_dice.Seconds(0, longest).Seconds(), () => _process.Post(RunStep));
     }
 
+    /// <summary>Lets a step that waits for its time begin with the next turn of its process.
+    /// </summary>
+    public bool TryHurry()
+    {
+        if (_isScheduled)
+        {
+            _process.Post(RunStep);
+        }
+
+        return _isScheduled;
+    }
+
     private void RunStep()
     {
+        if (!_isScheduled)
+        {
+            return;
+        }
+
         _isScheduled = false;
         if (_step() is not { } sleep)
         {

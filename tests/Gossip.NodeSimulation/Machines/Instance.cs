@@ -67,6 +67,10 @@ internal sealed class Instance
 
     public override string ToString() => Machine.Name;
 
+    /// <summary>Whether a disk stands for another seat of the same one store.</summary>
+    public bool SharesTablesWith(Disk other) =>
+        other != Store.Disk && other.Tables == Store.Disk.Tables;
+
     public void MoveTo(Disk seat) => Store = new(seat, seat.Generation);
 
     /// <summary>

@@ -10,6 +10,8 @@ internal sealed class OneStoreClient(
     private static readonly Situation Uncertain = new("one-store: a commit lost its answer");
     private static readonly Situation Refused = new("one-store: an append was refused");
     private static readonly Situation Merged = new("one-store: an append had stored entries");
+    private static readonly Situation Overtaken =
+        new("one-store: an instance wrote between two statements of another");
 
     private readonly Dice _dice = new(world.Story.Seed, $"{instance} {instance.Number} drops");
     private readonly List<OneStoreSession> _sessions = [];
@@ -27,6 +29,15 @@ internal sealed class OneStoreClient(
         var isLost = IsUnsteady && _dice.Chance(0.3);
         world.Ledger.Count(Uncertain, isLost);
         return isLost;
+    }
+
+    public void LetOthersPass()
+    {
+        foreach (var other in world.AllMachines.Where(machine => machine.Database == database))
+        {
+            var hasPassed = _dice.Chance(0.25) && other.Instance?.Process.TryOvertake() == true;
+            world.Ledger.Count(Overtaken, hasPassed);
+        }
     }
 
     public SqlSession OpenReader(SimulatedSeat seat)

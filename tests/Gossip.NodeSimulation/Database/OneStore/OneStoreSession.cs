@@ -84,6 +84,11 @@ internal class OneStoreSession(string file, long seat, IDatabaseRoute route) : S
             throw new InvalidOperationException("PostgreSQL runs no statement within a query.");
         }
 
+        if (!IsInTransaction)
+        {
+            route.LetOthersPass();
+        }
+
         if (IsConnected && route.Breaks())
         {
             Dispose();
@@ -140,6 +145,9 @@ internal interface IDatabaseRoute
 
     /// <summary>Decides whether a connection breaks between a commit and its answer.</summary>
     bool LosesAnswer();
+
+    /// <summary>Lets other instances write between two transactions of this one.</summary>
+    void LetOthersPass();
 }
 
 /// <summary>The way of a check, which no fault affects.</summary>
@@ -150,6 +158,10 @@ internal sealed class SteadyRoute : IDatabaseRoute
     public bool Breaks() => false;
 
     public bool LosesAnswer() => false;
+
+    public void LetOthersPass()
+    {
+    }
 }
 
 /// <summary>Stands for the error of the driver.</summary>

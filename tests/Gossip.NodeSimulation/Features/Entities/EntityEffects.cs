@@ -33,7 +33,7 @@ internal sealed class EntityEffects(EntitiesFeature feature)
 
         var command = feature.Events[line.Marker];
         if (!World.Accidents.Include(FaultKinds.DiskLoss)
-            && (line.IsInvalid || !command.Writers.Contains(instance.Store)
+            && (line.IsInvalid || !command.Writers.Any(store => MayPerform(instance, store))
                 || !(stored.State.IsClosed || stored.State.ListMarkers().Contains(line.Marker))))
         {
             feature.Fail("effect-without-event", $"{instance} has not stored {line.Marker}.");
@@ -47,12 +47,18 @@ internal sealed class EntityEffects(EntitiesFeature feature)
         _performed.Add(line.Marker);
     }
 
-    /// <summary>Pending side effects are lost with a disk, and wait in a vacant seat.</summary>
+    /// <summary>Pending side effects are lost with a disk, and wait in a vacant seat unless
+    /// it is one of the one store.</summary>
     public IEnumerable<Finding> FindMissing() =>
         from stored in feature.Events.Acknowledged
         where !_performed.Contains(stored.Marker) && stored.Writers.All(IsInUse)
         select feature.Describe("effect-missing", $"{stored.Marker} had no side effect.");
 
-    private bool IsInUse(StoreId store) =>
-        store.IsCurrent && !feature.World.Seats.IsVacant(store.Disk, TimeSpan.Zero);
+    private bool IsInUse(StoreId store) => store.IsCurrent
+        && (World.Story.HasOneStore || !World.Seats.IsVacant(store.Disk, TimeSpan.Zero));
+
+    /// <summary>In the one store, an instance takes over the side effects of a vacant seat.
+    /// </summary>
+    private bool MayPerform(Instance instance, StoreId writer) => writer == instance.Store
+        || (instance.SharesTablesWith(writer.Disk) && World.Seats.WasVacated(writer.Disk));
 }

@@ -28,6 +28,13 @@ internal sealed class Inbox(TopicFeature topic, string reader)
 
     public bool Contains(SentMessage message) => _received.Contains(message);
 
+    /// <summary>Lets this reader continue where another one may be.</summary>
+    public void Inherit(Inbox other)
+    {
+        _received.UnionWith(other._received);
+        _lastGapAt = new[] { _lastGapAt, other._lastGapAt }.Max();
+    }
+
     /// <summary>Returns false if the reader had the message already.</summary>
     public bool Add(Message<string> delivery)
     {

@@ -37,6 +37,13 @@ internal sealed class NamedSubscription(TopicFeature topic, Inbox inbox)
     public void Start(Instance instance)
     {
         _reader = instance;
+        if (topic.World.Disks.Any(instance.SharesTablesWith) && topic.IsDurable)
+        {
+            // Another seat may have acknowledged these.
+            _owed.Clear();
+            _unacknowledged.Clear();
+        }
+
         instance.KeepReading("named subscription", () => ReadAsync(instance));
     }
 

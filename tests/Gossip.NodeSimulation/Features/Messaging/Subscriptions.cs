@@ -16,6 +16,12 @@ internal sealed class Subscriptions(TopicFeature topic)
         _named.TryAdd(
             instance.Store.Disk,
             new(topic, $"The named subscription at {instance}") { Joiner = instance });
+        var seats = _named.Where(seat => topic.IsDurable && instance.SharesTablesWith(seat.Key));
+        foreach (var (_, other) in seats)
+        {
+            _named[instance.Store.Disk].Inherit(other);
+        }
+
         _progress.TryAdd(instance.Store, new(topic, _named[instance.Store.Disk]));
         _progress[instance.Store].Start(instance);
         instance.KeepReading("subscription", () => ReadWithoutNameAsync(instance));

@@ -106,6 +106,7 @@ internal sealed class ActorAudit(ActorsFeature feature, Instance instance, Actor
     /// <summary>A message that has failed for good has no output.</summary>
     private IEnumerable<Finding> CompareOutputOrder(List<string> output) =>
         World.Accidents.Include(FaultKinds.DiskLoss) || history.WasDiscarded
+        || history.ContinuesOthers
         || output.Where(history.IsOwnOutput).SequenceEqual(_state.Select(history.OutputFor))
             ? []
             : [feature.Describe("output-differs", $"{instance} has other output than its state.")];
@@ -116,7 +117,7 @@ internal sealed class ActorAudit(ActorsFeature feature, Instance instance, Actor
         from change in _state
         where !World.Accidents.Include(FaultKinds.DiskLoss, instance.Machine)
         let count = output.Count(history.OutputFor(change).Equals)
-        where count != 1
+        where count > 1 || (count == 0 && !history.ContinuesOthers)
         select feature.Describe(
             count == 0 ? "output-missing" : "output-repeated",
             $"{instance} has published its output for {change.Marker} {count} times.");

@@ -14,6 +14,7 @@ internal sealed class ActorFailures(ActorsFeature feature, StoreId store)
     private readonly Dictionary<(string Marker, bool IsRelapse), int> _attempts = [];
     private readonly HashSet<string> _mayBeSkipped = [];
     private readonly HashSet<string> _skipped = [];
+    private readonly HashSet<string> _inherited = [];
     private Series? _series;
 
     private World World => feature.World;
@@ -22,6 +23,17 @@ internal sealed class ActorFailures(ActorsFeature feature, StoreId store)
     public bool MayHaveSkipped(string marker) => _mayBeSkipped.Contains(marker)
         || (store.Generation > 0 && feature.Policy is not null
             && feature.Inputs[marker].Fails >= FailuresMax);
+
+    public bool MayHaveInheritedSkip(string marker) => _inherited.Contains(marker);
+
+    /// <summary>The state of another seat brings its own skips, in place of those made here.
+    /// </summary>
+    public void Inherit(ActorFailures other)
+    {
+        _inherited.UnionWith(other._mayBeSkipped);
+        _mayBeSkipped.UnionWith(other._mayBeSkipped);
+        _skipped.Clear();
+    }
 
     public (TimeSpan Work, bool Fails) BeginAttempt(
         Instance instance, string marker, bool isReplaying)

@@ -13,6 +13,17 @@ internal sealed class ActorHistory(ActorsFeature feature, StoreId store)
 
     private readonly HashSet<Change> _handled = [];
 
+    /// <summary>When the actor had finished the entry of each message.</summary>
+    private readonly Dictionary<Change, TimeSpan> _finished = [];
+
+    private readonly HashSet<Instance> _instances = [];
+
+    /// <summary>The other seats of the one store whose state this one may have copied.</summary>
+    private readonly HashSet<ActorHistory> _sources = [];
+
+    /// <summary>Whether the last answer may be older than such a copy.</summary>
+    private bool _mayHaveCopied;
+
     /// <summary>The messages of the longest state that the actor has had.</summary>
     private List<Change> _order = [];
 
@@ -24,8 +35,11 @@ internal sealed class ActorHistory(ActorsFeature feature, StoreId store)
     /// <summary>Whether an operator has given up the state, as the manual says.</summary>
     public bool WasDiscarded { get; private set; }
 
-    /// <summary>The machines on which the actor has run. A seat can have several.</summary>
-    public HashSet<Machine> Machines { get; } = [];
+    /// <summary>Whether another seat may have published the output for some of its messages.
+    /// </summary>
+    public bool ContinuesOthers => _sources.Any(other => other._handled.Count > 0);
+
+    private StoreId Store => store;
 
     private World World => feature.World;
 
@@ -38,10 +52,25 @@ internal sealed class ActorHistory(ActorsFeature feature, StoreId store)
 
     public bool HasHandled(string marker) => _handled.Any(change => change.Marker == marker);
 
+    /// <summary>Records the instance in which the actor runs.</summary>
+    public void Enter(Instance instance, IEnumerable<ActorHistory> all)
+    {
+        if (_instances.Add(instance) && instance.CreatedAt > TimeSpan.Zero
+            && all.Where(other => instance.SharesTablesWith(other.Store.Disk)).ToList()
+                is [_, ..] others)
+        {
+            _sources.UnionWith(others);
+            others.ForEach(other => Failures.Inherit(other.Failures));
+            WasDiscarded |= others.Exists(other => other.WasDiscarded);
+            (_mayHaveCopied, _order) = (true, []);
+        }
+    }
+
     /// <summary>A wait may end only when the actor has handled or skipped its message.</summary>
     public void CheckWait(string marker)
     {
-        if (!HasHandled(marker) && !Failures.MayHaveSkipped(marker) && store.Generation == 0
+        if (!_sources.Append(this).Any(history => history.HasHandled(marker))
+            && !Failures.MayHaveSkipped(marker) && store.Generation == 0
             && feature.Keep is null && !World.Accidents.Include(FaultKinds.Fork))
         {
             feature.Fail("wait-ended-early", $"The actor at {store} has not handled {marker}.");
@@ -54,13 +83,18 @@ internal sealed class ActorHistory(ActorsFeature feature, StoreId store)
         CheckReplayFlag(state[^1], isReplaying);
         CheckRepeats(state);
         _handled.UnionWith(state);
+        foreach (var change in state.Where(c => c.Id is not null && EntryOf(c) != EntryOf(state[^1])))
+        {
+            _finished.TryAdd(change, World.Now);
+        }
+
         CheckOrder([.. state.Where(change => change.Id is not null)]);
     }
 
     /// <summary>Queries wait for a replay, so each answer continues the previous one.</summary>
     public void RecordAnswer(IReadOnlyList<Change> state)
     {
-        if (!state.Take(Answer.Count).SequenceEqual(Answer)
+        if (!state.Take(Answer.Count).SequenceEqual(Answer) && !_mayHaveCopied
             && !World.Accidents.Include(FaultKinds.Fork))
         {
             feature.Fail("state-regressed", $"{store} had {List(Answer)}, then {List(state)}.");
@@ -74,7 +108,7 @@ internal sealed class ActorHistory(ActorsFeature feature, StoreId store)
         }
 
         CheckRepeats(state);
-        Answer = state;
+        (Answer, _mayHaveCopied) = (state, false);
     }
 
     public void RecordDiscard() => (WasDiscarded, Answer, _order) = (true, [], []);
@@ -119,7 +153,8 @@ internal sealed class ActorHistory(ActorsFeature feature, StoreId store)
     private void CheckReplayFlag(Change change, bool isReplaying)
     {
         // A restored disk remembers what an earlier history has handled.
-        if (isReplaying && !_handled.Contains(change) && store.Generation == 0)
+        if (isReplaying && store.Generation == 0 && !Failures.MayHaveInheritedSkip(change.Marker)
+            && !_sources.Append(this).Any(history => history._handled.Contains(change)))
         {
             feature.Fail("false-replay", $"{store} replays the new {change.Marker}.");
         }
@@ -130,6 +165,15 @@ internal sealed class ActorHistory(ActorsFeature feature, StoreId store)
             && !World.Accidents.Include(FaultKinds.Fork))
         {
             feature.Fail("replay-not-marked", $"{store} handles {change.Marker} as new again.");
+        }
+
+        // An actor stores its progress every second.
+        var known = _instances.Max(instance => instance.CreatedAt) - 3.Seconds();
+        if (!isReplaying && !WasDiscarded
+            && _sources.Any(other => other._finished.TryGetValue(change, out var at) && at < known)
+            && !World.Accidents.Include(FaultKinds.Kill | FaultKinds.Hindrance | FaultKinds.DiskLoss))
+        {
+            feature.Fail("old-message-repeated", $"{store} handles the old {change.Marker} as new.");
         }
     }
 
@@ -145,7 +189,7 @@ internal sealed class ActorHistory(ActorsFeature feature, StoreId store)
         && HasSuffered(FaultKinds.Stop);
 
     private bool HasSuffered(FaultKinds kinds) =>
-        Machines.Any(machine => World.Accidents.Include(kinds, machine));
+        _instances.Any(instance => World.Accidents.Include(kinds, instance.Machine));
 
     /// <summary>A republished message can arrive before its original is withdrawn.</summary>
     private void CheckRepeats(IReadOnlyList<Change> state)

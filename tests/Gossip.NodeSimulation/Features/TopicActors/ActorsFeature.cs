@@ -179,7 +179,7 @@ internal sealed class ActorsFeature : Feature
     private ActorHistory HistoryOf(Instance instance)
     {
         _histories.TryAdd(instance.Store, new(this, instance.Store));
-        _histories[instance.Store].Machines.Add(instance.Machine);
+        _histories[instance.Store].Enter(instance, _histories.Values);
         return _histories[instance.Store];
     }
 
