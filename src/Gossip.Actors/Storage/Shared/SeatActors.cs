@@ -45,20 +45,22 @@ internal static class SeatActors
     public static void WriteProgress(SqlSession session, ActorProgress progress) => Progress.Write(
         session, progress.Actor, progress.Version, progress.Types, progress.Position);
 
-    /// <summary>Returns the writes for the actors whose persistence ids have a suffix.</summary>
-    public static List<Action> Plan(SqlSession session, long own, string suffix)
+    /// <summary>Returns the writes for the actors of the topics with these histories.</summary>
+    public static List<Action> Plan(SqlSession session, long own, HashSet<string> histories)
     {
         const string Seats = SeatConsumers.Siblings;
         var sources = FindSources(session, own, Seats, [])
-            .Where(source => source.From.Actor.EndsWith(suffix, StringComparison.Ordinal));
+            .Where(source => IsWanted(source.From.Actor));
         var progress = FindHigherProgress(session, own, Seats, [])
-            .Where(higher => higher.Actor.EndsWith(suffix, StringComparison.Ordinal));
+            .Where(higher => IsWanted(higher.Actor));
         return
         [
             .. sources.Select(source => PlanCopy(session, own, source.From, source.FirstEvent)),
             .. progress.Select(higher => (Action)(() => WriteProgress(session, higher))),
             .. PlanNames(session, own),
         ];
+
+        bool IsWanted(string actor) => histories.Contains(actor[(actor.LastIndexOf('/') + 1)..]);
     }
 
     /// <summary>Whether the own seat would copy something from another seat.</summary>

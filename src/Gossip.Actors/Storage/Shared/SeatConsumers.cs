@@ -15,6 +15,11 @@ internal static class SeatConsumers
 
     private const string Key = "application";
 
+    /// <summary>The events of an actor are deleted in steps after its topic was left.</summary>
+    private const string IsKept =
+        $"number IN (SELECT number FROM seat_topics WHERE is_leaving = 0 AND seat IN ({Siblings})) "
+        + $"AND number NOT IN (SELECT topic FROM leftovers WHERE seat IN ({Siblings}))";
+
     /// <summary>Records the application of a seat.</summary>
     public static void Enroll(SqlSession session, long seat, string network, string application) =>
         session.InsertNew(
@@ -35,7 +40,7 @@ internal static class SeatConsumers
             var topics = session
                 .Rows($"SELECT number FROM {SeatRows.Topics} WHERE {SeatRows.And}true")
                 .Select(row => row.GetInt64(0)).ToList();
-            changes = Plan(session, own.Id, topics, actorSuffix: "");
+            changes = Plan(session, own.Id, topics, ReadHistories(session, IsKept));
         }
         finally
         {
@@ -54,12 +59,9 @@ internal static class SeatConsumers
 
     /// <summary>Copies the consumers of one topic. Call it in a transaction, before they run.
     /// </summary>
-    public static void Copy(SqlSession session, long own, long topic)
-    {
-        var history =
-            (byte[])session.Scalar("SELECT history FROM topics WHERE number = ?1", topic)!;
-        Plan(session, own, [topic], $"/{Convert.ToHexString(history)}").ForEach(change => change());
-    }
+    public static void Copy(SqlSession session, long own, long topic) =>
+        Plan(session, own, [topic], ReadHistories(session, "number = ?1", topic))
+            .ForEach(change => change());
 
     /// <summary>
     /// Whether a vacant seat of this application must be kept, because it has pending side effects,
@@ -70,10 +72,18 @@ internal static class SeatConsumers
         || SeatSubscriptions.IsFurther(session, seat.Id, own)
         || SeatActors.IsFurther(session, seat.Id, own);
 
+    /// <summary>The persistence id of an actor ends with the history of its topic.</summary>
+    private static HashSet<string> ReadHistories(
+        SqlSession session, string condition, params object?[] values) =>
+    [
+        .. session.Rows($"SELECT history FROM topics WHERE {condition}", values)
+            .Select(row => Convert.ToHexString(SqlRowMapper.Bytes(row, 0))),
+    ];
+
     private static List<Action> Plan(
-        SqlSession session, long own, List<long> topics, string actorSuffix) =>
+        SqlSession session, long own, List<long> topics, HashSet<string> histories) =>
     [
         .. SeatSubscriptions.Plan(session, own, topics),
-        .. SeatActors.Plan(session, own, actorSuffix),
+        .. SeatActors.Plan(session, own, histories),
     ];
 }

@@ -23,8 +23,10 @@ internal static class SeatSubscriptions
     /// <summary>Returns the writes that bring some topics of the own seat up to date.</summary>
     public static List<Action> Plan(SqlSession session, long own, IEnumerable<long> topics)
     {
+        // The import also joins topics for old seats, which may belong to another application.
         List<Action> changes = [];
-        foreach (var copies in Read(session, topics))
+        var isOwn = own == ((ISharedSession)session).Seat.Id;
+        foreach (var copies in Read(session, isOwn ? topics : []))
         {
             var (topic, before) = (copies.Key.Topic, CopyOf(own, copies).Rows);
             var after = Choose(own, copies).Rows;

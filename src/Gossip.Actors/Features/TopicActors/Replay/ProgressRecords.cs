@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Gossip.Actors.Storage;
+using Gossip.Actors.Threading;
 
 namespace Gossip.Actors.Runtime;
 
@@ -32,7 +33,7 @@ internal sealed class ProgressRecords(SharedStore store)
 
         // The actors have stopped by then. A failure has the effect of a crash.
         frame.Lifecycle.OnStop(StopStage.Save, stop => stop.WaitAsync(
-            Attempts.CatchAsync(records.SaveAsync(CancellationToken.None))));
+            records.SaveAsync(CancellationToken.None).IgnoreFailureAsync()));
         return records;
     }
 
