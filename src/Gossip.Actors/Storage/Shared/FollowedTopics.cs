@@ -50,7 +50,9 @@ internal sealed class FollowedTopics(SqlSession session, SqlTopicCache topics)
         .Select(row => new TopicVersion(topic, row.GetInt64(0), row.GetInt64(1), row.GetInt64(2)))
         .Single();
 
-    /// <summary>The last position that readers may see. It is 0 until the topic is loaded.</summary>
+    /// <summary>
+    /// The last position that readers may see. It is 0 until the topic is loaded.
+    /// </summary>
     public long PositionOf(TopicId topic) => _followed.GetValueOrDefault(topic)?.Position ?? 0;
 
     /// <summary>Lists the loaded topics that have changed since they were followed.</summary>
@@ -106,7 +108,8 @@ internal sealed class FollowedTopics(SqlSession session, SqlTopicCache topics)
             && (appended.ChangesBefore, appended.Revision) == (before.Changes, before.Revision)
             && known == appended.Placed)
         {
-            return Advance(topic, before with { Changes = appended.Changes, Position = last }, new());
+            var after = before with { Changes = appended.Changes, Position = last };
+            return Advance(topic, after, new());
         }
 
         var (now, isReshaped, entries) = ReadNews(before, new(last - known + 1, last));
@@ -136,11 +139,12 @@ internal sealed class FollowedTopics(SqlSession session, SqlTopicCache topics)
         return news with { Position = version.Position };
     }
 
-    private (TopicVersion Now, bool IsReshaped, List<(long Position, Entry Entry)> Entries) ReadNews(
-        TopicVersion before, (long First, long Last) known)
+    private (TopicVersion Now, bool IsReshaped, List<(long Position, Entry Entry)> Entries)
+        ReadNews(TopicVersion before, (long First, long Last) known)
     {
         var (now, isReshaped, entries) = (before, false, new List<(long, Entry)>());
-        foreach (var row in session.Rows(News, before.Number, before.Position, known.First, known.Last))
+        var rows = session.Rows(News, before.Number, before.Position, known.First, known.Last);
+        foreach (var row in rows)
         {
             now = new(before.Number, row.GetInt64(0), row.GetInt64(1), row.GetInt64(2));
             isReshaped = row.GetInt64(3) > before.Changes;

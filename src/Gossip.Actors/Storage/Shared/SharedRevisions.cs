@@ -89,7 +89,8 @@ internal sealed class SharedRevisions(SqlSession session, SqlTopicCache topics, 
             OwnIncarnation = null,
 
             // Another node may have stored the entry since its slot was looked up.
-            Erased = [.. commit.Erased.Union(commit.Tombstones.Select(Erasure.Of).OfType<Erasure>())],
+            Erased =
+                [.. commit.Erased.Union(commit.Tombstones.Select(Erasure.Of).OfType<Erasure>())],
         });
         if (Shared.Append([append]) is not [{ } result])
         {

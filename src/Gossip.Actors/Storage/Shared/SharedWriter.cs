@@ -3,8 +3,8 @@ using Gossip.Actors.Protocol;
 namespace Gossip.Actors.Storage;
 
 /// <summary>
-/// Writes commits to the tables that all seats share, and then follows their topics. Only the thread
-/// of the <see cref="SqlWriter"/> uses it. See docs/internals/one-store.md.
+/// Writes commits to the tables that all seats share, and then follows their topics. Only the
+/// thread of the <see cref="SqlWriter"/> uses it. See docs/internals/one-store.md.
 /// </summary>
 internal sealed class SharedWriter
 {
@@ -36,7 +36,8 @@ internal sealed class SharedWriter
         try
         {
             group.ForEach(Prepare);
-            var appends = group.Where(each => each is { IsOpen: true, Append: not null, Result: null })
+            var appends = group
+                .Where(each => each is { IsOpen: true, Append: not null, Result: null })
                 .OrderBy(each => each.Append!.Topic);
             foreach (var some in appends.Chunk(TopicsPerAppendMax))
             {
@@ -151,8 +152,9 @@ internal sealed class SharedWriter
     }
 
     /// <summary>
-    /// Returns false if the work is refused, or if the server has ended the session, as it does when
-    /// this instance stalls. The commit is then repeated after a reload, which reports an outage.
+    /// Returns false if the work is refused, or if the server has ended the session, as it does
+    /// when this instance stalls. The commit is then repeated after a reload, which reports an
+    /// outage.
     /// </summary>
     /// <param name="work">Returns false to roll back.</param>
     /// <param name="written">The commit, if the work writes its entries and so cannot be repeated.

@@ -3,9 +3,9 @@ using System.Globalization;
 namespace Gossip.Actors.Storage;
 
 /// <summary>
-/// Marks the places in a statement that concern only one node's own rows, such as its subscriptions.
-/// A mark is a comment, which a store of one node ignores. A store that several seats share
-/// replaces each with SQL for the column <c>seat</c>.
+/// Marks the places in a statement that concern only one node's own rows, such as its
+/// subscriptions. A mark is a comment, which a store of one node ignores. A store that several
+/// seats share replaces each with SQL for the column <c>seat</c>.
 /// </summary>
 internal static class SeatRows
 {

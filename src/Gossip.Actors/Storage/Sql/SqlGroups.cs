@@ -32,7 +32,7 @@ internal static class SqlGroups
     public static List<(GroupId Group, byte[] State, long Seat)> ReadOfOtherSeats(
         SqlSession session, long seat, IEnumerable<TopicId> topics) =>
     [
-        .. from ids in SqlRowLists.Of(topics.Select(topic => new object?[] { topic.Hash.ToArray() }))
+        .. from ids in SqlRowLists.Of(topics.Select(id => new object?[] { id.Hash.ToArray() }))
            from row in session.Rows(
                "SELECT t.id, g.name, g.state, g.seat FROM seat_topics t JOIN consumer_groups g "
                + $"ON g.topic = t.number AND g.seat <> t.seat WHERE t.id IN ({ids.List}) "

@@ -32,7 +32,8 @@ public sealed class OneStoreTests(PostgresServer server) : IClassFixture<Postgre
                 published.Add((number, receipt.Position.Position));
 
                 // A caller can read its own message, and so all that lies before it.
-                var read = await node.ReadAsync(new TopicName(Topic), receipt.Position.Position - 1, 1);
+                var read =
+                    await node.ReadAsync(new TopicName(Topic), receipt.Position.Position - 1, 1);
                 Assert.Equal(receipt.Position.Position, Assert.Single(read).Position);
             }
 
@@ -65,8 +66,8 @@ public sealed class OneStoreTests(PostgresServer server) : IClassFixture<Postgre
         }
 
         var before = await MeasureAsync();
-        var job = await shop.StartAsync(
-            options => options with { ApplicationName = "job", Listen = null, DatabaseLink = false });
+        var job = await shop.StartAsync(options =>
+            options with { ApplicationName = "job", Listen = null, DatabaseLink = false });
         var receipt = await job.PublishAsync(Topic, new Order(1));
         await job.DisposeAsync();
 
@@ -100,9 +101,11 @@ public sealed class OneStoreTests(PostgresServer server) : IClassFixture<Postgre
             }
 
             var answer = await answering.PublishAsync(Topic, new Order(-i));
-            var written = await answering.ReadAsync(new TopicName(Topic), answer.Position.Position - 1, 1);
+            var written =
+                await answering.ReadAsync(new TopicName(Topic), answer.Position.Position - 1, 1);
             Assert.Contains(
-                written[0].Entry.Header.Clock, named => new Dot(named.Log, named.Seq) == read.Entry.Dot);
+                written[0].Entry.Header.Clock,
+                named => new Dot(named.Log, named.Seq) == read.Entry.Dot);
         }
     }
 
@@ -193,7 +196,8 @@ public sealed class OneStoreTests(PostgresServer server) : IClassFixture<Postgre
         }
 
         await Cluster.UntilAsync(
-            async () => (await nodes[1].ReadAsync(name, 0, 100)).Length == 10, () => "Not followed.");
+            async () => (await nodes[1].ReadAsync(name, 0, 100)).Length == 10,
+            () => "Not followed.");
         using var watching = new CancellationTokenSource(TimeSpan.FromMinutes(2));
         var events = nodes[1].WatchAsync(watching.Token).OfType<NodeEvent.Erased>()
             .Select(erased => erased.Entry).Distinct().Take(10).ToListAsync();
@@ -259,7 +263,8 @@ public sealed class OneStoreTests(PostgresServer server) : IClassFixture<Postgre
 
         foreach (var (index, node) in nodes.Index())
         {
-            var receipt = await node.PublishAsync(Topic, new Order(index), new() { MessageId = "a" });
+            var receipt =
+                await node.PublishAsync(Topic, new Order(index), new() { MessageId = "a" });
             Assert.Equal(1, receipt.Position.Position);
         }
 
@@ -281,7 +286,8 @@ public sealed class OneStoreTests(PostgresServer server) : IClassFixture<Postgre
         Instances shop, int count, Func<GossipOptions, GossipOptions>? with = null)
     {
         with ??= options => options with { Topics = [new(Topic)] };
-        var nodes = await Task.WhenAll(Enumerable.Range(0, count).Select(_ => shop.StartAsync(with)));
+        var nodes =
+            await Task.WhenAll(Enumerable.Range(0, count).Select(_ => shop.StartAsync(with)));
         await UntilAsync(
             () => nodes.All(node => node.Seats!.View.Connected.Count == count - 1),
             "The instances are not connected.");

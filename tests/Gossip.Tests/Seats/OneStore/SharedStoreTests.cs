@@ -68,7 +68,8 @@ public sealed class SharedStoreTests(PostgresServer server)
 
         var news = await FollowAsync(_other);
 
-        Assert.Equal([(1, _log[1].Id), (2, _log[2].Id)], news.Entries.Select(e => (e.Position, e.Entry.Id)));
+        Assert.Equal(
+            [(1, _log[1].Id), (2, _log[2].Id)], news.Entries.Select(e => (e.Position, e.Entry.Id)));
         Assert.Empty(news.Logs);
         Assert.Equal([_log[1].Dot, _log[2].Dot], await ReadAsync(_other));
         Assert.Empty(await _other.FindChangedAsync(default));
@@ -211,7 +212,8 @@ public sealed class SharedStoreTests(PostgresServer server)
     public async Task Nodes_that_append_to_the_same_topics_in_opposite_orders_do_not_deadlock()
     {
         var names = Enumerable.Range(0, 40).Select(number => new TopicName($"t{number}")).ToList();
-        await Task.WhenAll(AppendAsync(_one, names, 1), AppendAsync(_other, [.. Enumerable.Reverse(names)], 2));
+        await Task.WhenAll(
+            AppendAsync(_one, names, 1), AppendAsync(_other, [.. Enumerable.Reverse(names)], 2));
 
         Assert.Equal(
             "400 10",
@@ -224,7 +226,8 @@ public sealed class SharedStoreTests(PostgresServer server)
             var logs = topics.ConvertAll(name => new TestLog(name, author));
             for (var seq = 1; seq <= 5; seq++)
             {
-                await Task.WhenAll(logs.Select(log => store.ExchangeAsync(log.Append(seq, seq, seq), 1)));
+                await Task.WhenAll(
+                    logs.Select(log => store.ExchangeAsync(log.Append(seq, seq, seq), 1)));
             }
         }
     }
@@ -261,7 +264,8 @@ public sealed class SharedStoreTests(PostgresServer server)
         Assert.Null(record.OwnIncarnation);
         Assert.Equal(new SeqRange(2, news.Position - 1), Assert.Single(record.PositionGaps));
         Assert.Equal((false, true), (_one.HasLostCommits, _other.HasLostCommits));
-        Assert.Equal(record.PositionGaps, (await (await OpenAsync()).LoadAsync(Topic, 1, default)).PositionGaps);
+        var reloaded = await (await OpenAsync()).LoadAsync(Topic, 1, default);
+        Assert.Equal(record.PositionGaps, reloaded.PositionGaps);
     }
 
     private static async Task JoinAsync(SharedStore store, TopicRef topic)
