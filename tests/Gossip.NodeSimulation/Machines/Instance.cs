@@ -35,6 +35,11 @@ internal sealed class Instance
     /// <summary>The disk or the seat of its node.</summary>
     public StoreId Store { get; private set; }
 
+    /// <summary>Where its messages are, which all seats of the one store have in common.</summary>
+    public StoreId Tables => Store.Disk.Tables == Store.Disk
+        ? Store
+        : new(Store.Disk.Tables, Store.Disk.Tables.Generation);
+
     /// <summary>The names of the warnings that it has logged.</summary>
     public HashSet<string> Warnings { get; } = [];
 

@@ -28,6 +28,7 @@ internal sealed class DiskMembersFeature : DeploymentFeature
         machine.Database is null
             ? options with
             {
+                ApplicationName = "shop",
                 Bootstrap = [.. _addresses.Where(other => other != machine.Original.PeerAddress)],
             }
             : options;

@@ -17,6 +17,8 @@ internal sealed class OneStoreFeature : DeploymentFeature
 
     private SharedTopic Topic => field ??= new(this);
 
+    private PurgedTopic Purged => field ??= new(this);
+
     public override void Plan(Planner plan)
     {
         var dice = plan.Dice;
@@ -37,6 +39,16 @@ internal sealed class OneStoreFeature : DeploymentFeature
                 plan.Add(soon, $"publish at={plan.PickMember()} n={plan.NextNumber()}");
             }
         }
+
+        foreach (var (at, node) in dice.Chance(0.5) ? plan.PickCalls(6, 10) : [])
+        {
+            plan.Add(at, $"queue at={node} n={plan.NextNumber()} work={dice.Pick(0, 0.5, 3)}");
+            if (dice.Chance(0.5))
+            {
+                var purge = $"purge at={plan.PickMember()} {plan.Maybe(0.3, "force")}";
+                plan.Add(at + dice.Seconds(0, dice.Pick(0.5, 5)), purge);
+            }
+        }
     }
 
     public override bool RunsOn(Machine machine) => World.Story.HasOneStore && !machine.IsStranger;
@@ -44,7 +56,10 @@ internal sealed class OneStoreFeature : DeploymentFeature
     public override GossipOptions Configure(Machine machine, GossipOptions options) =>
         machine.IsNeighbor
             ? options
-            : options with { Topics = [.. options.Topics, TopicRef.Parse(Name)] };
+            : options with
+            {
+                Topics = [.. options.Topics, TopicRef.Parse(Name), TopicRef.Parse(PurgedTopic.Name)],
+            };
 
     public override void OnStarted(Instance instance)
     {
@@ -54,9 +69,10 @@ internal sealed class OneStoreFeature : DeploymentFeature
             instance.Start(_watches[^1].RunAsync);
         }
 
-        if (!instance.Machine.IsNeighbor)
+        if (instance.Machine.Database == World.Database)
         {
-            Topic.StartReaders(instance);
+            Topic.StartReader(instance);
+            Purged.StartReader(instance);
         }
     }
 
@@ -69,10 +85,15 @@ internal sealed class OneStoreFeature : DeploymentFeature
             {
                 "publish" => instance => Topic.PublishAsync(instance, marker),
                 "erase" => instance => Topic.EraseAsync(instance, marker),
+                "queue" => instance => Purged.PublishAsync(instance, marker, step),
+                "purge" => instance => Purged.PurgeAsync(instance, step.Has("force")),
                 _ => throw step.Unknown(),
             });
         }
     }
+
+    public override bool ExpectsWarning(string name, string text) =>
+        text.StartsWith($"A reader of topic '{PurgedTopic.Name}' missed", StringComparison.Ordinal);
 
     public override Task AuditAsync(Instance instance) => Topic.AuditAsync(instance);
 

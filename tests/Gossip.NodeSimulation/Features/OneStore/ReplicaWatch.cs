@@ -81,7 +81,8 @@ internal sealed class ReplicaWatch(Feature feature, Instance instance, Simulated
         var hasReloaded = _reloads != (_reloads = Store.Reloads);
         World.Ledger.Count(Reloaded, hasReloaded);
         if (hasReloaded && !World.Accidents.Include(Unsteady) && !World.Story.Steps.Any(
-            step => step.Command.Verb is "erase" or "purge" or "leave"))
+            step => step.At <= World.Now && (step.Command.Verb is "erase" or "leave"
+                || (step.Command.Verb == "purge" && World.Story.HasOutsidePeers))))
         {
             feature.Fail("reloaded", $"{instance} has reloaded a topic without a cause.");
         }

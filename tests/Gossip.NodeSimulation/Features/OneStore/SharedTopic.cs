@@ -28,13 +28,8 @@ internal sealed class SharedTopic(OneStoreFeature feature)
 
     private bool HasLostData => World.Accidents.Include(FaultKinds.DiskLoss);
 
-    public void StartReaders(Instance instance)
-    {
-        if (instance.Machine.Database is not null)
-        {
-            instance.KeepReading("shared subscription", () => HandleAsync(instance));
-        }
-    }
+    public void StartReader(Instance instance) =>
+        instance.KeepReading("shared subscription", () => HandleAsync(instance));
 
     /// <summary>The message must follow the last one that its instance could read before.</summary>
     public async Task PublishAsync(Instance instance, string marker)

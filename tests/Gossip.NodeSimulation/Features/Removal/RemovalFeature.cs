@@ -51,7 +51,7 @@ internal sealed class RemovalFeature : Feature
     /// <summary>A node that has left the topic stays away, also after a restart.</summary>
     public override void OnStarted(Instance instance)
     {
-        if (!_removals.MayHaveLeft(instance.Store))
+        if (!_removals.MayHaveLeft(instance.Tables))
         {
             instance.Start(() => Calls.TryAsync(() => JoinAsync(instance)));
         }
@@ -66,7 +66,7 @@ internal sealed class RemovalFeature : Feature
     });
 
     public override async Task AuditAsync(Instance instance) =>
-        _delivered[instance.Machine] = (instance.Store, await JoinAndReadAsync(instance));
+        _delivered[instance.Machine] = (instance.Tables, await JoinAndReadAsync(instance));
 
     public override IEnumerable<Finding> FindUnmet()
     {

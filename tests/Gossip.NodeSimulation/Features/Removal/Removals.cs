@@ -37,22 +37,22 @@ internal sealed class Removals(RemovalFeature feature)
     public async Task PurgeAsync(Instance instance)
     {
         var delivered = await RemovalFeature.ReadAsync(instance);
-        var attempt = new Attempt(instance.Store, isPurge: true);
+        var attempt = new Attempt(instance.Tables, isPurge: true);
         await RemoveAsync(instance, attempt, () => instance.Node.PurgeTopicAsync(feature.Name));
         World.Ledger.Count(Purged, delivered.Count > 0);
         if (_attempts.FindLast(other => other.Store == attempt.Store) == attempt
             && !instance.HasLostSeat)
         {
-            _purged.TryAdd(instance.Store, []);
-            _purged[instance.Store].UnionWith(delivered);
+            _purged.TryAdd(instance.Tables, []);
+            _purged[instance.Tables].UnionWith(delivered);
             CheckPurged(instance, await RemovalFeature.ReadAsync(instance));
         }
     }
 
     public async Task LeaveAsync(Instance instance)
     {
-        _purged.Remove(instance.Store);
-        var attempt = new Attempt(instance.Store, isPurge: false);
+        _purged.Remove(instance.Tables);
+        var attempt = new Attempt(instance.Tables, isPurge: false);
         await RemoveAsync(instance, attempt, () => instance.Node.LeaveTopicAsync(feature.Name));
         World.Ledger.Count(Left, attempt.Held.Count > 0);
         attempt.HasLeft = true;
@@ -62,7 +62,7 @@ internal sealed class Removals(RemovalFeature feature)
     public void CheckPurged(Instance instance, HashSet<string> delivered)
     {
         if (!World.Accidents.Include(FaultKinds.DiskLoss & ~FaultKinds.Replacement)
-            && _purged.GetValueOrDefault(instance.Store)?.FirstOrDefault(delivered.Contains)
+            && _purged.GetValueOrDefault(instance.Tables)?.FirstOrDefault(delivered.Contains)
                 is { } marker)
         {
             feature.Fail("purged-delivered", $"{instance} delivers {marker} after its purge.");
@@ -104,7 +104,7 @@ internal sealed class Removals(RemovalFeature feature)
         void RecordHeld()
         {
             attempt.EndedAt = World.Now;
-            var cache = attempt.Store.Disk.Tables.Cache;
+            var cache = attempt.Store.Disk.Cache;
             attempt.Held.UnionWith(feature.Published.Where(cache.HasFlushed));
         }
     }
