@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Runtime.CompilerServices;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Runtime;
@@ -62,6 +63,32 @@ public sealed partial class GossipNode
         string topic, bool force = false, CancellationToken cancellationToken = default) =>
         await _node.Removal.Purge.PurgeAsync(JoinedTopic(topic), force, cancellationToken)
             .AbandonOn(cancellationToken).ConfigureAwait(false);
+
+    /// <summary>
+    /// Makes a retired application of the shared database leave all its topics, so that its limits
+    /// no longer keep their messages. This deletes its subscriptions, the progress of its groups,
+    /// the state of its topic actors, and the topics that no other application has.
+    /// </summary>
+    /// <param name="application">The name of an application of which no instance runs.</param>
+    /// <param name="force">Forgets it even if that deletes messages at once.</param>
+    /// <param name="cancellationToken">Cancels the work. Repeat the call to finish it.</param>
+    /// <returns>The number of topics that the application had.</returns>
+    /// <exception cref="GossipException">
+    /// force-required; removal-refused: the application runs or is unknown, or the instances do not
+    /// share their tables; store-…, stopped.
+    /// </exception>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public async Task<int> ForgetApplicationAsync(
+        string application, bool force = false, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(application);
+        var retired = Seats?.Retired ?? throw new GossipException(
+            "removal-refused",
+            "An application can be forgotten only in a shared database whose instances all use one "
+            + "set of tables. This node has a store of its own.");
+        return await retired.ForgetAsync(application, force, cancellationToken)
+            .AbandonOn(cancellationToken).ConfigureAwait(false);
+    }
 
     /// <summary>
     /// Permanently ends the log that this node writes in a topic, with a last signed entry; peers

@@ -75,6 +75,7 @@ public sealed partial class GossipNode : IGossipSubscriber
         TopicName topic, long after, int entriesMax, CancellationToken stop = default)
     {
         var reader = ReaderOf(topic);
+        Incoming.NoteReader(topic);
         await reader.CheckAsync(topic, after, stop).ConfigureAwait(false);
         return await reader.ReadAsync(after, entriesMax, stop).ConfigureAwait(false);
     }
@@ -110,6 +111,7 @@ public sealed partial class GossipNode : IGossipSubscriber
         CancellationToken stop)
     {
         ReaderWatch.Add(progress, GetTopic(topic), start);
+        Incoming.NoteReader(topic);
         return Incoming.Waiting(stop).ReaderOf(IdOf(topic), pageBytes)
             .FollowAsync(topic, start.Position, progress, stop);
     }

@@ -15,6 +15,9 @@ internal sealed class NodeServices
     public NodeServices(GossipNode node, NodeCore core)
     {
         var (frame, topics) = (core.Frame, core.Administration.Topics);
+        SeatRetention.AddTo(
+            frame, core.Seats, core.TopicActors, core.Latest, core.Groups.Directory,
+            core.Removal.Checks);
         Groups = new(node, frame.Node, frame.Storage, frame.Topics, core.Groups);
         Delayed = new(node, frame, core.Gates, topics, core.Messaging);
         Requests = new(node, frame, core.Fleet.Roster, topics, core.Messaging.Publisher);

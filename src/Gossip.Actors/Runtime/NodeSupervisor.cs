@@ -84,7 +84,8 @@ internal sealed class NodeSupervisor : ReceiveActor
 
     private Child VectorClocks(SupervisedMachine machine) =>
         new("vector-clocks", MachineProps.Of<VectorClockActor>(() => new(
-            machine, _parts.Node, _parts.Effects, _parts.Topics, _parts.Outputs.ReplicationAcks)));
+            machine, _parts.Node, _parts.Effects, _parts.Topics, _parts.Outputs.ReplicationAcks,
+            _parts.Outputs.Holds)));
 
     private Child AntiEntropy(SupervisedMachine machine) =>
         new("anti-entropy", MachineProps.Of<AntiEntropyActor>(() => new(

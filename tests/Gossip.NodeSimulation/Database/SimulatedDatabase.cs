@@ -32,6 +32,9 @@ internal sealed class SimulatedDatabase(World world, string prefix, byte[] secre
     /// <summary>Null if each seat has its own tables.</summary>
     public SimulatedOneStore? OneStore => field ??= world.Story.HasOneStore
         ? new(new(world.PathOf($"{prefix}store")), () => Starts)
+        {
+            ReadTime = () => (EventLoop.Origin + Now).ToUnixTimeMilliseconds(),
+        }
         : null;
 
     /// <summary>The machines whose connections to those tables keep breaking.</summary>

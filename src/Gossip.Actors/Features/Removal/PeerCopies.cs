@@ -82,7 +82,11 @@ internal sealed class PeerCopies(
         var known = await calls.CallAsync<SoleCopies>(
             new MachineId.VersionVectors(), call => new Signal.FindSoleCopies(topic, call, [], []))
             .WaitAsync(stop).ConfigureAwait(false);
-        var peers = KeepersOf(topic).Except(known.Uncounted.Shorter).ToList();
+
+        // What the seats of a shared store hold are the very rows that would be deleted.
+        var sharesStore = facts.Seats?.List.Format == Seat.OneStoreFormat;
+        var peers = KeepersOf(topic).Except(known.Uncounted.Shorter)
+            .Where(peer => !sharesStore || !facts.HasSeatHere(peer)).ToList();
         var counted = peers.Except(known.Uncounted.WithoutDisk).ToList();
         var onNoDisk = await CountMissingAsync(topic, slots, counted, stop).ConfigureAwait(false);
         if (onNoDisk == 0 || counted.Count == peers.Count)

@@ -8,6 +8,9 @@ internal sealed class RemovalChecks(
     NodeContext node, StoreAccess storage, NodeFacts facts, DeliveryWatermarks watermarks,
     GroupParts groups, OnDemandActors actors, PeerCopies copies)
 {
+    /// <summary>Null unless the store is shared. It is set while the node is built.</summary>
+    public SharedPurges? Shared { get; set; }
+
     /// <summary>Throws unless a topic may be left together with its dead-letter topics.</summary>
     /// <exception cref="GossipException">removal-refused, topic-in-use, force-required.</exception>
     public async Task CheckLeaveAsync(TopicRef[] topics, bool force, CancellationToken stop)
@@ -88,12 +91,24 @@ internal sealed class RemovalChecks(
                 + "instead");
         }
 
+        var shared = topic.Name.IsInMemory ? null : Shared;
+        if (shared is not null
+            && await shared.FindRefusalAsync(topic.Id, stop).ConfigureAwait(false) is { } refusal)
+        {
+            throw Refused(topic.Name, "purged", refusal);
+        }
+
         if (force)
         {
             return 0;
         }
 
         var (reasons, onlyInMemory) = await LossesAsync(topic, stop).ConfigureAwait(false);
+        if (shared is not null)
+        {
+            reasons.AddRange(await shared.FindLossesAsync(topic.Id, stop).ConfigureAwait(false));
+        }
+
         reasons.AddRange(UnhandledIn(topic.Id));
         reasons.AddRange(actors.OthersIn(topic.Name)
             .Select(actor => $"topic actor '{actor}' could not read them again"));

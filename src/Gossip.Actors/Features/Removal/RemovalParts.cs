@@ -10,7 +10,7 @@ internal sealed class RemovalParts
     {
         var (node, storage, outputs) = (frame.Node, frame.Storage, frame.Outputs);
         OnDemand = new(actors);
-        var checks = new RemovalChecks(
+        var checks = Checks = new(
             node, storage, outputs.Facts, outputs.Watermarks, groups, OnDemand, copies);
         Leaving = new(
             node, storage, outputs.Calls, outputs.Foreign, outputs.Holds, outputs.Watermarks,
@@ -32,6 +32,8 @@ internal sealed class RemovalParts
     }
 
     public OnDemandActors OnDemand { get; }
+
+    public RemovalChecks Checks { get; }
 
     public TopicLeaving Leaving { get; }
 

@@ -38,10 +38,23 @@ internal sealed class TopicPurge(
 
     private async Task<TopicRemoval> RunAsync(TopicRef topic, bool force, CancellationToken stop)
     {
+        var shared = topic.Name.IsInMemory ? null : checks.Shared;
+        if (shared is not null)
+        {
+            await shared.CatchUpAsync(topic.Id).ConfigureAwait(false);
+        }
+
         // Taken before the check, which then covers at least these entries.
-        var slots = PeerCopies.SlotsOf(facts.DeliveryOf(topic.Id));
+        var delivery = facts.DeliveryOf(topic.Id);
+        var slots = PeerCopies.SlotsOf(delivery);
         var onlyInMemory = await checks.CheckPurgeAsync(topic, force, stop).ConfigureAwait(false);
         await actors.SaveAsync(topic.Id).ConfigureAwait(false);
+        if (shared is not null && delivery is not null)
+        {
+            await shared.AwaitSnapshotsAsync(topic.Id, delivery.Position, stop)
+                .ConfigureAwait(false);
+        }
+
         var before = await StatisticsAsync(topic.Id, stop).ConfigureAwait(false);
         var segments = await storage.AskAsync(store => store.SurveyAsync(topic.Id, stop))
             .ConfigureAwait(false);

@@ -31,6 +31,9 @@ internal sealed class SeatUpkeep(
     /// <inheritdoc cref="Store"/>
     public SeatDeletion? Deletion { get; private init; }
 
+    /// <inheritdoc cref="Store"/>
+    public RetiredApplications? Retired { get; private init; }
+
     /// <inheritdoc cref="SeatWatch.Lost"/>
     public Task Lost => field ??= LogLossAsync();
 
@@ -63,6 +66,9 @@ internal sealed class SeatUpkeep(
             {
                 Store = store,
                 Deletion = store is null ? null : new(frame, store, lease, watch, catchUp, groups),
+                Retired = store is null
+                    ? null
+                    : new(node, frame.Storage, store, lease, facts, leaving),
             };
 
         var (lifecycle, jobs) = (frame.Lifecycle, frame.Jobs);

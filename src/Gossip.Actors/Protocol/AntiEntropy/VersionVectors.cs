@@ -25,6 +25,12 @@ internal sealed class VersionVectors(LocalNode self, GossipOptions options) : IS
     private bool _headsDue;
     private bool _authorsDue;
 
+    /// <summary>
+    /// Tells whether a key is of a seat of the shared store; null for another store. Such seats
+    /// are no copies for retention, which then learns what other peers hold of all logs.
+    /// </summary>
+    public Func<Did, bool>? IsSeat { get; init; }
+
     public void Handle(Signal signal, ClockReading now, Outbox outbox)
     {
         switch (signal)
@@ -141,7 +147,8 @@ internal sealed class VersionVectors(LocalNode self, GossipOptions options) : IS
         _topics[id].HasUnconfirmed = carried.HasUnconfirmed;
         _topics[id].Custodians = carried.Custodians;
         _topics[id].AdoptLogsOf(carried.FormerKeys);
-        _topics[id].OwnCopies.AreAwaited = carried.Limits?.Sparing.IsBounded == true;
+        _topics[id].OwnCopies.AreAwaited =
+            IsSeat is null && carried.Limits?.Sparing.IsBounded == true;
         foreach (var (link, _) in Change(id)!.Peers
             .Where(p => !carried.Readers.Allow(p.Value.Did)).ToArray())
         {
@@ -312,6 +319,12 @@ internal sealed class VersionVectors(LocalNode self, GossipOptions options) : IS
                 {
                     outbox.Tell(new Signal.HeldByCustodian(
                         id, [.. digests.Select(row => new Dot(row.Log, row.Holdings.Head))]));
+                }
+
+                if (compared.IsEqual && peer.CountsAsCopy && IsSeat?.Invoke(peer.Did) == false)
+                {
+                    var heads = digests.Select(row => new Dot(row.Log, row.Holdings.Head));
+                    outbox.Tell(new Signal.HeldByPeers(id, [.. heads]));
                 }
 
                 if (compared.IsEqual && topic.HasUnconfirmed)

@@ -10,26 +10,22 @@ internal static class QuotaSelection
     /// Returns the number of entries that it selected. It stops early if a topic needs a page or
     /// has no room left in this sweep, and continues there when it is called again.
     /// </summary>
-    /// <param name="topics">The topics that share the quota.</param>
-    /// <param name="quota">In bytes; 0 means none.</param>
-    /// <param name="grace">Entries stay this long, for peers that were briefly away.</param>
-    public static long Select(
-        IReadOnlyCollection<TopicRetention> topics, long quota, TimeSpan grace) =>
-        Select(topics, quota, grace, topic => topic.CountedBytes, _ => false);
+    public static long Select(TopicRetention topic) =>
+        Select([topic], topic.BytesMax, _ => topic.Grace, _ => topic.CountedBytes, _ => false);
 
     /// <summary>Applies the quota of a single topic, which spares unconfirmed entries.</summary>
-    public static long SelectSparing(TopicRetention topic, TimeSpan grace) => Select(
-        [topic], topic.SparingBytesMax, grace, _ => topic.CountedBytes, topic.IsNextUnconfirmed);
+    public static long SelectSparing(TopicRetention topic) => Select(
+        [topic], topic.SparingBytesMax, _ => topic.Grace, _ => topic.CountedBytes,
+        topic.IsNextUnconfirmed);
 
     /// <summary>
     /// Applies the quota of the node. A topic can exceed a quota of its own for a while, and must
     /// not push out other topics then. So it counts only up to that quota, and what the node has
     /// too much beyond that is taken from such topics alone.
     /// </summary>
-    public static long SelectShared(
-        IReadOnlyCollection<TopicRetention> topics, long quota, TimeSpan grace)
+    public static long SelectShared(IReadOnlyCollection<TopicRetention> topics, long quota)
     {
-        var entries = Select(topics, quota, grace, topic => topic.BytesWithinQuota, _ => false);
+        var entries = Select(topics, quota, t => t.NodeGrace, t => t.BytesWithinQuota, _ => false);
         var flooded = topics.Where(topic => topic.BytesWithinQuota < topic.CountedBytes).ToArray();
         if (quota == 0 || flooded.Length == 0 || topics.Any(t => t.NeedsPages || t.HasMore))
         {
@@ -38,12 +34,14 @@ internal static class QuotaSelection
 
         var left = quota - topics.Except(flooded).Sum(topic => topic.CountedBytes);
         var allowed = flooded.Sum(topic => topic.BytesWithinQuota);
-        return entries + Select(flooded, Math.Max(left, allowed), grace);
+        return entries + Select(
+            flooded, Math.Max(left, allowed), t => t.NodeGrace, t => t.CountedBytes, _ => false);
     }
 
     private static long Select(
-        IReadOnlyCollection<TopicRetention> topics, long quota, TimeSpan grace,
-        Func<TopicRetention, long> bytesOf, Predicate<LogRetention> isSpared)
+        IReadOnlyCollection<TopicRetention> topics, long quota,
+        Func<TopicRetention, TimeSpan> graceOf, Func<TopicRetention, long> bytesOf,
+        Predicate<LogRetention> isSpared)
     {
         var excess = quota > 0 ? ExcessOf(topics, quota, bytesOf) : 0;
         if (excess <= 0)
@@ -66,7 +64,7 @@ internal static class QuotaSelection
                 continue;
             }
 
-            if (log.NextAge.ForGrace <= grace.TotalMilliseconds)
+            if (log.NextAge.ForGrace <= graceOf(topic).TotalMilliseconds)
             {
                 // A new node can receive old entries last. Newer ones must not go in their place.
                 postponed += log.Bytes;

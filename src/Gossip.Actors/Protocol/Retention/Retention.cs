@@ -21,6 +21,9 @@ internal sealed class Retention(GossipOptions options) : IStateMachine
     /// <summary>The entries that the running sweep has selected for each kind of quota.</summary>
     private (long OfTopics, long OfNode) _overQuota;
 
+    /// <summary>Null unless other nodes use the same store.</summary>
+    public ISharedRetention? Shared { get; init; }
+
     public void Handle(Signal signal, ClockReading now, Outbox outbox)
     {
         switch (signal)
@@ -40,7 +43,7 @@ internal sealed class Retention(GossipOptions options) : IStateMachine
 
                 break;
             case Signal.TopicCarried(var topic, var name) carried:
-                if (_shelves.TryAdd(topic, new(options.Retention, new(topic, name), now))
+                if (_shelves.TryAdd(topic, new(options.Retention, new(topic, name), now, Shared))
                     && IsLookedAt(_shelves[topic]))
                 {
                     // At once, to tell what an earlier process left from what arrives from now on.
@@ -127,26 +130,24 @@ internal sealed class Retention(GossipOptions options) : IStateMachine
     /// </summary>
     private void ContinueSweep(Outbox outbox)
     {
-        var grace = options.Retention.Grace;
         foreach (var retention in _shelves.Values)
         {
             retention.Expire();
             if (!retention.NeedsPages)
             {
-                _overQuota.OfTopics +=
-                    QuotaSelection.Select([retention], retention.BytesMax, grace);
+                _overQuota.OfTopics += QuotaSelection.Select(retention);
             }
 
             if (!retention.NeedsPages)
             {
-                _overQuota.OfTopics += QuotaSelection.SelectSparing(retention, grace);
+                _overQuota.OfTopics += QuotaSelection.SelectSparing(retention);
             }
         }
 
         if (!_shelves.Values.Any(retention => retention.NeedsPages || retention.HasMore))
         {
             _overQuota.OfNode +=
-                QuotaSelection.SelectShared(_shelves.Values, options.Retention.BytesMax, grace);
+                QuotaSelection.SelectShared(_shelves.Values, options.Retention.BytesMax);
         }
 
         foreach (var (topic, retention) in _shelves.Where(shelf => shelf.Value.NeedsPages))
@@ -172,7 +173,9 @@ internal sealed class Retention(GossipOptions options) : IStateMachine
         foreach (var retention in _shelves.Values)
         {
             retention.CheckQuota(held, outbox);
-            if (retention.FinishSelection() is { Floors.IsEmpty: false } trim)
+            var hasTurn = retention.HasMore || Shared?.HasTurn(retention.Topic.Id) != false;
+            if (retention.FinishSelection() is { Floors.IsEmpty: false } trim
+                && (hasTurn || trim.Steps.Length > 1))
             {
                 outbox.Tell(trim);
             }
@@ -184,7 +187,7 @@ internal sealed class Retention(GossipOptions options) : IStateMachine
     private void Show(Outbox outbox)
     {
         var most = _shelves.Values.Where(s => !s.HasHigherQuota).MaxBy(s => s.Bytes);
-        var undeletable = _shelves.Values.Sum(s => s.UndeletableBytes);
+        var undeletable = _shelves.Values.Sum(s => s.BytesBeyondNodeQuota);
         QuotaOverrun?[] overruns =
         [
             .. _shelves.Values.Select(s => s.Overrun),
@@ -228,7 +231,8 @@ internal sealed class Retention(GossipOptions options) : IStateMachine
         }
     }
 
-    private bool IsLookedAt(TopicRetention retention) => retention.IsBounded || IsBounded;
+    private bool IsLookedAt(TopicRetention retention) =>
+        retention.IsBounded || IsBounded || Shared?.IsBounded(retention.Topic.Id) == true;
 
     private bool IsBounded => options.Retention.BytesMax > 0;
 }

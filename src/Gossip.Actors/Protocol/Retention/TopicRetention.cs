@@ -7,7 +7,8 @@ namespace Gossip.Actors.Protocol;
 /// beginning, up to the first entry that must stay.
 /// </summary>
 internal sealed class TopicRetention(
-    GossipRetentionOptions retention, TopicRef topic, ClockReading carriedSince)
+    GossipRetentionOptions retention, TopicRef topic, ClockReading carriedSince,
+    ISharedRetention? others = null)
 {
     /// <summary>
     /// The logs of a public topic that keep their last entry: those that were written last. A
@@ -33,6 +34,9 @@ internal sealed class TopicRetention(
     /// <summary>This node; null until the topic's replica has told its limits.</summary>
     private Did? _author;
     private ImmutableArray<Did> _formerKeys = [];
+
+    /// <summary>In a shared store, the limits that replace this node's own.</summary>
+    private SharedLimits? _shared;
 
     /// <summary>True when no entry of the topic is ever forgotten here.</summary>
     private bool IsProtected => _limits.IsProtected;
@@ -100,7 +104,21 @@ internal sealed class TopicRetention(
     public long BytesMax => Unconditional.Bytes;
 
     /// <summary>The quota that spares unconfirmed entries; 0 for none.</summary>
-    public long SparingBytesMax => _limits.Sparing.Bytes;
+    public long SparingBytesMax => Sparing.Bytes;
+
+    /// <summary>The topic's quotas spare entries this long, for peers that were briefly away.
+    /// </summary>
+    public TimeSpan Grace => _shared?.Grace ?? retention.Grace;
+
+    /// <summary>The same for the quota of the node.</summary>
+    public TimeSpan NodeGrace => _shared?.NodeGrace ?? retention.Grace;
+
+    /// <summary>The bytes that this quota cannot free, also because another seat keeps them.
+    /// </summary>
+    public long BytesBeyondNodeQuota =>
+        NodeGrace > retention.Grace && _shared != SharedLimits.None ? Bytes : UndeletableBytes;
+
+    private KeepBounds Sparing => _shared?.Sparing ?? _limits.Sparing;
 
     /// <summary>Whether a setting allows it more than <c>retention.topic-bytes-max</c>.</summary>
     public bool HasHigherQuota => !IsProtected && _limits.OfNode.Bytes != retention.TopicBytesMax;
@@ -121,8 +139,8 @@ internal sealed class TopicRetention(
 
     /// <summary>Until the replica has reported, a setting may extend the limits of the node.
     /// </summary>
-    private KeepBounds Unconditional => _author is null && retention.Topics.Count > 0
-        ? default
+    private KeepBounds Unconditional => _shared is not null ? _shared.Unconditional
+        : _author is null && retention.Topics.Count > 0 ? default
         : _limits.Unconditional.And(new(_compaction?.Keep ?? default, _compaction?.KeepBytes ?? 0));
 
     /// <summary>Sets the limits of the topic's policy; zero means no limit.</summary>
@@ -142,7 +160,9 @@ internal sealed class TopicRetention(
     /// <summary>Whether the next portion of a log is this node's, and no peer has held it.
     /// </summary>
     public bool IsNextUnconfirmed(LogRetention log) =>
-        (log.Log.Author == _author || _formerKeys.Contains(log.Log.Author))
+        (_shared is null
+            ? log.Log.Author == _author || _formerKeys.Contains(log.Log.Author)
+            : _shared.AwaitsCopies && others!.IsSeat(log.Log.Author))
         && log.NextFloor > Unconfirmed.FirstOf(log.Log);
 
     /// <summary>Begins a selection with what the store holds now.</summary>
@@ -151,9 +171,11 @@ internal sealed class TopicRetention(
         measured = Unsent is null ? measured : measured.Keeping(Unsent.FirstOf);
         _clock = clock with { ActorPosition = measured.ActorPosition };
         _room = DeletionSteps.EntriesMax;
-        _isFirstCopy = measured.IsFirstCopy;
+        (_shared, var isHeld) = others?.FindMeasured(topic.Id) ?? default;
+        _isFirstCopy = measured.IsFirstCopy || isHeld;
         _compaction = measured.Compaction;
-        _expiredBelow = clock.IsBelieved ? measured.ExpiredBelow : [];
+        _expiredBelow =
+            clock.IsBelieved && _shared?.DeletesExpired != false ? measured.ExpiredBelow : [];
         IsCompacted = _compaction is not null;
         _logs.Clear();
         _steps.Drain();
@@ -166,7 +188,7 @@ internal sealed class TopicRetention(
         }
 
         _segmentAges.Update(measured.Ranges is null ? measured.Segments : [], clock.Now);
-        _idle = DeletesIdleLogs ? FindIdleLogs(measured) : [];
+        _idle = DeletesIdleLogs && _shared?.DeletesIdleLogs != false ? FindIdleLogs(measured) : [];
         _logs.AddRange(measured.Segments.GroupBy(s => s.Log)
             .Select(log => CreateLog([.. log.OrderBy(s => s.Number)], measured)));
         UndeletableBytes = measured.FinishedBytes + _logs.Sum(log => log.UndeletableBytes);
@@ -191,7 +213,7 @@ internal sealed class TopicRetention(
     /// <summary>Selects what is too old. Call it again when requested pages have arrived.</summary>
     public void Expire()
     {
-        var (keep, sparingKeep) = (Unconditional.Keep, _limits.Sparing.Keep);
+        var (keep, sparingKeep) = (Unconditional.Keep, Sparing.Keep);
         foreach (var log in DeletableLogs)
         {
             var canSelect = true;
@@ -201,7 +223,7 @@ internal sealed class TopicRetention(
             }
         }
 
-        bool IsNextDue(LogRetention log) => _compaction?.KeepsNothing == true
+        bool IsNextDue(LogRetention log) => (_shared is null && _compaction?.KeepsNothing == true)
             || IsNextOlder(log, keep)
             || (IsNextOlder(log, sparingKeep) && !IsNextUnconfirmed(log))
             || log.NextFloor <= _expiredBelow.GetValueOrDefault(log.Log);

@@ -26,7 +26,7 @@ internal sealed class RetentionActor(
     protected override IEnumerable<Signal> InitialSignals => topics.Carried;
 
     protected override Task<IStateMachine> CreateAsync() =>
-        Task.FromResult<IStateMachine>(new Retention(Node.Options));
+        Task.FromResult<IStateMachine>(new Retention(Node.Options) { Shared = holds.Shared });
 
     protected override void Perform(Effect effect)
     {
@@ -62,6 +62,7 @@ internal sealed class RetentionActor(
         }
 
         var isFirstCopy = facts.FirstCopies.ContainsKey(measure.Topic);
+        var clockJumps = holds.Shared?.ClockJumps ?? 0;
         if (await AskStoreAsync(measure).ConfigureAwait(false) is Signal.StorageMeasured measured)
         {
             measured = measured with
@@ -72,6 +73,12 @@ internal sealed class RetentionActor(
             measured = await replayHolds.ApplyAsync(measured, store, Node.Stopping)
                 .ConfigureAwait(false);
             measured = await holds.ApplyAsync(measured, store, Node.Stopping).ConfigureAwait(false);
+            if (holds.Shared is { } shared)
+            {
+                measured = await shared.ApplyAsync(measured, clockJumps, Node.Stopping)
+                    .ConfigureAwait(false);
+            }
+
             if (measure.FindsExpired)
             {
                 measured = await _expired
@@ -105,9 +112,16 @@ internal sealed class RetentionActor(
     private async Task TrimAsync(Signal.Trim trim)
     {
         await beforeTrim(trim.Topic).ConfigureAwait(false);
+        var floors = await ClipAsync(trim.Topic, trim.Floors).ConfigureAwait(false);
         Node.Stopping.ThrowIfCancellationRequested();
-        Effects.Router.Tell(trim);
+        if (!floors.IsEmpty)
+        {
+            Effects.Router.Tell(trim with { Floors = floors });
+        }
     }
+
+    private Task<ImmutableArray<Dot>> ClipAsync(TopicId topic, ImmutableArray<Dot> floors) =>
+        holds.Shared?.ClipAsync(topic, floors, Node.Stopping) ?? Task.FromResult(floors);
 
     /// <summary>Publishes that arrive during a step are stored before the next one.</summary>
     private async Task TrimInStepsAsync(Signal.Trim trim)
@@ -115,8 +129,9 @@ internal sealed class RetentionActor(
         await beforeTrim(trim.Topic).ConfigureAwait(false);
         try
         {
-            foreach (var floors in trim.Steps)
+            foreach (var step in trim.Steps)
             {
+                var floors = await ClipAsync(trim.Topic, step).ConfigureAwait(false);
                 Node.Stopping.ThrowIfCancellationRequested();
                 var (call, stored) =
                     Effects.Calls.Begin<ImmutableArray<Receipt>>(new MachineId.Topic(trim.Topic));

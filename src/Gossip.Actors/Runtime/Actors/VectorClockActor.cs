@@ -9,13 +9,16 @@ namespace Gossip.Actors.Runtime;
 /// </summary>
 internal sealed class VectorClockActor(
     SupervisedMachine machine, NodeContext node, EffectRunner effects, CarriedTopics topics,
-    ReplicationAcks acks)
+    ReplicationAcks acks, RetentionHolds holds)
     : RestartingActor(machine, node, effects)
 {
     protected override IEnumerable<Signal> InitialSignals => topics.Carried;
 
     protected override Task<IStateMachine> CreateAsync() =>
-        Task.FromResult<IStateMachine>(new VersionVectors(Node.Self, Node.Options));
+        Task.FromResult<IStateMachine>(new VersionVectors(Node.Self, Node.Options)
+        {
+            IsSeat = holds.Shared is { } shared ? shared.IsSeat : null,
+        });
 
     protected override void OnStarting() => acks.Tell = Effects.Router.Tell;
 

@@ -70,6 +70,8 @@ internal sealed class TopicConditions(
 
     private TimeSpan Uptime => node.Now.Elapsed - _startedAt ?? TimeSpan.Zero;
 
+    private RetentionHolds? Holds { get; init; }
+
     public static TopicConditions Build(
         NodeFrame frame, IPeerExpectations peers, Func<IEnumerable<string>> discovered,
         Func<IEnumerable<TopicActorStatus>> actors)
@@ -83,7 +85,10 @@ internal sealed class TopicConditions(
             Actors = actors,
         };
         var conditions = new TopicConditions(
-            node, frame.Topics, frame.Facts, frame.Router, observer, new(store), peers);
+            node, frame.Topics, frame.Facts, frame.Router, observer, new(store), peers)
+        {
+            Holds = frame.Outputs.Holds,
+        };
         frame.Problems.AddSource(conditions.FindProblems);
         frame.Lifecycle.OnStart(StartStage.Peers, () => conditions.Start(frame.Jobs));
         frame.Lifecycle.OnStop(StopStage.Save, stop => stop.WaitAsync(conditions.Ended));
@@ -138,6 +143,8 @@ internal sealed class TopicConditions(
         else if (origin == TopicOrigin.Joined || mark == CatchUpMark.Unfinished)
         {
             facts.FirstCopies[topic.Id] = true;
+            await (Holds?.Shared?.PrepareAsync(topic, node.Stopping) ?? Task.CompletedTask)
+                .ConfigureAwait(false);
         }
 
         _emptiedAt.TryRemove(topic.Id, out _);
@@ -146,7 +153,9 @@ internal sealed class TopicConditions(
             _emptiedAt[topic.Id] = node.Now.Elapsed;
         }
 
-        if (NeededPeriod.Of(topic.Name, node.Now, node.Clock.Preparation) is { } period)
+        // In a shared store, the periods of the other instances may have begun earlier.
+        if (NeededPeriod.Of(topic.Name, node.Now, node.Clock.Preparation) is { } period
+            && (topic.Name.IsInMemory || Holds?.Shared is null))
         {
             facts.NeededPeriods[topic.Id] = period with
             {

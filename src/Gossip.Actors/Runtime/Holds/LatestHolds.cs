@@ -30,6 +30,10 @@ internal sealed class LatestHolds
     public void Release(TopicId topic, VectorClock cover, CompactionTerms terms) =>
         _released[topic] = (cover, terms);
 
+    /// <summary>Returns what has been released of a topic.</summary>
+    public VectorClock CoverOf(TopicId topic) =>
+        _released.TryGetValue(topic, out var released) ? released.Cover : VectorClock.Zero;
+
     public void Forget(TopicId topic) => _released.TryRemove(topic, out _);
 
     /// <summary>Marks uncovered entries, and the last entry of each log, as staying.</summary>

@@ -9,8 +9,12 @@ internal sealed class ReplayCheck(
     NodeContext node, StoreAccess storage, DeliveryWatermarks watermarks, ReplayedLabels asked,
     Func<TopicName, bool> hasActors)
 {
-    /// <summary>Whether the application reads, or is about to read, the topic's history.</summary>
-    public bool IsReplayedHere(TopicName topic) => asked.Contains(topic) || hasActors(topic);
+    /// <summary>
+    /// Whether the application reads, or is about to read, the topic's history. In a shared store,
+    /// the other applications count too.
+    /// </summary>
+    public bool IsReplayedHere(TopicName topic) =>
+        asked.Contains(topic) || hasActors(topic) || asked.IsWantedByOthers(topic);
 
     /// <summary>Whether the topic has entities or latest values, even if nothing runs them.
     /// </summary>

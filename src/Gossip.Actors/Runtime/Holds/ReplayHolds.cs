@@ -65,17 +65,30 @@ internal sealed partial class ReplayHolds(TimeProvider time)
             return measured;
         }
 
+        foreach (var (_, first) in await ListAsync(topic, store, stop).ConfigureAwait(false))
+        {
+            measured = measured.Keeping(log => first.TryGetValue(log, out var seq) ? seq : null);
+        }
+
+        return measured;
+    }
+
+    /// <summary>Returns the end of each hold, and the first slot that it keeps of each log.
+    /// </summary>
+    public async Task<List<(long Until, IReadOnlyDictionary<LogId, long> First)>> ListAsync(
+        TopicId topic, IEntryStore store, CancellationToken stop)
+    {
+        List<(long, IReadOnlyDictionary<LogId, long>)> holds = [];
         foreach (var mark in await store.ReadersAsync(topic, stop).ConfigureAwait(false))
         {
             if (mark.Name.StartsWith(Prefix, StringComparison.Ordinal)
                 && await HeldByAsync(topic, mark, store, stop).ConfigureAwait(false) is { } first)
             {
-                measured =
-                    measured.Keeping(log => first.TryGetValue(log, out var seq) ? seq : null);
+                holds.Add((NumberIn(mark.Name.Split('/')[2]), first));
             }
         }
 
-        return measured;
+        return holds;
     }
 
     private static long NumberIn(string text) => long.Parse(text, CultureInfo.InvariantCulture);
@@ -134,15 +147,19 @@ internal sealed partial class ReplayHolds(TimeProvider time)
         /// <summary>About what a header and a signature take.</summary>
         private const int EntryOverhead = 256;
 
+        private readonly Lock _gate = new();
+
         public ConcurrentDictionary<LogId, long> First { get; } = new();
 
         public long Position { get; set; }
 
         public long Bytes { get; private set; }
 
+        /// <summary>Two callers can have read the same page.</summary>
         public void Add(IEnumerable<DeliveredEntry> page)
         {
-            foreach (var delivered in page)
+            using var _ = _gate.EnterScope();
+            foreach (var delivered in page.Where(delivered => delivered.Position > Position))
             {
                 var (log, seq) = delivered.Entry.Dot;
                 First[log] = Math.Min(seq, First.GetValueOrDefault(log, seq));

@@ -30,6 +30,9 @@ internal sealed class RetentionHolds
     /// <summary>The holds of latest-value topics, which apply first.</summary>
     public LatestHolds Latest { get; } = new();
 
+    /// <summary>Null unless the store is shared. It is set while the node is built.</summary>
+    public SharedHolds? Shared { get; set; }
+
     /// <summary>Whether a subscription is the hold of an entity class.</summary>
     public static bool IsHold(string name) => name.StartsWith(Prefix, StringComparison.Ordinal);
 

@@ -43,6 +43,7 @@ internal sealed class MessagingParts
         {
             var upkeep = new MessageIdUpkeep(node, ids, facts.Members, frame.Connections)
             {
+                Holds = outputs.Holds,
                 IsCatchingUp = () => topics.All.Any(topic =>
                     conditions.LastReportOf(topic.Id).Condition
                         is not (TopicCondition.Current or TopicCondition.WaitingForPolicy)),

@@ -14,6 +14,9 @@ internal static class AppendFunction
     /// <summary>The procedure that takes a <see cref="SharedLock"/>.</summary>
     public const string Lock = "lock_topic";
 
+    /// <summary>The server's time in Unix milliseconds. See <see cref="StoreClock"/>.</summary>
+    public const string Now = "(extract(epoch FROM clock_timestamp()) * 1000)::bigint";
+
     private const int Arguments = 32;
 
     /// <summary>The result has the numbers of an <see cref="AppendResult"/> in their order.
@@ -33,6 +36,7 @@ internal static class AppendFunction
         RETURNS bigint[] LANGUAGE plpgsql AS $$
         DECLARE
             t record;
+            server_time bigint := {Now};
             seen record;
             l integer;
             log_rows tid[];
@@ -98,7 +102,7 @@ internal static class AppendFunction
                     INSERT INTO entries(topic, log, seq, position, id, prev, size, payload_count,
                             time, arrival, header, signature, payloads, checksum)
                         VALUES(own_topic, log_numbers[step_logs[i]], seqs[i], positions[i], ids[i],
-                            prevs[i], sizes[i], counts[i], times[i], arrived, headers[i],
+                            prevs[i], sizes[i], counts[i], times[i], server_time, headers[i],
                             signatures[i], lists[i], checksums[i]);
                 ELSIF is_placed[i] THEN
                     UPDATE entries SET position = positions[i]
@@ -149,7 +153,7 @@ internal static class AppendFunction
                     WHERE s.log = i AND s.is_added GROUP BY 1),
                 summed AS (
                     INSERT INTO segments AS g(log, number, entries, bytes, newest, latest)
-                    SELECT log_numbers[i], segment, entries, bytes, arrived, newest FROM added
+                    SELECT log_numbers[i], segment, entries, bytes, server_time, newest FROM added
                     ON CONFLICT(log, number) DO UPDATE SET entries = g.entries + excluded.entries,
                         bytes = g.bytes + excluded.bytes,
                         newest = greatest(g.newest, excluded.newest),

@@ -19,6 +19,8 @@ internal sealed class PostgresSharedSession(PostgresDatabase database, SharedSea
 
     public string ReadRunMark() => (string)Scalar(SharedSchema.RunMark)!;
 
+    public long ReadTime() => (long)Scalar($"SELECT {AppendFunction.Now}")!;
+
     public void LimitIdleTime() => Run(IdleLimit);
 
     /// <summary>It is no query, so that it can travel with the statements that follow it.</summary>

@@ -50,6 +50,13 @@ internal static class SharedSchema
         INSERT INTO run(mark, gap) VALUES(({RunMark}), 0);
         {TopicMarks.Definition}
         {SeatActors.Definition}
+        CREATE TABLE retention_terms(
+            topic bigint NOT NULL, seat integer NOT NULL, terms bytea NOT NULL,
+            PRIMARY KEY(topic, seat));
+        CREATE TABLE store_clock(
+            is_only boolean PRIMARY KEY DEFAULT true,
+            seen bigint NOT NULL, shifted bigint NOT NULL);
+        INSERT INTO store_clock(seen, shifted) VALUES(0, 0);
         {AddSeat("meta", "seat, key")}
         {AddSeat("subscriptions", "topic, seat, name")}
         {AddSeat("consumer_groups", "topic, seat, name")}

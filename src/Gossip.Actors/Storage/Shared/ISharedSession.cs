@@ -25,6 +25,9 @@ internal interface ISharedSession
     /// <summary>Returns a text that changes with every restart, failover and restore.</summary>
     string ReadRunMark();
 
+    /// <summary>Reads the clock that dates appended entries, in Unix milliseconds.</summary>
+    long ReadTime();
+
     /// <summary>Has the server end this transaction if the instance stalls in it.</summary>
     void LimitIdleTime();
 

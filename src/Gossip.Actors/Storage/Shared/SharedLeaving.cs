@@ -10,7 +10,8 @@ namespace Gossip.Actors.Storage;
 internal static class SharedLeaving
 {
     /// <summary>The small tables in which a seat has rows of its own for a topic.</summary>
-    public static readonly string[] OwnTables = ["subscriptions", "consumer_groups"];
+    public static readonly string[] OwnTables =
+        ["subscriptions", "consumer_groups", "retention_terms"];
 
     /// <summary>The small tables in which it has rows for the topic's actors.</summary>
     public static readonly string[] ActorTables = ["actor_snapshots", "actor_progress"];

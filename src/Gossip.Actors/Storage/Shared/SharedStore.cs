@@ -8,7 +8,7 @@ namespace Gossip.Actors.Storage;
 /// only as far as this node has followed it. Otherwise a handler could publish an answer whose clock
 /// lacks the question. See docs/internals/one-store.md.
 /// </summary>
-internal sealed class SharedStore : SqlStore, IConsumerStore, ITopicRemovalStore
+internal sealed partial class SharedStore : SqlStore, IConsumerStore, ITopicRemovalStore
 {
     /// <summary>The key in <c>meta</c> of the run in which the seat was last used.</summary>
     private const string MarkKey = "run_mark";
@@ -65,7 +65,8 @@ internal sealed class SharedStore : SqlStore, IConsumerStore, ITopicRemovalStore
             writing.SetMeta(MarkKey, run.Mark);
         });
         SeatConsumers.Start(writing);
-        return new(database, writing, run, description, moved);
+        var clock = new StoreClock(writing, time);
+        return new(database, writing, run, description, moved) { Clock = clock };
     }
 
     /// <summary>

@@ -7,7 +7,7 @@ namespace Gossip.NodeSimulation;
 /// Does in SQLite what <see cref="AppendFunction"/> does in PostgreSQL. <c>AppendTwinTests</c>
 /// compares the two.
 /// </summary>
-internal sealed class AppendTwin(SqlSession session, TopicAppend append, long seat)
+internal sealed class AppendTwin(SqlSession session, TopicAppend append, long seat, long now)
 {
     private readonly List<Step> _steps = [];
 
@@ -97,7 +97,7 @@ internal sealed class AppendTwin(SqlSession session, TopicAppend append, long se
                 + "VALUES(?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?12, ?13, ?14)",
                 append.Topic, step.Log, step.Seq, step.Position, entry.Id.Hash.ToArray(),
                 entry.Header.Prev.Hash.ToArray(), entry.Size, entry.PayloadCount, entry.Header.Time,
-                append.Commit.Arrived, entry.SignedHeader.HeaderBytes, entry.SignedHeader.Signature,
+                now, entry.SignedHeader.HeaderBytes, entry.SignedHeader.Signature,
                 entry.PayloadList, SqlRowMapper.Checksum(entry));
         }
         else if (step.IsPlaced)
@@ -169,7 +169,7 @@ internal sealed class AppendTwin(SqlSession session, TopicAppend append, long se
                 + "VALUES(?1, ?2, 1, ?3, ?4, ?5) ON CONFLICT(log, number) DO UPDATE "
                 + "SET entries = entries + 1, bytes = bytes + ?3, newest = greatest(newest, ?4), "
                 + "latest = greatest(latest, ?5)",
-                number, entry.Header.Seq / Header.FullClockEvery, entry.Size, append.Commit.Arrived,
+                number, entry.Header.Seq / Header.FullClockEvery, entry.Size, now,
                 entry.Header.Time);
             session.Run(
                 "UPDATE logs SET entries = entries + 1, payloads = payloads + ?2, "

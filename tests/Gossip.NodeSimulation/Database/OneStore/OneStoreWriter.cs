@@ -32,6 +32,12 @@ internal sealed class OneStoreWriter(
         return store.RunMark;
     }
 
+    public long ReadTime()
+    {
+        Send();
+        return store.ReadTime();
+    }
+
     public void LimitIdleTime() => ThrowUnlessInTransaction();
 
     public void Lock(SharedLock kind, long topic) => ThrowUnlessInTransaction();
@@ -126,7 +132,7 @@ internal sealed class OneStoreWriter(
 
     private AppendResult? RunFunction(TopicAppend append)
     {
-        var result = new AppendTwin(Server, append, own.Id).Run();
+        var result = new AppendTwin(Server, append, own.Id, store.ReadTime()).Run();
         Appended?.Invoke(append, result);
         return result;
     }

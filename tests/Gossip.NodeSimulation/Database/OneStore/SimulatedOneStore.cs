@@ -17,6 +17,9 @@ internal sealed class SimulatedOneStore(Disk disk, Func<int> findRun)
 
     public string RunMark => $"run {findRun()}";
 
+    /// <summary>Reads the server's clock.</summary>
+    public Func<long> ReadTime { get; init; } = EventLoop.Origin.ToUnixTimeMilliseconds;
+
     public bool HasTables => System.IO.File.Exists(File);
 
     public void CreateUnlessExists()

@@ -38,6 +38,9 @@ internal sealed class IncomingPipeline(
     /// <summary>The last position of a topic that can be read.</summary>
     public long NewestOf(TopicName topic) => watermarks.Of(topics.IdOf(topic));
 
+    /// <summary>Records that the application is no mere publisher of a topic.</summary>
+    public void NoteReader(TopicName topic) => watch.ReadTopics.TryAdd(topics.IdOf(topic), true);
+
     public TopicReader ReaderOf(TopicName topic) => ReaderOf(topics.IdOf(topic));
 
     public TopicReader ReaderOf(
@@ -86,6 +89,7 @@ internal sealed class IncomingPipeline(
     {
         var topic = new TopicRef(topics.IdOf(name), name);
         Patterns.Check(name, policy.Filter);
+        NoteReader(name);
         if (progress is not null)
         {
             watch.Add(progress, topic, start.Offset);

@@ -26,6 +26,9 @@ internal sealed class ReaderWatch(DeliveryWatermarks watermarks, TimeProvider ti
     private long _added;
     private volatile int _count;
 
+    /// <summary>The topics that the application has read since the node started.</summary>
+    public ConcurrentDictionary<TopicId, bool> ReadTopics { get; } = new();
+
     /// <summary>The memory for the pages of all readers. Only tests change it.</summary>
     public long PagesBytesMax { get; set; } =
         GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / HeapDivisor;

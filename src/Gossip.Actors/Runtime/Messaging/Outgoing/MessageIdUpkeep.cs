@@ -18,6 +18,8 @@ internal sealed class MessageIdUpkeep(
     /// <summary>Whether a topic is still arriving, and may bring the ids of old members.</summary>
     public required Func<bool> IsCatchingUp { get; init; }
 
+    public required RetentionHolds Holds { get; init; }
+
     /// <summary>Loads the history, and continues in the background until the node stops.</summary>
     /// <exception cref="StoreException">The store cannot be read.</exception>
     public async Task BeginAsync(NodeJobs jobs, CancellationToken stop)
@@ -68,7 +70,10 @@ internal sealed class MessageIdUpkeep(
         var window = node.Options.Retention.MessageIdWindow;
         var earliest = node.Clock.ReadRecentClocks(window).Min();
         var windowStart = earliest - (long)window.TotalMilliseconds;
-        await store.ExpireIdsAsync(windowStart, stop).ConfigureAwait(false);
+        var expiredBefore = Holds.Shared is { } shared
+            ? await shared.FindIdWindowStartAsync(earliest, stop).ConfigureAwait(false)
+            : windowStart;
+        await store.ExpireIdsAsync(expiredBefore, stop).ConfigureAwait(false);
         if (!IsCatchingUp())
         {
             var authors = await store.ReadIdAuthorsAsync(stop).ConfigureAwait(false);

@@ -1,0 +1,110 @@
+using Gossip.Actors.Protocol;
+using Gossip.Actors.Storage;
+
+namespace Gossip.Actors.Runtime;
+
+/// <summary>
+/// A purge in a shared store deletes the entries for all applications. This class finds what the
+/// other seats would lose, as <see cref="RemovalChecks"/> does for this one.
+/// </summary>
+internal sealed class SharedPurges(
+    StoreAccess storage, SharedStore store, NodeFacts facts, SharedHolds shared,
+    ISeatCatchUp catchUp)
+{
+    private const string SideEffectsPrefix = "effects/";
+
+    /// <summary>Waits until the topic actors of other instances have saved up to a position.
+    /// </summary>
+    public required Func<TopicId, long, CancellationToken, Task> WaitForActors { get; init; }
+
+    /// <inheritdoc cref="WaitForActors"/>
+    /// <exception cref="GossipException">store-…, stopped.</exception>
+    public Task AwaitSnapshotsAsync(TopicId topic, long position, CancellationToken stop) =>
+        storage.DoAsync(_ => WaitForActors(topic, position, stop));
+
+    /// <summary>Brings this node up to the entries and the groups of all seats.</summary>
+    /// <exception cref="GossipException">store-…, stopped.</exception>
+    public async Task CatchUpAsync(TopicId topic)
+    {
+        if (catchUp.Covers(topic))
+        {
+            await catchUp.CatchUpAsync(topic).ConfigureAwait(false);
+            await catchUp.MergeGroupsAsync(topic).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Returns why not even a forced purge is allowed; null if it is.</summary>
+    /// <exception cref="GossipException">store-…, stopped.</exception>
+    public async Task<string?> FindRefusalAsync(TopicId topic, CancellationToken stop)
+    {
+        var terms = await ReadAsync(topic, stop).ConfigureAwait(false);
+        return terms.Others.Select(FindRefusal).FirstOrDefault(reason => reason is not null);
+    }
+
+    /// <summary>Lists why the purge needs to be forced.</summary>
+    /// <exception cref="GossipException">store-…, stopped.</exception>
+    public async Task<List<string>> FindLossesAsync(TopicId topic, CancellationToken stop)
+    {
+        var terms = await ReadAsync(topic, stop).ConfigureAwait(false);
+        var rows = await storage
+            .AskAsync(_ => store.AskAsync(s => SqlSeatTerms.ReadSubscriptions(s, topic), stop))
+            .ConfigureAwait(false);
+        var running = terms.Seats.Where(seat => seat.IsRunning).ToList();
+        var subscriptions =
+            from row in rows
+            where row.Seat != facts.Seats!.Own.Id && !RemovalMarks.IsMark(row.Reader.Name)
+                && !RetentionHolds.IsAnyHold(row.Reader.Name)
+            let application = facts.Seats!.List.Find(row.Seat)?.Application
+            group row by (Application: application, row.Reader.Name) into seats
+            select (seats.Key.Application, seats.Key.Name, Position: FindPosition(seats));
+
+        List<string> reasons = [];
+        foreach (var (application, name, position) in subscriptions)
+        {
+            if (position is { } read
+                && await storage.AskAsync(all => all.CountAfterAsync(topic, read, stop))
+                    .ConfigureAwait(false) is > 0 and var unread)
+            {
+                reasons.Add(
+                    $"subscription '{name}' of '{application}' has not acknowledged {unread} of "
+                    + "its entries");
+            }
+        }
+
+        reasons.AddRange(terms.Others.Where(seat => seat.Stored?.Has(SeatTraits.Replays) == true)
+            .Select(seat => $"the topic actors of '{seat.Application}' could not read them again")
+            .Distinct());
+        return reasons;
+
+        // Each running instance reads for itself. One that starts continues from the furthest seat,
+        // but every seat has side effects of its own.
+        long? FindPosition(
+            IGrouping<(string? Application, string Name), (long Seat, ConsumerOffset Reader)> seats)
+        {
+            var own = rows.Where(row => row.Seat == facts.Seats!.Own.Id
+                && seats.Key == (facts.Seats.Own.Application, row.Reader.Name));
+            return seats.Key.Name.StartsWith(SideEffectsPrefix, StringComparison.Ordinal)
+                ? seats.Min(row => row.Reader.Position)
+                : seats.Where(row => running.Exists(seat => seat.Id == row.Seat))
+                    .Min(row => (long?)row.Reader.Position)
+                ?? (own.Any() ? null : seats.Max(row => row.Reader.Position));
+        }
+    }
+
+    private Task<TopicTerms> ReadAsync(TopicId topic, CancellationToken stop) =>
+        storage.AskAsync(_ => shared.ReadAsync(topic, stop));
+
+    private string? FindRefusal(TopicSeat seat) => seat.Stored switch
+    {
+        null when seat.Application == facts.Seats!.Own.Application => null,
+        null when seat.IsRunning =>
+            "an instance of another application has just joined it. Try again in a few seconds",
+        null => $"it is unknown whether '{seat.Application}' protects it. Start that application, "
+            + "or forget it if it is retired",
+        var terms when terms.Has(SeatTraits.Protects) =>
+            $"gossip.retention.protected of '{seat.Application}' names it",
+        var terms when terms.Find(HoldKind.Latest) is not null =>
+            $"the latest values of '{seat.Application}' are computed from its entries",
+        _ => null,
+    };
+}

@@ -1,0 +1,60 @@
+using Gossip.Actors.Diagnostics;
+using Gossip.Actors.Protocol;
+
+namespace Gossip.Actors.Runtime;
+
+/// <summary>Reports the applications that keep what this instance's limits would delete.</summary>
+internal sealed class RetentionOverrides(CarriedTopics topics)
+{
+    /// <summary>The code of the problem.</summary>
+    public const string Code = "retention-overridden";
+
+    /// <summary>A few topics show the cause, and two applications can share thousands.</summary>
+    private const int NamesMax = 5;
+
+    private Dictionary<(TopicId Topic, string Application), TimeSpan> _since = [];
+    private volatile NodeProblem[] _problems = [];
+
+    /// <summary>Thread-safe.</summary>
+    public IEnumerable<NodeProblem> Problems => _problems;
+
+    /// <param name="all">The terms of this instance's topics.</param>
+    /// <param name="now">The elapsed time.</param>
+    /// <param name="patience">An instance that starts has stored its final terms by then.</param>
+    public void Review(Dictionary<TopicId, TopicTerms> all, TimeSpan now, TimeSpan patience)
+    {
+        var found = all
+            .SelectMany(topic => topic.Value.FindOverriding(), (topic, seat) => (topic.Key, seat))
+            .ToList();
+        _since = found.Select(each => (each.Key, each.seat.Application)).Distinct()
+            .ToDictionary(key => key, key => _since.GetValueOrDefault(key, now));
+        _problems =
+        [
+            .. from each in found
+               where now - _since[(each.Key, each.seat.Application)] >= patience
+               let report = topics.FindReport(each.Key)
+               where report is not null
+               group (report.Name.Value, each.seat.IsRunning) by each.seat.Application into app
+               select Describe(
+                   app.Key, [.. app.Select(each => each.Value).Distinct()],
+                   app.Any(each => each.IsRunning)),
+        ];
+    }
+
+    private static NodeProblem Describe(string application, string[] names, bool isRunning)
+    {
+        var listed = names.Order(StringComparer.Ordinal).Take(NamesMax).Select(name => $"'{name}'");
+        var others = names.Length > NamesMax ? $" and {names.Length - NamesMax} more" : "";
+        var forget = ShellCommand.Format("gossip peers forget-application", [application]);
+        return new(
+            Code,
+            $"The application '{application}' keeps more of {string.Join(", ", listed)}{others} "
+            + "than the limits of this instance allow. Both use the same stored messages, so the "
+            + "longer retention applies.",
+            "Give both applications the same limits for these topics."
+            + (isRunning ? "" : $" That one is not running. If it is retired, run: {forget}"))
+        {
+            Subject = application,
+        };
+    }
+}

@@ -1,0 +1,95 @@
+using System.Collections.Concurrent;
+using Gossip.Actors.Protocol;
+using Gossip.Actors.Storage;
+
+namespace Gossip.Actors.Runtime;
+
+/// <summary>Describes how this instance uses a topic, and which limits it has for it.</summary>
+internal sealed class SeatUsage(
+    NodeContext node, IEntryStore store, NodeFacts facts, CarriedTopics topics,
+    ReaderWatch readers, ReplayedLabels replayed, TopicActors actors, LatestTopics latest,
+    GroupDirectory groups)
+{
+    /// <summary>Stands for a compaction that keeps no covered entry.</summary>
+    private static readonly KeepBounds Nothing = new(TimeSpan.FromMilliseconds(1), 0);
+
+    /// <summary>The topics that a peer outside the database has had since the node started.
+    /// </summary>
+    private readonly ConcurrentDictionary<TopicId, bool> _sharedOutside = new();
+
+    public bool IsLatest(TopicId topic) => latest.Find(topic) is not null;
+
+    /// <summary>A named subscription shows that the application reads, even if it does not run.
+    /// </summary>
+    public async Task<bool> HasSubscriptionAsync(TopicId topic, CancellationToken stop) =>
+        (await store.ReadersAsync(topic, stop).ConfigureAwait(false)).Any(
+            reader => !RemovalMarks.IsMark(reader.Name) && !RetentionHolds.IsHold(reader.Name));
+
+    /// <summary>Returns the terms without holds; null if the topic's limits are unknown.</summary>
+    /// <param name="topic">The topic.</param>
+    /// <param name="known">Traits that were found earlier.</param>
+    public SeatTerms? Describe(TopicRef topic, SeatTraits known)
+    {
+        if (topics.LimitsOf(topic.Id) is not { } limits)
+        {
+            return null;
+        }
+
+        var retention = node.Options.Retention;
+        var compaction = limits.IsProtected ? default : FindCompaction(topic.Id);
+        var replays =
+            replayed.Contains(topic.Name) || actors.AreIn(topic.Name) || IsLatest(topic.Id);
+
+        // Dead letters belong to those who read their source.
+        TopicId[] used = CompanionTopics.SourceOf(topic.Name) is { } source
+            ? [topic.Id, source]
+            : [topic.Id];
+        var hasOwnLimit = limits.Chosen != ChosenLimits.None || limits.OfAllTopics.IsBounded
+            || retention.BytesMax > 0 || retention.DeleteExpired || compaction.IsBounded;
+        var traits = (known & TopicTerms.Lasting)
+            | If(replays || Array.Exists(used, IsRead), SeatTraits.Reads)
+            | If(Array.Exists(used, HasPublished), SeatTraits.Publishes)
+            | If(hasOwnLimit, SeatTraits.HasOwnLimit)
+            | If(limits.IsProtected, SeatTraits.Protects)
+            | If(HasOutsidePeers(topic.Id), SeatTraits.HasOutsidePeers)
+            | If(replays, SeatTraits.Replays)
+            | If(retention.DeleteExpired && !limits.IsProtected, SeatTraits.DeletesExpired)
+            | If(retention.DeleteIdleLogs, SeatTraits.DeletesIdleLogs);
+        return new(facts.Seats!.Own.Claim.Instance, traits)
+        {
+            Unconditional = limits.Unconditional.And(compaction),
+            Effective = limits.Effective.And(compaction),
+            NodeBytes = limits.IsProtected ? 0 : retention.BytesMax,
+            Grace = retention.Grace,
+            IdWindow = retention.MessageIdWindow,
+        };
+
+        static SeatTraits If(bool holds, SeatTraits trait) => holds ? trait : SeatTraits.None;
+    }
+
+    private KeepBounds FindCompaction(TopicId topic) =>
+        latest.Find(topic)?.Compactor.Options is not { } options ? default
+        : new KeepBounds(options.Keep ?? default, options.KeepBytes ?? 0) is { IsBounded: true } set
+            ? set
+        : Nothing;
+
+    private bool IsRead(TopicId topic) => readers.ReadTopics.ContainsKey(topic)
+        || groups.Workers.Any(worker => worker.Id.Topic == topic)
+        || groups.All.Any(group => group.Id.Topic == topic
+            && group.View.State.Owner?.Application == facts.Seats!.Own.Application);
+
+    private bool HasPublished(TopicId topic) => facts.DeliveryOf(topic)?.Clock.Components.Keys
+        .Any(log => facts.Seats!.List.Find(log.Author)?.Application == facts.Seats.Own.Application)
+        == true;
+
+    private bool HasOutsidePeers(TopicId topic)
+    {
+        if ((facts.HoldingsOf(topic)?.Copies ?? []).Any(copy => !facts.HasSeatHere(copy.Did)))
+        {
+            _sharedOutside[topic] = true;
+        }
+
+        return _sharedOutside.ContainsKey(topic)
+            || (node.Options.HasSeatlessMembers && !facts.IsOnlyInThisDatabase(topic));
+    }
+}

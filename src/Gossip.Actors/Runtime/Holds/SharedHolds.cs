@@ -1,0 +1,165 @@
+using System.Collections.Concurrent;
+using System.Collections.Immutable;
+using Gossip.Actors.Protocol;
+using Gossip.Actors.Storage;
+
+namespace Gossip.Actors.Runtime;
+
+/// <summary>
+/// Keeps this node's retention from what the other seats of a shared store still need. It reads
+/// their terms when a topic is measured, and again before each deletion. Thread-safe.
+/// </summary>
+internal sealed class SharedHolds(
+    NodeContext node, SharedStore store, NodeFacts facts, CarriedTopics topics) : ISharedRetention
+{
+    private readonly ConcurrentDictionary<TopicId, TopicTerms> _terms = new();
+    private readonly ConcurrentDictionary<TopicId, Measurement> _measurements = new();
+
+    /// <summary>The topics in which a deletion waits for this node's own topic actors.</summary>
+    public ConcurrentDictionary<TopicId, bool> AwaitedSnapshots { get; } = new();
+
+    /// <summary>The keys of deleted seats, whose entries are still this database's own.</summary>
+    public IReadOnlySet<Did> FormerKeys { get; set; } = ImmutableHashSet<Did>.Empty;
+
+    /// <inheritdoc cref="StoreClock.Jumps"/>
+    public long ClockJumps => store.Clock.Jumps;
+
+    public bool IsSeat(Did key) => facts.HasSeatHere(key) || FormerKeys.Contains(key);
+
+    public bool IsBounded(TopicId topic) => Find(topic)?.Limits.IsBounded == true;
+
+    public (SharedLimits Limits, bool IsHeld) FindMeasured(TopicId topic) =>
+        _measurements.GetValueOrDefault(topic) is not { } measured ? (SharedLimits.None, false)
+
+        // This node's clock decides which messages have expired.
+        : facts.Seats!.AgreesWithServerClock ? (measured.Limits, measured.IsHeld)
+        : (measured.Limits with { DeletesExpired = false }, measured.IsHeld);
+
+    public bool HasTurn(TopicId topic)
+    {
+        var now = Math.Max(0, node.Now.UnixMilliseconds - store.Clock.Lead);
+        var interval = (long)Math.Ceiling(node.Options.Retention.SweepInterval.TotalMilliseconds);
+        return Find(topic)?.HasTurn(now / interval) == true;
+    }
+
+    /// <summary>
+    /// Whether another seat may replay a topic, or wants what this node's limits would skip in a
+    /// first copy.
+    /// </summary>
+    public bool NeedsHistory(TopicName name) => !name.IsInMemory && topics.Find(name) is { } topic
+        && (Find(topic.Id) is not { Own: not null } terms || terms.MayBeReplayedByOthers
+            || (facts.FirstCopies.ContainsKey(topic.Id)
+                && terms.IsWantedBeyond(topics.LimitsOf(topic.Id)?.Sparing ?? default)));
+
+    /// <summary>Call it before a topic starts, because the first member may offer to skip history.
+    /// </summary>
+    public async Task PrepareAsync(TopicRef topic, CancellationToken stop)
+    {
+        if (node.Options.HasSeatlessMembers && !topic.Name.IsInMemory)
+        {
+            // Nothing is skipped while the terms are unknown.
+            await ((Task)ReadAsync(topic.Id, stop))
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    /// <exception cref="StoreException">The store cannot be read.</exception>
+    public async Task<TopicTerms> ReadAsync(TopicId topic, CancellationToken stop)
+    {
+        var rows = await store.ReadTermsAsync(topic, stop).ConfigureAwait(false);
+        return _terms[topic] = new(rows[topic], facts.Seats!);
+    }
+
+    /// <summary>Reads the terms of all topics of this seat, in one statement.</summary>
+    /// <exception cref="StoreException">The store cannot be read.</exception>
+    public async Task<Dictionary<TopicId, TopicTerms>> ReadAllAsync(CancellationToken stop)
+    {
+        var rows = await store.ReadTermsAsync(topic: null, stop).ConfigureAwait(false);
+        var all = rows.ToDictionary(
+            topic => topic.Key, topic => _terms[topic.Key] = new(topic, facts.Seats!));
+        foreach (var left in _terms.Keys.Where(topic => !all.ContainsKey(topic)))
+        {
+            _terms.TryRemove(left, out _);
+            _measurements.TryRemove(left, out _);
+        }
+
+        return all;
+    }
+
+    /// <summary>
+    /// Returns the time before which no application recognizes a message id any more. It is not
+    /// later than the server's clock allows.
+    /// </summary>
+    /// <param name="now">The time by this node's clock.</param>
+    /// <param name="stop">Cancels the read.</param>
+    public async Task<long> FindIdWindowStartAsync(long now, CancellationToken stop)
+    {
+        var unknown = new GossipRetentionOptions().MessageIdWindow;
+        var window = (await ReadAllAsync(stop).ConfigureAwait(false)).Values
+            .SelectMany(topic => topic.Others, (_, seat) => seat.Stored?.IdWindow ?? unknown)
+            .Append(node.Options.Retention.MessageIdWindow).Max();
+        return Math.Min(now, facts.Seats!.List.ServerTime) - (long)window.TotalMilliseconds;
+    }
+
+    /// <summary>Adds the holds of the other seats to a measurement, and notes their limits.
+    /// </summary>
+    /// <param name="measured">It must have this node's own holds.</param>
+    /// <param name="jumps"><see cref="StoreClock.Jumps"/> before the measurement began.</param>
+    /// <param name="stop">Cancels the read.</param>
+    public async Task<Signal.StorageMeasured> ApplyAsync(
+        Signal.StorageMeasured measured, long jumps, CancellationToken stop)
+    {
+        var terms = await ReadAsync(measured.Topic, stop).ConfigureAwait(false);
+        var holds = terms.Holds.ToList();
+        var held = holds.Count == 0
+            ? measured
+            : measured.Keeping(log => holds.Min(hold => hold.FloorOf(log)));
+        var isHeld = held.Ranges?.Any(log => log.Value != measured.Ranges![log.Key]) == true;
+        _measurements[measured.Topic] = new(terms.Limits, isHeld, jumps);
+        return held;
+    }
+
+    /// <summary>
+    /// Lowers floors to what every seat has released. Returns none if the limits or a clock have
+    /// changed since the measurement.
+    /// </summary>
+    public async Task<ImmutableArray<Dot>> ClipAsync(
+        TopicId topic, ImmutableArray<Dot> floors, CancellationToken stop)
+    {
+        TopicTerms terms;
+        try
+        {
+            await store.CheckClockAsync(stop).ConfigureAwait(false);
+            terms = await ReadAsync(topic, stop).ConfigureAwait(false);
+        }
+        catch (StoreException)
+        {
+            // The store reports its own faults, and the next sweep selects the entries again.
+            return [];
+        }
+
+        if (facts.Seats!.IsCutOff(node.Now.Elapsed)
+            || _measurements.GetValueOrDefault(topic) is not { } measured
+            || (measured.Limits, measured.Jumps) != (terms.Limits, store.Clock.Jumps))
+        {
+            return [];
+        }
+
+        if (terms.Own?.Terms?.Find(HoldKind.Actors) is { } own
+            && floors.Any(floor => floor.Seq > own.FloorOf(floor.Log)))
+        {
+            AwaitedSnapshots[topic] = true;
+        }
+
+        var holds = terms.Holds.Concat(terms.ActorHolds).ToList();
+        return [.. floors.Select(Clip).Where(floor => floor.Seq > 1)];
+
+        Dot Clip(Dot floor) =>
+            new(floor.Log, holds.Select(hold => hold.FloorOf(floor.Log)).Append(floor.Seq).Min());
+    }
+
+    /// <summary>Returns the terms as they were last read; null if they never were.</summary>
+    private TopicTerms? Find(TopicId topic) => _terms.GetValueOrDefault(topic);
+
+    private sealed record Measurement(SharedLimits Limits, bool IsHeld, long Jumps);
+}
