@@ -61,7 +61,8 @@ public sealed class PostgresDriverTests(PostgresServer server) : IClassFixture<P
                 + "SSL Mode=VerifyCA;Host Recheck Seconds=600");
             await using var source = builder.UseRootCertificate(root).BuildMultiHost();
             using var reader = new PostgresSeatReader(
-                new(new PostgresConnections(new DataSourceConnector(source)), instance: 1), "shop");
+                new(new PostgresConnections(new DataSourceConnector(source)), instance: 1),
+                new("default", "shop", Instance: 1));
 
             var isReadOnly = await reader.ReadAsync(
                 seat: 1, session => session.Scalar("SHOW transaction_read_only"), default);
