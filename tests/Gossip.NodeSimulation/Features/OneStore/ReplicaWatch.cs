@@ -25,10 +25,10 @@ internal sealed class ReplicaWatch(Feature feature, Instance instance, Simulated
 
     private readonly Dictionary<TopicId, (TopicReplica, TopicVersion)> _compared = [];
 
-    /// <summary>The count of changes that each topic had in the previous round.</summary>
+    /// <summary>The counters that each topic had in the previous round.</summary>
     private readonly Dictionary<TopicId, TopicVersion> _stored = [];
 
-    private readonly HashSet<TopicName> _behind = [];
+    private readonly List<string> _behind = [];
     private long _reloads;
 
     private World World => feature.World;
@@ -54,7 +54,7 @@ internal sealed class ReplicaWatch(Feature feature, Instance instance, Simulated
     }
 
     public IEnumerable<Finding> FindUnmet() => _behind.Where(_ => instance.IsServing)
-        .Select(topic => feature.Describe("not-followed", $"{instance} is behind in '{topic}'."));
+        .Select(text => feature.Describe("not-followed", text));
 
     private static T? Read<T>(object owner, string name)
     {
@@ -113,11 +113,13 @@ internal sealed class ReplicaWatch(Feature feature, Instance instance, Simulated
             return;
         }
 
-        var followed = Store.Writer.Shared!.Followed.All.FirstOrDefault(v => v.Number == row.Number);
+        var followed = Store.Writer.Shared!.Followed.All.Where(one => one.Number == row.Number)
+            .Select(one => new TopicVersion(one.Number, one.Changes, one.Revision, one.Position))
+            .FirstOrDefault();
         var stored = FollowedTopics.ReadVersion(session, row.Number);
         if (_stored.GetValueOrDefault(topic.Id) == stored && followed != stored)
         {
-            _behind.Add(topic.Name);
+            _behind.Add($"In '{topic.Name}', {instance} has {followed} instead of {stored}.");
         }
 
         _stored[topic.Id] = stored;
