@@ -182,11 +182,11 @@ public sealed class SharedRetentionTests(PostgresServer server)
     {
         var prices = await StartAsync("prices", Unlimited);
         var shop = await StartAsync("shop", Short);
-        var values = await prices.OpenLatestAsync<int>(Topic);
+        var values = await prices.OpenLatestAsync<Order>(Topic);
         await UntilHeldAsync(shop, HoldKind.Latest);
         foreach (var number in Enumerable.Range(0, 5))
         {
-            await values.PutAsync($"key{number}", number);
+            await values.PutAsync($"key{number}", new(number));
         }
 
         await SweepAsync(shop);
@@ -196,8 +196,8 @@ public sealed class SharedRetentionTests(PostgresServer server)
         await values.SnapshotAsync();
         await UntilStoredAsync(1);
         await prices.DisposeAsync();
-        values = await (await StartAsync("prices", Unlimited)).OpenLatestAsync<int>(Topic);
-        Assert.Equal([0, 1, 2, 3, 4], (await values.ListAsync()).Select(value => value.Value));
+        values = await (await StartAsync("prices", Unlimited)).OpenLatestAsync<Order>(Topic);
+        Assert.Equal([0, 1, 2, 3, 4], (await values.ListAsync()).Select(v => v.Value.Number));
     }
 
     [StoreFact]
@@ -280,9 +280,8 @@ public sealed class SharedRetentionTests(PostgresServer server)
         await StartBelievedAsync(new());
 
         Assert.Equal(5, await CountStoredAsync());
-        Assert.Equal(
-            1L,
-            await _shop.QueryAsync("SELECT count(*) FROM gossip_seats.clock_leaps WHERE shift>0"));
+        Assert.Equal(1L, await _shop.QueryAsync(
+            "SELECT count(*) FROM gossip_seats.clock_leaps WHERE shift > 0"));
     }
 
     [StoreFact]
