@@ -25,6 +25,7 @@ public sealed class Subscription : IDurableSubscription
     private readonly string? _reader;
     private readonly SemaphoreSlim _writing = new(1);
     private MessageOffset _start;
+    private volatile HandledSlots _handled = HandledSlots.None;
     private long _position;
     private volatile int _payloads;
     private SubscriptionReaders.Lease? _lease;
@@ -76,7 +77,10 @@ public sealed class Subscription : IDurableSubscription
         await foreach (var entry in
             FollowAsync(progress, TopicReader.DefaultPageBytes, stop).ConfigureAwait(false))
         {
-            yield return entry;
+            if (!_handled.Covers(entry))
+            {
+                yield return entry;
+            }
         }
     }
 
@@ -90,7 +94,10 @@ public sealed class Subscription : IDurableSubscription
         {
             // Cursors depend on the start, which is known only once this reader has the lease.
             selection ??= await OpenSelectionAsync(incoming, policy, stop).ConfigureAwait(false);
-            yield return await selection.SelectAsync(entry, stop).ConfigureAwait(false);
+            var selected = await selection.SelectAsync(entry, stop).ConfigureAwait(false);
+            yield return _handled.CountIn(entry) is > 0 and var handled
+                ? selected with { Handled = handled }
+                : selected;
         }
     }
 
@@ -120,6 +127,12 @@ public sealed class Subscription : IDurableSubscription
         await ((IDurableSubscription)this).ReloadAsync(stop).ConfigureAwait(false);
         _lease = lease;
         _start = Offset;
+        _handled = await _node.StoreWaits
+            .RepeatAsync(
+                () => _storage.AskAsync(
+                    store => HandledSlots.ReadAsync(store, _id, Name, _start.Position, stop)),
+                stop)
+            .ConfigureAwait(false);
         var entries = _node.FollowAsync(Topic, _start, progress, pageBytes, ended.Token)
             .GetAsyncEnumerator(ended.Token);
         await using var _ = entries.ConfigureAwait(false);
@@ -223,7 +236,7 @@ public sealed class Subscription : IDurableSubscription
             var isForward = Offset.IsBefore(new(position, payloads));
             if (mayGoBack)
             {
-                await _withdrawals.ForgetAsync(Name, stop).ConfigureAwait(false);
+                await ForgetPassedAsync(stop).ConfigureAwait(false);
                 if (_storage.Features.Database is SharedStore shared)
                 {
                     await _storage.DoAsync(_ => shared.Writer.WriteAsync(
@@ -272,7 +285,7 @@ public sealed class Subscription : IDurableSubscription
             if (!await opened.LoadAsync(stop).ConfigureAwait(false))
             {
                 var first = start is null ? default : await start().ConfigureAwait(false);
-                await opened._withdrawals.ForgetAsync(name, stop).ConfigureAwait(false);
+                await opened.ForgetPassedAsync(stop).ConfigureAwait(false);
                 await opened.WriteAsync(first.Position, first.Messages, stop).ConfigureAwait(false);
             }
         }
@@ -288,6 +301,13 @@ public sealed class Subscription : IDurableSubscription
                 $"The name of a subscription or of its reader must have 1 to {NameLengthMax} "
                 + "printable characters.");
         }
+    }
+
+    private async Task ForgetPassedAsync(CancellationToken stop)
+    {
+        await _withdrawals.ForgetAsync(Name, stop).ConfigureAwait(false);
+        await _storage.DoAsync(store => HandledSlots.ForgetAsync(store, _id, Name, stop))
+            .ConfigureAwait(false);
     }
 
     /// <summary>Reads the position from the store; false when it has none.</summary>

@@ -20,9 +20,10 @@ internal static class NodeSeats
 
     /// <summary>Whether the database has all that the node's members can have of a topic.</summary>
     public static bool AreOnlyMembers(GossipNode node, string topic) =>
-        !node.Options.HasSeatlessMembers
-        || (TopicName.Refusal(topic) is null && new TopicName(topic) is { IsPublic: true } name
-            && node.IsOnlyInThisDatabase(TopicRef.Public(name).Id));
+        !(node.SeatView is { } view && view.Occupied.Any(view.List.IsOld))
+        && (!node.Options.HasSeatlessMembers
+            || (TopicName.Refusal(topic) is null && new TopicName(topic) is { IsPublic: true } name
+                && node.IsOnlyInThisDatabase(TopicRef.Public(name).Id)));
 
     /// <summary>
     /// Waits until the node has what the seats have committed in a topic, or until one of them has

@@ -51,7 +51,8 @@ internal sealed class PeerLink(
     /// </summary>
     public bool IsVacantSeat { get; init; }
 
-    /// <summary>Whether the peer has a seat in this instance's database.</summary>
+    /// <summary>Whether the peer has a seat in this instance's database, other than an old one.
+    /// </summary>
     public bool HasSeatHere { get; init; }
 
     /// <summary>The address that the peer advertises; null if it does not listen.</summary>

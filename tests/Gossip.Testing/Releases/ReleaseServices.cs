@@ -24,12 +24,16 @@ internal sealed class ReleaseServices(string database, ReleaseClock clock)
 
     public string Listen { get; init; } = "127.0.0.1:0";
 
+    /// <summary>Replaces the ordinary start of a node.</summary>
+    public Func<GossipOptions, TimeProvider, Task<GossipNode>>? Start { get; init; }
+
     /// <summary>Prepares a loaded dump, so that instances take the seats in the order of their ids.
     /// </summary>
-    public static async Task<ReleaseServices> OpenAsync(string database)
+    public static async Task<ReleaseServices> OpenAsync(
+        string database, Func<GossipOptions, TimeProvider, Task<GossipNode>>? start = null)
     {
         // The server's clock decides which seat is taken, and deletes one that is a day old.
-        var services = new ReleaseServices(database, new());
+        var services = new ReleaseServices(database, new()) { Start = start };
         await services.QueryAsync("""
             UPDATE gossip_seats.seats
             SET used_at = now() - id * interval '1 hour', renewed_at = now() - interval '1 hour'
@@ -37,7 +41,7 @@ internal sealed class ReleaseServices(string database, ReleaseClock clock)
         return services;
     }
 
-    public Task<GossipNode> StartAsync(string application) => GossipNode.StartAsync(
+    public Task<GossipNode> StartAsync(string application) => (Start ?? StartAsync)(
         new GossipOptions
         {
             SharedDatabase = database,
@@ -55,7 +59,7 @@ internal sealed class ReleaseServices(string database, ReleaseClock clock)
             },
             Times = new() { AcksTimeout = ReleaseHub.Patience, StopTimeout = ReleaseHub.Patience },
         },
-        NullLoggerFactory.Instance, clock, default);
+        clock);
 
     public async Task<object?> QueryAsync(string sql)
     {
@@ -63,4 +67,7 @@ internal sealed class ReleaseServices(string database, ReleaseClock clock)
         await using var command = source.CreateCommand(sql);
         return await command.ExecuteScalarAsync();
     }
+
+    private static Task<GossipNode> StartAsync(GossipOptions options, TimeProvider time) =>
+        GossipNode.StartAsync(options, NullLoggerFactory.Instance, time, default);
 }

@@ -39,6 +39,10 @@ internal sealed class SeatCatchUp(
 
     private bool UsesOneStore => lease.Own.Format == Seat.OneStoreFormat;
 
+    /// <summary>Completes when the seats of an earlier release that are away have been imported.
+    /// </summary>
+    public Func<Task> WaitForImport { private get; set; } = () => Task.CompletedTask;
+
     private TimeSpan Timeout => node.Options.Times.CatchUpTimeout;
 
     public static SeatCatchUp Build(NodeFrame frame, SeatLease lease, TopicConditions conditions)
@@ -268,6 +272,7 @@ internal sealed class SeatCatchUp(
         var (topic, fetch) = (followed.Topic, followed.Fetch);
         if (UsesOneStore)
         {
+            await WaitForImport().ConfigureAwait(false);
             await FollowAsync(topic.Id).ConfigureAwait(false);
             return null;
         }

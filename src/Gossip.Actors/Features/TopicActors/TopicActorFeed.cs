@@ -45,6 +45,7 @@ internal sealed class TopicActorFeed : ReceivePersistentActor
     private IActorRef _actor = ActorRefs.Nobody;
     private TopicActorMessage.Save _last = new(0, default);
     private MessageSelection? _copySelection;
+    private HandledSlots _handled = HandledSlots.None;
     private long _goal;
     private long _newestAtRead;
     private long? _retried;
@@ -212,6 +213,7 @@ internal sealed class TopicActorFeed : ReceivePersistentActor
         }
 
         var begin = _recovery.Begin();
+        _handled = HandledSlots.Of(_recovery.Snapshot?.Handled);
         _progress.Reader.StartAt(new(begin.Position, 0));
         (_last, _progress.Position) = (new(begin.Position, begin.Id), begin.Position);
         _savedAt = begin.Former is null ? _savedAt : begin.Position;
@@ -417,7 +419,7 @@ internal sealed class TopicActorFeed : ReceivePersistentActor
 
             _page.Dequeue();
             _last = new(next.Position, next.Entry.Id);
-            if (!_progress.Skipped.Contains(next.Position))
+            if (!_progress.Skipped.Contains(next.Position) && !_handled.Covers(next))
             {
                 (_isBusy, _messages) = (true, next.Entry.PayloadCount);
                 var skipped = _progress.SkippedMessages

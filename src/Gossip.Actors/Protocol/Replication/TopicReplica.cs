@@ -393,6 +393,9 @@ internal sealed class TopicReplica : IStateMachine
             case SeatSignal read:
                 _seats.Handle(read, now, outbox);
                 break;
+            case Imported imported:
+                new ImportIngest(_topic, _ingest, _rules).Handle(imported, now, outbox);
+                break;
             case Signal.Erase erase:
                 _own.Erase(erase, outbox);
                 break;

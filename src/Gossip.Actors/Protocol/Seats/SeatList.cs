@@ -102,6 +102,13 @@ internal sealed record SeatList(ImmutableArray<Seat> Seats, TimeSpan ServerUptim
 
     public bool IsTooNew(Seat seat) => seat.Format > Format;
 
+    /// <summary>
+    /// Whether a seat has tables of its own, while this instance uses the shared ones. Such a seat
+    /// is imported and never taken, and its instance is a member like one with a disk.
+    /// </summary>
+    public bool IsOld(Seat seat) =>
+        Format >= Seat.OneStoreFormat && seat.Format < Seat.OneStoreFormat;
+
     /// <summary>Lists the other seats whose tables exist, and have a known format.</summary>
     public IEnumerable<Seat> FindReadable(Seat own) =>
         Seats.Where(seat => seat.Id != own.Id && seat.Format > 0 && !IsTooNew(seat));
@@ -132,7 +139,9 @@ internal sealed record SeatList(ImmutableArray<Seat> Seats, TimeSpan ServerUptim
                 : new SeatChoice.Wait();
         }
 
-        var own = Seats.Where(seat => seat.Application == application && !IsTooNew(seat)).ToList();
+        var own = Seats
+            .Where(seat => seat.Application == application && !IsTooNew(seat) && !IsOld(seat))
+            .ToList();
         if (own.Where(IsUnoccupied).MinBy(seat => (seat.SinceUse, seat.Id)) is { } lastUsed)
         {
             return StateOf(lastUsed) == SeatState.BeingRead && waited < ReadingWaitMax

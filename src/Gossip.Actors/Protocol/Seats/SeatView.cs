@@ -92,7 +92,8 @@ internal sealed record SeatView(SeatList List, Seat Own, TimeSpan AsOf)
         .Min(absence => (TimeSpan?)absence.Value.Since);
 
     /// <summary>Whether a key is that of a seat with which this node catches up.</summary>
-    public bool IsReadable(Did peer) => List.Find(peer) is { } seat && !List.IsTooNew(seat);
+    public bool IsReadable(Did peer) =>
+        List.Find(peer) is { } seat && !List.IsTooNew(seat) && !List.IsOld(seat);
 
     /// <summary>
     /// An occupant that is connected has only lost the database. It still replicates, so its seat
@@ -172,7 +173,7 @@ internal sealed record SeatView(SeatList List, Seat Own, TimeSpan AsOf)
         Topics.GetValueOrDefault(seat.Id)?.ContainsKey(topic) == true;
 
     private bool IsUnread(Seat seat, TopicName topic) =>
-        seat.Format < Seat.OneStoreFormat && Has(seat, topic)
+        List.Format < Seat.OneStoreFormat && Has(seat, topic)
         && Readings.GetValueOrDefault(seat.Id)?.Covers(seat, topic) != true;
 
     private bool IsLeft(TopicName topic) => List.Left.Contains(topic)

@@ -99,7 +99,7 @@ internal sealed class ConnectionTable(NodeContext node, NodeFacts facts)
             HasListedMembers = connection is { IsMember: true, KnownMembers: not null },
             IsVacantSeat = connection.Seat?.Instance is { } holder
                 && holder == facts.Seats?.Own.Claim.Instance,
-            HasSeatHere = connection.Seat is not null,
+            HasSeatHere = connection.Seat is not null && !facts.IsInOldSeat(peer),
             ListenAddress = RemoteAddress.ListenAddressOf(connection.RemoteAddress),
         };
         if (facts.Restrictions?.Barred.GetValueOrDefault(peer) is { } reason)

@@ -121,6 +121,9 @@ internal sealed class NodeFacts
     public bool IsOnlyInThisDatabase(TopicId topic) => Outside?.IsOnlyInThisDatabase(topic) == true
         && (HoldingsOf(topic)?.Copies ?? []).All(copy => HasSeatHere(copy.Did));
 
+    /// <summary>Asks the latest list, which has every seat whose instance has connected.</summary>
+    public Predicate<Did> IsInOldSeat { get; set; } = _ => false;
+
     public bool HasSeatHere(Did peer) => Seats?.List.Find(peer) is not null;
 
     /// <summary>Whether a former member has a disk, or had a seat that has been deleted.</summary>

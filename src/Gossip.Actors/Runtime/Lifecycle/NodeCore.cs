@@ -15,6 +15,7 @@ namespace Gossip.Actors.Runtime;
 internal sealed class NodeCore : IVacantSeatNode
 {
     private readonly SeatCatchUp? _seatCatchUp;
+    private readonly SeatImport? _import;
 
     private NodeCore(ActorSystem system, GossipSetup setup, ILogger logger)
     {
@@ -67,6 +68,7 @@ internal sealed class NodeCore : IVacantSeatNode
         Backlogs = new(StoreAccess, frame.Watermarks, frame.Facts, Context.Time);
         Fleet = new(frame, Administration, Latest, Backlogs);
         Removal = new(frame, topics, publisher, TopicActors, Groups, copies, Latest, Withdrawals);
+        _import = lease is null ? null : SeatImport.Build(frame, lease, _seatCatchUp!);
         Seats = lease is null ? null : SeatUpkeep.Build(
             frame, lease, resources.SeatTransport, _seatCatchUp!, peers, topics, Removal.Leaving,
             Latest, Groups.Directory, StartVacantSeatAsync);
@@ -223,8 +225,12 @@ internal sealed class NodeCore : IVacantSeatNode
         await (_seatCatchUp?.AddAsync(topic, StartAsync) ?? StartAsync()).ConfigureAwait(false);
         Trust.Notice(topic.Name);
 
-        Task StartAsync() =>
-            Conditions.AddAsync(topic, origin, () => Actors.StartTopicAsync(topic.Id));
+        async Task StartAsync()
+        {
+            await Conditions.AddAsync(topic, origin, () => Actors.StartTopicAsync(topic.Id))
+                .ConfigureAwait(false);
+            await (_import?.PrepareAsync(topic) ?? Task.CompletedTask).ConfigureAwait(false);
+        }
     }
 
     private async Task StartStoredTopicsAsync(CancellationToken stop)

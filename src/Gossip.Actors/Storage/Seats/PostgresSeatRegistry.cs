@@ -51,6 +51,10 @@ internal sealed class PostgresSeatRegistry(
 
     public ISeatReader Reader => _reader;
 
+    public SharedDatabase Database => database;
+
+    public SeatUser User => user;
+
     private SeatListSession Session => _turns.Session;
 
     private string IsOpenedList => $"'{Seats}'::regclass::oid = {_list}";

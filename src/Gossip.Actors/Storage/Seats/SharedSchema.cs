@@ -83,23 +83,13 @@ internal static class SharedSchema
     ];
 
     /// <summary>Call it in a transaction, with the lock of the schema.</summary>
-    /// <exception cref="StoreException">The tables are incomplete, or cannot be used yet.
-    /// </exception>
+    /// <exception cref="StoreException">The tables are incomplete.</exception>
     public static void CreateOrCheck(SqlSession session, string database, string giveUp)
     {
-        const string Formats = $"SELECT min(format), max(format) FROM {SeatSchema.Name}.seats";
-        var (oldest, newest) = session.Rows(Formats)
-            .Select(row => (row.GetValue(0) as int?, row.GetValue(1) as int?)).Single();
-        if (oldest < Seat.OneStoreFormat)
-        {
-            throw new StoreException(
-                StoreFault.Io,
-                $"The database '{database}' has seats with tables of their own, which this instance "
-                + "cannot import.");
-        }
-
+        const string AnySeat = $"SELECT 1 FROM {SeatSchema.Name}.seats WHERE format >= ?1 LIMIT 1";
+        var isInUse = session.Scalar(AnySeat, Seat.OneStoreFormat) is not null;
         var tables = PostgresTables.Read(session, SeatSchema.Name);
-        if (newest is not null || tables.Parts.Overlaps(Parts))
+        if (isInUse || tables.Parts.Overlaps(Parts))
         {
             tables.ThrowUnlessComplete(Parts, database, giveUp);
             return;

@@ -11,6 +11,10 @@ namespace Gossip.Actors.Storage;
 /// <param name="Region">The region of the seat that has created the row.</param>
 internal sealed record TopicRow(long Number, string Scope, string Region)
 {
+    /// <summary>Begins the scope of a row that is being imported, which no seat may join yet.
+    /// </summary>
+    public const string ImportScope = "import ";
+
     private const string RegionPrefix = "region ";
 
     public bool IsBeingDeleted { get; init; }
@@ -48,7 +52,8 @@ internal sealed record TopicRow(long Number, string Scope, string Region)
                 + "EXISTS(SELECT 1 FROM leftovers WHERE topic = t.number), "
                 + $"{Members} AND j.seat = ?{count + 1}), {Members} AND j.seat <> ?{count + 1}), "
                 + $"{Members} AND j.application = ?{count + 2}) "
-                + $"FROM topics t WHERE network = ?{count + 3} AND id IN ({ids.List})",
+                + $"FROM topics t WHERE network = ?{count + 3} AND id IN ({ids.List}) "
+                + $"AND scope NOT LIKE '{ImportScope}%'",
                 [.. ids.Values, seat.Id, seat.Application, seat.Network])
             select (
                 Id: new TopicId(SqlRowMapper.Id(row, 0).Hash),

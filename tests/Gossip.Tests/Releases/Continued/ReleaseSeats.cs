@@ -25,10 +25,14 @@ internal sealed class ReleaseSeats(string database, ReleaseClock clock)
 
     public string Listen { get; init; } = "127.0.0.1:0";
 
-    public static async Task<List<string>> ContinueAsync(string database)
+    /// <summary>Replaces the ordinary start of a node.</summary>
+    public Func<GossipOptions, TimeProvider, Task<GossipNode>>? Start { get; init; }
+
+    public static async Task<List<string>> ContinueAsync(
+        string database, Func<GossipOptions, TimeProvider, Task<GossipNode>>? start = null)
     {
         // The server's clock decides which seat is taken, and deletes one that is a day old.
-        var seats = new ReleaseSeats(database, new());
+        var seats = new ReleaseSeats(database, new()) { Start = start };
         await seats.QueryAsync(
             "UPDATE gossip_seats.seats SET used_at = now() - id * interval '1 hour'");
 
@@ -69,7 +73,7 @@ internal sealed class ReleaseSeats(string database, ReleaseClock clock)
     public static Task<PublishReceipt> PublishAsync(GossipNode node, string topic, string text) =>
         node.PublishAsync(topic, text, new() { MessageId = text.Replace(' ', '-') });
 
-    public Task<GossipNode> StartAsync(string application) => GossipNode.StartAsync(
+    public Task<GossipNode> StartAsync(string application) => (Start ?? StartAsync)(
         new GossipOptions
         {
             SharedDatabase = database,
@@ -79,7 +83,7 @@ internal sealed class ReleaseSeats(string database, ReleaseClock clock)
             Listen = Listen,
             Times = new() { AcksTimeout = ReleaseHub.Patience, StopTimeout = ReleaseHub.Patience },
         },
-        NullLoggerFactory.Instance, clock, default);
+        clock);
 
     /// <summary>Lets the actor of a topic store an event, and waits until it has applied it.
     /// </summary>
@@ -89,6 +93,9 @@ internal sealed class ReleaseSeats(string database, ReleaseClock clock)
         await ReleaseHub.UntilAsync(
             "the event is stored", () => _states[topic].Contains("Bonus = 7"));
     }
+
+    private static Task<GossipNode> StartAsync(GossipOptions options, TimeProvider time) =>
+        GossipNode.StartAsync(options, NullLoggerFactory.Instance, time, default);
 
     private static async Task<List<string>> ContinueOrdersAsync(GossipNode node)
     {

@@ -14,9 +14,10 @@ internal static class ReleaseServiceSeats
 
     public static string RemindersOf(string application) => $"{application}-reminders";
 
-    public static async Task<List<string>> ContinueAsync(string database)
+    public static async Task<List<string>> ContinueAsync(
+        string database, Func<GossipOptions, TimeProvider, Task<GossipNode>>? start = null)
     {
-        var services = await OpenAsync(database);
+        var services = await OpenAsync(database, start);
         await using var shop1 = await services.StartAsync(ReleaseServices.Shop);
         await using var shop2 = await services.StartAsync(ReleaseServices.Shop);
         await using var billing1 = await services.StartAsync(Billing);

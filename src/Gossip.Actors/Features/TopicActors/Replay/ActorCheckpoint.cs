@@ -25,6 +25,9 @@ internal sealed record ActorCheckpoint(
     /// <summary>Saving this many bytes takes about as long as delivering one entry.</summary>
     private const int BytesPerMessage = 256;
 
+    /// <summary>See <see cref="HandledSlots"/>.</summary>
+    public ActorHandledSlots? Handled { get; init; }
+
     /// <summary>The number of messages after which the next checkpoint is worth its cost.</summary>
     public static int IntervalAfter(SavedState state) => state.Encoding == ActorStateEncoding.None
         ? 1
@@ -48,5 +51,6 @@ internal sealed record ActorCheckpoint(
         Shape = { State.Shape.ToDictionary() },
         State = UnsafeByteOperations.UnsafeWrap(State.Bytes),
         Unknown = Unknown,
+        Handled = Handled,
     };
 }

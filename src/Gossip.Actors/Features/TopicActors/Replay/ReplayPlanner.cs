@@ -104,7 +104,10 @@ internal sealed class ReplayPlanner(TopicActorParts parts, TopicActorProgress pr
     {
         _messagesLeft = ActorCheckpoint.IntervalAfter(state);
         NeedsSnapshot |= _unknown.Expire(Now);
-        return _latest = new(asked.Position, asked.Id, events, history, state, _unknown.Stored);
+        return _latest = new(asked.Position, asked.Id, events, history, state, _unknown.Stored)
+        {
+            Handled = asked.Position < (long?)_start?.Handled?.Until ? _start!.Handled : null,
+        };
     }
 
     /// <summary>Releases the holds that neither a snapshot nor a running rewind needs.</summary>

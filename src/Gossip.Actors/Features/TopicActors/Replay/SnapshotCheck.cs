@@ -35,12 +35,13 @@ internal sealed class SnapshotCheck(
     {
         var position = (long)snapshot.Position;
         var isForgetting = history.Forgotten > (long)snapshot.Forgotten;
+        var deletedTo = (long)(snapshot.Handled?.DeletedTo ?? 0);
         var isThere = last is { } id
             ? id.Hash.ToArray().AsSpan().SequenceEqual(snapshot.Entry.Span)
             : position == 0 || (isForgetting && !IsLost(position));
         return (long)snapshot.TakenBack != history.TakenBack || !isThere
                 ? "entries that it had received no longer count"
-            : isForgetting && history.ForgottenTo > position
+            : isForgetting && history.ForgottenTo > Math.Max(position, deletedTo)
                 ? "retention has deleted entries that came after it"
             : null;
     }

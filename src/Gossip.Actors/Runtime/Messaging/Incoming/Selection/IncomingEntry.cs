@@ -13,6 +13,10 @@ internal sealed record IncomingEntry(
     /// <summary>The index of the first message that the reader's start does not cover.</summary>
     public int FirstIndex { get; init; }
 
+    /// <summary>How many of the messages the reader has had; see <see cref="HandledSlots"/>.
+    /// </summary>
+    public int Handled { get; init; }
+
     /// <summary>Makes the cursors of the messages, if the reader has cursors.</summary>
     public ReadMark Mark { get; init; }
 
@@ -24,5 +28,5 @@ internal sealed record IncomingEntry(
     public IReadOnlyList<WithdrawnOriginal?>? Originals { get; init; }
 
     /// <summary>Whether the reader's policy selects a message.</summary>
-    public bool Includes(int index) => Selection.Includes(this, index);
+    public bool Includes(int index) => index >= Handled && Selection.Includes(this, index);
 }
