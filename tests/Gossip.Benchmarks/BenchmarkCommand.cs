@@ -16,6 +16,7 @@ internal static class BenchmarkCommand
         ["catch-up"] = () => new CatchUp(),
         ["slow-link"] = () => new SlowLink(),
         ["restart"] = () => new Restart(),
+        ["seat-cost"] = () => new SeatCost(),
         ["seat-keys"] = () => new SeatKeys(),
         ["seat-link"] = () => new SeatLink(),
         ["seat-start"] = () => new SeatStart(),
@@ -119,7 +120,8 @@ internal static class BenchmarkCommand
             + "Sites: fleet 500, fleet-failover 50. idle-topics: topics, 1,000. "
             + "mqtt-resume: unrelated messages, 30,000. growth: N in every dimension. "
             + "memory: restarts, 300. seat-start: messages, 1,000,000. deployments: 200. "
-            + "seat-keys: idle topics, 2,000. first-message: starts, 20.",
+            + "seat-cost: messages, 1,000. seat-keys: idle topics, 2,000. "
+            + "first-message: starts, 20.",
     };
 
     private static readonly Option<int?> Concurrency = new("--concurrency")
@@ -204,8 +206,8 @@ internal static class BenchmarkCommand
 
     private static readonly Option<DirectoryInfo[]> Builds = new("--build")
     {
-        Description = "groups, mqtt, seat-keys: the folder of another build of gossip. mqtt takes "
-            + "several.",
+        Description = "groups, mqtt, seat-cost, seat-keys: the folder of another build of gossip. "
+            + "mqtt takes several.",
     };
 
     private static readonly Option<DirectoryInfo?> Data = new("--data")

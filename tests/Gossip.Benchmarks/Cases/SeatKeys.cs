@@ -122,7 +122,7 @@ internal sealed class SeatKeys : ICase
         await PostgresServer.QueryAsync(server, $"CREATE DATABASE {name}");
         var database = new NpgsqlConnectionStringBuilder(server) { Database = name };
         dynamic service = build?.Create(typeof(SeatService)) ?? new SeatService();
-        await service.StartAsync(database.ConnectionString, topics);
+        await service.StartAsync(database.ConnectionString, topics, instances: 3);
         return service;
     }
 }

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Security.Cryptography;
 using Gossip.Actors;
 using Gossip.Mqtt;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -8,13 +9,13 @@ using MQTTnet.Protocol;
 namespace Gossip.Benchmarks.Worker;
 
 /// <summary>
-/// Three instances with a shared database in this process. It uses only the public API of release
+/// The instances of a shared database in this process. It uses only the public API of release
 /// 0.5.0, and only framework types in its signatures, so that it can also run on another build.
 /// </summary>
 public sealed class SeatService : IAsyncDisposable
 {
     private const string Topic = "orders";
-    private const int Instances = 3;
+    private const string Group = "workers";
 
     private static readonly byte[] Payload = new byte[256];
 
@@ -22,7 +23,7 @@ public sealed class SeatService : IAsyncDisposable
     private MqttListener? _listener;
     private IMqttClient? _device;
 
-    public async Task StartAsync(string database, int topics)
+    public async Task StartAsync(string database, int topics, int instances)
     {
         var names = Enumerable.Range(1, topics - 1).Select(number => $"idle-{number}");
         var options = new GossipOptions
@@ -31,7 +32,7 @@ public sealed class SeatService : IAsyncDisposable
             Listen = "127.0.0.1:0",
             Topics = [new(Topic), .. names.Select(name => new Actors.Protocol.TopicName(name))],
         };
-        while (_nodes.Count < Instances)
+        while (_nodes.Count < instances)
         {
             _nodes.Add(await GossipNode.StartAsync(
                 options, NullLoggerFactory.Instance, TimeProvider.System));
@@ -39,7 +40,7 @@ public sealed class SeatService : IAsyncDisposable
 
         foreach (var node in _nodes)
         {
-            while (node.Status().PeersConnected < Instances - 1
+            while (node.Status().PeersConnected < instances - 1
                 || !(await node.CheckAsync()).IsEmpty)
             {
                 await Task.Delay(TimeSpan.FromMilliseconds(100), TimeProvider.System);
@@ -64,6 +65,23 @@ public sealed class SeatService : IAsyncDisposable
             .WithPayload(Payload).WithQualityOfServiceLevel(MqttQualityOfServiceLevel.AtLeastOnce)
             .Build();
         return await MeasureAsync(inFlight, seconds, _ => device.PublishAsync(message));
+    }
+
+    /// <summary>Makes each instance a worker of one consumer group.</summary>
+    public Task JoinGroupAsync() => Task.WhenAll(_nodes.Select(node => node.Groups
+        .JoinAsync<ReadOnlyMemory<byte>>(Topic, Group, (_, _) => Task.CompletedTask)));
+
+    /// <summary>The instances publish in turn. It returns when the group has handled all.</summary>
+    public async Task PublishAndHandleAsync(int count, int bytes, double perSecond)
+    {
+        using var timer = new PeriodicTimer(TimeSpan.FromSeconds(1 / perSecond));
+        for (var i = 0; i < count && await timer.WaitForNextTickAsync(); i++)
+        {
+            var payload = RandomNumberGenerator.GetBytes(bytes);
+            await _nodes[i % _nodes.Count].PublishAsync(Topic, payload);
+        }
+
+        await _nodes[0].Groups.WaitUntilIdleAsync(Topic, Group);
     }
 
     public async ValueTask DisposeAsync()
