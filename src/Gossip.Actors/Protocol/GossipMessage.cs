@@ -147,6 +147,9 @@ internal abstract record GossipMessage
         ImmutableArray<Entry> Entries,
         ImmutableArray<ClosureProof> Proofs) : GossipMessage
     {
+        /// <summary>Tells a node with the same store that the topic has changed there.</summary>
+        internal static Announcement OfChange(TopicId topic) => new(topic, [], []);
+
         /// <summary>
         /// Whether others wrote the entries: these give way to the sender's own. Not sent.
         /// </summary>

@@ -25,6 +25,9 @@ internal sealed class UnavailableSlotSearch(TimeSpan patience, TopicState topic)
 
     private readonly SortedDictionary<LogId, IntervalSet> _asked = [];
 
+    /// <summary>In a shared store, the head of each log when its search was scheduled.</summary>
+    private readonly Dictionary<LogId, long> _heads = [];
+
     /// <summary>A log whose search was unfinished at the last check, and likely still is.</summary>
     private LogId? _unfinished;
     private TimeSpan _waitEnd;
@@ -108,11 +111,19 @@ internal sealed class UnavailableSlotSearch(TimeSpan patience, TopicState topic)
             if (missing.IsEmpty)
             {
                 _asked.Remove(log);
+                _heads.Remove(log);
             }
             else if (!pulls.IsAwaited(log, missing))
             {
                 _asked.Remove(log);
-                lost.Add((log, missing));
+                if (IsBeingFilled(log))
+                {
+                    Schedule(log, now);
+                }
+                else
+                {
+                    lost.Add((log, missing));
+                }
             }
         }
 
@@ -153,10 +164,22 @@ internal sealed class UnavailableSlotSearch(TimeSpan patience, TopicState topic)
         if (isNew)
         {
             _due.Enqueue((log, now.Elapsed));
+            if (topic.IsShared)
+            {
+                _heads.TryAdd(log, HeadOf(log));
+            }
         }
 
         return isNew;
     }
+
+    /// <summary>
+    /// Another node of a shared store may be pulling the slots from a peer that this one lacks.
+    /// </summary>
+    private bool IsBeingFilled(LogId log) => _heads.Remove(log, out var head) && head < HeadOf(log);
+
+    private long HeadOf(LogId log) =>
+        topic.Logs.TryGetValue(log, out var state) ? state.Holdings.Head : 0;
 
     private void AskAll(LogId log, IEnumerable<Link> subscribers, PullScheduler pulls)
     {

@@ -109,7 +109,7 @@ internal sealed class Lanes(
         {
             if (isRecipient(peer))
             {
-                outbox.Send(link, new GossipMessage.Announcement(topic.Id, [], []));
+                outbox.Send(link, GossipMessage.Announcement.OfChange(topic.Id));
             }
         }
     }

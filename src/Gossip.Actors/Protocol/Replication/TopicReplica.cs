@@ -311,6 +311,7 @@ internal sealed class TopicReplica : IStateMachine
 
         _isReplaced = true;
         outbox.Add(new Effect.Reload());
+        _pacing.Flush(outbox);
         if (!news.IsRefused)
         {
             _pacing.Push(stored.Written, mayWait: false, now.Elapsed, outbox);

@@ -11,6 +11,7 @@ internal sealed class TopicState
         (Id, Name) = (record.Topic, record.Name);
         SegmentLength = record.SegmentLength;
         Redundancy = record.Redundancy;
+        IsShared = record.IsShared;
         Logs = new(record);
         Policy = new(new(Id, Name), record.Policies, Logs);
         foreach (var entry in record.Policies)
@@ -27,6 +28,9 @@ internal sealed class TopicState
             Durable = Durable.With(digest);
         }
     }
+
+    /// <inheritdoc cref="TopicRecord.IsShared"/>
+    public bool IsShared { get; }
 
     public TopicId Id { get; }
 

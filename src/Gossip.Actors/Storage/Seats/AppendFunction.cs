@@ -181,10 +181,15 @@ internal static class AppendFunction
                 UPDATE topics SET changes = t.changes + 1, position = t.position,
                     reshaped = CASE WHEN has_unplaced THEN t.changes + 1 ELSE reshaped END
                     WHERE ctid = t.place;
+
+                -- A new run of the server changes all topics without their locks.
+                IF NOT FOUND THEN
+                    RAISE serialization_failure USING MESSAGE = 'The topic has a new revision.';
+                END IF;
             END IF;
 
-            RETURN ARRAY[t.changes, t.changes + has_changed::integer, t.revision, t.position, placed]
-                || reported;
+            RETURN ARRAY[t.changes, t.changes + has_changed::integer, t.revision, t.position,
+                placed] || reported;
         END $$;
 
         CREATE PROCEDURE {Lock}(kind integer, own_topic bigint) LANGUAGE plpgsql AS $$

@@ -4,11 +4,11 @@ using Gossip.Actors.Protocol;
 namespace Gossip.Actors.Storage;
 
 /// <summary>
-/// One seat's view of the tables that all seats of a database share. It shows the entries of a topic
-/// only as far as this node has followed it. Otherwise a handler could publish an answer whose clock
-/// lacks the question. See docs/internals/one-store.md.
+/// One seat's view of the tables that all seats of a database share. It shows the entries of a
+/// topic only as far as this node has followed it. Otherwise a handler could publish an answer
+/// whose clock lacks the question. See docs/internals/one-store.md.
 /// </summary>
-internal sealed partial class SharedStore : SqlStore, IConsumerStore, ITopicRemovalStore
+internal sealed partial class SharedStore : SqlStore, ITopicRemovalStore
 {
     /// <summary>The key in <c>meta</c> of the run in which the seat was last used.</summary>
     private const string MarkKey = "run_mark";
@@ -142,32 +142,34 @@ internal sealed partial class SharedStore : SqlStore, IConsumerStore, ITopicRemo
 
     /// <summary>
     /// Returns when all that readers can see is durable. A commit of another seat shows even if it
-    /// has stopped waiting for a synchronous standby, and only a later write proves that it is there.
+    /// has stopped waiting for a synchronous standby, and only a later write proves that it is
+    /// there.
     /// </summary>
     public Task ConfirmOtherSeatsAsync(CancellationToken stop) => Writer.WriteAsync(
         (session, _) => session.Transact(() => { }), stop);
 
     /// <summary>Reads the seat's own subscriptions together with the <see cref="TopicMarks"/>.
     /// </summary>
-    public new Task<ImmutableArray<ConsumerOffset>> ReadersAsync(
+    public override Task<ImmutableArray<ConsumerOffset>> ReadersAsync(
         TopicId topic, CancellationToken stop) => Reads.ReadBesideTailAsync(
         session => SqlConsumers.Read(session, topic).AddRange(TopicMarks.Read(session, topic))
             .Sort((one, other) => string.CompareOrdinal(one.Name, other.Name)),
         stop);
 
-    public new Task<ConsumerOffset?> FindReaderAsync(
+    public override Task<ConsumerOffset?> FindReaderAsync(
         TopicId topic, string name, CancellationToken stop) => TopicMarks.IsShared(name)
         ? Reads.ReadBesideTailAsync(session => TopicMarks.Find(session, topic, name), stop)
         : base.FindReaderAsync(topic, name, stop);
 
-    public new Task WriteReaderAsync(TopicId topic, ConsumerOffset reader, CancellationToken stop) =>
+    public override Task WriteReaderAsync(
+        TopicId topic, ConsumerOffset reader, CancellationToken stop) =>
         TopicMarks.IsShared(reader.Name)
             ? Writer.WriteAsync(
                 (session, all) => TopicMarks.Write(session, all.Get(topic, topic).Number, reader),
                 stop)
             : base.WriteReaderAsync(topic, reader, stop);
 
-    public new Task RemoveReaderAsync(TopicId topic, string name, CancellationToken stop) =>
+    public override Task RemoveReaderAsync(TopicId topic, string name, CancellationToken stop) =>
         Writer.WriteAsync(
             TopicMarks.IsShared(name)
                 ? (session, _) => TopicMarks.Remove(session, topic, name)

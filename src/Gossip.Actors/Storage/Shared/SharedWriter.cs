@@ -65,8 +65,9 @@ internal sealed class SharedWriter
                 progress.Request.News = StoreNews.Refused;
             }
         }
-        catch (Exception e) when (_database.IsOfOneBatch(e))
+        catch (Exception e) when (_database.IsOfOneBatch(e) || _database.IsKnownRollback(e))
         {
+            // A wait for the lock of one topic must not fail the others.
             progress.Abort(_database.Map(e));
         }
     }

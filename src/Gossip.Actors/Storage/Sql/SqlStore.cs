@@ -265,12 +265,16 @@ public abstract class SqlStore
             return Array.ConvertAll(hashes, _ => Array.Empty<IdentifiedMessage>());
         }
 
-        return await FindDurableAsync(
-                session => Array.ConvertAll(
-                    SqlMessageIds.Find(session, hashes, counts),
-                    found => Array.ConvertAll(found, Clipped)),
-                Writer.Tail.MayHold(hashes), stop)
+        return await FindDurableAsync(Find, Writer.Tail.MayHold(hashes), stop)
             .ConfigureAwait(false);
+
+        IdentifiedMessage[][] Find(SqlSession session)
+        {
+            var found = SqlMessageIds.Find(session, hashes, counts);
+            return Writer.Shared is null
+                ? found
+                : Array.ConvertAll(found, messages => Array.ConvertAll(messages, Clipped));
+        }
 
         IdentifiedMessage Clipped(IdentifiedMessage message) => message with
         {
@@ -331,11 +335,11 @@ public abstract class SqlStore
         (session, _) => SqlConsumers.WriteActorName(session, name, traits),
         CancellationToken.None);
 
-    public Task<ImmutableArray<ConsumerOffset>> ReadersAsync(
+    public virtual Task<ImmutableArray<ConsumerOffset>> ReadersAsync(
         TopicId topic, CancellationToken stop) =>
         _reads.ReadBesideTailAsync(session => SqlConsumers.Read(session, topic), stop);
 
-    public Task<ConsumerOffset?> FindReaderAsync(
+    public virtual Task<ConsumerOffset?> FindReaderAsync(
         TopicId topic, string name, CancellationToken stop) =>
         _reads.ReadBesideTailAsync(session => SqlConsumers.Find(session, topic, name), stop);
 
@@ -345,12 +349,13 @@ public abstract class SqlStore
     public Task<DeliveryHistory> HistoryAsync(TopicId topic, CancellationToken stop) =>
         _reads.ReadBesideTailAsync(session => SqlConsumers.History(session, topic), stop);
 
-    public Task WriteReaderAsync(TopicId topic, ConsumerOffset reader, CancellationToken stop) =>
+    public virtual Task WriteReaderAsync(
+        TopicId topic, ConsumerOffset reader, CancellationToken stop) =>
         Writer.WriteBesideTailAsync(
             (session, topics) => SqlConsumers.Write(session, topics.Get(topic, topic), reader),
             stop);
 
-    public Task RemoveReaderAsync(TopicId topic, string name, CancellationToken stop) =>
+    public virtual Task RemoveReaderAsync(TopicId topic, string name, CancellationToken stop) =>
         Writer.WriteAsync((session, _) => SqlConsumers.Remove(session, [topic], name), stop);
 
     /// <summary>Removes the reader of one name from many topics, in one transaction.</summary>

@@ -46,7 +46,12 @@ internal sealed class OrderToken
         // An entry of this node follows all that the node had delivered. The receipt of a repeated
         // message id can name an older entry, or one of another node, which implies nothing.
         var own = stored.Where(entry => entry.Dot.Log.Author == self).MaxBy(e => e.Position);
-        var needed = stored.Where(entry => own is null || entry.Position >= own.Position)
+
+        // In a shared store, another seat's entry can lie before it without having been delivered.
+        var concurrent = store is SharedStore ? ids.ToHashSet() : [];
+        var needed = stored
+            .Where(entry => own is null || entry.Position >= own.Position
+                || concurrent.Contains(entry.Id))
             .Select(entry => new Item(entry.Id, LogKey.Of(entry.Dot.Log), entry.Dot.Seq));
         return string.Join(
             ',',
