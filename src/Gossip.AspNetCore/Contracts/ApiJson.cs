@@ -76,6 +76,7 @@ namespace Gossip.AspNetCore.Contracts;
 [JsonSerializable(typeof(JudgementShape))]
 [JsonSerializable(typeof(BlockRequestShape))]
 [JsonSerializable(typeof(RemovedShape))]
+[JsonSerializable(typeof(ForgottenShape))]
 [JsonSerializable(typeof(StatusShape))]
 [JsonSerializable(typeof(ActorTreeShape))]
 [JsonSerializable(typeof(LimitsShape))]

@@ -11,6 +11,9 @@ internal sealed record TopicRemovalShape(
     public string? Warning { get; init; }
 }
 
+/// <summary>A retired application, and the number of topics that it has left.</summary>
+internal sealed record ForgottenShape(string Application, int Topics);
+
 /// <summary>Quotas that the node cannot keep, and topics that grow without a limit.</summary>
 internal sealed record RetentionShape(RetentionWarningShape[] Warnings);
 

@@ -19,6 +19,12 @@ internal sealed class RemovalRoutes(GossipNode node)
             .ReadsQuery("force")
             .Needs(Scope.Admin);
         routes.MapGet("/retention", Json(WarningsAsync)).Needs(Scope.Read);
+        if (node.Seats?.Store is not null)
+        {
+            routes.MapPost("/applications/{application}/forget", Json(ForgetAsync))
+                .ReadsQuery("force")
+                .Needs(Scope.Admin);
+        }
     }
 
     /// <summary>Not cancelled with the request: a large topic takes longer than a client waits.
@@ -33,6 +39,13 @@ internal sealed class RemovalRoutes(GossipNode node)
         {
             Warning = removal.Warning,
         };
+    }
+
+    private async Task<ForgottenShape> ForgetAsync(HttpContext context)
+    {
+        var application = (string)context.Request.RouteValues["application"]!;
+        return new(application, await node.ForgetApplicationAsync(
+            application, RequestParameters.Flag(context, "force"), CancellationToken.None));
     }
 
     private async Task<RetentionShape> WarningsAsync(HttpContext context) => new(

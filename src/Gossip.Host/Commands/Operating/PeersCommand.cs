@@ -27,6 +27,7 @@ internal static class PeersCommand
         new Command("list", CommandHelp.Of("Lists peers, like gossip peers.", "gossip peers list"))
             .WithWide().Asks<PeersShape>(_ => new(HttpMethod.Get, "/peers"), Print),
         Remove(),
+        ForgetApplication(),
         Decide("pardon",
             CommandHelp.Of(
                 "Clears a peer's penalties and its ban, but not a block.",
@@ -114,6 +115,30 @@ internal static class PeersCommand
         }.Asks<RemovedShape>(
             result => new(HttpMethod.Post, Path(result.GetValue(address)!, "remove")),
             removed => $"removed {removed.Address} from the cluster");
+    }
+
+    /// <summary>It is hidden while only tests use one store for all seats.</summary>
+    private static Command ForgetApplication()
+    {
+        var name = Argument("NAME", "An application of the shared database that no longer runs.");
+        var force = Flag("--force", "Proceed even if no other application has some of its topics.");
+        var command = new Command("forget-application",
+            CommandHelp.Of(
+                "Makes a retired application leave all its topics.",
+                "Its limits then no longer keep their messages. This deletes its subscriptions, "
+                + "the state of its topic actors, and the topics that only it has. It needs a "
+                + "shared database whose instances all use one set of tables.",
+                "gossip peers forget-application billing"))
+        {
+            name, force,
+        };
+        command.Hidden = true;
+        return command.Asks<ForgottenShape>(
+            result => new(
+                HttpMethod.Post,
+                $"/applications/{NodeClient.EncodeSegment(result.GetValue(name)!)}/forget"
+                + (result.GetValue(force) ? "?force=true" : "")),
+            gone => $"forgot application '{gone.Application}' (topics left: {gone.Topics})");
     }
 
     /// <summary>Prints why a peer is restricted, until when, and how to lift it.</summary>
