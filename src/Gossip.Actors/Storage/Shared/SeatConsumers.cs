@@ -30,7 +30,11 @@ internal static class SeatConsumers
     {
         var shared = (ISharedSession)session;
         var own = shared.Seat;
-        session.Transact(() => Enroll(session, own.Id, own.Network, own.Application));
+        session.Transact(() =>
+        {
+            Enroll(session, own.Id, own.Network, own.Application);
+            CopyMembers(session, own, shared.ReadTime());
+        });
 
         // One snapshot, because a seat that is starting too replaces its events and its state.
         List<Action> changes;
@@ -71,6 +75,20 @@ internal static class SeatConsumers
         SeatEffects.ArePending(session, seat)
         || SeatSubscriptions.IsFurther(session, seat.Id, own)
         || SeatActors.IsFurther(session, seat.Id, own);
+
+    /// <summary>
+    /// Readers hide a retry only if its author is a known member. They begin before any peer has
+    /// named the members, so the seat takes those that have logs from the seats of its network.
+    /// </summary>
+    private static void CopyMembers(SqlSession session, SharedSeat own, long now) => session.Run(
+        "INSERT INTO cluster_members(seat, did, seen) "
+        + $"SELECT {SeatRows.Value}did, least(max(seen), ?3) FROM cluster_members "
+        + $"WHERE seat IN (SELECT seat FROM meta WHERE key = '{Key}' "
+        + "AND substr(value, 1, length(?2)) = ?2) "
+        + "AND did <> ?1 AND did IN (SELECT author FROM logs) GROUP BY did HAVING min(seen) > 0 "
+        + "ON CONFLICT(seat, did) DO UPDATE SET seen = excluded.seen "
+        + "WHERE cluster_members.seen < excluded.seen",
+        own.Did.Key.ToArray(), $"{own.Network}\n", now);
 
     /// <summary>The persistence id of an actor ends with the history of its topic.</summary>
     private static HashSet<string> ReadHistories(
