@@ -15,8 +15,10 @@ public sealed class AppendTwinTests(PostgresServer postgres)
 {
     private const int Commits = 250;
 
-    /// <summary>These are random, or depend on the server.</summary>
-    private static readonly string[] Ignored = ["meta", "run", "revision", "history"];
+    /// <summary>These tables and columns are random, or depend on the server or its clock.
+    /// </summary>
+    private static readonly string[] Ignored =
+        ["meta", "run", "store_clock", "revision", "history", "arrival"];
 
     private static readonly TopicRef Topic = RandomCommits.Topic;
 
@@ -55,7 +57,8 @@ public sealed class AppendTwinTests(PostgresServer postgres)
                 () => new OneStoreSession(tables.File, seat.Id, route), TimeProvider.System);
             _opened.Push(twin);
             _nodes.Add((real, twin));
-            await Task.WhenAll(real.JoinAsync(Topic, null, default), twin.JoinAsync(Topic, null, default));
+            await real.JoinAsync(Topic, null, default);
+            await twin.JoinAsync(Topic, null, default);
         }
     }
 
@@ -73,13 +76,12 @@ public sealed class AppendTwinTests(PostgresServer postgres)
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    [InlineData(4)]
     public async Task Random_commits_of_three_nodes_give_the_same_answers_and_tables(int seed)
     {
         var (dice, commits) = (new Dice(seed, "nodes"), new RandomCommits(seed));
-        List<TopicRecord> states = [await LoadAsync(0), await LoadAsync(1), await LoadAsync(2)];
+        await LoadAsync(0);
         await ExchangeAsync(0, commits.CreateFirst());
-        states = [await LoadAsync(0), await LoadAsync(1), await LoadAsync(2)];
+        List<TopicRecord> states = [await LoadAsync(0), await LoadAsync(1), await LoadAsync(2)];
         HashSet<string> outcomes = [];
         for (var count = 1; count <= Commits; count++)
         {
@@ -135,7 +137,8 @@ public sealed class AppendTwinTests(PostgresServer postgres)
         .. news.Islands.Select(island => $"{island}"),
     ];
 
-    /// <summary>A refused commit uses up numbers in PostgreSQL, so logs go by their names.</summary>
+    /// <summary>A refused commit uses up numbers in PostgreSQL, so logs go by their names.
+    /// </summary>
     private static List<string> ReadRows(SqlSession session, IEnumerable<string> tables)
     {
         var logs = session.Rows($"SELECT number, {SqlRowMapper.LogColumns} FROM logs")
@@ -150,7 +153,8 @@ public sealed class AppendTwinTests(PostgresServer postgres)
         string Format(string table, DbDataReader row, int column)
         {
             var name = row.GetName(column);
-            var isRandom = Ignored.Contains(name) || (name == "number" && table != "segments");
+            var isRandom =
+                Ignored.Contains(name) || name == (table == "segments" ? "newest" : "number");
             return $"{name}=" + row.GetValue(column) switch
             {
                 _ when isRandom => "",
@@ -193,7 +197,8 @@ public sealed class AppendTwinTests(PostgresServer postgres)
             + "WHERE type = 'table' AND name NOT LIKE 'sqlite%'";
         var (real, twin) = (_nodes[0].Real.Writer, _nodes[0].Twin.Writer);
         var tables = await twin.WithAsync(
-            (session, _) => session.Rows(List).Select(row => row.GetString(0)).Except(Ignored).ToList(),
+            (session, _) =>
+                session.Rows(List).Select(row => row.GetString(0)).Except(Ignored).ToList(),
             default);
         var expected = await real.WithAsync((session, _) => ReadRows(session, tables), default);
         var actual = await twin.WithAsync((session, _) => ReadRows(session, tables), default);

@@ -22,8 +22,8 @@ internal sealed class RandomCommits
         {
             for (var author = 0; author < Authors; author++)
             {
-                var fork = _dice.Next(2, 30);
-                _logs.Add((Create(author, incarnation, long.MaxValue), Create(author, incarnation, fork)));
+                var fork = Create(author, incarnation, _dice.Next(2, 30));
+                _logs.Add((Create(author, incarnation, long.MaxValue), fork));
             }
         }
     }
@@ -35,7 +35,7 @@ internal sealed class RandomCommits
 
     public TopicCommit Create(int node, TopicRecord state)
     {
-        var commit = new TopicCommit { Topic = Topic.Id, Number = 0, Arrived = _dice.Next(1, 9000) };
+        var commit = _logs[0].Main.Batch() with { Arrived = _dice.Next(1, 9000) };
         var open = _logs.Where(log => RecordOf(log.Main, state).ClosedAt is null).Take(4);
         foreach (var (main, fork) in _dice.PickSeveral(open, _dice.Pick(1, 1, 2)))
         {
@@ -49,18 +49,19 @@ internal sealed class RandomCommits
                 record = record with { Head = record.Head + 1, HeadId = main[record.Head + 1].Id };
             }
 
+            var above = islands.Order().FirstOrDefault(seq => seq > record.Head);
             commit = _dice.Next(40) switch
             {
                 < 6 when record.Delivered > record.Floor => Trim(commit, record),
                 6 when record.Delivered > record.Floor => Close(commit, main, record),
                 < 14 when record.Lost.Last >= record.Floor => AddLate(commit, main, record),
-                < 20 when islands.Where(seq => seq > record.Head).Order().ToList() is [var above, ..]
-                    => Lose(commit, main, record, above),
+                < 20 when above > 0 => Lose(commit, main, record, above),
                 _ => Append(commit, _dice.Chance(0.1) ? fork : main, record, islands),
             };
         }
 
-        var placements = commit.Placements.Select((p, i) => p with { Position = state.Position + i + 1 });
+        var placements =
+            commit.Placements.Select((p, i) => p with { Position = state.Position + i + 1 });
         var isOwn = commit.Entries.Length == commit.Placements.Length
             && commit.Entries.All(entry => entry.Header.Log.Author == AuthorOf(node));
         return commit with
@@ -92,7 +93,8 @@ internal sealed class RandomCommits
     private static TopicCommit Revise(TopicCommit commit, LogRecord record) =>
         commit with { Logs = [.. commit.Logs, record], Revised = [.. commit.Revised, record.Log] };
 
-    private static TopicCommit Lose(TopicCommit commit, TestLog log, LogRecord record, long above) =>
+    private static TopicCommit Lose(
+        TopicCommit commit, TestLog log, LogRecord record, long above) =>
         Revise(commit, record with
         {
             Lost = record.Lost.Add(new(record.Head + 1, above - 1)),
@@ -136,7 +138,8 @@ internal sealed class RandomCommits
 
     /// <summary>Adds entries, sometimes above a gap, and delivers some of what is then held.
     /// </summary>
-    private TopicCommit Append(TopicCommit commit, TestLog log, LogRecord record, HashSet<long> held)
+    private TopicCommit Append(
+        TopicCommit commit, TestLog log, LogRecord record, HashSet<long> held)
     {
         var first = record.Head + _dice.Pick(1, 1, 1, 1, 3);
         var entries = log.Range(first, first + _dice.Next(3))
@@ -153,7 +156,8 @@ internal sealed class RandomCommits
         return commit with
         {
             Entries = [.. commit.Entries, .. entries],
-            Placements = [.. commit.Placements, .. placed.Select(e => new DeliveryPosition(e.Dot, 0))],
+            Placements =
+                [.. commit.Placements, .. placed.Select(e => new DeliveryPosition(e.Dot, 0))],
             Logs =
             [
                 .. commit.Logs,

@@ -8,9 +8,11 @@ public sealed class SeedTests(SharedWorker worker)
     private static readonly long[] Seeds =
         [1, 2, 3, 4, 5, 6, 7, 8, 9, 52, 69, 81, 90, 158, 174, 243];
 
-    private static readonly long[] OptionalSeeds = [.. Enumerable.Range(1, 30).Select(n => (long)n)];
+    private static readonly long[] OneStoreSeeds = [3, 9];
 
     public static TheoryData<long> FixedSeeds => [.. Seeds];
+
+    public static TheoryData<long> FixedOneStoreSeeds => [.. OneStoreSeeds];
 
     [Theory]
     [MemberData(nameof(FixedSeeds))]
@@ -42,11 +44,45 @@ public sealed class SeedTests(SharedWorker worker)
         Assert.True(campaign.Failures is [], output.ToString());
     }
 
+    [Theory]
+    [Row("G56")]
+    [MemberData(nameof(FixedOneStoreSeeds))]
+    public void A_seed_with_the_one_store_passes_and_repeats_exactly(long seed)
+    {
+        using var output = new StringWriter();
+        var campaign = new Campaign(worker.Simulator, new(["one-store"], []), output)
+        {
+            KeepsTraces = true,
+        };
+
+        campaign.Run(seed);
+
+        Assert.True(campaign.Failures is [], output.ToString());
+        Assert.True(campaign.FindUnrepeatable(worker.Other) is [], output.ToString());
+    }
+
+    [Theory]
+    [Row("G56")]
+    [InlineData(2, "one-store", "disk-members")]
+    [InlineData(12, "one-store", "disk-members", "messages")]
+    [InlineData(2, "one-store", "services")]
+    public void The_one_store_keeps_its_promises_with_outside_peers(
+        long seed, params string[] features)
+    {
+        using var output = new StringWriter();
+        var campaign = new Campaign(worker.Simulator, new(features, []), output);
+
+        campaign.Run(seed);
+
+        Assert.True(campaign.Failures is [], output.ToString());
+    }
+
     [Fact]
     public void The_fixed_seeds_use_every_feature_and_every_fault()
     {
         var used = Seeds.Select(StoryGenerator.Unrestricted.Generate)
-            .Concat(OptionalSeeds.Select(StoryGenerator.Optional.Generate))
+            .Concat(OneStoreSeeds.Select(new StoryGenerator(["one-store"], []).Generate))
+            .Append(StoryGenerator.Optional.Generate(2))
             .SelectMany(story => story.Steps.Select(step => step.Feature ?? step.Command.Name)
                 .Concat(story.Features.Select(feature => feature.Name)));
         var all = Feature.CreateAll().Select(feature => feature.Name)

@@ -21,7 +21,8 @@ internal sealed class CatchUpPromise(World world)
     private readonly List<(SimulatedSeat Seat, TimeSpan Since)> _locks = [];
     private readonly HashSet<Disk> _everLocked = [];
 
-    /// <summary>Whether all members have seats, and their database has all of its commits.</summary>
+    /// <summary>Whether all members have seats, and their database has all of its commits.
+    /// </summary>
     public bool Applies =>
         world.Story.HasOnlySeats && !world.Accidents.Include(FaultKinds.DatabaseRestore);
 

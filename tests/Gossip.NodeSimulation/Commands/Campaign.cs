@@ -26,7 +26,8 @@ internal sealed class Campaign(Simulator simulator, StoryGenerator generator, Te
     /// </summary>
     public IEnumerable<string> MissedSituations =>
         from count in _situations
-        let needsOneStore = count.Key.Contains(OneStoreFeature.FeatureName, StringComparison.Ordinal)
+        let needsOneStore =
+            count.Key.Contains(OneStoreFeature.FeatureName, StringComparison.Ordinal)
             || count.Key.Contains("database-drop", StringComparison.Ordinal)
         where count.Value == 0
             && needsOneStore == generator.Features.Contains(OneStoreFeature.FeatureName)

@@ -79,7 +79,8 @@ internal sealed class AppendTwin(SqlSession session, TopicAppend append, long se
             }
 
             var position = near.Find(other => other.Seq == seq).Position;
-            var isPlaced = asked.Placing != Placing.None && (isNew || (isStored && !(position > 0)));
+            var isPlaced =
+                asked.Placing != Placing.None && (isNew || (isStored && !(position > 0)));
             var placing = isPlaced && position < 0 ? Placing.Late : asked.Placing;
             _steps.Add(new(asked, log, isNew, isPlaced, placing, isPlaced ? ++used : position));
         }

@@ -88,7 +88,9 @@ internal sealed class NamedSubscription(TopicFeature topic, Inbox inbox)
 
     private void Check(Instance instance, Message<string> delivery)
     {
-        if (_acknowledged.Contains(delivery.Id) && topic.IsDurable && !delivery.IsLate)
+        // An instance reads the restored database until it has noticed that and stopped.
+        if (_acknowledged.Contains(delivery.Id) && topic.IsDurable && !delivery.IsLate
+            && instance.Store.IsCurrent)
         {
             topic.Fail("acknowledged-again", $"{instance} read {delivery.Value} again.");
         }

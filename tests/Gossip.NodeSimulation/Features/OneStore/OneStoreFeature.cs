@@ -58,7 +58,8 @@ internal sealed class OneStoreFeature : DeploymentFeature
             ? options
             : options with
             {
-                Topics = [.. options.Topics, TopicRef.Parse(Name), TopicRef.Parse(PurgedTopic.Name)],
+                Topics =
+                    [.. options.Topics, TopicRef.Parse(Name), TopicRef.Parse(PurgedTopic.Name)],
             };
 
     public override void OnStarted(Instance instance)

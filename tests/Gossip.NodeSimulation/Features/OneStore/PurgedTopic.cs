@@ -65,7 +65,8 @@ internal sealed class PurgedTopic(OneStoreFeature feature)
         if (!isForced && unreleased.FirstOrDefault() is { Marker: not null } lost)
         {
             feature.Fail(
-                "unreleased-deleted", $"{instance} purged {lost.Marker} before {lost.Reader} had it.");
+                "unreleased-deleted",
+                $"{instance} purged {lost.Marker} before {lost.Reader} had it.");
         }
     }
 

@@ -63,7 +63,8 @@ internal sealed class SharedTopic(OneStoreFeature feature)
         var error = await Calls.TryAsync(async () =>
         {
             var page = await instance.Node.ReadAsync(new(Name), 0, 1000, instance.Stopping);
-            if (page.FirstOrDefault(found => MarkersOf(found.Entry).Contains(marker)) is not { } one)
+            var one = page.FirstOrDefault(found => MarkersOf(found.Entry).Contains(marker));
+            if (one is null)
             {
                 return;
             }

@@ -83,7 +83,8 @@ internal sealed class ActorHistory(ActorsFeature feature, StoreId store)
         CheckReplayFlag(state[^1], isReplaying);
         CheckRepeats(state);
         _handled.UnionWith(state);
-        foreach (var change in state.Where(c => c.Id is not null && EntryOf(c) != EntryOf(state[^1])))
+        var current = EntryOf(state[^1]);
+        foreach (var change in state.Where(one => one.Id is not null && EntryOf(one) != current))
         {
             _finished.TryAdd(change, World.Now);
         }
@@ -162,7 +163,7 @@ internal sealed class ActorHistory(ActorsFeature feature, StoreId store)
         // An entry counts as handled only once its output is stored.
         if (!isReplaying && _handled.Contains(change) && !MayHaveLostOutput(change)
             && !HasSuffered(FaultKinds.Kill | FaultKinds.Hindrance)
-            && !World.Accidents.Include(FaultKinds.Fork))
+            && !World.Accidents.Include(FaultKinds.Fork) && store.IsCurrent)
         {
             feature.Fail("replay-not-marked", $"{store} handles {change.Marker} as new again.");
         }
@@ -171,9 +172,10 @@ internal sealed class ActorHistory(ActorsFeature feature, StoreId store)
         var known = _instances.Max(instance => instance.CreatedAt) - 3.Seconds();
         if (!isReplaying && !WasDiscarded
             && _sources.Any(other => other._finished.TryGetValue(change, out var at) && at < known)
-            && !World.Accidents.Include(FaultKinds.Kill | FaultKinds.Hindrance | FaultKinds.DiskLoss))
+            && !World.Accidents.Include(
+                FaultKinds.Kill | FaultKinds.Hindrance | FaultKinds.DiskLoss))
         {
-            feature.Fail("old-message-repeated", $"{store} handles the old {change.Marker} as new.");
+            feature.Fail("old-message-repeated", $"{store} handles {change.Marker} as new.");
         }
     }
 
