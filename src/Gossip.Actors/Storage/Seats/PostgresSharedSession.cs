@@ -7,11 +7,19 @@ namespace Gossip.Actors.Storage;
 internal sealed class PostgresSharedSession(PostgresDatabase database, SharedSeat seat)
     : PostgresWriterSession(database), ISharedSession
 {
-    /// <summary>Other instances wait for this one at most this long if it freezes.</summary>
-    private const string IdleLimit = "SET LOCAL idle_in_transaction_session_timeout = '1s'";
+    /// <summary>
+    /// Other instances wait for this one for a second if it freezes. A transaction that was ended
+    /// for that is repeated with twice the time, so that an instance without CPU still gets
+    /// through.
+    /// </summary>
+    private const int IdleSecondsMax = 8;
+
+    private const string IdleTimeout = "25P03";
 
     private readonly Dictionary<int, string> _queries = [];
     private int _connections;
+    private int _limits;
+    private int _idleSeconds = 1;
 
     public SharedSeat Seat => seat;
 
@@ -21,7 +29,38 @@ internal sealed class PostgresSharedSession(PostgresDatabase database, SharedSea
 
     public long ReadTime() => (long)Scalar($"SELECT {AppendFunction.Now}")!;
 
-    public void LimitIdleTime() => Run(IdleLimit);
+    public void LimitIdleTime()
+    {
+        _limits++;
+        Run($"SET LOCAL idle_in_transaction_session_timeout = '{_idleSeconds}s'");
+    }
+
+    public override void Transact(Action work)
+    {
+        for (var seconds = 1; ; seconds *= 2)
+        {
+            var (limits, isEnding) = (_limits, false);
+            try
+            {
+                _idleSeconds = seconds;
+                base.Transact(() =>
+                {
+                    work();
+                    isEnding = true;
+                });
+                return;
+            }
+            catch (NpgsqlException e) when (limits != _limits && seconds < IdleSecondsMax
+                && (e.SqlState == IdleTimeout || (!isEnding && !IsConnected)))
+            {
+                // The server has rolled it back.
+            }
+            finally
+            {
+                _idleSeconds = 1;
+            }
+        }
+    }
 
     /// <summary>It is no query, so that it can travel with the statements that follow it.</summary>
     public void Lock(SharedLock kind, long topic) =>

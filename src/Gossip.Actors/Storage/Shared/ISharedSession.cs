@@ -28,7 +28,10 @@ internal interface ISharedSession
     /// <summary>Reads the clock that dates appended entries, in Unix milliseconds.</summary>
     long ReadTime();
 
-    /// <summary>Has the server end this transaction if the instance stalls in it.</summary>
+    /// <summary>
+    /// Has the server end this transaction if the instance stalls in it. The work of
+    /// <see cref="SqlSession.Transact"/> is then repeated.
+    /// </summary>
     void LimitIdleTime();
 
     /// <summary>Takes a lock until the end of the transaction.</summary>

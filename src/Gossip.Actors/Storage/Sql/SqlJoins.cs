@@ -65,7 +65,13 @@ internal sealed class SqlJoins(
         {
             session.Transact(() =>
             {
-                (session as ISharedSession)?.LimitIdleTime();
+                if (session is ISharedSession shared)
+                {
+                    // An earlier attempt may have cached a row that was rolled back.
+                    shared.LimitIdleTime();
+                    topics.Forget(own.Topic.Id);
+                }
+
                 (added, gaps) = Insert(together);
                 AddSubscriptions(added);
                 if (!added.Exists(row => row.Join == own))

@@ -66,7 +66,7 @@ internal abstract class SqlSession : IDisposable
     public abstract void Rollback();
 
     /// <summary>Does all of the work or none, even when the process dies.</summary>
-    public void Transact(Action work)
+    public virtual void Transact(Action work)
     {
         Begin(writes: true);
         try

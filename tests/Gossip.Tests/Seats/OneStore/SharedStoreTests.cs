@@ -182,6 +182,7 @@ public sealed class SharedStoreTests(PostgresServer server)
     {
         using var thaw = new ManualResetEventSlim();
         var isLocked = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var attempts = 0;
         var frozen = _one.Writer.DoAsync(
             (session, topics) => session.Transact(() =>
             {
@@ -189,8 +190,10 @@ public sealed class SharedStoreTests(PostgresServer server)
                 shared.LimitIdleTime();
                 shared.Lock(SharedLock.Append, topics.Get(Topic.Id, Name).Number);
                 session.Flush();
-                isLocked.SetResult();
+                attempts++;
+                isLocked.TrySetResult();
                 thaw.Wait();
+                session.Scalar("SELECT 1");
             }),
             default);
         await isLocked.Task;
@@ -204,7 +207,8 @@ public sealed class SharedStoreTests(PostgresServer server)
             thaw.Set();
         }
 
-        await Assert.ThrowsAsync<StoreException>(() => frozen);
+        await frozen;
+        Assert.InRange(attempts, 2, 4);
         Assert.Equal(2, (await _one.ExchangeAsync(_otherLog.Append(1, 1, 1), 1)).Position);
     }
 
