@@ -98,8 +98,8 @@ internal sealed class SeatReleases(
         _releases[topic] = release with { SavedAt = node.Now.Elapsed };
         shared.AwaitedSnapshots.TryRemove(topic, out _);
         var clock = handled.Clock;
-        return SeatHold.Of(HoldKind.Actors, clock.Components.Keys, log => clock.Get(log) + 1)
-            with { End = handled.Position };
+        var hold = SeatHold.Of(HoldKind.Actors, clock.Components.Keys, log => clock.Get(log) + 1);
+        return hold with { End = handled.Position };
 
         bool IsDue(StatusView.Delivery next)
         {

@@ -134,7 +134,8 @@ internal sealed class PostgresSeatRegistry(
 
             return Session.Rows(
                     $"INSERT INTO {Seats}(id, network, application, did, private_key, holder, "
-                    + $"occupant, format) VALUES(?1, ?2, ?3, ?4, ?5, ?6, ?6, ?7) RETURNING {Columns}",
+                    + "occupant, format) VALUES(?1, ?2, ?3, ?4, ?5, ?6, ?6, ?7) "
+                    + $"RETURNING {Columns}",
                     SeatSchema.DrawSeatId(Session), user.Network, user.Application, $"{did}", key,
                     user.Instance, user.UsesOneStore ? user.Format : 0)
                 .Select(SeatOf).Single();

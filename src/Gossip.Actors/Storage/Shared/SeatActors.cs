@@ -175,8 +175,8 @@ internal static class SeatActors
             values))
         {
             var key = (Seat: row.GetInt64(0), Actor: row.GetText(1));
-            stands[key] = stands.GetValueOrDefault(key, new(key.Seat, key.Actor))
-                with { LastEvent = row.GetInt64(2) };
+            var known = stands.GetValueOrDefault(key, new(key.Seat, key.Actor));
+            stands[key] = known with { LastEvent = row.GetInt64(2) };
         }
 
         return [.. stands.Values];

@@ -172,7 +172,8 @@ internal sealed partial class SchemaTranslator : SqlSession
 
         private void AddColumn(string column, string definition)
         {
-            foreach (var key in new[] { "PRIMARY KEY", "UNIQUE" }.Where(definition.Contains))
+            string[] keys = ["PRIMARY KEY", "UNIQUE"];
+            foreach (var key in keys.Where(definition.Contains))
             {
                 Add($"{key}({column})");
             }

@@ -44,7 +44,8 @@ public sealed class ApplicationTopicTests(PostgresServer server) : IClassFixture
         await leaver.LeaveTopicAsync(Topic, force: true);
 
         Assert.All(
-            await CountOfShopAsync([.. tables, "subscriptions", "actor_snapshots", "actor_progress"]),
+            await CountOfShopAsync(
+                [.. tables, "subscriptions", "actor_snapshots", "actor_progress"]),
             rows => Assert.Equal(0, rows));
         Assert.Equal(count, await shop.QueryAsync("SELECT count(*) FROM gossip_seats.entries"));
         await billing.PublishAsync(Topic, new Order(2));

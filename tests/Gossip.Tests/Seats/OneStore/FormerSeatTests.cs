@@ -1,9 +1,7 @@
 using System.Collections.Concurrent;
 using Gossip.Actors;
 using Gossip.Actors.Entities;
-using Gossip.Actors.Keys;
 using Gossip.Actors.Protocol;
-using Gossip.Actors.Storage;
 using Gossip.Tests.Entities;
 using Gossip.Tests.Nodes;
 using Gossip.Tests.Storage;

@@ -3,7 +3,6 @@ using Akka.Actor;
 using Gossip.Actors;
 using Gossip.Actors.Entities;
 using Gossip.Actors.Protocol;
-using Gossip.Actors.Storage;
 using Gossip.Tests.Nodes;
 using Gossip.Tests.Storage;
 using Microsoft.Extensions.Logging;
@@ -134,7 +133,7 @@ public sealed class ImportTests(PostgresServer server) : IClassFixture<PostgresS
             while (!Volatile.Read(ref isDone))
             {
                 await InTurnAsync(() => PublishAsync(running[published % 2], [published++]));
-                await Task.Delay(10);
+                await Task.Delay(TimeSpan.FromMilliseconds(10), TimeProvider.System);
             }
         });
 

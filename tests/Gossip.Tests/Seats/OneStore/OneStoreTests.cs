@@ -97,7 +97,7 @@ public sealed class OneStoreTests(PostgresServer server) : IClassFixture<Postgre
                 read = (await StoreOf(answering).ReadDeliveredAsync(
                     TopicId.OfPublic(new(Topic)), question.Position.Position - 1, 1, 1, default))
                     .FirstOrDefault();
-                await Task.Delay(5);
+                await Task.Delay(TimeSpan.FromMilliseconds(5), TimeProvider.System);
             }
 
             var answer = await answering.PublishAsync(Topic, new Order(-i));

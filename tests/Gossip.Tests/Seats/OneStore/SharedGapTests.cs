@@ -1,6 +1,5 @@
 using Gossip.Actors;
 using Gossip.Actors.Protocol;
-using Gossip.TestKit.Contracts;
 
 namespace Gossip.Tests.Seats;
 

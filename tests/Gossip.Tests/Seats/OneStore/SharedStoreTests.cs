@@ -1,7 +1,6 @@
 using Gossip.Actors.Keys;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Storage;
-using Gossip.TestKit.Contracts;
 using Gossip.Tests.Nodes;
 using Gossip.Tests.Storage;
 using Microsoft.Extensions.Logging.Abstractions;
