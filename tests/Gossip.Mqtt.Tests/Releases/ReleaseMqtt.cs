@@ -47,9 +47,10 @@ internal static class ReleaseMqtt
     }
 
     /// <summary>Resumes the sessions of a vacant and of a held seat on one instance.</summary>
-    public static async Task<List<string>> ContinueServicesAsync(string database)
+    public static async Task<List<string>> ContinueServicesAsync(
+        string database, Func<GossipOptions, TimeProvider, Task<GossipNode>>? start = null)
     {
-        var services = await ReleaseServices.OpenAsync(database);
+        var services = await ReleaseServices.OpenAsync(database, start);
         await using var node = await services.StartAsync(ReleaseServices.Shop);
         await using var listener = await StartAsync(node, services.Clock);
         var address = listener.Addresses[0];
