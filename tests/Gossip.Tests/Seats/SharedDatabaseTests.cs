@@ -111,6 +111,10 @@ public sealed class SharedDatabaseTests(PostgresServer server) : IClassFixture<P
         var (frozen, other) = (await shop.StartAsync(Isolate), await shop.StartAsync(Isolate));
         await UntilAsync(() => other.Readiness.Known.IsEmpty, "The other instance is not ready.");
         await frozen.PublishAsync(Topic, new Order(1));
+        await frozen.JoinPublicAsync(new("returns"));
+        await other.JoinPublicAsync(new("returns"));
+        await UntilAsync(
+            () => other.Seats!.View.FindHolders(new("returns")).Any(), "The topic is not listed.");
         var taking = $"SELECT number FROM gossip_seats.seats WHERE id = {SeatOf(frozen)}";
         var before = await shop.QueryAsync(taking);
 
@@ -129,6 +133,9 @@ public sealed class SharedDatabaseTests(PostgresServer server) : IClassFixture<P
 
         await UntilAsync(() => other.Seats!.View.Frozen.Any(), "The seat is not frozen.");
         Assert.Equal([1], await ReadAsync(other, 1));
+        var refusal = await Assert.ThrowsAsync<GossipException>(
+            () => other.LeaveTopicAsync("returns", force: true));
+        Assert.Contains("is frozen", refusal.Message, StringComparison.Ordinal);
         Assert.NotEqual(frozen.Did, (await shop.StartAsync(Isolate)).Did);
         await shop.QueryAsync("DROP FUNCTION skip CASCADE");
         await frozen.PublishAsync(Topic, new Order(2));

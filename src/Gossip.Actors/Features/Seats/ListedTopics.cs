@@ -43,6 +43,14 @@ internal sealed class ListedTopics(
         // The others keep the request only while they see a seat that has the topic.
         var name = topic.Name;
         await watch.RefreshAsync(stop).ConfigureAwait(false);
+
+        // The others would lose their subscriptions to a request that cannot succeed.
+        var before = watch.View;
+        if (before.FindHolders(name).Intersect(before.Frozen).FirstOrDefault() is { } away)
+        {
+            throw DescribeRefusal(name, $"the instance in seat {away.Id} has it, and is frozen.");
+        }
+
         await lease.Registry.AddLeftAsync(name, stop).ConfigureAwait(false);
         for (var deadline = Node.Now.Elapsed + LeaveTimeout; ;)
         {

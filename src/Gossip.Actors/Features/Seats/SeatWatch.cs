@@ -198,7 +198,7 @@ internal sealed class SeatWatch(
     {
         var relevant = list.Seats.Where(seat => seat.Id != lease.Own.Id && !list.IsTooNew(seat)
             && seat.Format < Seat.OneStoreFormat
-            && (seat.Application == lease.Own.Application || list.IsUnoccupied(seat))).ToList();
+            && (seat.Application == lease.Own.Application || !list.IsAwaited(seat))).ToList();
         _topics.Keys.Except(relevant.Select(seat => seat.Id)).ToList()
             .ForEach(id => _topics.Remove(id));
         foreach (var seat in relevant)
