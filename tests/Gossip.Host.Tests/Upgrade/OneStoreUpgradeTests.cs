@@ -85,7 +85,7 @@ public sealed class OneStoreUpgradeTests(PostgresServer server)
         while (!start.IsCompleted)
         {
             await PublishAsync(publisher);
-            await Task.Delay(50);
+            await Task.Delay(TimeSpan.FromMilliseconds(50), TimeProvider.System);
         }
 
         return await start;

@@ -14,6 +14,8 @@ internal sealed class SeatRetention(
     SeatUsage usage, SeatReleases releases)
 #pragma warning restore CA1001
 {
+    private const string JobName = "shared-retention";
+
     private static readonly TimeSpan IntervalMax = TimeSpan.FromSeconds(10);
 
     /// <summary>Topics are often joined in a row, and one pass serves all of them.</summary>
@@ -61,7 +63,7 @@ internal sealed class SeatRetention(
     }
 
     private Job Job => new(
-        "shared-retention", "The node cannot store what it keeps of its topics", PassAsync)
+        JobName, "The node cannot store what it keeps of its topics", PassAsync)
     {
         Interval = Interval,
         RetryDelay = Interval,
