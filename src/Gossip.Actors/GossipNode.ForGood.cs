@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Runtime.CompilerServices;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Runtime;
@@ -77,8 +76,7 @@ public sealed partial class GossipNode
     /// force-required; removal-refused: the application runs or is unknown, or the instances do not
     /// share their tables; store-…, stopped.
     /// </exception>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public async Task<int> ForgetApplicationAsync(
+    internal async Task<int> ForgetApplicationAsync(
         string application, bool force = false, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(application);

@@ -182,7 +182,8 @@ internal sealed class SeatRetention(
     /// </summary>
     private async Task AwaitSnapshotsAsync(TopicId topic, long position, CancellationToken stop)
     {
-        var deadline = node.Now.Elapsed + (3 * IntervalMax);
+        var began = node.Now.Elapsed;
+        var deadline = began + (3 * IntervalMax);
         try
         {
             while (node.Now.Elapsed < deadline && await IsAwaitedAsync().ConfigureAwait(false))
@@ -200,8 +201,9 @@ internal sealed class SeatRetention(
             _purges.TryRemove(topic, out _);
         }
 
-        async Task<bool> IsAwaitedAsync() =>
-            (await shared.ReadAsync(topic, stop).ConfigureAwait(false)).Others.Any(
-                seat => seat.IsRunning && seat.Terms?.Find(HoldKind.Actors)?.End < position);
+        // An older list of seats can miss an instance that has just started.
+        async Task<bool> IsAwaitedAsync() => facts.Seats!.AsOf < began
+            || (await shared.ReadAsync(topic, stop).ConfigureAwait(false)).Others.Any(
+                seat => seat.IsRunning && seat.Stored?.Find(HoldKind.Actors)?.End < position);
     }
 }
