@@ -109,6 +109,12 @@ internal sealed class OldSeats(ImportSession session, SeatUser user)
     /// </summary>
     public void Succeed(Seat own, SeatList list) => session.Transact(() =>
     {
+        // A seat is new until it has topics, because its first start may have been killed.
+        if (session.Scalar("SELECT 1 FROM seat_topics WHERE seat = ?1 LIMIT 1", own.Id) is not null)
+        {
+            return;
+        }
+
         var seats = list.Seats
             .Where(seat => seat.Format == OldTopic.Format && seat.Application == own.Application)
             .OrderBy(seat => seat.SinceUse).ToList();

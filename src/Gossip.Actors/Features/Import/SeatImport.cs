@@ -136,7 +136,7 @@ internal sealed class SeatImport
         {
             var list = await _lease.RefreshAsync(stop).ConfigureAwait(false);
             await CopyNewTopicsAsync(stop).ConfigureAwait(false);
-            if (_lease.IsNew && Old is not [])
+            if (Old is not [])
             {
                 await DoAsync(() => _seats.Succeed(_lease.Own, list), stop).ConfigureAwait(false);
             }

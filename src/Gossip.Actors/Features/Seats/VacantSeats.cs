@@ -41,6 +41,12 @@ internal sealed class VacantSeats(
 
     public async Task DeleteAsync(CancellationToken stop)
     {
+        // In the one store, only the import knows when an old seat is no longer needed.
+        if (lease.Own.Format == Seat.OneStoreFormat)
+        {
+            return;
+        }
+
         foreach (var seat in watch.View.FindDeletable(IsJoined)
             .Where(seat => seat.Format < Seat.OneStoreFormat).ToList())
         {

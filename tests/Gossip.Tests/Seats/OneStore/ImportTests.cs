@@ -45,6 +45,8 @@ public sealed class ImportTests(PostgresServer server) : IClassFixture<PostgresS
         }
 
         Assert.True(killer.Kills >= 8, $"Only {killer.Kills} steps were seen.");
+        Assert.Equal(2L, await old.QueryAsync(
+            "SELECT count(*) FROM gossip_seats.meta WHERE key = 'import-heir'"));
         await using var instances = Upgrade(old);
         await ExpectTwoOrdersAsync(instances);
     }
@@ -199,6 +201,7 @@ public sealed class ImportTests(PostgresServer server) : IClassFixture<PostgresS
     public async Task Tables_are_dropped_a_day_after_their_own_application_has_imported_them()
     {
         await using var old = await WriteInTwoOrdersAsync();
+        await old.QueryAsync("UPDATE gossip_seats.seats SET used_at = now() - interval '3 days'");
         await using var instances = Upgrade(old);
         var shop = await instances.StartAsync();
         await UntilAsync("SELECT count(*) = 1 FROM gossip_seats.meta WHERE key = 'import-done'");
