@@ -15,6 +15,8 @@ internal sealed class VacantEffects(
     EntityHost host, SharedStore store,
     Func<Entry, Payload, int, CancellationToken, Task> perform)
 {
+    private const string JobName = "vacant-effects";
+
     private const int PageEntries = 256;
     private const int PageBytes = 1024 * 1024;
 
@@ -30,7 +32,7 @@ internal sealed class VacantEffects(
     private int _passesLeft;
 
     public Job Job => new(
-        "vacant-effects",
+        JobName,
         $"Entity class '{host.Type}' of '{host.Topic}' cannot perform the side effects of a "
         + "vacant seat",
         RunAsync)
