@@ -39,11 +39,16 @@ internal sealed class StallDetector(WorkerSettings settings, WorkQueue queue)
     {
         var assigned = others.Aggregate(
             granted | queue.Open, (all, other) => all | other.Granted | other.Stuck);
+        var waiting = FindWaitingBuckets(now).ToList();
+        var overdue = _missing.Update(missing & granted, now);
+
+        // A process that keeps ending may never live long enough to time the missing messages.
+        var keepsEnding = waiting.Exists(stall => stall.Cause == StallCause.EndsProcess);
         GroupStall[] found =
         [
-            .. FindWaitingBuckets(now),
+            .. waiting,
             FindIdleBuckets(granted, condition, now),
-            new(StallCause.MessagesMissing, _missing.Update(missing & granted, now)),
+            new(StallCause.MessagesMissing, keepsEnding ? missing & granted : overdue),
             new(StallCause.Unassigned, _unassigned.Update(~assigned, now)),
         ];
         var before = Stalls;
