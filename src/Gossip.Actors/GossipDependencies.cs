@@ -91,21 +91,8 @@ public sealed record GossipDependencies
     /// </summary>
     internal Task StartGate { get; init; } = Task.CompletedTask;
 
-    /// <summary>
-    /// Whether the seats of a shared database have one set of tables. Only tests set it, because
-    /// that store cannot import the tables of earlier seats yet.
-    /// </summary>
-    internal bool UsesOneStore { get; init; } =
-        AppContext.TryGetSwitch("Gossip.Testing.OneStore", out var isOn) && isOn;
-
     /// <summary>Replaces the connection to the shared database, in a test.</summary>
     internal Func<SeatUser, ISeatRegistry>? CreateSeatRegistry { get; init; }
-
-    /// <summary>
-    /// Replaces <see cref="Akka"/> for the nodes of vacant seats, because an application's own
-    /// settings can name ports and extensions that must not be started twice.
-    /// </summary>
-    internal string AkkaOfVacantSeats { get; init; } = "";
 
     /// <summary>How long the start waits for PostgreSQL. Tests of refusals shorten it.</summary>
     internal TimeSpan DatabaseWait { get; init; } = PostgresStart.DefaultWait;
@@ -116,9 +103,6 @@ public sealed record GossipDependencies
 
     /// <summary>Whether the command has just created the secret, so that no peer has it.</summary>
     internal bool IsSecretNew { get; init; }
-
-    /// <summary>Is set if the node only lets another one read a vacant seat.</summary>
-    internal SeatClaim? VacantSeat { get; init; }
 
     /// <summary>Whether a test knows that no other node has a group, by its topic and its name.
     /// </summary>

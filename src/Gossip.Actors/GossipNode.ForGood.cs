@@ -73,8 +73,8 @@ public sealed partial class GossipNode
     /// <param name="cancellationToken">Cancels the work. Repeat the call to finish it.</param>
     /// <returns>The number of topics that the application had.</returns>
     /// <exception cref="GossipException">
-    /// force-required; removal-refused: the application runs or is unknown, or the instances do not
-    /// share their tables; store-…, stopped.
+    /// force-required; removal-refused: the application runs or is unknown, or the node has no
+    /// shared database; store-…, stopped.
     /// </exception>
     internal async Task<int> ForgetApplicationAsync(
         string application, bool force = false, CancellationToken cancellationToken = default)
@@ -82,8 +82,8 @@ public sealed partial class GossipNode
         ArgumentNullException.ThrowIfNull(application);
         var retired = Seats?.Retired ?? throw new GossipException(
             "removal-refused",
-            "An application can be forgotten only in a shared database whose instances all use one "
-            + "set of tables. This node has a store of its own.");
+            "An application can be forgotten only in a shared database. This node has a store of "
+            + "its own.");
         return await retired.ForgetAsync(application, force, cancellationToken)
             .AbandonOn(cancellationToken).ConfigureAwait(false);
     }

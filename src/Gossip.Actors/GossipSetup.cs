@@ -60,7 +60,7 @@ public sealed class GossipSetup : Setup, IAsyncDisposable
                 Network = options.Network,
                 Time = clock.Source,
                 IsHub = options.Preset == GossipPreset.Hub,
-                Seat = resources.Lease?.Own.Claim ?? parts.VacantSeat,
+                Seat = resources.Lease?.Own.Claim,
             },
             Membership.Of(options, resources.Lease),
             options,

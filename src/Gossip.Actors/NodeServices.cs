@@ -8,7 +8,6 @@ namespace Gossip.Actors;
 
 /// <summary>
 /// Continues the list of <see cref="NodeCore"/> with the parts that are built on the public API.
-/// The node that only reads a vacant seat has none of them.
 /// </summary>
 internal sealed class NodeServices
 {

@@ -155,7 +155,7 @@ internal static class NodeProblemCodes
     /// <summary>The instance cannot catch up with a seat of the shared database.</summary>
     public const string SeatUnreadable = "seat-unreadable";
 
-    /// <summary>A vacant seat was written by a newer release, and cannot be read.</summary>
+    /// <summary>A vacant seat was written by a newer release.</summary>
     public const string SeatTooNew = "seat-too-new";
 
     /// <summary>An instance with a seat dials a node, and one of the two refuses the other.

@@ -47,10 +47,6 @@ internal sealed class PeerLink(
     /// <summary>Whether the peer is a member, and has said which members it remembers.</summary>
     public bool HasListedMembers { get; init; }
 
-    /// <summary>Whether the peer is the node of a vacant seat that this instance is reading.
-    /// </summary>
-    public bool IsVacantSeat { get; init; }
-
     /// <summary>Whether the peer has a seat in this instance's database, other than an old one.
     /// </summary>
     public bool HasSeatHere { get; init; }

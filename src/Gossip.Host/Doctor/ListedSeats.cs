@@ -34,7 +34,7 @@ internal sealed class ListedSeats : ISeatAdmission
         var user = new SeatUser(options.Network, seats.Application, instance);
         var database = new SharedDatabase(
             new(new PostgresConnector(options.SharedDatabase!), logger), instance);
-        await using var registry = new PostgresSeatRegistry(database, user, "", time, logger);
+        await using var registry = new PostgresSeatRegistry(database, user, time, logger);
         try
         {
             (var secret, seats.List) = await registry.PeekAsync(stop);

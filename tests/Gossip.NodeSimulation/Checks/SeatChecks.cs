@@ -40,8 +40,8 @@ internal sealed class SeatChecks(World world)
 
     public void RecordTaking(Instance instance, SimulatedSeat seat, SeatUse use)
     {
-        world.Ledger.Count(Read, use == SeatUse.Read);
-        if (use == SeatUse.Read)
+        world.Ledger.Count(Read, use == SeatUse.Borrow);
+        if (use == SeatUse.Borrow)
         {
             return;
         }

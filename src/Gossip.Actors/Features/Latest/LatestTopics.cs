@@ -31,11 +31,7 @@ internal sealed class LatestTopics(LatestParts parts, Func<TopicName, bool> hasA
             frame.Outputs.Holds.Latest, conditions, gates, publisher, frame.Router);
         var latest = new LatestTopics(parts, hasActors);
         frame.Problems.AddSource(latest.FindProblems);
-        if (!frame.IsVacantSeat)
-        {
-            frame.Lifecycle.OnStart(StartStage.Services, latest.BeginAsync);
-        }
-
+        frame.Lifecycle.OnStart(StartStage.Services, latest.BeginAsync);
         return latest;
     }
 

@@ -84,9 +84,8 @@ internal sealed class PeerCopies(
             .WaitAsync(stop).ConfigureAwait(false);
 
         // What the seats of a shared store hold are the very rows that would be deleted.
-        var sharesStore = facts.Seats?.List.Format == Seat.OneStoreFormat;
         var peers = KeepersOf(topic).Except(known.Uncounted.Shorter)
-            .Where(peer => !sharesStore || !facts.HasSeatHere(peer)).ToList();
+            .Where(peer => !facts.HasSeatHere(peer)).ToList();
         var counted = peers.Except(known.Uncounted.WithoutDisk).ToList();
         var onNoDisk = await CountMissingAsync(topic, slots, counted, stop).ConfigureAwait(false);
         if (onNoDisk == 0 || counted.Count == peers.Count)

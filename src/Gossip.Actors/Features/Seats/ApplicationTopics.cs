@@ -1,25 +1,38 @@
+using System.Collections.Concurrent;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Storage;
 using SharedTopics = Gossip.Actors.Storage.SharedTopics;
 
 namespace Gossip.Actors.Runtime;
 
-/// <summary>Follows the topics that the application has in a store that all seats share.</summary>
+/// <summary>Gives all seats of an application the same durable topics.</summary>
 internal sealed class ApplicationTopics(
     NodeFrame frame, SharedStore store, SeatLease lease, SeatWatch watch,
     TopicAdministration administration, TopicLeaving leaving, LatestTopics latest)
-    : SeatTopics(frame, administration, leaving, latest)
 {
     private static readonly TimeSpan CheckInterval = SeatLease.RenewalInterval / 4;
+
+    /// <summary>A running instance follows within two renewals, unless it is stalled.</summary>
+    private static readonly TimeSpan LeaveTimeout = SeatList.SilenceWaitMax;
+
+    /// <summary>The topics that callers are leaving, which must not be joined again meanwhile.
+    /// </summary>
+    private readonly ConcurrentDictionary<TopicName, bool> _beingLeft = new();
 
     /// <summary>The state of the seats when their topics were last followed completely.</summary>
     private (long, SeatClaim, long, bool)[]? _followed;
 
+    private NodeContext Node => frame.Node;
+
+    private SeatTopics Joins => field ??= new(frame, administration, latest, IsBeingLeft);
+
     /// <summary>
-    /// Reads the store only after a seat has changed. An instance can end before it has announced
-    /// its last topics, so that includes a seat that has become vacant.
+    /// Leaves the topics that the application has left, and joins its others. It reads the store
+    /// only after a seat has changed. An instance can end before it has announced its last topics,
+    /// so that includes a seat that has become vacant.
     /// </summary>
-    public override async Task FollowAsync(CancellationToken stop)
+    /// <exception cref="GossipException">topics-too-many, store-…, stopped.</exception>
+    public async Task FollowAsync(CancellationToken stop)
     {
         var list = watch.View.List;
         (long, SeatClaim, long, bool)[] state =
@@ -40,13 +53,56 @@ internal sealed class ApplicationTopics(
         var others = await store
             .AskAsync(s => SharedTopics.ReadOthers(s, store.Own, LatestHolds.OptionsPrefix), stop)
             .ConfigureAwait(false);
-        await JoinAllAsync(() => others.Where(IsWanted), stop).ConfigureAwait(false);
+        await Joins.JoinAllAsync(() => others.Where(IsWanted), stop).ConfigureAwait(false);
         await failure.ConfigureAwait(false);
         _followed = requests.Count == 0 ? state : null;
     }
 
-    protected override async Task AskOthersToLeaveAsync(TopicRef topic, CancellationToken stop)
+    /// <summary>Leaves a topic after the other running instances, which can refuse.</summary>
+    /// <exception cref="GossipException">See <see cref="TopicLeaving.LeaveAsync"/>.</exception>
+    public async Task<TopicRemoval> LeaveAsync(TopicRef topic, bool force, CancellationToken stop)
     {
+        if (topic.Name.IsInMemory)
+        {
+            return await leaving.LeaveAsync(topic, force, stop).ConfigureAwait(false);
+        }
+
+        if (!force)
+        {
+            throw new GossipException(
+                "force-required",
+                $"Topic '{topic.Name}' was not left, because that deletes it in all seats of the "
+                + "application. To accept this, repeat with --force (force=true in the HTTP API "
+                + "and the library).");
+        }
+
+        _beingLeft[topic.Name] = true;
+        try
+        {
+            await leaving.CheckAsync(topic, force, stop).ConfigureAwait(false);
+            await frame.Storage.DoAsync(_ => AskOthersToLeaveAsync(topic, stop))
+                .ConfigureAwait(false);
+            return await LeaveLastAsync(topic, stop).ConfigureAwait(false);
+        }
+        finally
+        {
+            _beingLeft.TryRemove(topic.Name, out _);
+        }
+    }
+
+    /// <summary>Returns when no other running instance of the application has the topic.</summary>
+    private async Task AskOthersToLeaveAsync(TopicRef topic, CancellationToken stop)
+    {
+        // The others would lose their subscriptions to a request that cannot succeed.
+        var all = await ReadHoldersAsync(topic, stop).ConfigureAwait(false);
+        if (watch.View.Frozen.FirstOrDefault(s => all.Exists(one => one.Seat == s.Id)) is { } away)
+        {
+            throw new GossipException(
+                "topic-in-use",
+                $"Topic '{topic.Name}' was not left, because the instance in seat {away.Id} has "
+                + "it, and is frozen.");
+        }
+
         await SetRequestAsync(topic, isLeaving: true, stop).ConfigureAwait(false);
         for (var deadline = Node.Now.Elapsed + LeaveTimeout; ;)
         {
@@ -58,11 +114,11 @@ internal sealed class ApplicationTopics(
             if (isRefused || (running.Count > 0 && Node.Now.Elapsed > deadline))
             {
                 await SetRequestAsync(topic, isLeaving: false, stop).ConfigureAwait(false);
-                throw DescribeRefusal(
-                    topic.Name,
-                    running is [var first, ..]
-                        ? $"the instance in seat {first.Seat} still uses it."
-                        : "another instance has used it meanwhile. Try again.");
+                var reason = running is [var first, ..]
+                    ? $"the instance in seat {first.Seat} still uses it."
+                    : "another instance has used it meanwhile. Try again.";
+                throw new GossipException(
+                    "topic-in-use", $"Topic '{topic.Name}' was not left, because {reason}");
             }
 
             if (running.Count == 0)
@@ -76,10 +132,9 @@ internal sealed class ApplicationTopics(
 
     /// <summary>The topic has been left here, so the job reports and repeats what fails later.
     /// </summary>
-    protected override async Task<TopicRemoval> LeaveLastAsync(
-        TopicRef topic, CancellationToken stop)
+    private async Task<TopicRemoval> LeaveLastAsync(TopicRef topic, CancellationToken stop)
     {
-        var removal = await Leaving.LeaveAsync(topic, force: true, stop).ConfigureAwait(false);
+        var removal = await leaving.LeaveAsync(topic, force: true, stop).ConfigureAwait(false);
         await FinishAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return removal;
 
@@ -99,7 +154,9 @@ internal sealed class ApplicationTopics(
         view.List.Find(seat) is { } found && (seat == view.Own.Id || !view.IsVacant(found));
 
     private bool IsWanted(SeatTopic topic) => CompanionTopics.SourceOf(topic.Name) is not { } source
-        || (Topics.Has(source) && !IsBeingLeft(Topics.NameOf(source)));
+        || (frame.Topics.Has(source) && !IsBeingLeft(frame.Topics.NameOf(source)));
+
+    private bool IsBeingLeft(TopicName topic) => _beingLeft.ContainsKey(topic);
 
     private async Task FollowRequestAsync(TopicRef topic, CancellationToken stop)
     {
@@ -114,7 +171,7 @@ internal sealed class ApplicationTopics(
         {
             if (holders.Exists(holder => holder.Seat == lease.Own.Id))
             {
-                await Leaving.LeaveAsync(topic, force: true, stop).ConfigureAwait(false);
+                await leaving.LeaveAsync(topic, force: true, stop).ConfigureAwait(false);
             }
         }
         catch (GossipException e) when (e.Code is "topic-in-use" or "removal-refused")
@@ -149,7 +206,7 @@ internal sealed class ApplicationTopics(
             isDone &= await TryRemoveAsync(list, seat, topic, stop).ConfigureAwait(false);
         }
 
-        await Leaving.DeleteLeftAsync(stop).ConfigureAwait(false);
+        await leaving.DeleteLeftAsync(stop).ConfigureAwait(false);
         return isDone;
     }
 
@@ -168,7 +225,7 @@ internal sealed class ApplicationTopics(
                 return true;
             }
 
-            taken = await lease.Registry.TryTakeAsync(seat, SeatUse.Read, stop)
+            taken = await lease.Registry.TryTakeAsync(seat, SeatUse.Borrow, stop)
                 .ConfigureAwait(false);
             if (taken is null)
             {

@@ -106,7 +106,7 @@ internal sealed partial class RetiredApplications(
     {
         var taken = seat.Format < Seat.OneStoreFormat
             ? null
-            : await lease.Registry.TryTakeAsync(seat, SeatUse.Read, stop).ConfigureAwait(false)
+            : await lease.Registry.TryTakeAsync(seat, SeatUse.Borrow, stop).ConfigureAwait(false)
                 ?? throw Refused(seat.Application, $"seat {seat.Id} was just taken. Try again");
         try
         {

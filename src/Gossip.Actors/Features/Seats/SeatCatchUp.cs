@@ -1,28 +1,21 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
-using Gossip.Actors.Diagnostics;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Storage;
 using Gossip.Actors.Threading;
 
 namespace Gossip.Actors.Runtime;
 
-/// <summary>Catches up by asking the database, and by fetching from other seats what is missing.
-/// </summary>
+/// <summary>Catches up by following a topic in the store that all seats share.</summary>
 /// <remarks>
 /// Callers that can wait catch up themselves. A job does it for the others: for readiness after a
-/// start or a join, for a step that polls its gate, when a seat is found frozen, and to find out
-/// whether a failure has ended.
+/// start or a join, and for a step that polls its gate.
 /// </remarks>
 internal sealed class SeatCatchUp(
-    NodeContext node, SeatLease lease, SeatQuestions questions, SeatGroups groups,
-    NodeOutputs outputs, MachineCalls calls, CarriedTopics topics, TopicConditions conditions)
+    NodeContext node, SeatLease lease, SeatGroups groups, NodeFacts facts, MachineCalls calls,
+    CarriedTopics topics, TopicConditions conditions)
     : ISeatCatchUp
 {
-    /// <summary>Most failures come from a seat that was deleted or trimmed after the question.
-    /// </summary>
-    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(100);
-
     /// <summary>The job catches up once a second for a step that waits.</summary>
     private static readonly TimeSpan CurrentFor = 2 * SeatLease.RenewalInterval;
 
@@ -34,27 +27,16 @@ internal sealed class SeatCatchUp(
     private readonly Pulse _openings = new();
     private readonly SharedQuestion<SeatList> _list = new(_ => lease.Registry.ListAsync(default));
 
-    private HashSet<SeatClaim> _frozen = [];
-    private TimeSpan _foundFrozenAt;
-
-    private bool UsesOneStore => lease.Own.Format == Seat.OneStoreFormat;
-
     /// <summary>Completes when the seats of an earlier release that are away have been imported.
     /// </summary>
     public Func<Task> WaitForImport { private get; set; } = () => Task.CompletedTask;
 
-    private TimeSpan Timeout => node.Options.Times.CatchUpTimeout;
-
     public static SeatCatchUp Build(NodeFrame frame, SeatLease lease, TopicConditions conditions)
     {
-        var (node, topics, outputs) = (frame.Node, frame.Topics, frame.Outputs);
-        var questions = new SeatQuestions(node, lease, frame.Facts);
-        var groups = new SeatGroups(
-            node, lease.Registry.Reader, questions, topics, frame.Router, outputs.Calls)
-        {
-            Store = frame.Storage.Features.Database as SharedStore,
-        };
-        return new(node, lease, questions, groups, outputs, frame.Calls, topics, conditions);
+        var (node, topics) = (frame.Node, frame.Topics);
+        var store = (SharedStore)frame.Storage.Features.Database!;
+        var groups = new SeatGroups(node, store, topics, frame.Router, frame.Outputs.Calls);
+        return new(node, lease, groups, frame.Facts, frame.Calls, topics, conditions);
     }
 
     public bool Covers(TopicId topic) => _followed.ContainsKey(topic);
@@ -70,8 +52,7 @@ internal sealed class SeatCatchUp(
             return;
         }
 
-        var fetch = new SeatFetch(node, lease.Registry.Reader, outputs, calls, topics, topic.Id);
-        var followed = _followed[topic.Id] = new(topic, fetch);
+        var followed = _followed[topic.Id] = new(topic);
         SetStage(followed, SeatStage.Asking);
         await start().ConfigureAwait(false);
         Open(followed);
@@ -88,30 +69,27 @@ internal sealed class SeatCatchUp(
 
     /// <summary>
     /// Waits for the first catch-ups, for at most the timeout. Readiness waits for the rest, so
-    /// that a long history cannot make a start fail.
+    /// that a slow database cannot make a start fail.
     /// </summary>
     public async Task WaitForFirstAsync(CancellationToken stop)
     {
-        using var deadline = new CancellationTokenSource(Timeout, node.Time);
+        var timeout = node.Options.Times.CatchUpTimeout;
+        using var deadline = new CancellationTokenSource(timeout, node.Time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(stop, deadline.Token);
         var first = Task.WhenAll(_followed.Values.Select(followed => followed.FirstEnded.Task));
         await first.WaitAsync(either.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         stop.ThrowIfCancellationRequested();
     }
 
-    public Task<bool> CatchUpAsync(TopicId topic) =>
-        !_followed.TryGetValue(topic, out var followed) ? Task.FromResult(true)
-
-        // An attempt to fetch takes a while, so only the job makes one that is likely to fail.
-        : followed is { CannotFetch: true, Failure: { } failure } && IsOverdue(failure)
-            ? Task.FromResult(false)
-        : CatchUpAsync(followed);
+    public Task CatchUpAsync(TopicId topic) =>
+        _followed.TryGetValue(topic, out var followed) ? FollowAsync(followed) : Task.CompletedTask;
 
     public async Task<bool> TryCatchUpAsync(TopicId topic, CancellationToken stop)
     {
         try
         {
-            return await CatchUpAsync(topic).ObserveFailure().WaitAsync(stop).ConfigureAwait(false);
+            await CatchUpAsync(topic).ObserveFailure().WaitAsync(stop).ConfigureAwait(false);
+            return true;
         }
         catch (GossipException e) when (e.InnerException is StoreException)
         {
@@ -123,7 +101,7 @@ internal sealed class SeatCatchUp(
     {
         try
         {
-            await groups.MergeAsync(_followed[topic].Topic).ConfigureAwait(false);
+            await groups.MergeAsync(topic).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (node.Stopping.IsCancellationRequested)
         {
@@ -133,27 +111,6 @@ internal sealed class SeatCatchUp(
         {
             throw CallErrors.Of(e);
         }
-    }
-
-    public async Task<List<(string Name, string Traits)>> ReadActorNamesAsync()
-    {
-        List<(string, string)> names = [];
-        foreach (var seat in lease.List.FindReadable(lease.Own)
-            .Where(seat => seat.Application == lease.Own.Application))
-        {
-            try
-            {
-                names.AddRange(await lease.Registry.Reader
-                    .ReadAsync(seat.Id, SqlConsumers.ActorNames, CancellationToken.None)
-                    .ConfigureAwait(false));
-            }
-            catch (StoreException)
-            {
-                // The catch-up reports such a seat. It must not stop the start of the host.
-            }
-        }
-
-        return names;
     }
 
     public async Task<IReadOnlyList<Did>?> ListOccupantsAsync(TopicId topic)
@@ -190,48 +147,17 @@ internal sealed class SeatCatchUp(
         return age <= CurrentFor;
     }
 
-    public IEnumerable<NodeProblem> FindProblems()
+    private async Task FollowAsync(Followed followed)
     {
-        List<(TopicName Topic, SeatFailure Failure)> overdue;
-        lock (_gate)
-        {
-            overdue =
-            [
-                .. from followed in _open.Keys
-                   let failure = followed.Failure
-                   where failure is not null && IsOverdue(failure)
-                   select (followed.Topic.Name, failure),
-            ];
-        }
-
-        return overdue.OrderBy(one => one.Topic.Value, StringComparer.Ordinal)
-            .GroupBy(one => one.Failure.Seat)
-            .Select(seat => Describe(seat.First().Failure, seat.First().Topic, seat.Count() - 1));
-    }
-
-    private static NodeProblem Describe(SeatFailure failure, TopicName topic, int others) => new(
-        NodeProblemCodes.SeatUnreadable,
-        $"This instance cannot catch up with seat {failure.Seat} in topic '{topic}'"
-        + (others > 0 ? $" and {others} more. " : ". ") + failure.Reason
-        + " Steps that cannot be undone wait, and messages with a partition key can be out of "
-        + "order.",
-        failure.IsOfTables
-            ? $"End the session that locks the tables {SeatSchema.Name}."
-                + $"{SeatSchema.PrefixOf(failure.Seat)}*, or repair them."
-            : "To see which entries wait, run: "
-                + ShellCommand.Format("gossip topics show", [topic.Value]))
-    {
-        Subject = $"seat {failure.Seat}",
-        Area = ProblemArea.Topic,
-    };
-
-    private bool IsOverdue(SeatFailure failure) => node.Now.Elapsed - failure.Since >= Timeout;
-
-    private async Task<bool> CatchUpAsync(Followed followed)
-    {
+        var (topic, askedAt) = (followed.Topic.Id, node.Now.Elapsed);
         try
         {
-            return await RepeatAsync(followed).ConfigureAwait(false);
+            await WaitForImport().ConfigureAwait(false);
+            await calls
+                .CallAsync<ImmutableArray<Receipt>>(
+                    new MachineId.Topic(topic), call => new Signal.Follow(topic, call))
+                .WaitAsync(node.Stopping).ConfigureAwait(false);
+            followed.NoteSuccess(askedAt, node.Now.Elapsed);
         }
         catch (OperationCanceledException) when (node.Stopping.IsCancellationRequested)
         {
@@ -239,97 +165,8 @@ internal sealed class SeatCatchUp(
         }
         catch (StoreException e)
         {
-            // The renewal reports a database that cannot be used.
-            followed.Failure = null;
             throw CallErrors.Of(e);
         }
-    }
-
-    private async Task<bool> RepeatAsync(Followed followed)
-    {
-        while (true)
-        {
-            var askedAt = node.Now.Elapsed;
-            if (await TryReachAsync(followed).ConfigureAwait(false) is not { } failure)
-            {
-                followed.NoteSuccess(askedAt, node.Now.Elapsed);
-                return true;
-            }
-
-            failure = followed.NoteFailure(failure);
-            Open(followed);
-            if (IsOverdue(failure))
-            {
-                return false;
-            }
-
-            await Task.Delay(RetryDelay, node.Time, node.Stopping).ConfigureAwait(false);
-        }
-    }
-
-    private async Task<SeatFailure?> TryReachAsync(Followed followed)
-    {
-        var (topic, fetch) = (followed.Topic, followed.Fetch);
-        if (UsesOneStore)
-        {
-            await WaitForImport().ConfigureAwait(false);
-            await FollowAsync(topic.Id).ConfigureAwait(false);
-            return null;
-        }
-
-        SeatAnswer answer;
-        try
-        {
-            answer = await questions.AskAsync(topic.Id).WaitAsync(node.Stopping)
-                .ConfigureAwait(false);
-        }
-        catch (StoreException e) when (e.Fault == StoreFault.Locked)
-        {
-            // The writer waits for maintenance on its own tables too.
-            return SeatFailure.Of(lease.Own.Id, e, node.Now.Elapsed);
-        }
-
-        var failure = answer.Leads.Contains(topic.Id)
-            ? await FetchAsync(followed, answer).ConfigureAwait(false)
-            : null;
-        followed.CannotFetch = failure is not null;
-        var stored = answer.Found.Positions.GetValueOrDefault(topic.Id);
-        if (!await fetch.WaitUntilReadableAsync(stored).ConfigureAwait(false))
-        {
-            lease.ThrowIfLost();
-            failure ??= new(
-                lease.Own.Id, "The topic has not loaded what it has stored.", node.Now.Elapsed);
-        }
-
-        return failure ?? answer.LatestFailure;
-    }
-
-    private Task<ImmutableArray<Receipt>> FollowAsync(TopicId topic) => calls
-        .CallAsync<ImmutableArray<Receipt>>(
-            new MachineId.Topic(topic), call => new Signal.Follow(topic, call))
-        .WaitAsync(node.Stopping);
-
-    private async Task<SeatFailure?> FetchAsync(Followed followed, SeatAnswer answer)
-    {
-        List<SeatLead> inScope = [];
-        foreach (var seat in answer.Leads[followed.Topic.Id].GroupBy(lead => lead.Seat))
-        {
-            try
-            {
-                if (await questions.IsInScopeAsync(seat.Key, followed.Topic).ConfigureAwait(false))
-                {
-                    inScope.AddRange(seat);
-                }
-            }
-            catch (StoreException e)
-            {
-                return SeatFailure.Of(seat.Key, e, node.Now.Elapsed);
-            }
-        }
-
-        outputs.Facts.SeatStages.TryUpdate(followed.Topic.Id, SeatStage.Fetching, SeatStage.Asking);
-        return await followed.Fetch.ReachAsync([.. inScope], answer.LatestFailure)
-            .ConfigureAwait(false);
     }
 
     private void Open(Followed followed)
@@ -344,12 +181,11 @@ internal sealed class SeatCatchUp(
     }
 
     /// <summary>
-    /// Starts the attempts that are due without waiting for them, so that a long history holds up
-    /// no other topic. Throws what has ended an earlier one unexpectedly.
+    /// Starts the attempts that are due without waiting for them, so that one topic holds up
+    /// no other. Throws what has ended an earlier one unexpectedly.
     /// </summary>
     private Task AttemptOpenAsync()
     {
-        NoticeFrozenSeats();
         List<Task> ended = [];
         List<Followed> due = [];
         lock (_gate)
@@ -381,30 +217,14 @@ internal sealed class SeatCatchUp(
         return Task.WhenAll(ended);
     }
 
-    /// <summary>
-    /// Nobody takes a frozen seat to read it, but it can have the only copy of its last messages.
-    /// </summary>
-    private void NoticeFrozenSeats()
-    {
-        HashSet<SeatClaim> frozen = [.. outputs.Facts.Seats!.Frozen.Select(seat => seat.Claim)];
-        if (!frozen.IsSubsetOf(_frozen))
-        {
-            _foundFrozenAt = node.Now.Elapsed;
-            _followed.Values.ToList().ForEach(Open);
-        }
-
-        _frozen = frozen;
-    }
-
     private bool NeedsAttempt(Followed followed) =>
         topics.Has(followed.Topic.Id) && _followed[followed.Topic.Id] == followed
-        && (!followed.FirstEnded.Task.IsCompleted || followed.Failure is not null
-            || node.Now.Elapsed < followed.WantedUntil || followed.Last?.AskedAt < _foundFrozenAt);
+        && (!followed.FirstEnded.Task.IsCompleted || node.Now.Elapsed < followed.WantedUntil);
 
     private async Task AttemptAsync(Followed followed)
     {
         var topic = followed.Topic.Id;
-        await CatchUpAsync(followed).ConfigureAwait(false);
+        await FollowAsync(followed).ConfigureAwait(false);
         if (!followed.FirstEnded.Task.IsCompleted)
         {
             await MergeGroupsAsync(topic).ConfigureAwait(false);
@@ -419,42 +239,25 @@ internal sealed class SeatCatchUp(
     {
         if (_followed[followed.Topic.Id] == followed)
         {
-            outputs.Facts.SeatStages[followed.Topic.Id] = stage;
+            facts.SeatStages[followed.Topic.Id] = stage;
         }
     }
 
     private sealed record Success(TimeSpan AskedAt, TimeSpan EndedAt);
 
-    private sealed class Followed(TopicRef topic, SeatFetch fetch)
+    private sealed class Followed(TopicRef topic)
     {
         public TopicRef Topic => topic;
-
-        public SeatFetch Fetch => fetch;
 
         public TaskCompletionSource FirstEnded { get; } =
             new(TaskCreationOptions.RunContinuationsAsynchronously);
 
         public Success? Last { get; private set; }
 
-        /// <summary>What has kept every attempt since the last success from succeeding.</summary>
-        public SeatFailure? Failure { get; set; }
-
-        /// <summary>Whether the last attempt has failed to get entries that it knew of.</summary>
-        public bool CannotFetch { get; set; }
-
         /// <summary>Until when the job catches up for a step that waits.</summary>
         public TimeSpan WantedUntil { get; set; }
 
-        public void NoteSuccess(TimeSpan askedAt, TimeSpan now)
-        {
+        public void NoteSuccess(TimeSpan askedAt, TimeSpan now) =>
             Last = Last?.AskedAt > askedAt ? Last : new(askedAt, now);
-            Failure = null;
-        }
-
-        /// <summary>Returns the failure with the time at which it first occurred.</summary>
-        public SeatFailure NoteFailure(SeatFailure failure) => Failure =
-            Failure is { } earlier && earlier.Since < failure.Since
-                ? failure with { Since = earlier.Since }
-                : failure;
     }
 }

@@ -4,10 +4,7 @@ using Gossip.Actors.Storage;
 
 namespace Gossip.Actors.Runtime;
 
-/// <summary>
-/// Deletes the vacant seats of a store that all seats share, and keeps their keys for as long as
-/// their entries.
-/// </summary>
+/// <summary>Deletes vacant seats, and keeps their keys for as long as their entries.</summary>
 internal sealed class SeatDeletion(
     NodeFrame frame, SharedStore store, SeatLease lease, SeatWatch watch, SeatCatchUp catchUp,
     GroupDirectory groups)
@@ -127,7 +124,7 @@ internal sealed class SeatDeletion(
         _sweepAt = default;
         if (await lease.Registry.TryDeleteAsync(seat, stop).ConfigureAwait(false))
         {
-            frame.Node.Logger.SharedSeatDeleted(seat.Id);
+            frame.Node.Logger.SeatDeleted(seat.Id);
         }
     }
 

@@ -29,7 +29,7 @@ internal sealed class SeatLease : ISeatAdmission, IAsyncDisposable
     private readonly TimeProvider _time;
     private readonly Lock _gate = new();
 
-    /// <summary>A migration or a slow host can outlast the lease before any job runs.</summary>
+    /// <summary>A slow host can outlast the lease before any job runs.</summary>
     private readonly ITimer _renewals;
 
     private Task _renewal = Task.CompletedTask;
@@ -102,23 +102,6 @@ internal sealed class SeatLease : ISeatAdmission, IAsyncDisposable
     public async Task<SeatList> RefreshAsync(CancellationToken stop) =>
         _list = await Registry.ListAsync(stop).ConfigureAwait(false);
 
-    /// <exception cref="StoreException">The last list shows that the seat was taken.</exception>
-    public void ThrowIfLost()
-    {
-        if (!List.IsStillHeld(Own))
-        {
-            throw new StoreException(
-                StoreFault.Locked, $"This instance has lost seat {Own.Id}. Restart the instance.")
-            {
-                IsPermanent = true,
-            };
-        }
-    }
-
-    /// <exception cref="GossipException">key-…: the passphrase does not fit the seat.</exception>
-    public Task<P256Signer?> ReadKeyAsync(Seat seat, CancellationToken stop) =>
-        ReadKeyAsync(Registry, seat, _passphrase, stop);
-
     /// <exception cref="GossipException">key-…: the passphrase does not fit the key.</exception>
     public P256Signer OpenKey(string name, string pem) => OpenKey(name, pem, _passphrase);
 
@@ -138,21 +121,18 @@ internal sealed class SeatLease : ISeatAdmission, IAsyncDisposable
         }
     }
 
-    /// <summary>Refuses an owned topic, and ends the application's decision to leave another.
-    /// </summary>
     /// <exception cref="GossipException">options-invalid.</exception>
-    /// <exception cref="StoreException">The database cannot be written.</exception>
-    public Task PrepareJoinAsync(TopicName topic, CancellationToken stop) => topic switch
+    public static void ThrowIfOwned(TopicName topic)
     {
-        { IsPublic: false } => throw new GossipException(
-            "options-invalid",
-            $"The owned topic '{topic.Label}' cannot be used with a shared database, because its "
-            + "rights would belong to one seat, in which no instance may be running. Use a public "
-            + "topic, which only cluster members can reach."),
-        { IsInMemory: true } => Task.CompletedTask,
-        _ when Own.Format == Seat.OneStoreFormat => Task.CompletedTask,
-        _ => Registry.RemoveLeftAsync([topic], stop),
-    };
+        if (!topic.IsPublic)
+        {
+            throw new GossipException(
+                "options-invalid",
+                $"The owned topic '{topic.Label}' cannot be used with a shared database, because "
+                + "its rights would belong to one seat, in which no instance may be running. Use a "
+                + "public topic, which only cluster members can reach.");
+        }
+    }
 
     /// <summary>Gives a seat back, without waiting long for a database that is unreachable.
     /// </summary>
@@ -214,7 +194,7 @@ internal sealed class SeatLease : ISeatAdmission, IAsyncDisposable
     {
         if (_renewal.IsCompleted)
         {
-            _renewal = Registry.RenewAsync(new(Own, null, "", 0), default).IgnoreFailureAsync();
+            _renewal = Registry.RenewAsync(new(Own, "", 0), default).IgnoreFailureAsync();
         }
     }
 

@@ -6,18 +6,9 @@ namespace Gossip.Actors.Runtime;
 /// <summary>The log messages about seats.</summary>
 internal static partial class SeatLog
 {
-    [LoggerMessage(1600, LogLevel.Information,
-        "This instance has replicated the vacant seat {seat} of '{application}'.")]
-    public static partial void SeatRead(this ILogger logger, long seat, string application);
-
     [LoggerMessage(1601, LogLevel.Information,
-        "Seat {seat} was deleted, because it had been vacant for a day and this instance has its "
-        + "messages. Its named subscriptions and the state of its topic actors are gone.")]
-    public static partial void SeatDeleted(this ILogger logger, long seat);
-
-    [LoggerMessage(1609, LogLevel.Information,
         "Seat {seat} was deleted, because it had been vacant for a day.")]
-    public static partial void SharedSeatDeleted(this ILogger logger, long seat);
+    public static partial void SeatDeleted(this ILogger logger, long seat);
 
     [LoggerMessage(1602, LogLevel.Warning,
         "Another instance has left topic '{topic}', but the application keeps it. {reason}")]

@@ -13,7 +13,7 @@ internal sealed class SeatPeers(
     NodeContext node, PeerAdministration peers, PeerConnections connections, SeatLinks? links)
 {
     private HashSet<string> _dialed = [];
-    private HashSet<(long Seat, SeatClaim Claim)> _forgotten = [];
+    private HashSet<(long Seat, long Occupant)> _forgotten = [];
     private HashSet<SeatClaim> _named = [];
 
     private string OwnAddress =>
@@ -74,12 +74,9 @@ internal sealed class SeatPeers(
         _named = [.. met.Select(seat => seat.Claim)];
     }
 
-    /// <summary>A reading connects with the seat's key, so each taking is forgotten again.
-    /// </summary>
     private void ForgetAway(SeatView view)
     {
-        var away = view.Away.Where(seat => view.List.StateOf(seat) != SeatState.BeingRead)
-            .ToDictionary(seat => (seat.Id, seat.Claim), seat => seat.Did);
+        var away = view.Away.ToDictionary(seat => (seat.Id, seat.Occupant), seat => seat.Did);
         away.Keys.Except(_forgotten).ToList().ForEach(key => peers.Forget(away[key]));
         _forgotten = [.. away.Keys];
     }

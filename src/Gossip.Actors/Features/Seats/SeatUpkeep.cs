@@ -7,82 +7,53 @@ namespace Gossip.Actors.Runtime;
 
 /// <summary>Runs the work of an instance that has a seat, at its start and then as jobs.</summary>
 internal sealed class SeatUpkeep(
-    NodeContext node, NodeProblems problems, SeatWatch watch, SeatPeers peers, SeatTopics topics,
-    VacantSeats vacant, SeatCatchUp catchUp, OtherServices services)
+    NodeContext node, NodeProblems problems, SeatWatch watch, SeatPeers peers,
+    ApplicationTopics topics, SeatCatchUp catchUp, OtherServices services)
 {
     /// <summary>Enough for a connection that has broken. After that, the start fails.</summary>
     private const int StartAttempts = 3;
 
-    /// <summary>No step waits for a reading, so it must not compete with the start.</summary>
-    private static readonly TimeSpan FirstReadDelay = TimeSpan.FromSeconds(1);
-
-    /// <summary>Each attempt to read a seat starts a node.</summary>
-    private static readonly TimeSpan ReadRetryDelay = TimeSpan.FromSeconds(5);
-
-    public SeatTopics Topics => topics;
+    public ApplicationTopics Topics => topics;
 
     public SeatCatchUp CatchUp => catchUp;
 
     public SeatView View => watch.View;
 
-    /// <summary>Null unless all seats share one store.</summary>
-    public SharedStore? Store { get; private init; }
+    public required SharedStore Store { get; init; }
 
-    /// <inheritdoc cref="Store"/>
-    public SeatDeletion? Deletion { get; private init; }
+    public required SeatDeletion Deletion { get; init; }
 
-    /// <inheritdoc cref="Store"/>
-    public RetiredApplications? Retired { get; private init; }
+    public required RetiredApplications Retired { get; init; }
 
     /// <inheritdoc cref="SeatWatch.Lost"/>
     public Task Lost => field ??= LogLossAsync();
 
-    /// <summary>Completes when no vacant seat is being read any more, after the stop.</summary>
-    private Task ReadingEnded { get; set; } = Task.CompletedTask;
-
     public static SeatUpkeep Build(
         NodeFrame frame, SeatLease lease, SeatTransport? transport, SeatCatchUp catchUp,
         PeerAdministration administration, TopicAdministration joining, TopicLeaving leaving,
-        LatestTopics latest, GroupDirectory groups,
-        Func<VacantSeatParts, CancellationToken, Task<IVacantSeatNode>> startVacantSeat)
+        LatestTopics latest, GroupDirectory groups)
     {
         var (node, facts, all, dialer) = (frame.Node, frame.Facts, frame.Topics, frame.Dialer);
         var watch = new SeatWatch(node, lease, frame.Storage, facts, all, latest, dialer);
-        var store = frame.Storage.Features.Database as SharedStore;
-        SeatTopics topics = store is null
-            ? new ListedTopics(frame, lease, watch, joining, leaving, latest)
-            : new ApplicationTopics(frame, store, lease, watch, joining, leaving, latest);
-        var vacant = new VacantSeats(
-            node, lease, watch, frame.Outputs, all, administration, frame.Connections, frame.Calls,
-            frame.Router, groups)
-        {
-            StartNode = startVacantSeat,
-        };
+        var store = (SharedStore)frame.Storage.Features.Database!;
+        var topics = new ApplicationTopics(frame, store, lease, watch, joining, leaving, latest);
         var links = transport is null ? null : new SeatLinks(node, transport, dialer);
         var peers = new SeatPeers(node, administration, dialer, links);
         var services = new OtherServices(node, lease, facts, all, frame.Outputs.PeerProblems);
-        var seats =
-            new SeatUpkeep(node, frame.Problems, watch, peers, topics, vacant, catchUp, services)
-            {
-                Store = store,
-                Deletion = store is null ? null : new(frame, store, lease, watch, catchUp, groups),
-                Retired = store is null
-                    ? null
-                    : new(node, frame.Storage, store, lease, facts, leaving),
-            };
+        var seats = new SeatUpkeep(node, frame.Problems, watch, peers, topics, catchUp, services)
+        {
+            Store = store,
+            Deletion = new(frame, store, lease, watch, catchUp, groups),
+            Retired = new(node, frame.Storage, store, lease, facts, leaving),
+        };
 
         var (lifecycle, jobs) = (frame.Lifecycle, frame.Jobs);
         frame.Problems.AddSource(seats.FindProblems);
         lifecycle.OnStart(StartStage.Store, stop => seats.BeginAsync(jobs, stop));
         lifecycle.OnStart(StartStage.Services, stop => seats.JoinTopicsAsync(jobs, stop));
         lifecycle.OnStart(StartStage.CatchUp, stop => seats.ConnectAsync(jobs, stop));
-        if (seats.Store is { } shared)
-        {
-            StorePoll.AddTo(frame, shared);
-            seats.Deletion!.AddToNode();
-        }
-
-        lifecycle.OnStop(StopStage.Close, stop => stop.WaitAsync(seats.ReadingEnded));
+        StorePoll.AddTo(frame, store);
+        seats.Deletion.AddToNode();
         return seats;
     }
 
@@ -140,13 +111,6 @@ internal sealed class SeatUpkeep(
         await Attempts.RepeatAsync(() => watch.RefreshAsync(stop), StartAttempts, PauseAsync)
             .ConfigureAwait(false);
         catchUp.Start(jobs, () => watch.NextView);
-        ReadingEnded = jobs.Start(new(
-            "vacant-seats", "The node cannot read or delete a vacant seat", ReadAndDeleteAsync)
-        {
-            NextChange = () => watch.NextView,
-            FirstDelay = FirstReadDelay,
-            RetryDelay = ReadRetryDelay,
-        }).Ended;
         await catchUp.WaitForFirstAsync(stop).ConfigureAwait(false);
 
         Task PauseAsync() => Task.Delay(SeatLease.RenewalInterval, node.Time, stop);
@@ -154,8 +118,19 @@ internal sealed class SeatUpkeep(
 
     private IEnumerable<NodeProblem> FindProblems() => watch.Lost.IsCompleted
         ? [DescribeLoss()]
-        : peers.FindProblems(watch.View).Concat(vacant.FindProblems())
-            .Concat(catchUp.FindProblems()).Concat(services.FindProblems());
+        : peers.FindProblems(watch.View).Concat(FindTooNew()).Concat(services.FindProblems());
+
+    private IEnumerable<NodeProblem> FindTooNew() =>
+        from seat in watch.View.Vacant
+        where watch.View.List.IsTooNew(seat)
+        select new NodeProblem(
+            NodeProblemCodes.SeatTooNew,
+            $"Seat {seat.Id} of '{seat.Application}' is vacant and was written by a newer release, "
+            + "so this instance may not see all of its messages.",
+            "Run an instance of the newer release.")
+        {
+            Subject = $"seat {seat.Id}",
+        };
 
     /// <summary>Reading the problems logs the reason, before a stop silences them.</summary>
     private async Task LogLossAsync()
@@ -172,9 +147,4 @@ internal sealed class SeatUpkeep(
     {
         StartLevel = LogLevel.Error,
     };
-
-    /// <summary>A running backup blocks deletions, and must not hold up readings.</summary>
-    private Task ReadAndDeleteAsync(CancellationToken stop) =>
-        Attempts.RunEachAsync<Func<CancellationToken, Task>>(
-            [vacant.ReadAsync, vacant.DeleteAsync], step => step(stop));
 }

@@ -1,10 +1,7 @@
-using System.Collections.Immutable;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Remoting;
 using Gossip.Actors.Storage;
 using Gossip.Actors.Threading;
-using TopicSet = System.Collections.Immutable.ImmutableDictionary<
-    Gossip.Actors.Protocol.TopicName, Gossip.Actors.Protocol.SeatTopic>;
 
 namespace Gossip.Actors.Runtime;
 
@@ -21,11 +18,6 @@ internal sealed class SeatWatch(
     private readonly TaskCompletionSource _lost =
         new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    /// <summary>The topics of each seat, and the state of the seat in which they were read.
-    /// </summary>
-    private readonly Dictionary<long, (object Stamp, TopicSet Topics)> _topics = [];
-
-    private ImmutableDictionary<long, SeatReading>? _readings;
     private bool _mustTestStore;
     private long _announcements;
 
@@ -39,9 +31,6 @@ internal sealed class SeatWatch(
     /// </summary>
     public Task Lost => _lost.Task;
 
-    /// <summary>The vacant seat that this instance has taken to read it.</summary>
-    public Seat? Read { get; set; }
-
     /// <summary>Whether the other instances are told to dial this one.</summary>
     public bool IsAccepting { get; set; }
 
@@ -51,57 +40,23 @@ internal sealed class SeatWatch(
 
     /// <summary>Takes over the renewals from the lease, and reads the first view.</summary>
     /// <exception cref="StoreException">The database cannot be used.</exception>
-    public async Task BeginAsync(CancellationToken stop)
+    public Task BeginAsync(CancellationToken stop)
     {
-        await storage.Features.Database!.Writer.WriteAsync(
-                (session, _) => SeatQueries.WriteRegion(session, node.Options.Region ?? ""), stop)
-            .ConfigureAwait(false);
         lease.EndRenewals();
-        await RefreshAsync(stop).ConfigureAwait(false);
+        return RefreshAsync(stop);
     }
 
     /// <exception cref="StoreException">The database cannot be used.</exception>
-    public Task RefreshAsync(CancellationToken stop) => RefreshAsync(readsAllTopics: false, stop);
-
-    /// <param name="readsAllTopics">Whether to include topics that are not yet announced.</param>
-    /// <param name="stop">Cancels the wait.</param>
-    /// <exception cref="StoreException">The database cannot be used.</exception>
-    public async Task RefreshAsync(bool readsAllTopics, CancellationToken stop)
+    public async Task RefreshAsync(CancellationToken stop)
     {
         await _turn.WaitAsync(stop).ConfigureAwait(false);
         try
         {
-            if (readsAllTopics)
-            {
-                _topics.Clear();
-            }
-
             if (!Lost.IsCompleted)
             {
                 await RenewAsync(stop).ConfigureAwait(false);
                 await ReadViewAsync(stop).ConfigureAwait(false);
             }
-        }
-        finally
-        {
-            _turn.Release();
-        }
-    }
-
-    /// <summary>Changes what this seat has read of the others. A function returns each new record.
-    /// </summary>
-    /// <exception cref="StoreException">The database cannot be written.</exception>
-    public async Task ChangeReadingAsync(
-        long seat, Func<SeatReading?, SeatReading> change, CancellationToken stop)
-    {
-        await _turn.WaitAsync(stop).ConfigureAwait(false);
-        try
-        {
-            var reading = change(_readings!.GetValueOrDefault(seat));
-            await lease.Registry.WriteReadingAsync(lease.Own, seat, reading, stop)
-                .ConfigureAwait(false);
-            _readings = _readings!.SetItem(seat, reading);
-            facts.Seats = View with { Readings = _readings };
         }
         finally
         {
@@ -118,7 +73,7 @@ internal sealed class SeatWatch(
         var address = !IsAccepting ? ""
             : node.Self.ListenAddress is "" && node.Options.DatabaseLink ? Seat.LinkOnly
             : node.Self.ListenAddress;
-        var renewal = new SeatRenewal(lease.Own, Read, address, HashTopics());
+        var renewal = new SeatRenewal(lease.Own, address, HashTopics());
         _mustTestStore |= await lease.Registry.RenewAsync(renewal, stop).ConfigureAwait(false);
         if (_mustTestStore)
         {
@@ -151,15 +106,11 @@ internal sealed class SeatWatch(
         var clockLead = node.Now.UnixMilliseconds - list.ServerTime;
         await DismissOutdatedAsync(list, stop).ConfigureAwait(false);
         RememberMembers(list);
-        _readings ??= await lease.Registry.ReadReadingsAsync(lease.Own, stop).ConfigureAwait(false);
-        await ReadTopicsAsync(list, stop).ConfigureAwait(false);
         var view = new SeatView(list, lease.Own, asOf)
         {
             ClockLead = clockLead,
             IsDialing = IsAccepting,
             Connected = [.. connections.Seats],
-            Topics = _topics.ToImmutableDictionary(seat => seat.Key, seat => seat.Value.Topics),
-            Readings = _readings,
         };
         facts.Seats = view.After(facts.Seats);
         _changes.Beat();
@@ -187,28 +138,6 @@ internal sealed class SeatWatch(
         foreach (var seat in list.Seats.Where(seat => seat.Id != lease.Own.Id))
         {
             facts.Members.Note(seat.Did, isMember: true, node.Now.UnixMilliseconds);
-        }
-    }
-
-    /// <summary>
-    /// An occupant can end before it has announced its last topics, so they are read again when its
-    /// seat becomes vacant or is taken.
-    /// </summary>
-    private async Task ReadTopicsAsync(SeatList list, CancellationToken stop)
-    {
-        var relevant = list.Seats.Where(seat => seat.Id != lease.Own.Id && !list.IsTooNew(seat)
-            && seat.Format < Seat.OneStoreFormat
-            && (seat.Application == lease.Own.Application || !list.IsAwaited(seat))).ToList();
-        _topics.Keys.Except(relevant.Select(seat => seat.Id)).ToList()
-            .ForEach(id => _topics.Remove(id));
-        foreach (var seat in relevant)
-        {
-            var stamp = (seat.Claim, seat.Format, seat.TopicsVersion, list.IsUnoccupied(seat));
-            if (!stamp.Equals(_topics.GetValueOrDefault(seat.Id).Stamp))
-            {
-                var found = await lease.Registry.ReadTopicsAsync(seat, stop).ConfigureAwait(false);
-                _topics[seat.Id] = (stamp, found.ToImmutableDictionary(topic => topic.Name));
-            }
         }
     }
 }

@@ -11,8 +11,7 @@ namespace Gossip.Actors.Runtime;
 /// that are no longer attached. All of that is stored under the actor's name, so an actor that was
 /// renamed would start from the first entry and publish its output again.
 /// </summary>
-internal sealed class StoredActorNames(
-    NodeContext node, IEntryStore entries, ISeatCatchUp? seats = null)
+internal sealed class StoredActorNames(NodeContext node, IEntryStore entries)
 {
     /// <summary>
     /// Replaces the traits of an actor that was removed. It is then not the former name of any
@@ -67,10 +66,7 @@ internal sealed class StoredActorNames(
         }
     }
 
-    /// <summary>
-    /// Looks for former names before an actor is attached. A new seat has no records of its own, so
-    /// those of the application's other seats count too.
-    /// </summary>
+    /// <summary>Looks for former names before an actor is attached.</summary>
     public async Task CompareAsync(TopicActorRegistration actor)
     {
         var name = NameOf(actor);
@@ -79,10 +75,12 @@ internal sealed class StoredActorNames(
             return;
         }
 
-        var others = seats is null ? [] : await seats.ReadActorNamesAsync().ConfigureAwait(false);
+        // The import of an old seat adds its records when the topic is joined.
+        var imported = Store is SharedStore shared
+            ? await shared.ActorNamesAsync().ConfigureAwait(false)
+            : [];
         var stored = _recorded.Select(own => (Name: own.Key, Traits: own.Value))
-            .Concat(others.OrderByDescending(other => other.Traits == Removed))
-            .DistinctBy(record => record.Name).ToList();
+            .Concat(imported).DistinctBy(record => record.Name).ToList();
         _similar[name] = stored.Exists(record => record.Name == name) ? [] :
         [
             .. from record in stored

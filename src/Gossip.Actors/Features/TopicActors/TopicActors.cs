@@ -30,7 +30,7 @@ internal sealed class TopicActors(TopicActorParts parts, ProgressRecords? record
 
     public static TopicActors Build(
         NodeFrame frame, MessagingParts messaging, TopicAdministration administration,
-        TopicConditions conditions, ISeatCatchUp? seats)
+        TopicConditions conditions)
     {
         var (node, outputs, lifecycle) = (frame.Node, frame.Outputs, frame.Lifecycle);
         var host = new TopicActorHost(
@@ -43,7 +43,7 @@ internal sealed class TopicActors(TopicActorParts parts, ProgressRecords? record
         var parts = new TopicActorParts(
             node, frame.Storage, frame.Watermarks, frame.Facts, outputs.ReaderWatch,
             outputs.ReplayHolds, outputs.Events, host, messaging.Types,
-            new StoredActorNames(node, frame.Storage.Store, seats), persistence);
+            new StoredActorNames(node, frame.Storage.Store), persistence);
         var actors = new TopicActors(parts, ProgressRecords.Build(frame));
         frame.Problems.AddSource(actors.FindProblems);
         lifecycle.OnStart(StartStage.Services, _ => actors.Stored.BeginAsync(node.Stopping));

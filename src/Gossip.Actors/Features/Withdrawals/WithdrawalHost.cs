@@ -32,7 +32,7 @@ internal sealed class WithdrawalHost(
     /// two that are not connected both do, readers hide the second copies.
     /// </summary>
     public bool ActsFor(TopicId topic, Did author) => author == Self
-        || (facts.Seats is { List.Format: >= Seat.OneStoreFormat } view
+        || (facts.Seats is { } view
             && view.Vacant.Any(seat => seat.Did == author)
             && !view.Occupied.Any(seat => seat.Id < view.Own.Id && IsConnected(topic, seat.Did)));
 

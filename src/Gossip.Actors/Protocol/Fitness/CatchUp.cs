@@ -81,7 +81,7 @@ internal sealed class CatchUp(TimeSpan timeout, TimeSpan quietSince)
         }
 
         AllowTimeForFirstRound(seen, now);
-        if (members.Any(IsSending) || seen.SeatStage == SeatStage.Fetching)
+        if (members.Any(IsSending))
         {
             Stage = CatchUpStage.Receiving;
             AwaitEntries(members.Where(IsSending), now);

@@ -3,11 +3,8 @@ namespace Gossip.Actors.Protocol;
 /// <summary>How far a topic is with its first catch-up with the other seats in this run.</summary>
 internal enum SeatStage
 {
-    /// <summary>The node has no seat, or the topic is not read from other seats.</summary>
+    /// <summary>The node has no seat, or the topic is not shared with other seats.</summary>
     NotUsed,
     Asking,
-    Fetching,
-
-    /// <summary>It has caught up, or has waited in vain for a seat that cannot be read.</summary>
     Done,
 }

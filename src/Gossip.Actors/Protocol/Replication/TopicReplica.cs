@@ -25,7 +25,6 @@ internal sealed class TopicReplica : IStateMachine
     private readonly TopicMesh _mesh;
     private readonly Lanes _lanes;
     private readonly TopicSync _sync;
-    private readonly SeatIngest _seats;
     private readonly SlotTracer _tracer;
     private readonly PushPacing _pacing;
     private readonly ErasureSync _erasures;
@@ -78,7 +77,6 @@ internal sealed class TopicReplica : IStateMachine
         (_rules, _author) = (rules, author);
         _erasures = new(_topic, rules, options, new(_topic.Id, options.Times.PullTimeout));
         _sync = new(_topic, options, _ingest, _lanes, new(_topic, rules), _erasures);
-        _seats = new(_topic, _ingest, _sync.Pulls);
         _tracer = new(_topic, _delivery, _sync);
         _pacing = new(_topic.Id, options.Times.PushDelay, _lanes)
         {
@@ -390,9 +388,6 @@ internal sealed class TopicReplica : IStateMachine
                 break;
             case Signal.Purge purge:
                 LogTruncation.Purge(_topic, purge, outbox);
-                break;
-            case SeatSignal read:
-                _seats.Handle(read, now, outbox);
                 break;
             case Imported imported:
                 new ImportIngest(_topic, _ingest, _rules).Handle(imported, now, outbox);

@@ -1,6 +1,6 @@
 namespace Gossip.Actors.Protocol;
 
-/// <summary>One node's identity and store in a shared database, as the list of seats shows it.
+/// <summary>One node's identity in a shared database, as the list of seats shows it.
 /// </summary>
 /// <param name="Id">Its number in the list, which is never used again.</param>
 /// <param name="Did">The node's key.</param>
@@ -16,7 +16,7 @@ internal sealed record Seat(long Id, Did Did, string Application)
     /// </summary>
     public const int OneStoreFormat = 100;
 
-    /// <summary>Who has taken the seat last, to run in it or to read it.</summary>
+    /// <summary>Who has taken the seat last, to run in it or to change its rows.</summary>
     public SeatClaim Claim { get; init; }
 
     /// <summary>The instance that has run in the seat last.</summary>
@@ -51,7 +51,10 @@ internal sealed record Seat(long Id, Did Did, string Application)
 
     public bool Listens => Address is not ("" or LinkOnly);
 
-    /// <summary>The schema version of the seat's tables; 0 until they exist.</summary>
+    /// <summary>
+    /// <see cref="OneStoreFormat"/>, or the schema version of the seat's own tables. That is 0
+    /// until they exist.
+    /// </summary>
     public int Format { get; init; }
 
     /// <summary>Changes when the occupant joins or leaves a topic.</summary>
@@ -83,8 +86,8 @@ internal enum SeatState
     Frozen,
     Vacant,
 
-    /// <summary>It is vacant, and an instance is replicating from it.</summary>
-    BeingRead,
+    /// <summary>It is vacant, and another instance has taken it to remove topics from it.</summary>
+    Borrowed,
 }
 
 /// <summary>A durable public topic of a seat.</summary>

@@ -25,8 +25,8 @@ internal sealed record SeatList(ImmutableArray<Seat> Seats, TimeSpan ServerUptim
     /// </summary>
     private static readonly TimeSpan SilentAfter = TimeSpan.FromSeconds(8);
 
-    /// <summary>Most readings take about a second. A starting instance ends a longer one.</summary>
-    private static readonly TimeSpan ReadingWaitMax = TimeSpan.FromSeconds(5);
+    /// <summary>Such a taking lasts for a moment. A starting instance ends a longer one.</summary>
+    private static readonly TimeSpan BorrowedWaitMax = TimeSpan.FromSeconds(5);
 
     /// <summary>It outlasts a failover of a managed database.</summary>
     private static readonly TimeSpan OutageMax = TimeSpan.FromMinutes(10);
@@ -35,10 +35,6 @@ internal sealed record SeatList(ImmutableArray<Seat> Seats, TimeSpan ServerUptim
     private static readonly TimeSpan NoticeTime = TimeSpan.FromSeconds(5);
 
     public static SeatList Empty { get; } = new([], default, 0);
-
-    /// <summary>The topics that this application has left, and that some seat may still have.
-    /// </summary>
-    public ImmutableHashSet<TopicName> Left { get; init; } = [];
 
     /// <summary>The server's time of day, in Unix milliseconds.</summary>
     public long ServerTime { get; init; }
@@ -49,15 +45,15 @@ internal sealed record SeatList(ImmutableArray<Seat> Seats, TimeSpan ServerUptim
 
     /// <summary>
     /// An occupant keeps its seat while it has its lock. A free lock decides nothing soon after a
-    /// restart of the server, which frees all of them. A reader has nothing to lose, so its taking
-    /// ends with the lease.
+    /// restart of the server, which frees all of them. Any other holder has nothing to lose, so its
+    /// taking ends with the lease.
     /// </summary>
     public SeatState StateOf(Seat seat)
     {
         var hasExpired = !seat.IsLocked || seat.SinceRenewal >= Lease;
-        var isTakenForReading = seat.Claim.Instance != seat.Occupant;
+        var isBorrowed = seat.Claim.Instance != seat.Occupant;
         return seat.IsReleased ? SeatState.Vacant
-            : isTakenForReading ? (hasExpired ? SeatState.Vacant : SeatState.BeingRead)
+            : isBorrowed ? (hasExpired ? SeatState.Vacant : SeatState.Borrowed)
             : hasExpired && ServerUptime >= Lease
                 ? (seat.IsLocked ? SeatState.Frozen : SeatState.Vacant)
             : seat.IsLocked && seat.SinceRenewal < SilentAfter ? SeatState.Held
@@ -67,7 +63,7 @@ internal sealed record SeatList(ImmutableArray<Seat> Seats, TimeSpan ServerUptim
     /// <summary>Whether an instance runs in a seat, or has only just fallen silent.</summary>
     public bool IsAwaited(Seat seat) => StateOf(seat) is SeatState.Held or SeatState.Silent;
 
-    public bool IsUnoccupied(Seat seat) => StateOf(seat) is SeatState.Vacant or SeatState.BeingRead;
+    public bool IsUnoccupied(Seat seat) => StateOf(seat) is SeatState.Vacant or SeatState.Borrowed;
 
     /// <summary>Whether the last occupant of a seat may still be handling messages.</summary>
     /// <remarks>
@@ -103,15 +99,10 @@ internal sealed record SeatList(ImmutableArray<Seat> Seats, TimeSpan ServerUptim
     public bool IsTooNew(Seat seat) => seat.Format > Format;
 
     /// <summary>
-    /// Whether a seat has tables of its own, while this instance uses the shared ones. Such a seat
-    /// is imported and never taken, and its instance is a member like one with a disk.
+    /// Whether a seat has tables of its own, as in release 0.6.0. Such a seat is imported and never
+    /// taken, and its instance is a member like one with a disk.
     /// </summary>
-    public bool IsOld(Seat seat) =>
-        Format >= Seat.OneStoreFormat && seat.Format < Seat.OneStoreFormat;
-
-    /// <summary>Lists the other seats whose tables exist, and have a known format.</summary>
-    public IEnumerable<Seat> FindReadable(Seat own) =>
-        Seats.Where(seat => seat.Id != own.Id && seat.Format > 0 && !IsTooNew(seat));
+    public bool IsOld(Seat seat) => seat.Format < Math.Min(Format, Seat.OneStoreFormat);
 
     /// <summary>Whether a seat has not been taken since it was seen, and is still unoccupied.
     /// </summary>
@@ -144,12 +135,12 @@ internal sealed record SeatList(ImmutableArray<Seat> Seats, TimeSpan ServerUptim
             .ToList();
         if (own.Where(IsUnoccupied).MinBy(seat => (seat.SinceUse, seat.Id)) is { } lastUsed)
         {
-            return StateOf(lastUsed) == SeatState.BeingRead && waited < ReadingWaitMax
+            return StateOf(lastUsed) == SeatState.Borrowed && waited < BorrowedWaitMax
                 ? new SeatChoice.Wait()
                 : new SeatChoice.Take(lastUsed);
         }
 
-        // A new seat would lack the subscriptions and topic actors of one that is soon vacant.
+        // A seat that is soon vacant has the publish keys and the actors' events of its instance.
         return own.Exists(seat => StateOf(seat) == SeatState.Silent) && waited < SilenceWaitMax
             ? new SeatChoice.Wait()
             : new SeatChoice.Create();

@@ -4,7 +4,7 @@ namespace Gossip.Actors.Protocol;
 
 /// <summary>
 /// What a running instance knows about the other seats at one moment. It decides which of them the
-/// instance dials, reads and deletes, and which topics it joins.
+/// instance dials and waits for.
 /// </summary>
 /// <param name="List">The seats.</param>
 /// <param name="Own">The seat of this instance, with the time for which it had been unused.</param>
@@ -28,20 +28,13 @@ internal sealed record SeatView(SeatList List, Seat Own, TimeSpan AsOf)
     public bool AgreesWithServerClock => Math.Abs(ClockLead) < ClockJudge.Tolerance;
 
     /// <summary>
-    /// Whether the instance must look for members with disks as a new node does. The spare seat of
-    /// a rolling deployment lacks everything since the previous deployment.
+    /// Whether the instance must look for members with disks as a new node does. Nobody may have
+    /// met them since its seat was last used.
     /// </summary>
     public bool IsOutdated => Own.SinceUse > SeatList.Lease;
 
     /// <summary>The claims with which peers are connected.</summary>
     public ImmutableHashSet<SeatClaim> Connected { get; init; } = [];
-
-    /// <summary>The topics of the seats that are vacant or belong to this application.</summary>
-    public ImmutableDictionary<long, ImmutableDictionary<TopicName, SeatTopic>> Topics
-    { get; init; } = [];
-
-    /// <summary>What this seat has read of the others.</summary>
-    public ImmutableDictionary<long, SeatReading> Readings { get; init; } = [];
 
     /// <summary>Since when each occupant could have been connected, but was not.</summary>
     public ImmutableDictionary<SeatClaim, (TimeSpan Since, bool WasMet)> Unreached
@@ -96,8 +89,8 @@ internal sealed record SeatView(SeatList List, Seat Own, TimeSpan AsOf)
         List.Find(peer) is { } seat && !List.IsTooNew(seat) && !List.IsOld(seat);
 
     /// <summary>
-    /// An occupant that is connected has only lost the database. It still replicates, so its seat
-    /// hides nothing, and it must be able to continue there.
+    /// An occupant that is connected has only lost the database. It must be able to continue in its
+    /// seat.
     /// </summary>
     public bool IsVacant(Seat seat) => List.IsUnoccupied(seat) && !IsConnected(seat);
 
@@ -111,47 +104,6 @@ internal sealed record SeatView(SeatList List, Seat Own, TimeSpan AsOf)
 
     public bool IsConnected(Seat seat) =>
         seat.Claim.Instance == seat.Occupant && Connected.Contains(seat.Claim);
-
-    public IEnumerable<SeatTopic> TopicsOf(Seat seat) =>
-        Topics.GetValueOrDefault(seat.Id)?.Values ?? [];
-
-    /// <summary>Lists the vacant seats with unread topics that this node has joined.</summary>
-    public IEnumerable<Seat> FindUnread(Predicate<TopicName> isJoined) =>
-        from seat in Vacant
-        where TopicsOf(seat).Any(topic => isJoined(topic.Name) && IsUnread(seat, topic.Name))
-        select seat;
-
-    /// <summary>Lists the seats that are no longer needed, and whose deletion loses no message.
-    /// </summary>
-    public IEnumerable<Seat> FindDeletable(Predicate<TopicName> isJoined) =>
-        from seat in Vacant
-        where seat.Application == Own.Application && Topics.ContainsKey(seat.Id)
-        where List.StateOf(seat) == SeatState.Vacant && seat.SinceUse >= DeleteAfter
-        where TopicsOf(seat).All(topic =>
-            IsLeft(topic.Name) || (isJoined(topic.Name) && !IsUnread(seat, topic.Name)))
-        select seat;
-
-    /// <summary>
-    /// Lists the topics that this node must have: those of its application, and the delayed
-    /// messages of a vacant seat, which a running one would offer.
-    /// </summary>
-    /// <param name="isJoined">A companion is listed only if its source is joined.</param>
-    public IEnumerable<SeatTopic> FindWanted(Predicate<TopicId> isJoined)
-    {
-        var offered =
-            from seat in Others
-            from topic in TopicsOf(seat)
-            where seat.Application == Own.Application
-                || CompanionTopics.SourceOfSchedules(topic.Name) is not null
-            where !IsLeft(topic.Name)
-            select topic;
-        return offered.Distinct()
-            .Where(topic => CompanionTopics.SourceOf(topic.Name) is not { } id || isJoined(id));
-    }
-
-    /// <summary>Lists the other seats of this application that have a topic.</summary>
-    public IEnumerable<Seat> FindHolders(TopicName topic) =>
-        Others.Where(seat => seat.Application == Own.Application && Has(seat, topic));
 
     /// <summary>
     /// An absence counts only while a connection is possible. It is not while either instance is
@@ -168,15 +120,4 @@ internal sealed record SeatView(SeatList List, Seat Own, TimeSpan AsOf)
             && seat.Address.Length > 0 && List.StateOf(seat) == SeatState.Held;
         return couldConnect ? absence : absence with { Since = AsOf };
     }
-
-    private bool Has(Seat seat, TopicName topic) =>
-        Topics.GetValueOrDefault(seat.Id)?.ContainsKey(topic) == true;
-
-    private bool IsUnread(Seat seat, TopicName topic) =>
-        List.Format < Seat.OneStoreFormat && Has(seat, topic)
-        && Readings.GetValueOrDefault(seat.Id)?.Covers(seat, topic) != true;
-
-    private bool IsLeft(TopicName topic) => List.Left.Contains(topic)
-        || (CompanionTopics.SourceOf(topic) is { } source
-            && List.Left.Any(left => TopicRef.Public(left).Id == source));
 }

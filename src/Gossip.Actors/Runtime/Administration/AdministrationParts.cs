@@ -9,7 +9,7 @@ internal sealed class AdministrationParts
 {
     public AdministrationParts(
         NodeFrame frame, TopicConditions conditions, Publisher publisher, ISigner signer,
-        PendingKeyFile? nextKey, Func<TopicName, CancellationToken, Task>? prepareJoin,
+        PendingKeyFile? nextKey, Action<TopicName>? checkJoin,
         Func<TopicRef, TopicOrigin, Task> startTopic)
     {
         var (node, topics) = (frame.Node, frame.Topics);
@@ -18,7 +18,7 @@ internal sealed class AdministrationParts
             node, frame.Jobs, frame.Storage, topics, conditions, publisher, signer, Forgotten,
             startTopic)
         {
-            PrepareJoin = prepareJoin,
+            CheckJoin = checkJoin,
         };
         KeyRotation = new(
             node, nextKey, frame.Files, topics, publisher, frame.Calls, frame.Effects.Reports,

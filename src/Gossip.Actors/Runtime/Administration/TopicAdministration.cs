@@ -26,7 +26,7 @@ internal sealed class TopicAdministration(
     private readonly ConcurrentDictionary<TopicId, bool> _retried = new();
 
     /// <summary>Runs before a new topic is stored, and can refuse it.</summary>
-    public Func<TopicName, CancellationToken, Task>? PrepareJoin { get; init; }
+    public Action<TopicName>? CheckJoin { get; init; }
 
     /// <summary>Joins a topic; true when it is new here.</summary>
     /// <exception cref="ArgumentException">It is a pattern.</exception>
@@ -106,10 +106,7 @@ internal sealed class TopicAdministration(
     public Task JoinAsNewAsync(TopicRef topic, CancellationToken stop) => topics.ChangeAsync(
         topic.Id, () => StoreAndCarryAsync(topic, null, TopicOrigin.Created, stop), stop);
 
-    /// <summary>
-    /// Joins a public topic because another seat has it. The caller does the work of
-    /// <see cref="PrepareJoin"/>, for many topics at once.
-    /// </summary>
+    /// <summary>Joins a public topic because another seat has it.</summary>
     /// <exception cref="GossipException">topics-too-many, store-…, stopped.</exception>
     public Task JoinFollowedAsync(TopicRef topic, CancellationToken stop) => topics.ChangeAsync(
         topic.Id, () => AddAsync(topic, null, TopicOrigin.Joined, stop), stop);
@@ -357,11 +354,7 @@ internal sealed class TopicAdministration(
         TopicRef topic, TopicCommit? first, TopicOrigin origin, CancellationToken stop)
     {
         ThrowIfFull(topic);
-        if (PrepareJoin is { } prepare && !topics.Has(topic.Id))
-        {
-            await storage.DoAsync(_ => prepare(topic.Name, stop)).ConfigureAwait(false);
-        }
-
+        CheckJoin?.Invoke(topic.Name);
         return await AddAsync(topic, first, origin, stop).ConfigureAwait(false);
     }
 

@@ -97,8 +97,6 @@ internal sealed class ConnectionTable(NodeContext node, NodeFacts facts)
         var link = _links[id] = new(id, peer, remoteAddress, recipient, node.Options.Sizes)
         {
             HasListedMembers = connection is { IsMember: true, KnownMembers: not null },
-            IsVacantSeat = connection.Seat?.Instance is { } holder
-                && holder == facts.Seats?.Own.Claim.Instance,
             HasSeatHere = connection.Seat is not null && !facts.IsInOldSeat(peer),
             ListenAddress = RemoteAddress.ListenAddressOf(connection.RemoteAddress),
         };

@@ -112,10 +112,8 @@ internal sealed class EffectRunner
         {
             _facts.Restrictions = restrictions;
         }
-        else if (signal is Signal.PeerDown
-            || (signal is Signal.PeerUp up && _connections.Find(up.Link)?.IsVacantSeat != true))
+        else if (signal is Signal.PeerDown or Signal.PeerUp)
         {
-            // The goodbye of a vacant seat's node would end the wait for unreachable members.
             _facts.Contact.Note(signal, _node.Now.Elapsed, _node.Clock.Pauses);
         }
     }

@@ -33,9 +33,6 @@ internal sealed class NodeFacts
     /// <summary>Null unless the node has a seat.</summary>
     public OutsideContacts? Outside { get; set; }
 
-    /// <summary>Where this process runs the node of a vacant seat, while it reads one.</summary>
-    public string? VacantSeatAddress { get; set; }
-
     /// <summary>The scopes of the public topics whose requests began before they were joined.
     /// </summary>
     public ConcurrentDictionary<TopicId, TopicScope> RequestScopes { get; } = new();
@@ -112,7 +109,7 @@ internal sealed class NodeFacts
     /// </summary>
     public bool IsVacant(Did peer) => Seats?.IsAway(peer) == true;
 
-    /// <summary>Whether nobody waits for a peer in a topic, because its tables can be read.
+    /// <summary>Whether nobody waits for a peer in a topic, because it has the same store.
     /// </summary>
     public bool IsReadDirectly(Did peer, TopicId topic) =>
         Seats?.IsReadable(peer) == true && SeatStages.ContainsKey(topic);

@@ -4,7 +4,7 @@ namespace Gossip.Actors.Runtime;
 
 /// <summary>
 /// Catches up with the shared database. A node has caught up in a topic when it has delivered all
-/// that any seat had delivered there when the node asked. See docs/internals/seats.md. Thread-safe.
+/// that the database had when the node asked. See docs/internals/seats.md. Thread-safe.
 /// </summary>
 internal interface ISeatCatchUp
 {
@@ -13,9 +13,8 @@ internal interface ISeatCatchUp
     bool Covers(TopicId topic);
 
     /// <summary>Catches up, as a publish must before it is signed.</summary>
-    /// <returns>False if a seat has been unreadable for the catch-up timeout.</returns>
     /// <exception cref="GossipException">store-…, topic-unknown, stopped.</exception>
-    Task<bool> CatchUpAsync(TopicId topic);
+    Task CatchUpAsync(TopicId topic);
 
     /// <summary>The same for a step that cannot be undone, and that is tried again later.</summary>
     Task<bool> TryCatchUpAsync(TopicId topic, CancellationToken stop);
@@ -24,9 +23,6 @@ internal interface ISeatCatchUp
     /// </summary>
     /// <exception cref="GossipException">store-…, stopped.</exception>
     Task MergeGroupsAsync(TopicId topic);
-
-    /// <summary>Reads the actors that the application's other seats have stored.</summary>
-    Task<List<(string Name, string Traits)>> ReadActorNamesAsync();
 
     /// <summary>Lists who may run in the other seats now; null if that is unknown.</summary>
     Task<IReadOnlyList<Did>?> ListOccupantsAsync(TopicId topic);

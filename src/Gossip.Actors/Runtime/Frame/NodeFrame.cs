@@ -21,7 +21,7 @@ internal sealed class NodeFrame
 
     public NodeFrame(NodeLifecycle lifecycle, FrameInputs inputs)
     {
-        (Lifecycle, System, IsVacantSeat) = (lifecycle, inputs.System, inputs.IsVacantSeat);
+        (Lifecycle, System) = (lifecycle, inputs.System);
         (Dialer, Files) = (inputs.Dialer, inputs.Files);
         var node = Node =
             new(inputs.Self, inputs.Options, inputs.Clock, inputs.Logger, _stopping.Token);
@@ -68,9 +68,6 @@ internal sealed class NodeFrame
     public NodeLifecycle Lifecycle { get; }
 
     public ActorSystem System { get; }
-
-    /// <summary>Whether the node only lets another one read a vacant seat.</summary>
-    public bool IsVacantSeat { get; }
 
     public PeerConnections Dialer { get; }
 
@@ -129,4 +126,4 @@ internal sealed class NodeFrame
 internal sealed record FrameInputs(
     ActorSystem System, LocalNode Self, GossipOptions Options, NodeClock Clock, ILogger Logger,
     IEntryStore Store, FileWatch Files, PeerConnections Dialer, Func<Job, Job> DecorateJob,
-    bool IsVacantSeat, Func<bool> RefusesPublishes);
+    Func<bool> RefusesPublishes);

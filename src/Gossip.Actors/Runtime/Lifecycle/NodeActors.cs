@@ -40,9 +40,6 @@ internal sealed class NodeActors
 
     public IActorRef Supervisor { get; }
 
-    /// <summary>False for a node that must delete nothing.</summary>
-    public bool HasRetention { get; init; } = true;
-
     /// <summary>Starts the actor of a topic that is listed in <see cref="CarriedTopics"/>.
     /// </summary>
     public Task StartTopicAsync(TopicId topic) => StartAsync(new MachineId.Topic(topic));
@@ -57,11 +54,7 @@ internal sealed class NodeActors
         await StartAsync(new MachineId.Reputation()).ConfigureAwait(false);
         await StartAsync(new MachineId.VersionVectors()).ConfigureAwait(false);
         await StartAsync(new MachineId.AntiEntropy()).ConfigureAwait(false);
-        if (HasRetention)
-        {
-            await StartAsync(new MachineId.Retention()).ConfigureAwait(false);
-        }
-
+        await StartAsync(new MachineId.Retention()).ConfigureAwait(false);
         await StartAsync(new MachineId.Groups()).ConfigureAwait(false);
         if (_parts.Node.Options.Discovery.Exchange)
         {

@@ -3,7 +3,6 @@ using Akka.Actor;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Storage;
 using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Gossip.Actors.Runtime;
 
@@ -12,7 +11,7 @@ namespace Gossip.Actors.Runtime;
 /// steps, jobs and problems with the frame. Within a stage, the parts start in the order of this
 /// list, and stop in the reverse order: see docs/internals/lifecycle.md.
 /// </summary>
-internal sealed class NodeCore : IVacantSeatNode
+internal sealed class NodeCore
 {
     private readonly SeatCatchUp? _seatCatchUp;
     private readonly SeatImport? _import;
@@ -28,8 +27,7 @@ internal sealed class NodeCore : IVacantSeatNode
         var akka = new NodeSystem(system, setup, Lifecycle);
         var frame = Frame = new(Lifecycle, new(
             system, setup.Self, setup.Options, setup.Clock, logger, resources.Store,
-            resources.Files, setup.Connections, given.DecorateJob,
-            IsVacantSeat: given.VacantSeat is not null, RefusesPublishes));
+            resources.Files, setup.Connections, given.DecorateJob, RefusesPublishes));
         var damaged = new DamagedEntries(logger);
         ResourceSteps.AddTo(frame, setup, damaged);
         HandlerTimeLimits = new(frame.Node, plan, given.FindHostTime(system));
@@ -51,12 +49,12 @@ internal sealed class NodeCore : IVacantSeatNode
         var publisher = Messaging.Publisher;
         Administration = new(
             frame, Conditions, publisher, resources.Signer, resources.PendingKey,
-            lease is null ? null : lease.PrepareJoinAsync, StartTopicAsync);
+            lease is null ? null : SeatLease.ThrowIfOwned, StartTopicAsync);
         var topics = Administration.Topics;
         Gates = ActionGates.Build(frame, Conditions, _seatCatchUp, AwaitsCopies);
 
         // The features.
-        TopicActors = TopicActors.Build(frame, Messaging, topics, Conditions, _seatCatchUp);
+        TopicActors = TopicActors.Build(frame, Messaging, topics, Conditions);
         Latest = LatestTopics.Build(frame, Conditions, Gates, publisher, TopicActors.AreIn);
         Withdrawals = NodeWithdrawals.Build(
             frame, Messaging, topic => Latest.Find(topic)?.Compactor.Options.KeepDeletions);
@@ -71,7 +69,7 @@ internal sealed class NodeCore : IVacantSeatNode
         _import = lease is null ? null : SeatImport.Build(frame, lease, _seatCatchUp!);
         Seats = lease is null ? null : SeatUpkeep.Build(
             frame, lease, resources.SeatTransport, _seatCatchUp!, peers, topics, Removal.Leaving,
-            Latest, Groups.Directory, StartVacantSeatAsync);
+            Latest, Groups.Directory);
 
         // What covers all features. The handover and the sessions end before the groups' steps.
         Status = new(
@@ -105,10 +103,7 @@ internal sealed class NodeCore : IVacantSeatNode
             BeforeTrim = TopicActors.SaveAsync,
             ActorPosition = TopicActors.LowestPositionIn,
         };
-        Actors = new(system, Lifecycle, frame.Machines, parts)
-        {
-            HasRetention = !frame.IsVacantSeat,
-        };
+        Actors = new(system, Lifecycle, frame.Machines, parts);
     }
 
     public GossipSetup Setup { get; }
@@ -161,8 +156,6 @@ internal sealed class NodeCore : IVacantSeatNode
     public NodeOutputs Outputs => Frame.Outputs;
 
     public CarriedTopics Topics => Frame.Topics;
-
-    string IVacantSeatNode.Address => Context.Self.ListenAddress;
 
     /// <summary>Builds and starts a node. After a failure, it stops what has been started.
     /// </summary>
@@ -236,21 +229,10 @@ internal sealed class NodeCore : IVacantSeatNode
     private async Task StartStoredTopicsAsync(CancellationToken stop)
     {
         var stored = await StoreAccess.Store.TopicsAsync(stop).ConfigureAwait(false);
-        stored = stored.RemoveAll(topic => Frame.IsVacantSeat && topic.Name.IsInMemory);
         Frame.Rollbacks.AddStored(Peers.Expectations.IsStandalone ? [] : stored);
         await Messaging.KeyRecovery
             .BeginAsync(Setup.Resources.HasNewKey, stored.IsEmpty, Context.Stopping)
             .ConfigureAwait(false);
         await Administration.Topics.CarryAllAsync(stored, Trust.Topics, stop).ConfigureAwait(false);
-    }
-
-    private async Task<IVacantSeatNode> StartVacantSeatAsync(
-        VacantSeatParts seat, CancellationToken stop)
-    {
-        var system =
-            await VacantSeatSetup.StartSystemAsync(seat, Setup, stop).ConfigureAwait(false);
-        GossipSetup.Take(system);
-        return await StartAsync(system, NullLogger.Instance, core => core, stop)
-            .ConfigureAwait(false);
     }
 }

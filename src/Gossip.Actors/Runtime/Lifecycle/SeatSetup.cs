@@ -31,15 +31,14 @@ internal static class SeatSetup
         async Task<(SeatLease Lease, SqlStore Store)> TryOpenAsync()
         {
             var registry = parts.CreateSeatRegistry?.Invoke(user) ?? new PostgresSeatRegistry(
-                database ??= Describe(options, parts, user), user, LatestHolds.OptionsPrefix, time,
-                parts.StartLogger);
+                database ??= Describe(options, parts, user), user, time, parts.StartLogger);
             var lease = await SeatLease
                 .TakeAsync(registry, user.Application, passphrase, time, parts.StartLogger, stop)
                 .ConfigureAwait(false);
             try
             {
-                return (lease, await registry.OpenStoreAsync(lease.Own, SeatUse.Run, stop)
-                    .ConfigureAwait(false));
+                var store = await registry.OpenStoreAsync(lease.Own, stop).ConfigureAwait(false);
+                return (lease, store);
             }
             catch (Exception)
             {
@@ -69,7 +68,7 @@ internal static class SeatSetup
         async Task<(byte[]?, SeatList)> PeekAsync()
         {
             var registry = new PostgresSeatRegistry(
-                Describe(options, parts, user), user, "", time, parts.StartLogger);
+                Describe(options, parts, user), user, time, parts.StartLogger);
             await using (registry.ConfigureAwait(false))
             {
                 return await registry.PeekAsync(stop).ConfigureAwait(false);
@@ -85,7 +84,6 @@ internal static class SeatSetup
                 "options-invalid", "The application has no name. Set application-name.");
         return new(options.Network, application, (long)RandomSource.NextNumber(), parts.Copies)
         {
-            UsesOneStore = parts.UsesOneStore,
             Region = options.Region ?? "",
             RegionOf = topic => options.ScopeOf(topic) == TopicScope.Region ? options.Region : "",
         };

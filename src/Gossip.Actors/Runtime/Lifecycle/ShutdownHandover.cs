@@ -59,12 +59,8 @@ internal sealed class ShutdownHandover(
             var writes = FinishWritesAsync(stop);
             await writes.WaitAsync(stop.Plan.Writes, node.Time)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (!frame.IsVacantSeat)
-            {
-                var running = handover.RunAsync(store, stop.HandoverDeadline).IgnoreFailureAsync();
-                await stop.WaitAsync(Task.WhenAny(running, ended)).ConfigureAwait(false);
-            }
-
+            var running = handover.RunAsync(store, stop.HandoverDeadline).IgnoreFailureAsync();
+            await stop.WaitAsync(Task.WhenAny(running, ended)).ConfigureAwait(false);
             await writes.ConfigureAwait(false);
         });
 

@@ -16,7 +16,7 @@ internal sealed class NodeReports(NodeContext node, NodeOutputs outputs, Carried
     private readonly StrangerLog _strangers = new(node);
     private readonly PeerProblemLog _peerLog = new(node);
 
-    public PeerEventLog PeerEvents { get; } = new(node, outputs.PeerHistory, outputs.Facts);
+    public PeerEventLog PeerEvents { get; } = new(node, outputs.PeerHistory);
 
     /// <summary>Is told of each peer that is presumed to be gone for good.</summary>
     public Action<Did>? Vanished { get; set; }
@@ -183,9 +183,7 @@ internal sealed class NodeReports(NodeContext node, NodeOutputs outputs, Carried
 
     private void CompareClocks(StatusView.Peers peers)
     {
-        // The node of a vacant seat runs in this process, and so has the same clock.
-        var others = peers.Connected.RemoveAll(peer => outputs.Facts.IsVacant(peer.Did));
-        var witnesses = ClockJudge.WitnessesAmong(others, node.Self.Did, node.Options);
+        var witnesses = ClockJudge.WitnessesAmong(peers.Connected, node.Self.Did, node.Options);
         node.Clock.SetWitnesses(witnesses);
 
         // The members were recorded when they connected, by a time that may now prove wrong.

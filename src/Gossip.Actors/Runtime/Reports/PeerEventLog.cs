@@ -1,18 +1,11 @@
-using System.Collections.Concurrent;
 using Gossip.Actors.Protocol;
 using Microsoft.Extensions.Logging;
 
 namespace Gossip.Actors.Runtime;
 
 /// <summary>Logs the events about a peer, with its name if it has one.</summary>
-internal sealed partial class PeerEventLog(NodeContext node, PeerHistory history, NodeFacts facts)
+internal sealed partial class PeerEventLog(NodeContext node, PeerHistory history)
 {
-    /// <summary>
-    /// The connected nodes of vacant seats, with their addresses. They run in this process, so a
-    /// line about one would read as if its instance had returned.
-    /// </summary>
-    private readonly ConcurrentDictionary<Did, string> _vacantSeats = new();
-
     /// <summary>Names a peer that has no name of its own by its role, if it has one.</summary>
     public Func<Did, string?> NameInFleet { get; set; } = _ => null;
 
@@ -21,14 +14,6 @@ internal sealed partial class PeerEventLog(NodeContext node, PeerHistory history
         var logger = node.Logger;
         switch (happened)
         {
-            case NodeEvent.PeerAdded(var did, var address) when address == facts.VacantSeatAddress:
-                _vacantSeats[did] = address;
-                break;
-            case NodeEvent.PeerRemoved(var did, var address, _)
-                when _vacantSeats.TryRemove(did, out var own) && own == address:
-                break;
-            case NodeEvent.PartitionHealed(var did, _) when _vacantSeats.ContainsKey(did):
-                break;
             case NodeEvent.PeerAdded(var did, "") { Name: var name }:
                 DialerAdded(logger, Describe(did, name));
                 break;

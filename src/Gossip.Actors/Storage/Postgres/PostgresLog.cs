@@ -49,9 +49,9 @@ internal static partial class PostgresLog
 
     [LoggerMessage(588, LogLevel.Warning,
         "The publication {publication} includes the schema gossip_seats. It exports the nodes' "
-        + "keys and the member secret{consequence}. Limit it to your own tables: {remedy}")]
+        + "keys and the member secret. Limit it to your own tables: {remedy}")]
     public static partial void SchemaPublished(
-        this ILogger logger, string publication, string consequence, string remedy);
+        this ILogger logger, string publication, string remedy);
 
     [LoggerMessage(589, LogLevel.Information,
         "The copy '{database}' was cleared. Its stored messages are deleted, including delayed and "

@@ -191,7 +191,7 @@ internal static class PostgresSchema
             version = VersionIn(session, database.Schema, database.Name);
             ThrowIfPartial(session, database, version);
             Upgrade(session, version);
-            session.Execute(PostgresTables.AddReplicaIdentityToStore(""));
+            session.Execute(PostgresTables.AddReplicaIdentityToStore());
         });
         database.HasTables = true;
         session.BeginWriteChecks();

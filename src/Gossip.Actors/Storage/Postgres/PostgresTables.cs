@@ -105,9 +105,8 @@ internal sealed class PostgresTables
         END $$
         """;
 
-    /// <summary>As above, for a store whose tables begin with a schema and a prefix.</summary>
-    public static string AddReplicaIdentityToStore(string prefix) =>
-        AddReplicaIdentity(prefix + Keyless);
+    /// <summary>As above, for the table of a store that has no key.</summary>
+    public static string AddReplicaIdentityToStore() => AddReplicaIdentity(Keyless);
 
     public static StoreException DescribeRestore(string database) => new(
         StoreFault.Io,

@@ -10,15 +10,12 @@ namespace Gossip.Actors.Storage;
 /// </summary>
 internal interface ISeatRegistry : IAsyncDisposable
 {
-    /// <summary>It is closed with the registry.</summary>
-    ISeatReader Reader { get; }
-
     /// <summary>Creates the list if it does not exist, and returns the member secret.</summary>
     Task<byte[]> OpenAsync(CancellationToken stop);
 
     Task<SeatList> ListAsync(CancellationToken stop);
 
-    /// <summary>Renews the seats that this instance holds, and describes its own.</summary>
+    /// <summary>Renews and describes the seat of this instance.</summary>
     /// <returns>Whether the connection was interrupted since the last renewal.</returns>
     Task<bool> RenewAsync(SeatRenewal renewal, CancellationToken stop);
 
@@ -39,15 +36,7 @@ internal interface ISeatRegistry : IAsyncDisposable
     /// <summary>Returns the private key of a seat as PEM, or null if it was deleted.</summary>
     Task<string?> ReadKeyAsync(Seat seat, CancellationToken stop);
 
-    Task<SqlStore> OpenStoreAsync(Seat taken, SeatUse use, CancellationToken stop);
-
-    Task<ImmutableArray<SeatTopic>> ReadTopicsAsync(Seat seat, CancellationToken stop);
-
-    /// <summary>Returns what a seat has read of others, by their ids.</summary>
-    Task<ImmutableDictionary<long, SeatReading>> ReadReadingsAsync(
-        Seat own, CancellationToken stop);
-
-    Task WriteReadingAsync(Seat own, long seat, SeatReading reading, CancellationToken stop);
+    Task<SharedStore> OpenStoreAsync(Seat own, CancellationToken stop);
 
     /// <summary>Changes the notes of the application's <see cref="OutsideContacts"/>, and returns
     /// all of them.</summary>
@@ -55,18 +44,16 @@ internal interface ISeatRegistry : IAsyncDisposable
 
     /// <inheritdoc cref="PacketChannelOpener"/>
     Task<IPacketChannel> OpenChannelAsync(Action<byte[]> received);
-
-    /// <summary>Adds a topic to <see cref="SeatList.Left"/>.</summary>
-    Task AddLeftAsync(TopicName topic, CancellationToken stop);
-
-    Task RemoveLeftAsync(IReadOnlyList<TopicName> topics, CancellationToken stop);
 }
 
 /// <summary>Why an instance takes a seat.</summary>
 internal enum SeatUse
 {
     Run,
-    Read,
+
+    /// <summary>To change the rows of a vacant seat, whose last occupant must not continue.
+    /// </summary>
+    Borrow,
 }
 
 /// <summary>Names the instance that uses a registry.</summary>
@@ -77,17 +64,11 @@ internal enum SeatUse
 internal sealed record SeatUser(
     string Network, string Application, long Instance, CopyGuard? Copies = null)
 {
-    /// <summary>Whether its seat is a row, and all seats share one set of tables.</summary>
-    public bool UsesOneStore { get; init; }
-
     /// <inheritdoc cref="SharedSeat.RegionOf"/>
     public Func<TopicName, string?> RegionOf { get; init; } = _ => "";
 
     /// <inheritdoc cref="SharedSeat.Region"/>
     public string Region { get; init; } = "";
-
-    /// <summary>The format of the seats that it creates.</summary>
-    public int Format => UsesOneStore ? Seat.OneStoreFormat : PostgresSchema.Version;
 
     public SharedSeat Describe(Seat seat) => new(seat.Id, seat.Did, Network, RegionOf)
     {
@@ -97,7 +78,6 @@ internal sealed record SeatUser(
 }
 
 /// <param name="Own">The seat in which the instance runs.</param>
-/// <param name="Read">The seat that it is reading, if any.</param>
 /// <param name="Address">See <see cref="Seat.Address"/>.</param>
 /// <param name="TopicsVersion">See <see cref="Seat.TopicsVersion"/>.</param>
-internal sealed record SeatRenewal(Seat Own, Seat? Read, string Address, long TopicsVersion);
+internal sealed record SeatRenewal(Seat Own, string Address, long TopicsVersion);

@@ -9,7 +9,6 @@ namespace Gossip.Actors.Storage;
 /// <summary>The seats in a PostgreSQL database. All calls take turns on one connection.</summary>
 /// <param name="database">The database.</param>
 /// <param name="user">The instance.</param>
-/// <param name="latestMark">Begins the subscription with the options of latest values.</param>
 /// <param name="time">The node's clock.</param>
 /// <param name="logger">Gets the warnings about the database.</param>
 /// <remarks>
@@ -17,11 +16,9 @@ namespace Gossip.Actors.Storage;
 /// the list that was opened, and changes nothing in another one.
 /// </remarks>
 internal sealed class PostgresSeatRegistry(
-    SharedDatabase database, SeatUser user, string latestMark, TimeProvider time, ILogger logger)
-    : ISeatRegistry
+    SharedDatabase database, SeatUser user, TimeProvider time, ILogger logger) : ISeatRegistry
 {
     private const string Seats = $"{SeatSchema.Name}.seats";
-    private const string Readings = $"{SeatSchema.Name}.readings";
     private const string LeftTopics = $"{SeatSchema.Name}.left_topics";
 
     /// <summary>
@@ -44,12 +41,9 @@ internal sealed class PostgresSeatRegistry(
 
     private readonly SharedSession<SeatListSession> _turns = new(database, new(database));
 
-    private readonly PostgresSeatReader _reader = new(database, user);
     private long _list;
     private byte[] _secret = [];
     private int _renewedOn = 1;
-
-    public ISeatReader Reader => _reader;
 
     public SharedDatabase Database => database;
 
@@ -75,7 +69,7 @@ internal sealed class PostgresSeatRegistry(
                 logger.DatabaseMoved(database.Name);
             }
 
-            SeatPublications.Report(Session, user, logger);
+            SeatPublications.Report(Session, logger);
             return _secret;
         },
         stop);
@@ -107,15 +101,10 @@ internal sealed class PostgresSeatRegistry(
     public Task<bool> RenewAsync(SeatRenewal renewal, CancellationToken stop) => RunAsync(
         () =>
         {
-            var where = $"WHERE {IsHeld} AND set_config('synchronous_commit', 'off', true) = 'off'";
-            if (renewal.Read is { } read)
-            {
-                Session.Change($"UPDATE {Seats} SET renewed_at = now() {where}", KeyOf(read));
-            }
-
             Session.Change(
                 $"UPDATE {Seats} SET renewed_at = now(), used_at = now(), address = ?4, "
-                + $"topics_version = ?5 {where}",
+                + $"topics_version = ?5 WHERE {IsHeld} "
+                + "AND set_config('synchronous_commit', 'off', true) = 'off'",
                 [.. KeyOf(renewal.Own), renewal.Address, renewal.TopicsVersion]);
             var wasInterrupted = _renewedOn != Session.Connections;
             _renewedOn = Session.Connections;
@@ -137,7 +126,7 @@ internal sealed class PostgresSeatRegistry(
                     + "occupant, format) VALUES(?1, ?2, ?3, ?4, ?5, ?6, ?6, ?7) "
                     + $"RETURNING {Columns}",
                     SeatSchema.DrawSeatId(Session), user.Network, user.Application, $"{did}", key,
-                    user.Instance, user.UsesOneStore ? user.Format : 0)
+                    user.Instance, Seat.OneStoreFormat)
                 .Select(SeatOf).Single();
         },
         stop);
@@ -163,50 +152,15 @@ internal sealed class PostgresSeatRegistry(
         stop);
 
     public Task<bool> TryDeleteAsync(Seat seen, CancellationToken stop) => TransactAsync(
-        () =>
-        {
-            if (!TryLock(seen))
-            {
-                return false;
-            }
-
-            SeatSchema.DropTables(Session, SeatSchema.PrefixOf(seen.Id));
-            SeatSchema.DropTables(Session, SeatCopy.CommonPrefixOf(seen));
-            return Session.Change($"DELETE FROM {Seats} WHERE id = ?1", seen.Id) == 1;
-        },
+        () => TryLock(seen) && Session.Change($"DELETE FROM {Seats} WHERE id = ?1", seen.Id) == 1,
         stop);
 
     public Task<string?> ReadKeyAsync(Seat seat, CancellationToken stop) => RunAsync(
         () => (string?)Session.Scalar($"SELECT private_key FROM {Seats} WHERE id = ?1", seat.Id),
         stop);
 
-    public Task<SqlStore> OpenStoreAsync(Seat taken, SeatUse use, CancellationToken stop) =>
-        database.RunAsync<SqlStore>(
-            () => user.UsesOneStore
-                ? new OneStoreDatabase(database, taken, _list).Open(user.Describe(taken), time)
-                : SeatStore.Open(new(database, taken, use, _list), time, stop),
-            stop);
-
-    public Task<ImmutableArray<SeatTopic>> ReadTopicsAsync(Seat seat, CancellationToken stop) =>
-        RunAsync(() => seat.Format == 0 ? [] : ReadTopics(seat), stop);
-
-    public Task<ImmutableDictionary<long, SeatReading>> ReadReadingsAsync(
-        Seat own, CancellationToken stop) => RunAsync(
-        () => Session
-            .Rows($"SELECT seat, occupant, topic_names FROM {Readings} WHERE reader = ?1", own.Id)
-            .Select(row => KeyValuePair.Create(row.GetInt64(0), ReadingOf(row)))
-            .ToImmutableDictionary(),
-        stop);
-
-    /// <summary>Writes nothing if the seat has been deleted.</summary>
-    public Task WriteReadingAsync(
-        Seat own, long seat, SeatReading reading, CancellationToken stop) => RunAsync(
-        () => Session.Change(
-            $"INSERT INTO {Readings} SELECT ?1, id, ?3, ?4 FROM {Seats} WHERE id = ?2 "
-            + $"AND {IsOpenedList} ON CONFLICT(reader, seat) DO UPDATE "
-            + "SET occupant = excluded.occupant, topic_names = excluded.topic_names",
-            own.Id, seat, reading.Occupant, reading.Topics.Select(name => name.Value).ToArray()),
-        stop);
+    public Task<SharedStore> OpenStoreAsync(Seat own, CancellationToken stop) => database.RunAsync(
+        () => new OneStoreDatabase(database, own, _list).Open(user.Describe(own), time), stop);
 
     /// <summary>The notes are rows beside those of <see cref="SeatPlaces"/>, for the same reason.
     /// </summary>
@@ -237,27 +191,8 @@ internal sealed class PostgresSeatRegistry(
     public Task<IPacketChannel> OpenChannelAsync(Action<byte[]> received) =>
         PostgresPacketChannel.OpenAsync(database, _secret, user.Instance, received);
 
-    public Task AddLeftAsync(TopicName topic, CancellationToken stop) => RunAsync(
-        () => Session.Change(
-            $"INSERT INTO {LeftTopics} SELECT ?1, ?2, ?3 WHERE {IsOpenedList} "
-            + "ON CONFLICT DO NOTHING",
-            user.Network, user.Application, topic.Value),
-        stop);
-
-    public Task RemoveLeftAsync(IReadOnlyList<TopicName> topics, CancellationToken stop)
-    {
-        string[] names = [.. topics.Select(topic => PostgresText.Escape(topic.Value))];
-        return RunAsync(
-            () => Session.Change(
-                $"DELETE FROM {LeftTopics} WHERE network = ?1 AND application = ?2 "
-                + $"AND name = ANY(?3) AND {IsOpenedList}",
-                user.Network, user.Application, names),
-            stop);
-    }
-
     public ValueTask DisposeAsync()
     {
-        _reader.Dispose();
         _turns.Dispose();
         return ValueTask.CompletedTask;
     }
@@ -280,9 +215,6 @@ internal sealed class PostgresSeatRegistry(
             HasOutdatedHolder = row.GetBoolean(14),
         };
 
-    private static SeatReading ReadingOf(DbDataReader row) => new(
-        row.GetInt64(1), [.. row.GetFieldValue<string[]>(2).Select(name => new TopicName(name))]);
-
     /// <summary>A list that was restored under this instance is empty for it.</summary>
     private SeatList List()
     {
@@ -293,21 +225,17 @@ internal sealed class PostgresSeatRegistry(
                 + "ORDER BY id",
                 user.Network, _list).Select(SeatOf),
         ];
-        var (uptime, now, left) = Session.Rows(
+        var (uptime, now) = Session.Rows(
                 "SELECT extract(epoch FROM clock_timestamp() - pg_postmaster_start_time())::float8,"
-                + " (extract(epoch FROM clock_timestamp()) * 1000)::bigint,"
-                + $" ARRAY(SELECT name FROM {LeftTopics} WHERE network = ?1 AND application = ?2)",
-                user.Network, user.Application)
-            .Select(row => (row.GetDouble(0), row.GetInt64(1), row.GetFieldValue<string[]>(2)))
-            .Single();
+                + $" {AppendFunction.Now}")
+            .Select(row => (row.GetDouble(0), row.GetInt64(1))).Single();
 
         // What has interrupted this instance may have kept the others from renewing. A promoted
         // standby, for example, has run for long.
         var reachable = Math.Min(uptime, database.SinceInterruption?.TotalSeconds ?? uptime);
-        return new(seats, TimeSpan.FromSeconds(reachable), user.Format)
+        return new(seats, TimeSpan.FromSeconds(reachable), Seat.OneStoreFormat)
         {
             ServerTime = now,
-            Left = [.. left.Select(name => new TopicName(PostgresText.Unescape(name)))],
         };
     }
 
@@ -320,32 +248,6 @@ internal sealed class PostgresSeatRegistry(
         Session.Scalar(
             "SELECT 1 FROM pg_advisory_xact_lock(?1, ?2)", SeatSchema.LockClass, (int)seen.Id);
         return List().IsStillUnoccupied(seen);
-    }
-
-    /// <summary>The mark of a topic that was left is that of <see cref="SqlLeftTopics"/>.</summary>
-    private ImmutableArray<SeatTopic> ReadTopics(Seat seat)
-    {
-        const string Sql = $"""
-            SELECT t.name, (SELECT max(substr(s.name, length(?1) + 1)) FROM subscriptions s
-                WHERE {SeatRows.And}s.topic = t.number AND starts_with(s.name, ?1))
-            FROM {SeatRows.Topics} t WHERE {SeatRows.And}NOT EXISTS (SELECT 1 FROM meta m
-                WHERE {SeatRows.And}m.key = '{SqlLeftTopics.Prefix}' || encode(t.id, 'hex'))
-            """;
-        try
-        {
-            return
-            [
-                .. Session
-                    .Rows(_reader.Translate(Sql, seat.Id), latestMark)
-                    .Select(row => new SeatTopic(new(row.GetText(0)), row.GetValue(1) as string))
-                    .Where(topic => topic.Name is { IsPublic: true, IsInMemory: false }),
-            ];
-        }
-        catch (PostgresException e) when (e.SqlState == PostgresErrorCodes.UndefinedTable)
-        {
-            // Another instance has deleted the seat since the list was read.
-            return [];
-        }
     }
 
     private Task<T> TransactAsync<T>(Func<T> work, CancellationToken stop) => RunAsync(

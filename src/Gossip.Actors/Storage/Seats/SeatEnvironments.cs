@@ -65,11 +65,7 @@ internal static class SeatEnvironments
         }
 
         var network = user.Network;
-        if (user.UsesOneStore)
-        {
-            SharedClearing.Clear(session, network);
-        }
-
+        SharedClearing.Clear(session, network);
         var ids = session.Rows($"DELETE FROM {Seats} WHERE network = ?1 RETURNING id", network)
             .Select(row => row.GetInt64(0)).ToList();
 

@@ -32,16 +32,13 @@ internal static class SeatPublications
         WHERE p.pubname IN (SELECT pubname FROM pg_publication_tables WHERE schemaname = '{Schema}')
         """;
 
-    public static void Report(SqlSession session, SeatUser user, ILogger logger)
+    public static void Report(SqlSession session, ILogger logger)
     {
-        var consequence = user.UsesOneStore
-            ? ""
-            : ", and the tables of each new seat stop a subscriber that lacks them";
         foreach (var row in session.Rows(Find))
         {
             var name = row.GetString(0);
             var remedy = row.GetBoolean(1) ? Replace(name, row) : Narrow(name, row);
-            logger.SchemaPublished(name, consequence, remedy);
+            logger.SchemaPublished(name, remedy);
         }
     }
 

@@ -5,8 +5,9 @@ using Gossip.Actors.Protocol;
 namespace Gossip.Actors.Storage;
 
 /// <summary>
-/// The schema that contains all seats of a database: the list, and the tables of each seat's store
-/// under a prefix. Instances of several releases share the list, so its columns can only be added.
+/// The schema that contains all seats of a database: the list, and the
+/// <see cref="SharedSchema"/>. Instances of several releases share the list, so its columns can
+/// only be added. Only release 0.6.0 uses the table <c>readings</c>.
 /// </summary>
 internal static class SeatSchema
 {
@@ -80,10 +81,7 @@ internal static class SeatSchema
         END $$;
         """;
 
-    /// <summary>The tables that a seat has or has had, without their prefix.</summary>
-    public static string[] StoreTables { get; } =
-        [.. PostgresSchema.TablesOf(PostgresSchema.Version), .. SqlActorRows.Tables];
-
+    /// <summary>Begins the names of the tables of an old seat.</summary>
     public static string PrefixOf(long seat) =>
         string.Create(CultureInfo.InvariantCulture, $"seat{seat}_");
 
@@ -105,11 +103,7 @@ internal static class SeatSchema
             session.Scalar("SELECT 1 FROM pg_advisory_xact_lock(?1, 0)", LockClass);
             CreateOrCheck(session, database, user.Network);
             session.Execute(PostgresTables.AddReplicaIdentity($"{Name}.format"));
-            if (user.UsesOneStore)
-            {
-                SharedSchema.CreateOrCheck(session, database.Name, HowToGiveUp);
-            }
-
+            SharedSchema.CreateOrCheck(session, database.Name, HowToGiveUp);
             var list = (long)session.Scalar($"SELECT '{Name}.seats'::regclass::oid::bigint")!;
             var copy = SeatEnvironments.Record(session, user, database.Name);
             var secret = ReadOrCreateSecret(session, user.Network);
@@ -140,7 +134,7 @@ internal static class SeatSchema
 
     /// <summary>
     /// Returns an id that has no tables. A restore resets the ids, and leaves the tables of the
-    /// seats that are younger than its dump.
+    /// old seats that are younger than its dump.
     /// </summary>
     public static int DrawSeatId(SqlSession session)
     {
@@ -148,34 +142,11 @@ internal static class SeatSchema
         while (true)
         {
             var id = (int)session.Scalar($"SELECT nextval('{Name}.seats_id_seq')::integer")!;
-            if (!StoreTables.Any(table => parts.Contains(PrefixOf(id) + table)))
+            if (!parts.Any(part => part.StartsWith(PrefixOf(id), StringComparison.Ordinal)))
             {
                 return id;
             }
         }
-    }
-
-    /// <summary>Creates or migrates the tables of a seat, through its writer.</summary>
-    public static SchemaUpgrade Migrate(SqlSession writer, Seat seat)
-    {
-        if (seat.Format < PostgresSchema.Version)
-        {
-            writer.Transact(() =>
-            {
-                PostgresSchema.Upgrade(writer, seat.Format);
-                if (seat.Format == 0)
-                {
-                    writer.Execute(SqlActorRows.Definition);
-                }
-
-                writer.Run(
-                    $"UPDATE {Name}.seats SET format = ?1 WHERE id = ?2",
-                    PostgresSchema.Version, seat.Id);
-            });
-        }
-
-        writer.Execute(PostgresTables.AddReplicaIdentityToStore($"{Name}.{PrefixOf(seat.Id)}"));
-        return new(seat.Format, PostgresSchema.Version);
     }
 
     /// <summary>Asks the catalog, because another release may have created the tables.</summary>
@@ -187,7 +158,7 @@ internal static class SeatSchema
             Name, prefix);
         if (tables is not null)
         {
-            // A backup can lock the tables for hours. While this waits, no instance can catch up.
+            // A backup can lock the tables for hours.
             session.Execute(
                 $"DO $$ BEGIN SET LOCAL lock_timeout = '{wait}'; DROP TABLE {tables}; END $$");
         }
