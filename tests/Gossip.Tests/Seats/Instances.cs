@@ -19,8 +19,6 @@ internal sealed class Instances(string database) : IAsyncDisposable
 
     public LoggedWarnings Warnings { get; init; } = new();
 
-    public bool UsesOneStore { get; init; } = new GossipDependencies().UsesOneStore;
-
     public GossipOptions Options => new()
     {
         SharedDatabase = database,
@@ -31,9 +29,6 @@ internal sealed class Instances(string database) : IAsyncDisposable
 
     public static async Task<Instances> CreateAsync(PostgresServer server) =>
         new(await server.CreateDatabaseAsync());
-
-    public static async Task<Instances> CreateWithOneStoreAsync(PostgresServer server) =>
-        new(await server.CreateDatabaseAsync()) { UsesOneStore = true };
 
     public static SharedStore StoreOf(GossipNode node) =>
         node.Seats!.Store!;
@@ -68,7 +63,7 @@ internal sealed class Instances(string database) : IAsyncDisposable
         Func<GossipOptions, GossipOptions>? with = null, GossipDependencies? parts = null,
         TimeProvider? time = null)
     {
-        parts = (parts ?? new()) with { UsesOneStore = UsesOneStore };
+        parts ??= new();
         parts.Messages.Add<Order>("order");
         parts.Messages.Add<EventWriter.Written>("written");
         var node = await GossipNode.StartAsync(

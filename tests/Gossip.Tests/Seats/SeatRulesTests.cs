@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Gossip.Actors.Keys;
 using Gossip.Actors.Protocol;
 
@@ -7,7 +6,8 @@ namespace Gossip.Tests.Seats;
 [Row("G43")]
 public sealed class SeatRulesTests
 {
-    private static readonly TopicName Orders = new("orders");
+    private const int Format = Seat.OneStoreFormat;
+
     private static readonly TimeSpan Now = TimeSpan.FromHours(1);
     private static readonly Seat Own = Held(1);
 
@@ -106,7 +106,7 @@ public sealed class SeatRulesTests
     {
         var taken = Own with { Claim = new(2, Instance: 99), Occupant = 99 };
 
-        Assert.Null(new SeatList([taken], Now, 13).FindOccupants(Own, Now));
+        Assert.Null(new SeatList([taken], Now, Format).FindOccupants(Own, Now));
     }
 
     [Fact]
@@ -115,14 +115,14 @@ public sealed class SeatRulesTests
         var last = Vacant(2, minutes: 5);
         var list = ListOf(
             Vacant(3, minutes: 9), last, Vacant(4, minutes: 1) with { Application = "other" },
-            Vacant(5, minutes: 1) with { Format = 14 });
+            Vacant(5, minutes: 1) with { Format = Format + 1 });
 
         Assert.Equal(new SeatChoice.Take(last), list.Choose("shop", TimeSpan.Zero));
         Assert.Equal(new SeatChoice.Create(), list.Choose("third", TimeSpan.Zero));
     }
 
     [Fact]
-    public void A_seat_that_is_being_read_or_is_silent_is_awaited_instead_of_creating_another()
+    public void A_seat_that_is_borrowed_or_is_silent_is_awaited_instead_of_creating_another()
     {
         var read = Held(2) with { Claim = new(2, Instance: 99) };
         var silent = Held(3) with { SinceRenewal = TimeSpan.FromSeconds(10) };
@@ -135,7 +135,7 @@ public sealed class SeatRulesTests
 
     [Fact]
     [Row("G56")]
-    public void A_frozen_seat_is_neither_awaited_nor_taken_read_or_deleted()
+    public void A_frozen_seat_is_neither_awaited_nor_taken_nor_vacant()
     {
         var silence = TimeSpan.FromDays(2);
         var frozen = Held(2) with { SinceRenewal = silence, SinceUse = silence };
@@ -143,32 +143,19 @@ public sealed class SeatRulesTests
 
         Assert.Equal(new SeatChoice.Create(), view.List.Choose("shop", TimeSpan.Zero));
         Assert.False(view.List.IsStillUnoccupied(frozen));
-        Assert.Empty(view.FindUnread(_ => true));
-        Assert.Empty(WithReading(view, frozen.Occupant).FindDeletable(_ => true));
+        Assert.Empty(view.Vacant);
         Assert.Empty(view.Occupied);
         Assert.Equal([frozen], view.Frozen);
         Assert.Equal([frozen], (view with { Connected = [frozen.Claim] }).Occupied);
     }
 
     [Fact]
-    public void A_vacant_seat_is_unread_until_its_last_occupant_has_been_read()
-    {
-        var vacant = Vacant(2, minutes: 1);
-        var view = ViewOf(vacant);
-
-        Assert.Single(view.FindUnread(topic => topic == Orders));
-        Assert.Empty(view.FindUnread(topic => topic != Orders));
-        Assert.Single(WithReading(view, vacant.Occupant + 1).FindUnread(_ => true));
-        Assert.Empty(WithReading(view, vacant.Occupant).FindUnread(_ => true));
-    }
-
-    [Fact]
-    public void An_occupant_that_has_only_lost_the_database_is_not_read()
+    public void An_occupant_that_has_only_lost_the_database_keeps_its_seat()
     {
         var seat = Held(2) with { IsLocked = false };
 
-        Assert.Single(ViewOf(seat).FindUnread(_ => true));
-        Assert.Empty((ViewOf(seat) with { Connected = [seat.Claim] }).FindUnread(_ => true));
+        Assert.Single(ViewOf(seat).Vacant);
+        Assert.Empty((ViewOf(seat) with { Connected = [seat.Claim] }).Vacant);
     }
 
     [Theory]
@@ -189,28 +176,17 @@ public sealed class SeatRulesTests
     }
 
     [Fact]
-    public void Only_other_seats_with_tables_of_a_known_format_are_read_directly()
+    [Row("G56")]
+    public void A_seat_of_an_earlier_or_later_release_is_neither_taken_nor_caught_up_with()
     {
-        var list = ListOf(
-            Held(2), Vacant(3, minutes: 1), Held(4) with { Format = 0 },
-            Held(5) with { Format = 14 });
+        var view = ViewOf(
+            Held(2), Vacant(3, minutes: 1) with { Format = 0 },
+            Vacant(4, minutes: 1) with { Format = 13 },
+            Vacant(5, minutes: 1) with { Format = Format + 1 });
 
-        Assert.Equal([2, 3], list.FindReadable(Own).Select(seat => seat.Id));
-    }
-
-    [Fact]
-    public void Only_an_old_seat_of_the_same_application_that_was_read_entirely_is_deleted()
-    {
-        var old = Vacant(2, minutes: 24 * 60);
-
-        Assert.True(IsDeleted(old));
-        Assert.False(IsDeleted(Vacant(2, minutes: 23 * 60)));
-        Assert.False(IsDeleted(old with { Application = "other" }));
-        Assert.Empty(ViewOf(old).FindDeletable(_ => true));
-        Assert.Empty(WithReading(ViewOf(old), old.Occupant).FindDeletable(_ => false));
-
-        static bool IsDeleted(Seat seat) =>
-            WithReading(ViewOf(seat), seat.Occupant).FindDeletable(_ => true).Any();
+        Assert.Equal(new SeatChoice.Create(), view.List.Choose("shop", TimeSpan.Zero));
+        Assert.Equal(
+            [1, 2], view.List.Seats.Where(seat => view.IsReadable(seat.Did)).Select(s => s.Id));
     }
 
     [Fact]
@@ -233,22 +209,14 @@ public sealed class SeatRulesTests
             Claim = new(1, id),
             Occupant = id,
             IsLocked = true,
-            Format = 13,
+            Format = Format,
         };
     }
 
     private static Seat Vacant(long id, int minutes) =>
         Held(id) with { IsReleased = true, SinceUse = TimeSpan.FromMinutes(minutes) };
 
-    private static SeatList ListOf(params Seat[] others) => new([Own, .. others], Now, 13);
+    private static SeatList ListOf(params Seat[] others) => new([Own, .. others], Now, Format);
 
-    private static SeatView ViewOf(Seat other)
-    {
-        var topics = ImmutableDictionary<TopicName, SeatTopic>.Empty.Add(Orders, new(Orders, null));
-        var view = new SeatView(ListOf(other), Own, Now);
-        return view with { Topics = view.Topics.Add(other.Id, topics) };
-    }
-
-    private static SeatView WithReading(SeatView view, long occupant) =>
-        view with { Readings = view.Readings.Add(2, new(occupant, [Orders])) };
+    private static SeatView ViewOf(params Seat[] others) => new(ListOf(others), Own, Now);
 }

@@ -31,13 +31,13 @@ public sealed class SeatStoreTests(PostgresServer server)
             var user = new SeatUser($"{key.Self}", "shop", 1);
             var connections = new PostgresConnections(new(server.DefaultDatabase));
             _registry = new PostgresSeatRegistry(
-                new(connections, user.Instance), user, "", TimeProvider.System,
+                new(connections, user.Instance), user, TimeProvider.System,
                 NullLogger.Instance);
             await _registry.OpenAsync(Go);
             await _registry.CreateAsync(key.Self, "", Go);
         }
 
         var seat = Assert.Single((await _registry.ListAsync(Go)).Seats);
-        return await _registry.OpenStoreAsync(seat, SeatUse.Run, Go);
+        return await _registry.OpenStoreAsync(seat, Go);
     }
 }

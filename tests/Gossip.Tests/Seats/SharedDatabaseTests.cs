@@ -99,7 +99,7 @@ public sealed class SharedDatabaseTests(PostgresServer server) : IClassFixture<P
         Assert.Contains(old.Problems.Read(), problem => problem.Code == NodeProblemCodes.SeatLost);
         Assert.NotEmpty(await old.CheckAsync());
         await UntilAsync(() => !peer.Peers().Any(view => view.IsConnected), "still connected");
-        var events = $"SELECT count(*) FROM gossip_seats.seat{SeatOf(old)}_actor_events";
+        var events = $"SELECT count(*) FROM gossip_seats.actor_events WHERE seat = {SeatOf(old)}";
         Assert.Equal(1L, await shop.QueryAsync(events));
     }
 
@@ -113,8 +113,6 @@ public sealed class SharedDatabaseTests(PostgresServer server) : IClassFixture<P
         await frozen.PublishAsync(Topic, new Order(1));
         await frozen.JoinPublicAsync(new("returns"));
         await other.JoinPublicAsync(new("returns"));
-        await UntilAsync(
-            () => other.Seats!.View.FindHolders(new("returns")).Any(), "The topic is not listed.");
         var taking = $"SELECT number FROM gossip_seats.seats WHERE id = {SeatOf(frozen)}";
         var before = await shop.QueryAsync(taking);
 

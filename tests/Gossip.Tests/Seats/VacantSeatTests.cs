@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using Gossip.Actors;
-using Gossip.Actors.Storage;
 using Gossip.Tests.Nodes;
 using Gossip.Tests.Storage;
 using Microsoft.Extensions.Logging;
@@ -14,7 +13,7 @@ namespace Gossip.Tests.Seats;
 public sealed class VacantSeatTests(PostgresServer server) : IClassFixture<PostgresServer>
 {
     [StoreFact]
-    public async Task Reading_a_vacant_seat_logs_no_connection_to_its_former_instance()
+    public async Task A_vacant_seat_is_no_peer_but_its_next_instance_is()
     {
         await using var shop = await CreateAsync(server);
         var vacant = await shop.LeaveInVacantSeatAsync(
@@ -23,9 +22,9 @@ public sealed class VacantSeatTests(PostgresServer server) : IClassFixture<Postg
         await using var later = new Instances(shop.Database) { Warnings = log };
 
         var reader = await later.StartAsync();
-        await UntilAsync(() => log.With($"vacant seat {vacant}").Length > 0, "the seat is unread");
-        await UntilAsync(() => reader.Peers().IsEmpty, "the vacant seat is still a peer");
+        Assert.Equal([1], await ReadAsync(reader, 1));
 
+        Assert.Empty(reader.Peers());
         Assert.Empty(log.With("Connected to"));
         Assert.Empty(log.With("Disconnected from"));
 
@@ -116,7 +115,7 @@ public sealed class VacantSeatTests(PostgresServer server) : IClassFixture<Postg
     }
 
     [StoreFact]
-    public async Task A_seat_is_deleted_after_a_day_once_its_messages_are_read()
+    public async Task A_seat_is_deleted_after_a_day_and_its_messages_stay()
     {
         await using var shop = await CreateAsync(server);
         var vacant =
@@ -129,7 +128,7 @@ public sealed class VacantSeatTests(PostgresServer server) : IClassFixture<Postg
         await Cluster.UntilAsync(
             async () => await shop.CountSeatsAsync() == 1, () => "the seat remains");
         Assert.Equal(1, await CountAsync(next));
-        Assert.Equal(tables - SeatSchema.StoreTables.Length, await shop.CountTablesAsync());
+        Assert.Equal(tables, await shop.CountTablesAsync());
     }
 
     [StoreFact]
@@ -149,73 +148,33 @@ public sealed class VacantSeatTests(PostgresServer server) : IClassFixture<Postg
     }
 
     [StoreFact]
-    public async Task A_seat_of_an_earlier_release_is_read_as_it_is_and_migrated_only_when_taken()
-    {
-        const int Count = 600;
-        await using var shop = await CreateAsync(server);
-        var older = await shop.LeaveInVacantSeatAsync(async node =>
-        {
-            for (var number = 1; number <= Count; number++)
-            {
-                await node.PublishAsync(Topic, new Order(number));
-            }
-        });
-        var tablesOfOlder = $"gossip_seats.seat{older}_";
-        await shop.QueryAsync($"""
-            DROP TABLE {tablesOfOlder}entry_ages, {tablesOfOlder}clock_leaps;
-            UPDATE {tablesOfOlder}meta SET value = '12' WHERE key = 'schema';
-            UPDATE gossip_seats.seats SET format = 12 WHERE id = {older}
-            """);
-        var (tables, before) = (await shop.CountTablesAsync(), await DescribeAsync());
-
-        var reader = await shop.StartAsync();
-
-        Assert.Equal(Enumerable.Range(1, Count), await ReadAsync(reader, Count));
-        await UntilAsync(
-            () => reader.Seats!.View is var view && view.Readings.ContainsKey(older)
-                && view.List.Find(older)!.IsReleased && !reader.Problems.Read().Any(),
-            "the seat is not read");
-        Assert.Equal((tables, before), (await shop.CountTablesAsync(), await DescribeAsync()));
-        var taker = await shop.StartAsync();
-        Assert.Equal((older, Count), (SeatOf(taker), await CountAsync(taker)));
-        Assert.StartsWith($"{PostgresSchema.Version} ", await DescribeAsync());
-
-        async Task<string> DescribeAsync() => (string)(await shop.QueryAsync($"""
-            SELECT format || ' ' || (SELECT string_agg(key || coalesce(value, ''), ' ' ORDER BY key)
-                FROM {tablesOfOlder}meta)
-            FROM gossip_seats.seats WHERE id = {older}
-            """))!;
-    }
-
-    [StoreFact]
-    public async Task A_backup_that_blocks_a_deletion_does_not_hold_up_the_reading_of_another_seat()
+    public async Task A_running_backup_holds_up_neither_a_new_seat_nor_the_deletion_of_one()
     {
         await using var shop = await CreateAsync(server);
-        var (stays, old, leaves) =
-            (await shop.StartAsync(), await shop.StartAsync(), await shop.StartAsync());
+        var (stays, old) = (await shop.StartAsync(), await shop.StartAsync());
         await stays.JoinAsync(new(Topic));
+        await old.PublishAsync(Topic, new Order(1));
         await old.DisposeAsync();
+        var tables = await shop.QueryAsync(
+            "SELECT string_agg('gossip_seats.' || tablename, ', ') FROM pg_tables "
+            + "WHERE schemaname = 'gossip_seats'");
         await using var backup = new NpgsqlConnection(shop.Database);
         await backup.OpenAsync();
         await using var locking = new NpgsqlCommand(
-            $"BEGIN; LOCK gossip_seats.seat{SeatOf(old)}_topics IN ACCESS SHARE MODE", backup);
+            $"BEGIN ISOLATION LEVEL REPEATABLE READ; LOCK {tables} IN ACCESS SHARE MODE; SELECT 1",
+            backup);
         await locking.ExecuteNonQueryAsync();
+
         await shop.AgeAsync(SeatOf(old), "25 hours");
-        await UntilAsync(() => stays.Problems.Read().Any(), "the deletion has not failed");
 
-        await leaves.PublishAsync(Topic, new Order(1));
-        await leaves.DisposeAsync();
-
-        await UntilAsync(
-            () => stays.Seats!.View.Readings.ContainsKey(SeatOf(leaves)), "the seat is not read");
-        Assert.Equal(3, await shop.CountSeatsAsync());
-        await backup.CloseAsync();
         await Cluster.UntilAsync(
-            async () => await shop.CountSeatsAsync() == 2, () => "the seat remains");
+            async () => await shop.CountSeatsAsync() == 1, () => "the seat remains");
+        Assert.Equal([1], await ReadAsync(await shop.StartAsync(), 1));
+        Assert.Empty(stays.Problems.Read());
     }
 
     [StoreFact]
-    public async Task A_vacant_seat_whose_key_cannot_be_read_is_reported_and_its_messages_arrive()
+    public async Task The_messages_of_a_vacant_seat_arrive_without_the_passphrase_of_its_key()
     {
         await using var shop = await CreateAsync(server);
         var job = await shop.StartAsync(
@@ -227,12 +186,8 @@ public sealed class VacantSeatTests(PostgresServer server) : IClassFixture<Postg
         var service = await shop.StartAsync(options => options with { Topics = [new(Topic)] });
 
         Assert.Equal([1], await ReadAsync(service, 1));
-        await UntilAsync(() => service.Problems.Read().Any(), "the reading has not failed");
-        Assert.Contains(
-            $"The vacant seat {SeatOf(job)} of 'job' cannot be read",
-            Assert.Single(service.Problems.Read()).Message);
-        await shop.QueryAsync($"DELETE FROM gossip_seats.seats WHERE id = {SeatOf(job)}");
-        await UntilAsync(() => !service.Problems.Read().Any(), "the problem remains");
+        Assert.Empty(await service.CheckAsync());
+        Assert.Empty(service.Problems.Read());
     }
 
     private static Task Done => Task.CompletedTask;

@@ -43,7 +43,7 @@ public sealed class PostgresDriverTests(PostgresServer server) : IClassFixture<P
     }
 
     [StoreFact]
-    public async Task Reading_seats_on_a_borrowed_connection_leaves_the_primary_to_the_application()
+    public async Task A_node_with_borrowed_connections_leaves_the_primary_to_the_application()
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var request = new CertificateRequest("CN=db", key, HashAlgorithmName.SHA256);
@@ -60,16 +60,17 @@ public sealed class PostgresDriverTests(PostgresServer server) : IClassFixture<P
                 $"{primary.DefaultDatabase};Host={IPAddress.Loopback}:{port},{HostOf(standby)};"
                 + "SSL Mode=VerifyCA;Host Recheck Seconds=600");
             await using var source = builder.UseRootCertificate(root).BuildMultiHost();
-            using var reader = new PostgresSeatReader(
-                new(new PostgresConnections(new DataSourceConnector(source)), instance: 1),
-                new("default", "shop", Instance: 1));
+            await using var shop = new Instances(primary.DefaultDatabase);
+            var node = await shop.StartAsync(
+                options => options with { SharedDatabase = null },
+                new() { SharedDatabase = source });
 
-            var isReadOnly = await reader.ReadAsync(
-                seat: 1, session => session.Scalar("SHOW transaction_read_only"), default);
+            await node.PublishAsync(Instances.Topic, new Order(1), new() { PartitionKey = "k" });
+            Assert.Equal([1], await Instances.ReadAsync(node, 1));
 
             await using var own =
                 await source.OpenConnectionAsync(TargetSessionAttributes.ReadWrite);
-            Assert.Equal(("on", port), (isReadOnly, own.Port));
+            Assert.Equal(port, own.Port);
         }
         finally
         {

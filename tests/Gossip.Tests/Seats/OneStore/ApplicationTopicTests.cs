@@ -15,7 +15,7 @@ public sealed class ApplicationTopicTests(PostgresServer server) : IClassFixture
     [StoreFact]
     public async Task Leaving_deletes_the_rows_of_all_seats_and_keeps_another_applications_entries()
     {
-        await using var shop = await CreateWithOneStoreAsync(server);
+        await using var shop = await CreateAsync(server);
         var billing = await shop.StartAsync(Billing);
         await billing.JoinAsync(new(Topic));
         var (leaver, follower, vacant) =
@@ -65,7 +65,7 @@ public sealed class ApplicationTopicTests(PostgresServer server) : IClassFixture
     [StoreFact]
     public async Task The_entries_go_with_the_last_application_and_erasures_and_positions_stay()
     {
-        await using var shop = await CreateWithOneStoreAsync(server);
+        await using var shop = await CreateAsync(server);
         var (node, billing) = (await shop.StartAsync(), await shop.StartAsync(Billing));
         var secret = await node.PublishAsync(Topic, new Order(1), new() { MessageId = "a" });
         await node.EraseAsync(EntryOf(secret));
@@ -93,7 +93,7 @@ public sealed class ApplicationTopicTests(PostgresServer server) : IClassFixture
     public async Task A_deletion_that_was_interrupted_is_finished_by_a_join_or_a_start(bool joins)
     {
         const int Count = 9000;
-        await using var shop = await CreateWithOneStoreAsync(server);
+        await using var shop = await CreateAsync(server);
         var billing = await shop.StartAsync(Billing);
         var topic = TopicRef.Public(new(Topic));
         var node = await shop.StartAsync();
@@ -138,7 +138,7 @@ public sealed class ApplicationTopicTests(PostgresServer server) : IClassFixture
     [StoreFact]
     public async Task A_request_whose_instance_has_ended_is_followed_by_the_next_one()
     {
-        await using var shop = await CreateWithOneStoreAsync(server);
+        await using var shop = await CreateAsync(server);
         await shop.LeaveInVacantSeatAsync(node => node.PublishAsync(Topic, new Order(1)));
         await shop.QueryAsync(
             $"UPDATE gossip_seats.seat_topics SET is_leaving = 1 WHERE name = '{Topic}'");
@@ -154,7 +154,7 @@ public sealed class ApplicationTopicTests(PostgresServer server) : IClassFixture
     [StoreFact]
     public async Task A_topic_that_an_instance_uses_is_left_only_after_that_instance_has_stopped()
     {
-        await using var shop = await CreateWithOneStoreAsync(server);
+        await using var shop = await CreateAsync(server);
         var (leaver, user) = (await shop.StartAsync(), await shop.StartAsync());
         await user.AttachAsync(Topic, "counter", () => new Counter());
         await leaver.PublishAsync(Topic, new Order(1));
@@ -172,7 +172,7 @@ public sealed class ApplicationTopicTests(PostgresServer server) : IClassFixture
     [StoreFact]
     public async Task An_instance_gets_its_applications_topics_and_the_delayed_messages_of_a_job()
     {
-        await using var shop = await CreateWithOneStoreAsync(server);
+        await using var shop = await CreateAsync(server);
         await shop.LeaveInVacantSeatAsync(async node =>
         {
             await node.JoinAsync(new(Topic));
@@ -199,7 +199,7 @@ public sealed class ApplicationTopicTests(PostgresServer server) : IClassFixture
     public async Task Applications_of_one_region_share_a_topic_that_only_one_limits(
         bool isFirstScoped)
     {
-        await using var shop = await CreateWithOneStoreAsync(server);
+        await using var shop = await CreateAsync(server);
         var first = await shop.StartAsync(options => In(options, "eu", isFirstScoped));
         await first.PublishAsync(Topic, new Order(1));
         await first.DisposeAsync();
@@ -217,7 +217,7 @@ public sealed class ApplicationTopicTests(PostgresServer server) : IClassFixture
     [StoreFact]
     public async Task Seats_in_different_rows_exchange_a_topic_as_far_as_their_scopes_allow()
     {
-        await using var shop = await CreateWithOneStoreAsync(server);
+        await using var shop = await CreateAsync(server);
         var scoped = await shop.StartAsync(options => In(options, "eu", isScoped: true));
         await scoped.PublishAsync(Topic, new Order(1));
         var far = await shop.StartAsync(options => In(Billing(options), "us", isScoped: false));
@@ -234,7 +234,7 @@ public sealed class ApplicationTopicTests(PostgresServer server) : IClassFixture
     [StoreFact]
     public async Task A_seat_that_an_instance_of_another_region_takes_moves_to_that_regions_row()
     {
-        await using var shop = await CreateWithOneStoreAsync(server);
+        await using var shop = await CreateAsync(server);
         var stays = await shop.StartAsync(options => In(options, "eu", isScoped: false));
         var ends = await shop.StartAsync(options => In(options, "eu", isScoped: true));
         await stays.JoinAsync(new(Topic));
@@ -254,7 +254,7 @@ public sealed class ApplicationTopicTests(PostgresServer server) : IClassFixture
     [StoreFact]
     public async Task The_only_seat_of_a_topic_keeps_it_when_its_region_is_renamed()
     {
-        await using var shop = await CreateWithOneStoreAsync(server);
+        await using var shop = await CreateAsync(server);
         var before = await shop.StartAsync(options => In(options, "eu", isScoped: true));
         await before.PublishAsync(Topic, new Order(1));
         await before.DisposeAsync();

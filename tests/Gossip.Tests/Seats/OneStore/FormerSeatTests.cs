@@ -18,7 +18,7 @@ public sealed class FormerSeatTests(PostgresServer server) : IClassFixture<Postg
     [StoreFact]
     public async Task A_deleted_seat_leaves_its_progress_its_ids_and_its_key_until_its_entries_go()
     {
-        await using var shop = await CreateWithOneStoreAsync(server);
+        await using var shop = await CreateAsync(server);
         PublishReceipt first = null!;
         var vacant = await shop.LeaveInVacantSeatAsync(async node =>
         {
@@ -57,7 +57,7 @@ public sealed class FormerSeatTests(PostgresServer server) : IClassFixture<Postg
     [StoreFact]
     public async Task Only_an_instance_that_has_all_its_rows_deletes_a_seat_and_only_after_a_day()
     {
-        await using var shop = await CreateWithOneStoreAsync(server);
+        await using var shop = await CreateAsync(server);
         var (ofBilling, recent, apart, old, stays) = (
             await shop.StartAsync(Billing), await StartInAsync("eu"), await StartInAsync("us"),
             await StartInAsync("eu"), await StartInAsync("eu"));
@@ -82,7 +82,7 @@ public sealed class FormerSeatTests(PostgresServer server) : IClassFixture<Postg
     [StoreFact]
     public async Task An_entry_of_a_vacant_seat_is_erased_only_with_its_passphrase()
     {
-        await using var shop = await CreateWithOneStoreAsync(server);
+        await using var shop = await CreateAsync(server);
         var job = await shop.StartAsync(Billing, Protected());
         var secret = await job.PublishAsync(Topic, new Order(1));
         await job.DisposeAsync();
@@ -103,7 +103,7 @@ public sealed class FormerSeatTests(PostgresServer server) : IClassFixture<Postg
     [StoreFact]
     public async Task An_erasure_reaches_the_entities_and_latest_values_of_another_instance()
     {
-        await using var shop = await CreateWithOneStoreAsync(server);
+        await using var shop = await CreateAsync(server);
         var (holder, eraser) = (await shop.StartAsync(), await shop.StartAsync(Billing));
         var accounts = await holder.AttachEntitiesAsync(
             new TopicName(Topic), new UnreadableEventTests.Account<UnreadableEventTests.IFirst>());

@@ -295,7 +295,7 @@ public sealed class ImportTests(PostgresServer server) : IClassFixture<PostgresS
 
     private static IEnumerable<int> Range(int first, int count) => Enumerable.Range(first, count);
 
-    private static Instances Upgrade(Instances old) => new(old.Database) { UsesOneStore = true };
+    private static Instances Upgrade(Instances old) => new(old.Database);
 
     private static Func<GossipOptions, GossipOptions> Of(string application) =>
         options => options with { ApplicationName = application };
@@ -383,7 +383,7 @@ public sealed class ImportTests(PostgresServer server) : IClassFixture<PostgresS
     }
 
     private async Task<Instances> CreateOldAsync() =>
-        new(await server.CreateDatabaseAsync()) { UsesOneStore = false };
+        new(await server.CreateDatabaseAsync());
 
     /// <summary>
     /// Leaves two applications whose readers have handled only their own five orders. So one of
@@ -480,7 +480,7 @@ public sealed class ImportTests(PostgresServer server) : IClassFixture<PostgresS
             try
             {
                 await using var node = await GossipNode.StartAsync(
-                    InSmallSteps(options, application), new() { UsesOneStore = true }, this,
+                    InSmallSteps(options, application), new(), this,
                     TimeProvider.System);
                 _isStarting = false;
                 return true;

@@ -19,7 +19,7 @@ public sealed class OneStoreTests(PostgresServer server) : IClassFixture<Postgre
     public async Task Instances_that_publish_together_store_each_message_once_and_in_one_order()
     {
         const int Each = 60;
-        await using var shop = await CreateWithOneStoreAsync(server);
+        await using var shop = await CreateAsync(server);
         var nodes = await StartConnectedAsync(shop, 3);
         var tables = await shop.CountTablesAsync();
 
@@ -57,7 +57,7 @@ public sealed class OneStoreTests(PostgresServer server) : IClassFixture<Postgre
     [StoreFact]
     public async Task A_job_that_publishes_one_message_copies_nothing_and_its_message_is_read()
     {
-        await using var shop = await CreateWithOneStoreAsync(server);
+        await using var shop = await CreateAsync(server);
         var service = await shop.StartAsync();
         await service.JoinAsync(new(Topic));
         for (var i = 0; i < 40; i++)
@@ -85,7 +85,7 @@ public sealed class OneStoreTests(PostgresServer server) : IClassFixture<Postgre
     [StoreFact]
     public async Task An_instance_shows_nothing_that_its_next_message_would_not_follow()
     {
-        await using var shop = await CreateWithOneStoreAsync(server);
+        await using var shop = await CreateAsync(server);
         var (asking, answering) = (await StartAloneAsync(shop), await StartAloneAsync(shop));
         for (var i = 0; i < 5; i++)
         {
@@ -112,7 +112,7 @@ public sealed class OneStoreTests(PostgresServer server) : IClassFixture<Postgre
     [StoreFact]
     public async Task A_retry_on_another_instance_gets_the_first_receipt_and_can_read_it()
     {
-        await using var shop = await CreateWithOneStoreAsync(server);
+        await using var shop = await CreateAsync(server);
         var (one, other) = (await StartAloneAsync(shop), await StartAloneAsync(shop));
 
         var first = await one.PublishAsync(Topic, new Order(1), new() { MessageId = "a" });
@@ -126,7 +126,7 @@ public sealed class OneStoreTests(PostgresServer server) : IClassFixture<Postgre
     [StoreFact]
     public async Task A_publish_with_a_key_follows_the_last_one_of_an_instance_without_a_route()
     {
-        await using var shop = await CreateWithOneStoreAsync(server);
+        await using var shop = await CreateAsync(server);
         GossipNode[] nodes = [await StartAloneAsync(shop), await StartAloneAsync(shop)];
 
         for (var i = 0; i < 10; i++)
@@ -145,7 +145,7 @@ public sealed class OneStoreTests(PostgresServer server) : IClassFixture<Postgre
     public async Task Entries_that_members_with_disks_send_to_all_instances_are_stored_once()
     {
         const int Each = 80;
-        await using var shop = await CreateWithOneStoreAsync(server);
+        await using var shop = await CreateAsync(server);
         await using var disks = new Cluster();
         var seated = await StartConnectedAsync(shop, 3, InNetworkOfDisks);
         var secret = await WriteSecretAsync(shop, disks);
@@ -186,7 +186,7 @@ public sealed class OneStoreTests(PostgresServer server) : IClassFixture<Postgre
     [StoreFact]
     public async Task An_erasure_reaches_every_instance_and_fails_no_publish_of_another()
     {
-        await using var shop = await CreateWithOneStoreAsync(server);
+        await using var shop = await CreateAsync(server);
         var nodes = await StartConnectedAsync(shop, 2);
         var name = new TopicName(Topic);
         List<Receipt> secrets = [];
@@ -233,7 +233,7 @@ public sealed class OneStoreTests(PostgresServer server) : IClassFixture<Postgre
     [StoreFact]
     public async Task A_purge_reaches_every_instance_without_a_reload()
     {
-        await using var shop = await CreateWithOneStoreAsync(server);
+        await using var shop = await CreateAsync(server);
         var nodes = await StartConnectedAsync(shop, 2);
         await nodes[0].PublishAsync(Topic, new Order(1));
         await nodes[1].PublishAsync(Topic, new Order(2));
@@ -253,7 +253,7 @@ public sealed class OneStoreTests(PostgresServer server) : IClassFixture<Postgre
     [StoreFact]
     public async Task Networks_and_regions_in_one_database_do_not_see_each_others_messages()
     {
-        await using var shop = await CreateWithOneStoreAsync(server);
+        await using var shop = await CreateAsync(server);
         GossipNode[] nodes =
         [
             await shop.StartAsync(options => InRegion(options, "north")),

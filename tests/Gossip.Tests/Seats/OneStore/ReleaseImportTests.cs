@@ -43,7 +43,7 @@ public sealed class ReleaseImportTests(PostgresServer server) : IClassFixture<Po
 
     private static Task<GossipNode> StartAsync(GossipOptions options, TimeProvider time) =>
         GossipNode.StartAsync(
-            options, new() { UsesOneStore = true }, NullLoggerFactory.Instance, time);
+            options, new(), NullLoggerFactory.Instance, time);
 
     private async Task<string> LoadAsync(string name)
     {

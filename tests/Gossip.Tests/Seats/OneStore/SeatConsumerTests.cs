@@ -26,7 +26,7 @@ public sealed class SeatConsumerTests(PostgresServer server) : IClassFixture<Pos
     [StoreFact]
     public async Task A_rolling_deployment_into_a_new_and_a_reused_seat_repeats_nothing()
     {
-        await using var shop = await CreateWithOneStoreAsync(server);
+        await using var shop = await CreateAsync(server);
         var (previous, handled, _) = await StartBillingAsync(shop);
         await PublishAsync(previous, 1, 2, 3);
         await (await previous.SubscribeAsync(Name, "mail")).AcknowledgeAsync(2);
@@ -62,7 +62,7 @@ public sealed class SeatConsumerTests(PostgresServer server) : IClassFixture<Pos
     [StoreFact]
     public async Task Another_application_copies_nothing_and_a_new_seat_makes_no_first_copy()
     {
-        await using var shop = await CreateWithOneStoreAsync(server);
+        await using var shop = await CreateAsync(server);
         var (first, _, _) = await StartBillingAsync(shop);
         await PublishAsync(first, 1);
         await (await first.SubscribeAsync(Name, "mail")).AcknowledgeAsync(1);
@@ -98,7 +98,7 @@ public sealed class SeatConsumerTests(PostgresServer server) : IClassFixture<Pos
     [StoreFact]
     public async Task A_new_version_handles_only_the_messages_that_the_old_one_could_not_read()
     {
-        await using var shop = await CreateWithOneStoreAsync(server);
+        await using var shop = await CreateAsync(server);
         var previous = await shop.StartAsync();
         await previous.AttachAsync(Topic, "billing", () => new Billing([]));
         await previous.PublishAsync(Topic, new Order(1));
@@ -131,7 +131,7 @@ public sealed class SeatConsumerTests(PostgresServer server) : IClassFixture<Pos
     [StoreFact]
     public async Task A_copy_adds_to_the_events_of_an_actor_but_never_replaces_its_own()
     {
-        await using var shop = await CreateWithOneStoreAsync(server);
+        await using var shop = await CreateAsync(server);
         var (one, inOne) = await StartSumAsync();
         await inOne.Ask<string>(new EventWriter.Written(100), Patience);
         var (two, inTwo) = await StartSumAsync();
@@ -161,7 +161,7 @@ public sealed class SeatConsumerTests(PostgresServer server) : IClassFixture<Pos
     [StoreFact]
     public async Task A_copy_undoes_neither_a_reset_nor_a_removal_and_a_finished_reset_ends()
     {
-        await using var shop = await CreateWithOneStoreAsync(server);
+        await using var shop = await CreateAsync(server);
         var nodes = await OneStoreTests.StartConnectedAsync(shop, 2);
         string[] names = ["finished", "removed", "reset"];
         for (var i = 0; i < 5; i++)
@@ -216,7 +216,7 @@ public sealed class SeatConsumerTests(PostgresServer server) : IClassFixture<Pos
     [StoreFact]
     public async Task One_running_instance_makes_the_pending_calls_of_a_vacant_seat()
     {
-        await using var shop = await CreateWithOneStoreAsync(server);
+        await using var shop = await CreateAsync(server);
         var nodes = await OneStoreTests.StartConnectedAsync(shop, 3);
         ConcurrentQueue<string> calls = [];
         var isDown = false;
@@ -262,7 +262,7 @@ public sealed class SeatConsumerTests(PostgresServer server) : IClassFixture<Pos
     [StoreFact]
     public async Task A_vacant_seat_is_needed_while_it_is_further_than_the_running_one()
     {
-        await using var shop = await CreateWithOneStoreAsync(server);
+        await using var shop = await CreateAsync(server);
         var nodes = await OneStoreTests.StartConnectedAsync(shop, 2);
         var (running, vacant) = (nodes[0], nodes[1].Seats!.View.Own);
         var receipt = await nodes[1].PublishAsync(Topic, new Order(1));
@@ -288,7 +288,7 @@ public sealed class SeatConsumerTests(PostgresServer server) : IClassFixture<Pos
     [StoreFact]
     public async Task A_fork_of_a_vacant_seat_is_published_once_and_repeats_in_no_subscription()
     {
-        await using var shop = await CreateWithOneStoreAsync(server);
+        await using var shop = await CreateAsync(server);
         var (author, relay) = (P256Signer.Generate(), P256Signer.Generate());
         var nodes = await OneStoreTests.StartConnectedAsync(
             shop, 2,

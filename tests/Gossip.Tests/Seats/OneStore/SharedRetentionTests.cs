@@ -28,7 +28,7 @@ public sealed class SharedRetentionTests(PostgresServer server)
     private Instances _shop = null!;
     private int _probes;
 
-    public async Task InitializeAsync() => _shop = await CreateWithOneStoreAsync(server);
+    public async Task InitializeAsync() => _shop = await CreateAsync(server);
 
     public async Task DisposeAsync() => await _shop.DisposeAsync();
 

@@ -18,7 +18,7 @@ public sealed class SharedSchemaTests(PostgresServer server) : IClassFixture<Pos
     [InlineData("DROP TABLE gossip_seats.former_seats")]
     public async Task A_partial_schema_is_refused_with_a_remedy_that_works(string change)
     {
-        await using var shop = await CreateWithOneStoreAsync(server);
+        await using var shop = await CreateAsync(server);
         await (await shop.StartAsync()).DisposeAsync();
         await UntilDisconnectedAsync(shop);
         await shop.QueryAsync(change);
@@ -36,7 +36,7 @@ public sealed class SharedSchemaTests(PostgresServer server) : IClassFixture<Pos
     [InlineData(false)]
     public async Task Clearing_a_copy_deletes_the_rows_of_its_network_only(bool hasOtherNetwork)
     {
-        await using var shop = await CreateWithOneStoreAsync(server);
+        await using var shop = await CreateAsync(server);
         var node = await shop.StartAsync(parts: In("Production"));
         await node.EraseAsync(
             ApplicationTopicTests.EntryOf(await node.PublishAsync(Topic, new Order(1))));
@@ -93,7 +93,7 @@ public sealed class SharedSchemaTests(PostgresServer server) : IClassFixture<Pos
     {
         const string Published = "SELECT string_agg(tablename, ' ' ORDER BY tablename) "
             + "FROM pg_publication_tables";
-        await using var shop = await CreateWithOneStoreAsync(server);
+        await using var shop = await CreateAsync(server);
         await shop.QueryAsync("CREATE TABLE sales(id int); CREATE PUBLICATION p FOR ALL TABLES");
         var first = await shop.StartAsync();
         var warning = Assert.Single(shop.Warnings.With("The publication p includes"));
@@ -122,7 +122,7 @@ public sealed class SharedSchemaTests(PostgresServer server) : IClassFixture<Pos
     [StoreFact]
     public async Task A_start_knows_every_table_that_the_first_one_has_created()
     {
-        await using var shop = await CreateWithOneStoreAsync(server);
+        await using var shop = await CreateAsync(server);
         await shop.StartAsync();
 
         var created = (string[])(await shop.QueryAsync(

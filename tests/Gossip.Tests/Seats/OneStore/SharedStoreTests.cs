@@ -294,14 +294,14 @@ public sealed class SharedStoreTests(PostgresServer server)
     private async Task<SharedStore> OpenAsync()
     {
         using var key = P256Signer.Generate();
-        var user = new SeatUser("test", "shop", _opened.Count + 1) { UsesOneStore = true };
+        var user = new SeatUser("test", "shop", _opened.Count + 1);
         var registry = new PostgresSeatRegistry(
-            new(new PostgresConnections(new(_database)), user.Instance), user, "",
+            new(new PostgresConnections(new(_database)), user.Instance), user,
             TimeProvider.System, NullLogger.Instance);
         _opened.Push(registry);
         await registry.OpenAsync(default);
         var seat = await registry.CreateAsync(key.Self, "", default);
-        var store = (SharedStore)await registry.OpenStoreAsync(seat, SeatUse.Run, default);
+        var store = await registry.OpenStoreAsync(seat, default);
         _opened.Push(store);
         await JoinAsync(store, Topic);
         return store;
