@@ -79,6 +79,7 @@ public sealed class ScopeTests
         "GET /withdrawn: Read",
         "GET HEAD /healthz: Open",
         "GET HEAD /readyz: Open",
+        "POST /applications/{application}/forget: Admin",
         "POST /checks: Admin",
         "POST /clock/confirm: Admin",
         "POST /entries/{id}/erase: Admin",

@@ -69,9 +69,8 @@ public sealed class HelpTests
 
     private static IEnumerable<(string Path, Command Command)> Below(
         string path, IEnumerable<Command> commands) =>
-        commands.Where(command => !command.Hidden)
-            .SelectMany(command => Below($"{path} {command.Name}", command.Subcommands)
-                .Prepend(($"{path} {command.Name}", command)));
+        commands.SelectMany(command => Below($"{path} {command.Name}", command.Subcommands)
+            .Prepend(($"{path} {command.Name}", command)));
 
     /// <summary>Lists the commands that can be run. Only the help explains each option.</summary>
     private static string Markdown()

@@ -247,6 +247,8 @@ internal static class Operations
         new("POST /peers/{did}/pardon", "pardonPeer", "Clears a peer's penalties and its ban."),
         new("POST /peers/{did}/mend", "mendPeer", "Connects to a peer and synchronizes with it."),
         new("POST /peers/{address}/remove", "removePeer", "Removes a node that is gone for good."),
+        new("POST /applications/{application}/forget", "forgetApplication",
+            "Makes a retired application of a shared database leave its topics."),
         With<SyncRequestShape>("POST /sync", "sync",
             "Runs an anti-entropy round with one peer or with all.", isOptional: true),
     ];

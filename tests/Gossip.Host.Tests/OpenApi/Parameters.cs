@@ -23,6 +23,7 @@ internal static class Parameters
         ["inspectEntity {id}"] = "The entity's id.",
         ["{did}"] = "A node's identity: did:key:z….",
         ["{address}"] = "The peer's DID or HOST:PORT.",
+        ["{application}"] = "The name of the application. Encode a slash as %2F.",
         ["acks"] = "local, or peers(k) to wait until k peers have stored the messages too.",
         ["acks-timeout"] = "How long to wait for peers, such as 500ms, 5s or 2m.",
         ["key"] = "An idempotency key. A retry at this node returns the first receipts.",
@@ -62,6 +63,8 @@ internal static class Parameters
         ["force"] = "Proceed even if no connected peer or reader has some of the messages.",
         ["enableLatest force"] = "Proceed although the topic has messages without a key.",
         ["eraseEntry force"] = "Proceed although a message has the header gossip-key.",
+        ["forgetApplication force"] =
+            "Proceed even if no other application has some of its topics.",
         ["all"] = "Set it to true to confirm the call. Without it, the node logs a warning.",
         ["accept-gap"] = "Proceed although this node lacks entries, whose values are then lost.",
         ["version"] = "The version in Unix microseconds. The highest one wins. Default: now.",

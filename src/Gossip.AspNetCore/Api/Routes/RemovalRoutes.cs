@@ -19,12 +19,9 @@ internal sealed class RemovalRoutes(GossipNode node)
             .ReadsQuery("force")
             .Needs(Scope.Admin);
         routes.MapGet("/retention", Json(WarningsAsync)).Needs(Scope.Read);
-        if (node.Seats?.Store is not null)
-        {
-            routes.MapPost("/applications/{application}/forget", Json(ForgetAsync))
-                .ReadsQuery("force")
-                .Needs(Scope.Admin);
-        }
+        routes.MapPost("/applications/{application}/forget", Json(ForgetAsync))
+            .ReadsQuery("force")
+            .Needs(Scope.Admin);
     }
 
     /// <summary>Not cancelled with the request: a large topic takes longer than a client waits.
@@ -43,7 +40,8 @@ internal sealed class RemovalRoutes(GossipNode node)
 
     private async Task<ForgottenShape> ForgetAsync(HttpContext context)
     {
-        var application = (string)context.Request.RouteValues["application"]!;
+        var application = ((string)context.Request.RouteValues["application"]!)
+            .Replace("%2F", "/", StringComparison.OrdinalIgnoreCase);
         return new(application, await node.ForgetApplicationAsync(
             application, RequestParameters.Flag(context, "force"), CancellationToken.None));
     }

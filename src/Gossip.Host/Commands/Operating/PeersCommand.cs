@@ -117,28 +117,26 @@ internal static class PeersCommand
             removed => $"removed {removed.Address} from the cluster");
     }
 
-    /// <summary>It is hidden while only tests use one store for all seats.</summary>
     private static Command ForgetApplication()
     {
         var name = Argument("NAME", "An application of the shared database that no longer runs.");
         var force = Flag("--force", "Proceed even if no other application has some of its topics.");
-        var command = new Command("forget-application",
+        return new Command("forget-application",
             CommandHelp.Of(
-                "Makes a retired application leave all its topics.",
+                "Makes a retired application of a shared database leave its topics.",
                 "Its limits then no longer keep their messages. This deletes its subscriptions, "
-                + "the state of its topic actors, and the topics that only it has. It needs a "
-                + "shared database whose instances all use one set of tables.",
+                + "the progress of its groups, the state of its topic actors, and the topics that "
+                + "only it has. Stop its instances first, and use a node of another application.",
                 "gossip peers forget-application billing"))
         {
             name, force,
-        };
-        command.Hidden = true;
-        return command.Asks<ForgottenShape>(
+        }.Asks<ForgottenShape>(
             result => new(
                 HttpMethod.Post,
                 $"/applications/{NodeClient.EncodeSegment(result.GetValue(name)!)}/forget"
                 + (result.GetValue(force) ? "?force=true" : "")),
-            gone => $"forgot application '{gone.Application}' (topics left: {gone.Topics})");
+            gone => $"forgot application '{gone.Application}', which had "
+                + Plural.Of(gone.Topics, "topic"));
     }
 
     /// <summary>Prints why a peer is restricted, until when, and how to lift it.</summary>
