@@ -152,11 +152,15 @@ internal static class NodeProblemCodes
     /// <summary>Another instance uses the shared database, but is not connected.</summary>
     public const string SeatUnreachable = "seat-unreachable";
 
-    /// <summary>The instance cannot catch up with a seat of the shared database.</summary>
+    /// <summary>The instance cannot import a seat of an earlier release.</summary>
     public const string SeatUnreadable = "seat-unreadable";
 
     /// <summary>A vacant seat was written by a newer release.</summary>
     public const string SeatTooNew = "seat-too-new";
+
+    /// <summary>Another application keeps messages that this instance's limits would delete.
+    /// </summary>
+    public const string RetentionOverridden = "retention-overridden";
 
     /// <summary>An instance with a seat dials a node, and one of the two refuses the other.
     /// </summary>

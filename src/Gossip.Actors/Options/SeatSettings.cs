@@ -22,7 +22,7 @@ internal static class SeatSettings
         if (options.Database is not null || options.ActorDatabase is not null)
         {
             yield return "shared-database: cannot be combined with database or actor-database, "
-                + "because a seat contains everything that its node stores";
+                + "because it contains everything that the node stores";
         }
 
         if (options.Preset != GossipPreset.None || options.AdmitInvited == true

@@ -80,8 +80,8 @@ internal sealed class Handover(DbOutbox outbox, string topic)
     }
 
     /// <summary>
-    /// Messages that no seat has were lost in a restore, unless a member has a disk. An instance
-    /// with a disk that has run beside this one is probably restarting.
+    /// Messages that the database lacks were lost in a restore, unless a member has a disk. An
+    /// instance with a disk that has run beside this one is probably restarting.
     /// </summary>
     private bool IsGoneForGood(string? owner) => NodeSeats.AreOnlyMembers(outbox.Node, topic)
         || (StopMark.Matches(owner)

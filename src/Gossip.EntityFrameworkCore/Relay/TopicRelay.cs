@@ -179,7 +179,7 @@ internal sealed class TopicRelay
 
         if (!_lease.IsHeld)
         {
-            // Another seat can have the token's messages, and those whose rows were not deleted.
+            // The database can have the token's messages, and those whose rows were not deleted.
             await NodeSeats.CatchUpAsync(_outbox.Node, _topic, stop).ConfigureAwait(false);
         }
 

@@ -81,6 +81,7 @@ internal sealed class SeatImport
             "seat-import", "The node cannot import a seat of an earlier release",
             stop => import.PassAsync(catchUp.MergeGroupsAsync, stop))
         {
+            ProblemCode = NodeProblemCodes.SeatUnreadable,
             Interval = SeatLease.RenewalInterval,
             RetryDelay = SeatLease.RenewalInterval,
         }));

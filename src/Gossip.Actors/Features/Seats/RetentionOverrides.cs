@@ -6,9 +6,6 @@ namespace Gossip.Actors.Runtime;
 /// <summary>Reports the applications that keep what this instance's limits would delete.</summary>
 internal sealed class RetentionOverrides(CarriedTopics topics)
 {
-    /// <summary>The code of the problem.</summary>
-    public const string Code = "retention-overridden";
-
     /// <summary>A few topics show the cause, and two applications can share thousands.</summary>
     private const int NamesMax = 5;
 
@@ -47,7 +44,7 @@ internal sealed class RetentionOverrides(CarriedTopics topics)
         var others = names.Length > NamesMax ? $" and {names.Length - NamesMax} more" : "";
         var forget = ShellCommand.Format("gossip peers forget-application", [application]);
         return new(
-            Code,
+            NodeProblemCodes.RetentionOverridden,
             $"The application '{application}' keeps more of {string.Join(", ", listed)}{others} "
             + "than the limits of this instance allow. Both use the same stored messages, so the "
             + "longer retention applies.",

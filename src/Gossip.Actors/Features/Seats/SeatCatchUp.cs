@@ -61,7 +61,7 @@ internal sealed class SeatCatchUp(
     /// <param name="jobs">The node's jobs.</param>
     /// <param name="nextView">Completes about every second while the database works.</param>
     public void Start(NodeJobs jobs, Func<Task> nextView) => jobs.Start(new(
-        "seat-catch-up", "The node cannot catch up with the other seats", _ => AttemptOpenAsync())
+        "seat-catch-up", "The node cannot catch up with its database", _ => AttemptOpenAsync())
     {
         Area = ProblemArea.Topic,
         NextChange = () => Task.WhenAny(_openings.Next, nextView()),

@@ -22,6 +22,9 @@ internal sealed record Job(string Name, string Failure, Func<CancellationToken, 
 
     public ProblemArea Area { get; init; }
 
+    /// <summary>The code of the problem that a failure causes.</summary>
+    public string ProblemCode { get; init; } = NodeProblemCodes.JobFailed;
+
     /// <summary>The wait before the first attempt.</summary>
     public TimeSpan FirstDelay { get; init; }
 

@@ -262,7 +262,7 @@ internal sealed partial class RunningJob(
     }
 
     private NodeProblem Describe(Exception error) => new(
-        NodeProblemCodes.JobFailed,
+        job.ProblemCode,
         $"{job.Failure}, and keeps trying. Job {job.Subject} failed: {ProblemText.ReasonOf(error)}",
         "If this lasts, fix the cause of the error, or report it with the warning from the log.")
     {

@@ -114,7 +114,7 @@ internal static class SeatSetup
             throw new GossipException(
                 "options-invalid",
                 "A shared database cannot be combined with your own store, signer or transport, "
-                + "because the seat supplies the store and the key.");
+                + "because the database supplies the store and the key.");
         }
 
         if (options.DataDirectory is { } directory && FindStoreIn(directory) is { } mark)

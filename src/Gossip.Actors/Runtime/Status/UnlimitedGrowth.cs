@@ -4,8 +4,8 @@ using Microsoft.Extensions.Logging;
 namespace Gossip.Actors.Runtime;
 
 /// <summary>
-/// Advises on a seat that has grown large in topics without any retention. It is no problem,
-/// because keeping everything is the default, and the node works.
+/// Advises on a shared database that has grown large in topics without any retention. It is no
+/// problem, because keeping everything is the default, and the node works.
 /// </summary>
 internal sealed partial class UnlimitedGrowth(
     NodeContext node, StoreAccess storage, CarriedTopics topics, LatestTopics latest)
@@ -14,13 +14,13 @@ internal sealed partial class UnlimitedGrowth(
 
     private const double GiB = 1 << 30;
 
-    /// <summary>The largest topics show the cause, and a seat can have thousands.</summary>
+    /// <summary>The largest topics show the cause, and there can be thousands.</summary>
     private const int NamesMax = 5;
 
     private bool _isLogged;
 
     /// <summary>Its first delay lets libraries declare the limits of their topics.</summary>
-    public Job Job => new(JobName, "The node cannot measure its seat", LogOnceAsync)
+    public Job Job => new(JobName, "The node cannot measure its topics", LogOnceAsync)
     {
         FirstDelay = TimeSpan.FromMinutes(1),
         Interval = TimeSpan.FromHours(1),
@@ -52,12 +52,9 @@ internal sealed partial class UnlimitedGrowth(
             .Select(size => $"'{topics.NameOf(size.Topic)}' ({size.Bytes >> 20} MiB)");
         var others = unlimited.Count > NamesMax ? $" and {unlimited.Count - NamesMax} more" : "";
         var amount = FormattableString.Invariant($"{total / GiB:0.0} GiB");
-        var finding = storage.Features.Database is Storage.SharedStore
-            ? $"The database holds {amount} in topics for which this application has no retention"
-            : $"This seat holds {amount} in topics without any retention, and every other seat has "
-                + "its own copy";
         return topics.MakeReadable(
-            $"{finding}: {string.Join(", ", names)}{others}. To delete old messages, set "
+            $"The database holds {amount} in topics for which this application has no retention: "
+            + $"{string.Join(", ", names)}{others}. To delete old messages, set "
             + "retention.keep (Gossip:Retention:Keep) on all instances, for example to 30 d. "
             + "Before that, list the topics that must keep everything, such as those with entities "
             + "or kv keys, in retention.protected (Gossip:Retention:Protected).");

@@ -411,7 +411,7 @@ public sealed class SharedRetentionTests(PostgresServer server)
     }
 
     private static Task UntilOverriddenAsync(GossipNode node, string? by) => UntilAsync(
-        () => node.Problems.Read().SingleOrDefault(p => p.Code == RetentionOverrides.Code)?.Subject
+        () => node.Problems.Read().SingleOrDefault(p => p.Code == "retention-overridden")?.Subject
             == by,
         $"The problem does not name '{by}'.");
 
