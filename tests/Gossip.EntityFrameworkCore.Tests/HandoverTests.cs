@@ -37,31 +37,24 @@ public sealed class HandoverTests(PostgresServer server) : DatabaseTests(server)
 
     [Theory, On(Provider.Postgres)]
     [Row("G43")]
-    public async Task Rows_wait_until_a_vacant_seat_with_their_topic_is_read(Provider provider)
+    public async Task Rows_follow_what_a_stopped_application_left_in_their_topic(Provider provider)
     {
         await using var shop = await CreateShopAsync(provider);
         var job = await AddSeated("job").StartAsync();
         await job.Node.PublishAsync("sales", "1");
         await job.DisposeAsync();
-
-        // With a damaged key, no instance can run the seat's node, so only its tables can be read.
-        await RunAsync("UPDATE gossip_seats.seats SET private_key = reverse(private_key)");
         var service = await AddSeated("service").StartAsync();
         Assert.Null(service.Node.Find(new("sales")));
-        await RunAsync("ALTER TABLE gossip_seats.seat1_entries RENAME TO hidden");
 
         await service.SaveAsync("2", topic: "sales");
-        await service.SaveAsync("elsewhere", topic: "audit");
-        await service.ReadAsync<string>(1, "audit");
-
-        // A relay that wrongly goes on gets the time to delete its row.
-        await Task.Delay(TimeSpan.FromSeconds(2), TimeProvider.System);
-        await shop.WaitForRowsAsync(1);
-        await RunAsync("ALTER TABLE gossip_seats.hidden RENAME TO seat1_entries");
 
         await shop.WaitForRowsAsync(0);
         var sales = await service.ReadAsync<string>(2, "sales");
         Assert.Equal(["1", "2"], sales.Select(message => message.Value));
+
+        // Other databases order the messages by their clocks.
+        Assert.Equal(
+            CausalOrder.Before, await service.Node.CompareAsync("sales", sales[0].Id, sales[1].Id));
 
         ShopInstance AddSeated(string name) => shop.Add(
             FastPolling, onDisk: false,
@@ -71,8 +64,6 @@ public sealed class HandoverTests(PostgresServer server) : DatabaseTests(server)
                 ApplicationName = name,
                 Times = new() { CatchUpTimeout = TimeSpan.FromMinutes(10) },
             });
-
-        Task RunAsync(string sql) => PostgresServer.QueryAsync(shop.Connection, sql);
     }
 
     [Theory, On(Provider.Sqlite)]

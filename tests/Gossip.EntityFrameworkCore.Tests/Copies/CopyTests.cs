@@ -45,7 +45,8 @@ public sealed class CopyTests(PostgresServer server) : DatabaseTests(server), ID
         Assert.Single(staging.Log.With("cleared of 1 unpublished row"));
         const string Secret = "SELECT member_secret FROM gossip_seats.networks";
         Assert.NotEqual(await QueryAsync(original, Secret), await QueryAsync(copy, Secret));
-        Assert.Null(await QueryAsync(copy, "SELECT 1 FROM pg_tables WHERE tablename ~ '^seat1_'"));
+        Assert.Null(await QueryAsync(copy, "SELECT 1 FROM gossip_seats.meta WHERE seat = 1"));
+        Assert.Equal(1L, await QueryAsync(copy, "SELECT count(*) FROM gossip_seats.entries"));
 
         // The argument names one database, and works once.
         await keeping.RefuseAsync(clear);
@@ -67,7 +68,7 @@ public sealed class CopyTests(PostgresServer server) : DatabaseTests(server), ID
         var remedy = await staging.FindRemedyAsync(verb);
 
         // A node that has run has joined the topic of its consumer.
-        Assert.Equal(0L, await QueryAsync(copy, "SELECT count(*) FROM gossip_seats.seat1_topics"));
+        Assert.Equal(0L, await QueryAsync(copy, "SELECT count(*) FROM gossip_seats.topics"));
         Assert.Equal(expected, await staging.WorkAsync(remedy));
     }
 

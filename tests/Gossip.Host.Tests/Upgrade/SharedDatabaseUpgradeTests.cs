@@ -13,51 +13,84 @@ public sealed class SharedDatabaseUpgradeTests(PostgresServer server)
     private const string Secret = "c2VydmljZXMgc2hhcmUgdGhpcyBzZWNyZXQ=";
 
     private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("gossip-");
-    private readonly List<string> _published = [];
-    private readonly List<string> _unhandled = [];
+    private List<string> _published = [];
+    private List<string> _unhandled = [];
     private string _database = "";
 
     public void Dispose() => _directory.Delete(recursive: true);
 
     [PostgresTheory]
+    [Row("G56")]
     [WithRelease(Builds.LastRelease)]
-    public async Task A_deployment_and_its_rollback_keep_the_messages_and_the_group(string release)
+    public async Task A_rolling_upgrade_under_load_keeps_the_messages_and_the_group(string release)
     {
         _database = await server.CreateDatabaseAsync();
         using var old = await StartAsync(release);
         await PublishAsync(old);
         await HandleAsync(old);
-        using var added = await StartAsync(Builds.Current);
+        using var added = await StartDuringLoadAsync(old);
         await ExchangeAsync(old, added);
 
-        // The current build takes the seat that the release has created.
+        // The successor leaves the vacant seat to the release, which may have to return to it.
         await PublishAsync(old);
         await old.StopAsync();
-        await WaitForReadingAsync(reader: added, vacant: old);
-        using var upgraded = await StartAsync(Builds.Current);
-        Assert.Equal(old.Did, upgraded.Did);
+        using var upgraded = await StartDuringLoadAsync(added);
+        Assert.NotEqual(old.Did, upgraded.Did);
         await ExchangeAsync(added, upgraded);
 
-        // The release takes the seat that the current build has created, after a crash.
+        // The release does not take the seat that was used last, because that is a new one.
         await PublishAsync(added);
-        await added.SignalAsync("KILL");
-        await WaitForReadingAsync(reader: upgraded, vacant: added);
+        await added.StopAsync();
         using var reverted = await StartAsync(release);
-        Assert.Equal(added.Did, reverted.Did);
+        Assert.Equal(old.Did, reverted.Did);
         await ExchangeAsync(upgraded, reverted);
 
-        // The release reads a seat in which the current build has left the only copies.
-        await reverted.StopAsync();
-        await WaitForReadingAsync(reader: upgraded, vacant: reverted);
+        // A frozen instance receives nothing, so the last messages are only in the release's seat.
+        await upgraded.SignalAsync("STOP");
+        await PublishAsync(reverted);
+        await reverted.SignalAsync("KILL");
+        await upgraded.SignalAsync("KILL");
+        using var last = await StartAsync(Builds.Current);
+        await HandleAsync(last);
+        Assert.Equal((long)_published.Count, await QueryAsync($"""
+            SELECT sum(payload_count)::bigint FROM gossip_seats.entries
+            WHERE topic = (SELECT number FROM gossip_seats.topics WHERE name = '{Topic}')
+            """));
+        Assert.Equal("13 100 100", await QueryAsync(
+            "SELECT string_agg(format::text, ' ' ORDER BY id) FROM gossip_seats.seats"));
+    }
+
+    [PostgresTheory]
+    [Row("G56")]
+    [WithRelease(Builds.LastRelease)]
+    public async Task The_backup_undoes_an_upgrade_and_can_be_upgraded_again(string release)
+    {
+        _database = await server.CreateDatabaseAsync();
+        var backup = Path.Combine(_directory.FullName, "backup.sql");
+        using var old = await StartAsync(release);
+        await PublishAsync(old);
+        await HandleAsync(old);
+        await PublishAsync(old);
+        await old.StopAsync();
+
+        // Like pg_restore --clean, loading it leaves the tables that are created after it.
+        await PostgresDump.SaveAsync(_database, backup, "--clean", "--table=gossip_seats.*");
+        var (published, unhandled) = (_published.ToArray(), _unhandled.ToArray());
+        using var upgraded = await StartAsync(Builds.Current);
         await PublishAsync(upgraded);
         await HandleAsync(upgraded);
-        await PublishAsync(upgraded);
         await upgraded.StopAsync();
-        await PreferSeatAsync(reverted);
-        using var last = await StartAsync(release);
-        Assert.Equal(reverted.Did, last.Did);
-        await HandleAsync(last);
-        Assert.Equal(2L, await QueryAsync("SELECT count(*) FROM gossip_seats.seats"));
+
+        await PostgresDump.LoadAsync(_database, backup);
+        (_published, _unhandled) = ([.. published], [.. unhandled]);
+        using var reverted = await StartAsync(release);
+        Assert.Equal(old.Did, reverted.Did);
+        await HandleAsync(reverted);
+        await PublishAsync(reverted);
+        await reverted.StopAsync();
+
+        using var again = await StartAsync(Builds.Current);
+        await HandleAsync(again);
     }
 
     [PostgresTheory]
@@ -99,6 +132,27 @@ public sealed class SharedDatabaseUpgradeTests(PostgresServer server)
             Path.Combine(_directory.FullName, Path.GetRandomFileName()),
             hocon: $"gossip {{ shared-database = \"{_database}\", application-name = shop }}",
             listen: listen);
+
+    private async Task<RunningBuild> StartDuringLoadAsync(RunningBuild publisher)
+    {
+        var start = StartAsync(Builds.Current);
+        try
+        {
+            // The limit keeps the backlog small on a slow machine.
+            for (var round = 0; round < 40 && !start.IsCompleted; round++)
+            {
+                await PublishAsync(publisher);
+                await Task.Delay(TimeSpan.FromMilliseconds(250), TimeProvider.System);
+            }
+        }
+        catch
+        {
+            (await start).Dispose();
+            throw;
+        }
+
+        return await start;
+    }
 
     private async Task PublishAsync(RunningBuild node)
     {
@@ -149,21 +203,6 @@ public sealed class SharedDatabaseUpgradeTests(PostgresServer server)
     private static async Task<bool> HasLagAsync(RunningBuild node, int lag) =>
         (await node.GetAsync("/groups"))["groups"]!.AsArray() is [{ } group]
         && (long)group["lag"]! == lag;
-
-    private Task WaitForReadingAsync(RunningBuild reader, RunningBuild vacant) => reader.UntilAsync(
-        "that the vacant seat was read",
-        async () => await QueryAsync($"""
-            SELECT true FROM gossip_seats.readings
-                JOIN gossip_seats.seats own ON own.id = reader
-                JOIN gossip_seats.seats vacant ON vacant.id = seat
-            WHERE own.did = '{reader.Did}' AND vacant.did = '{vacant.Did}'
-                AND readings.occupant = vacant.occupant AND '{Topic}' = ANY(topic_names)
-            """) is true);
-
-    /// <summary>An instance takes the seat that was used last.</summary>
-    private Task<object?> PreferSeatAsync(RunningBuild former) => QueryAsync(
-        "UPDATE gossip_seats.seats SET used_at = now() - interval '1 hour' "
-        + $"WHERE did <> '{former.Did}'");
 
     private Task<object?> QueryAsync(string sql) => PostgresServer.QueryAsync(_database, sql);
 }

@@ -47,10 +47,9 @@ internal static class ReleaseMqtt
     }
 
     /// <summary>Resumes the sessions of a vacant and of a held seat on one instance.</summary>
-    public static async Task<List<string>> ContinueServicesAsync(
-        string database, Func<GossipOptions, TimeProvider, Task<GossipNode>>? start = null)
+    public static async Task<List<string>> ContinueServicesAsync(string database)
     {
-        var services = await ReleaseServices.OpenAsync(database, start);
+        var services = await ReleaseServices.OpenAsync(database);
         await using var node = await services.StartAsync(ReleaseServices.Shop);
         await using var listener = await StartAsync(node, services.Clock);
         var address = listener.Addresses[0];

@@ -1,8 +1,6 @@
-using Gossip.Actors;
 using Gossip.Tests;
 using Gossip.Tests.Releases;
 using Gossip.Tests.Storage;
-using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Gossip.Mqtt.Tests;
 
@@ -25,6 +23,7 @@ public sealed class ReleaseMqttPostgresTests(PostgresServer server) : IClassFixt
     }
 
     [PostgresTheory]
+    [Row("G56")]
     [InlineData("7d59997a/services")]
     public async Task Clients_get_their_sessions_from_vacant_and_held_seats(string name)
     {
@@ -33,23 +32,6 @@ public sealed class ReleaseMqttPostgresTests(PostgresServer server) : IClassFixt
         await PostgresDump.LoadAsync(database, archive.FileOf("dump.sql"));
 
         var lines = await ReleaseMqtt.ContinueServicesAsync(database);
-
-        Assert.Equal(ReleaseArchive.ReportOf($"{name}-mqtt"), lines);
-    }
-
-    [PostgresTheory]
-    [Row("G56")]
-    [InlineData("7d59997a/services")]
-    public async Task Clients_get_their_sessions_from_the_imported_seats(string name)
-    {
-        using var archive = new ReleaseArchive(name);
-        var database = await server.CreateDatabaseAsync();
-        await PostgresDump.LoadAsync(database, archive.FileOf("dump.sql"));
-
-        var lines = await ReleaseMqtt.ContinueServicesAsync(
-            database,
-            (options, time) => GossipNode.StartAsync(
-                options, new() { UsesOneStore = true }, NullLoggerFactory.Instance, time));
 
         Assert.Equal(ReleaseArchive.ReportOf($"{name}-mqtt"), lines);
     }

@@ -104,7 +104,7 @@ public sealed partial class ReleasedNameTests
             $"page of MQTT clients: {new PageCursor(300, new("plant/1", "meter/2"))}",
             .. ListConstants(typeof(RequestChannel), "InstanceHeader"),
             .. ListConstants(typeof(EntityPayload), "KeyedById"),
-            .. ListConstants(typeof(SeatStore), "MarkKey"),
+            .. ListConstants(typeof(SharedStore), "MarkKey"),
             .. ListConstants(typeof(OutsideContacts), "Disk", "Service"),
             .. ListConstants(typeof(StoredClockDoubt), "FileName"),
             .. ListConstants(
