@@ -38,16 +38,16 @@ public sealed class AppendTwinTests(PostgresServer postgres)
         tables.CreateUnlessExists();
         for (var node = 0; node < RandomCommits.Authors; node++)
         {
-            var user = new SeatUser("test", "shop", node + 1) { UsesOneStore = true };
+            var user = new SeatUser("test", "shop", node + 1);
             var registry = new PostgresSeatRegistry(
-                new(new PostgresConnections(new(database)), user.Instance), user, "",
+                new(new PostgresConnections(new(database)), user.Instance), user,
                 TimeProvider.System, NullLogger.Instance);
             _opened.Push(registry);
             await registry.OpenAsync(default);
             using var key = P256Signer.Generate();
             var seat = await registry.CreateAsync(key.Self, "", default);
             seat = seat with { Did = RandomCommits.AuthorOf(node) };
-            var real = (SharedStore)await registry.OpenStoreAsync(seat, SeatUse.Run, default);
+            var real = await registry.OpenStoreAsync(seat, default);
             _opened.Push(real);
 
             var route = new SteadyRoute();

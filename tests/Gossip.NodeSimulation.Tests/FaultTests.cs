@@ -40,9 +40,8 @@ public sealed class FaultTests(SharedWorker worker)
     [InlineData(
         "pause at=A for=45\n4 database-cut at=A for=40\n55 stop at=B for=1", "A .*seat-lost",
         "Delete")]
-    [InlineData("scale-up at=A kill for=1", "replicated the vacant seat 3", "Delete")]
+    [InlineData("scale-up at=A kill for=1", @"A1 +has started[\s\S]*A1 +is down", "Delete")]
     [InlineData("scale-up at=A for=1\n8 next-day at=A", "Seat 3 was deleted", "seat-lost")]
-    [InlineData("seat-lock at=A for=25\n4 stop at=B for=1", "B .*seat-unreadable", "seat-lost")]
     public void A_fault_has_its_effect_on_seats(string fault, string expected, string unexpected)
     {
         var outcome = Run($"feature seats\n3 {fault}");

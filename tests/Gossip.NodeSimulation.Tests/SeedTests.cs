@@ -8,11 +8,11 @@ public sealed class SeedTests(SharedWorker worker)
     private static readonly long[] Seeds =
         [1, 2, 3, 4, 5, 6, 7, 8, 9, 52, 69, 81, 90, 158, 174, 243];
 
-    private static readonly long[] OneStoreSeeds = [3, 9];
+    private static readonly long[] SeatSeeds = [3, 9];
 
     public static TheoryData<long> FixedSeeds => [.. Seeds];
 
-    public static TheoryData<long> FixedOneStoreSeeds => [.. OneStoreSeeds];
+    public static TheoryData<long> FixedSeatSeeds => [.. SeatSeeds];
 
     [Theory]
     [MemberData(nameof(FixedSeeds))]
@@ -46,11 +46,11 @@ public sealed class SeedTests(SharedWorker worker)
 
     [Theory]
     [Row("G56")]
-    [MemberData(nameof(FixedOneStoreSeeds))]
-    public void A_seed_with_the_one_store_passes_and_repeats_exactly(long seed)
+    [MemberData(nameof(FixedSeatSeeds))]
+    public void A_seed_with_seats_passes_and_repeats_exactly(long seed)
     {
         using var output = new StringWriter();
-        var campaign = new Campaign(worker.Simulator, new(["one-store"], []), output)
+        var campaign = new Campaign(worker.Simulator, new(["seats"], []), output)
         {
             KeepsTraces = true,
         };
@@ -63,9 +63,9 @@ public sealed class SeedTests(SharedWorker worker)
 
     [Theory]
     [Row("G56")]
-    [InlineData(2, "one-store", "disk-members")]
-    [InlineData(12, "one-store", "disk-members", "messages")]
-    [InlineData(2, "one-store", "services")]
+    [InlineData(2, "disk-members")]
+    [InlineData(12, "disk-members", "messages")]
+    [InlineData(2, "services")]
     public void The_one_store_keeps_its_promises_with_outside_peers(
         long seed, params string[] features)
     {
@@ -81,7 +81,7 @@ public sealed class SeedTests(SharedWorker worker)
     public void The_fixed_seeds_use_every_feature_and_every_fault()
     {
         var used = Seeds.Select(StoryGenerator.Unrestricted.Generate)
-            .Concat(OneStoreSeeds.Select(new StoryGenerator(["one-store"], []).Generate))
+            .Concat(SeatSeeds.Select(new StoryGenerator(["seats"], []).Generate))
             .Append(StoryGenerator.Optional.Generate(2))
             .SelectMany(story => story.Steps.Select(step => step.Feature ?? step.Command.Name)
                 .Concat(story.Features.Select(feature => feature.Name)));

@@ -24,6 +24,7 @@ internal sealed class World : IDisposable
         Health = new(this);
         Hygiene = new(this);
         Seats = new(this);
+        Stores = new(this);
         CatchUps = new(this);
         Separations = new(this);
         Triggers = new(this);
@@ -56,6 +57,8 @@ internal sealed class World : IDisposable
     public Hygiene Hygiene { get; }
 
     public SeatChecks Seats { get; }
+
+    public StoreChecks Stores { get; }
 
     public CatchUpPromise CatchUps { get; }
 

@@ -7,8 +7,7 @@ internal sealed class Hygiene(World world)
     public void CheckFailedStart(Instance instance, Exception error)
     {
         world.Trace.Add(instance.Machine.Name, "failed to start", error.Message);
-        var causes = FaultKinds.Hindrance & ~FaultKinds.SeatLock;
-        if (!world.Accidents.Include(causes, instance.Machine, instance.CreatedAt))
+        if (!world.Accidents.Include(FaultKinds.Hindrance, instance.Machine, instance.CreatedAt))
         {
             world.Ledger.Add(new("node.start-failed", $"{instance} failed to start: {error}"));
         }

@@ -19,9 +19,6 @@ internal sealed class ProblemChecks(World world)
     /// <summary>A topic that has nothing to store keeps its last error for a minute.</summary>
     private static readonly TimeSpan StoreErrorAge = TimeSpan.FromSeconds(65);
 
-    /// <summary>A node tries a seat that it could not read about once a second.</summary>
-    private static readonly TimeSpan RetryTime = TimeSpan.FromSeconds(3);
-
     private static readonly Situation Expected = new("health: a lasting fault required a problem");
 
     private readonly Dictionary<Instance, TimeSpan> _refusedAt = [];
@@ -122,9 +119,6 @@ internal sealed class ProblemChecks(World world)
                 || accidents.Include(FaultKinds.Hindrance, machine, recently),
             NodeProblemCodes.TopicBehind => accidents.Include(~FaultKinds.Clock, since: recently),
             NodeProblemCodes.SeatUnreachable => world.Separations.WereUnreachable(recently),
-            NodeProblemCodes.SeatUnreadable => !world.CatchUps.Applies
-                || (!world.CatchUps.Covers(instance.CreatedAt)
-                    && accidents.Include(FaultKinds.Hindrance, machine, world.Now - RetryTime)),
             _ => accidents.Include(FaultKinds.Any),
         };
         if (!hasCause && !world.Features.Any(feature => feature.ExpectsProblem(instance, problem)))

@@ -76,6 +76,7 @@ internal sealed class Recovery(World world)
         }
 
         world.Loop.RunUntil(() => running == 0, Round * 3);
-        return [.. unread, .. world.Features.SelectMany(feature => feature.FindUnmet())];
+        var unmet = world.Features.SelectMany(feature => feature.FindUnmet());
+        return [.. unread, .. unmet, .. world.Stores.FindUnmet()];
     }
 }

@@ -9,7 +9,6 @@ internal sealed class SeatChecks(World world)
     private const FaultKinds Silence = FaultKinds.Pause | FaultKinds.Suspend
         | FaultKinds.DatabaseOutage | FaultKinds.DatabaseClock;
 
-    private static readonly Situation Read = new("seats: a vacant seat was read");
     private static readonly Situation Moved = new("seats: a machine ran in another seat");
     private static readonly Situation Evicted = new("seats: a running instance lost its seat");
     private static readonly Situation Deleted = new("seats: a vacant seat was deleted");
@@ -35,13 +34,9 @@ internal sealed class SeatChecks(World world)
     public bool WasVacated(Disk disk) => _seated.Exists(
         instance => instance.Store.Disk == disk && (!instance.IsServing || instance.HasLostSeat));
 
-    /// <summary>Returns the seat in which a machine has run last.</summary>
-    public SimulatedSeat? FindLast(Machine machine) => _lastSeats.GetValueOrDefault(machine);
-
     public void RecordTaking(Instance instance, SimulatedSeat seat, SeatUse use)
     {
-        world.Ledger.Count(Read, use == SeatUse.Borrow);
-        if (use == SeatUse.Borrow)
+        if (use != SeatUse.Run)
         {
             return;
         }
@@ -110,7 +105,6 @@ internal sealed class SeatChecks(World world)
         }
     }
 
-    /// <summary>The features notice if the seat had the only copy of a message.</summary>
     public void CheckDeletion(SimulatedSeat seat)
     {
         world.Ledger.Count(Deleted);

@@ -22,16 +22,8 @@ internal sealed class Campaign(Simulator simulator, StoryGenerator generator, Te
     /// <summary>The findings that no known fault explains.</summary>
     public List<(long Seed, Finding Finding)> Failures { get; } = [];
 
-    /// <summary>A run with the one store needs only its situations, and others need the rest.
-    /// </summary>
     public IEnumerable<string> MissedSituations =>
-        from count in _situations
-        let needsOneStore =
-            count.Key.Contains(OneStoreFeature.FeatureName, StringComparison.Ordinal)
-            || count.Key.Contains("database-drop", StringComparison.Ordinal)
-        where count.Value == 0
-            && needsOneStore == generator.Features.Contains(OneStoreFeature.FeatureName)
-        select count.Key;
+        _situations.Where(count => count.Value == 0).Select(count => count.Key);
 
     public void Run(long seed)
     {

@@ -13,7 +13,7 @@ internal static class CommandLine
     private static readonly Option<string[]> Features = ListOption(
         "--features",
         "Use exactly these features. Seeds add load to seats, ephemeral, akka-hosting, "
-        + "stranger, one-store and disk-members.",
+        + "stranger and disk-members, and one-store to seats.",
         Feature.CreateAll().Select(f => f.Name));
 
     private static readonly Option<string[]> Faults = ListOption(

@@ -29,19 +29,14 @@ internal sealed class SimulatedDatabase(World world, string prefix, byte[] secre
 
     public List<SimulatedSeat> Seats { get; } = [];
 
-    /// <summary>Null if each seat has its own tables.</summary>
-    public SimulatedOneStore? OneStore => field ??= world.Story.HasOneStore
-        ? new(new(world.PathOf($"{prefix}store")), () => Starts)
+    public SimulatedOneStore OneStore => field ??=
+        new(new(world.PathOf($"{prefix}store")), () => Starts)
         {
             ReadTime = () => (EventLoop.Origin + Now).ToUnixTimeMilliseconds(),
-        }
-        : null;
+        };
 
     /// <summary>The machines whose connections to those tables keep breaking.</summary>
     public List<Machine> Unsteady { get; } = [];
-
-    /// <summary>The topics that the application has left.</summary>
-    public HashSet<TopicName> Left { get; } = [];
 
     /// <summary>What the application has met outside this database.</summary>
     public SortedSet<string> Notes { get; } = new(StringComparer.Ordinal);
@@ -128,35 +123,30 @@ internal sealed class SimulatedDatabase(World world, string prefix, byte[] secre
         var id = ++_lastSeat;
         Seats.Add(new(CreateDisk(id), key)
         {
-            Row = new(id, did, application) { Format = OneStore is null ? 0 : Seat.OneStoreFormat },
+            Row = new(id, did, application) { Format = Seat.OneStoreFormat },
         });
         return Seats[^1];
     }
 
-    public SeatList List() => new(
-        [.. Seats.Select(Show)], Now - _startedAt,
-        OneStore is null ? SimulatedSeat.Format : Seat.OneStoreFormat)
+    public SeatList List() => new([.. Seats.Select(Show)], Now - _startedAt, Seat.OneStoreFormat)
     {
         ServerTime = (EventLoop.Origin + Now).ToUnixTimeMilliseconds(),
-        Left = [.. Left],
     };
 
     /// <summary>Takes an image, and returns what restores it while the server is stopped.
     /// </summary>
     public Action CreateImage()
     {
-        var (seats, left, notes) = (Seats.ToList(), Left.ToList(), Notes.ToList());
+        var (seats, notes) = (Seats.ToList(), Notes.ToList());
         var restores = seats.ConvertAll(seat => seat.CreateImage());
-        var tables = OneStore?.Disk.CreateImage();
+        var tables = OneStore.Disk.CreateImage();
         return () =>
         {
-            OneStore?.Disk.Load(tables!);
+            OneStore.Disk.Load(tables);
             Seats.Except(seats).ToList().ForEach(seat => seat.Delete());
             Seats.Clear();
             Seats.AddRange(seats);
             restores.ForEach(restore => restore());
-            Left.Clear();
-            Left.UnionWith(left);
             Notes.Clear();
             Notes.UnionWith(notes);
         };
@@ -172,14 +162,13 @@ internal sealed class SimulatedDatabase(World world, string prefix, byte[] secre
             _lastSeat = _lastSeat,
         };
         copy.Seats.AddRange(Seats.Select(seat => seat.CopyTo(copy.CreateDisk(seat.Row.Id))));
-        copy.OneStore?.Disk.Load(OneStore!.Disk.CreateImage());
-        copy.Left.UnionWith(Left);
+        copy.OneStore.Disk.Load(OneStore.Disk.CreateImage());
         copy.Notes.UnionWith(Notes);
         return copy;
     }
 
     private Disk CreateDisk(long seat) =>
-        new(world.PathOf($"{prefix}seat{seat}")) { Tables = OneStore?.Disk };
+        new(world.PathOf($"{prefix}seat{seat}")) { Tables = OneStore.Disk };
 
     private Seat Show(SimulatedSeat seat) => seat.Row with
     {

@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using Gossip.Actors.Protocol;
-using Gossip.Actors.Runtime;
 using Gossip.Actors.Storage;
 
 namespace Gossip.NodeSimulation;
@@ -15,10 +14,7 @@ internal sealed class SimulatedRegistry : ISeatRegistry
     private readonly SimulatedDatabase _database;
     private readonly Dice _dice;
     private readonly SemaphoreSlim _turn = new(1);
-    private readonly List<SimulatedSession> _sessions = [];
-
-    /// <summary>Null if each seat has its own tables.</summary>
-    private readonly OneStoreClient? _oneStore;
+    private readonly OneStoreClient _oneStore;
 
     private TimeSpan _lockedUntil;
     private int _connections;
@@ -31,8 +27,7 @@ internal sealed class SimulatedRegistry : ISeatRegistry
     {
         (_world, _database, Instance, User) = (world, database, instance, user);
         _dice = new(world.Story.Seed, $"{instance} {instance.Number} database");
-        _oneStore = user.UsesOneStore ? new(world, database, instance, user) : null;
-        Reader = new SimulatedSeatReader(() => database.Seats, OpenReader, TravelAsync);
+        _oneStore = new(world, database, instance, user);
         instance.Process.Exited += () => Disconnect(
             instance.HasLostPower ? SimulatedDatabase.KeepAliveTime : TimeSpan.Zero);
     }
@@ -40,8 +35,6 @@ internal sealed class SimulatedRegistry : ISeatRegistry
     public Instance Instance { get; }
 
     public SeatUser User { get; }
-
-    public ISeatReader Reader { get; }
 
     /// <summary>The newest one. An instance opens another only after that has ended.</summary>
     public SimulatedChannel? Channel { get; private set; }
@@ -57,22 +50,14 @@ internal sealed class SimulatedRegistry : ISeatRegistry
         // The files of a process that has ended are closed already.
         if (!Instance.Process.HasExited)
         {
-            _sessions.ForEach(session => session.Disconnect());
-            _oneStore?.Disconnect();
+            _oneStore.Disconnect();
         }
-    }
-
-    /// <summary>Returns a connection to the tables of a seat. Only a writer is fenced.</summary>
-    public SimulatedSession OpenSession(SimulatedSeat seat, Seat? writer)
-    {
-        _sessions.Add(new(seat, writer, ThrowIfUnreachable));
-        return _sessions[^1];
     }
 
     public Task<byte[]> OpenAsync(CancellationToken stop) => RunAsync(
         () =>
         {
-            _database.OneStore?.CreateUnlessExists();
+            _database.OneStore.CreateUnlessExists();
             return _database.Secret;
         },
         stop);
@@ -97,7 +82,6 @@ internal sealed class SimulatedRegistry : ISeatRegistry
     public Task<bool> RenewAsync(SeatRenewal renewal, CancellationToken stop) => RunAsync(
         () =>
         {
-            FindHeld(renewal.Read)?.RenewedAt = _database.Now;
             if (FindHeld(renewal.Own) is { } own)
             {
                 own.RenewedAt = own.UsedAt = _database.Now;
@@ -142,7 +126,6 @@ internal sealed class SimulatedRegistry : ISeatRegistry
             _database.Checks?.CheckDeletion(seat);
             seat.Delete();
             _database.Seats.Remove(seat);
-            _database.Seats.ForEach(other => other.Readings = other.Readings.Remove(seen.Id));
             return true;
         },
         stop);
@@ -150,34 +133,8 @@ internal sealed class SimulatedRegistry : ISeatRegistry
     public Task<string?> ReadKeyAsync(Seat seat, CancellationToken stop) =>
         RunAsync(() => _database.FindSeat(seat.Id)?.Key, stop);
 
-    public Task<SqlStore> OpenStoreAsync(Seat taken, SeatUse use, CancellationToken stop) =>
-        RunAsync<SqlStore>(
-            () => FindHeld(taken) is { } seat
-                ? (SqlStore?)_oneStore?.OpenStore(seat, taken) ?? SimulatedSeatStore.Open(
-                    seat, taken, writer => OpenSession(seat, writer), () => _database.Starts,
-                    Instance.Process.Clock)
-                : throw SimulatedSession.SeatLost(),
-            stop);
-
-    public Task<ImmutableArray<SeatTopic>> ReadTopicsAsync(Seat seat, CancellationToken stop) =>
-        RunAsync(
-            () => _database.FindSeat(seat.Id) is { Row.Format: > 0 } found ? TopicsOf(found) : [],
-            stop);
-
-    public Task<ImmutableDictionary<long, SeatReading>> ReadReadingsAsync(
-        Seat own, CancellationToken stop) =>
-        RunAsync(() => _database.FindSeat(own.Id)?.Readings ?? [], stop);
-
-    public Task WriteReadingAsync(
-        Seat own, long seat, SeatReading reading, CancellationToken stop) => RunAsync(
-        () =>
-        {
-            if (_database.FindSeat(own.Id) is { } reader && _database.FindSeat(seat) is not null)
-            {
-                reader.Readings = reader.Readings.SetItem(seat, reading);
-            }
-        },
-        stop);
+    public Task<SharedStore> OpenStoreAsync(Seat own, CancellationToken stop) => RunAsync(
+        () => _oneStore.OpenStore(FindHeld(own) ?? throw OneStoreWriter.SeatLost(), own), stop);
 
     public Task<ImmutableArray<string>> ChangeNotesAsync(
         NoteChanges changes, CancellationToken stop) => RunAsync<ImmutableArray<string>>(
@@ -189,12 +146,6 @@ internal sealed class SimulatedRegistry : ISeatRegistry
         },
         stop);
 
-    public Task AddLeftAsync(TopicName topic, CancellationToken stop) =>
-        RunAsync(() => _database.Left.Add(topic), stop);
-
-    public Task RemoveLeftAsync(IReadOnlyList<TopicName> topics, CancellationToken stop) =>
-        RunAsync(() => _database.Left.ExceptWith(topics), stop);
-
     public ValueTask DisposeAsync()
     {
         _isClosed = true;
@@ -205,27 +156,8 @@ internal sealed class SimulatedRegistry : ISeatRegistry
         return ValueTask.CompletedTask;
     }
 
-    private SqlSession OpenReader(SimulatedSeat seat) =>
-        _oneStore?.OpenReader(seat) ?? OpenSession(seat, writer: null);
-
-    private ImmutableArray<SeatTopic> TopicsOf(SimulatedSeat seat)
-    {
-        const string Mark = LatestHolds.OptionsPrefix;
-        using SqlSession session = _database.OneStore is { } shared
-            ? new OneStoreSession(shared.File, seat.Row.Id, new SteadyRoute())
-            : SqliteSession.OpenReader(seat.File);
-        return
-        [
-            .. from topic in SqlLeftTopics.Joined(session)
-               where topic.Name is { IsPublic: true, IsInMemory: false }
-               let latest = SqlConsumers.Read(session, topic.Id).Select(reader => reader.Name)
-                   .FirstOrDefault(name => name.StartsWith(Mark, StringComparison.Ordinal))
-               select new SeatTopic(topic.Name, latest?[Mark.Length..]),
-        ];
-    }
-
-    private SimulatedSeat? FindHeld(Seat? taken) =>
-        _database.Seats.Find(seat => seat.Row.Id == taken?.Id && seat.IsHeldBy(taken));
+    private SimulatedSeat? FindHeld(Seat taken) =>
+        _database.Seats.Find(seat => seat.Row.Id == taken.Id && seat.IsHeldBy(taken));
 
     private SimulatedSeat? TryVacate(Seat seen, string purpose)
     {
@@ -261,8 +193,6 @@ internal sealed class SimulatedRegistry : ISeatRegistry
         _database.Checks?.RecordTaking(Instance, seat, use);
         return _database.List().Find(seat.Row.Id)!;
     }
-
-    private void ThrowIfUnreachable() => _database.ThrowIfUnreachableFrom(Instance);
 
     private Task<bool> RunAsync(Action work, CancellationToken stop) => RunAsync(
         () =>
@@ -302,6 +232,6 @@ internal sealed class SimulatedRegistry : ISeatRegistry
             throw StoreException.Closed("the shared database");
         }
 
-        ThrowIfUnreachable();
+        _database.ThrowIfUnreachableFrom(Instance);
     }
 }

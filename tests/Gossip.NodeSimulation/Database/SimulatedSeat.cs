@@ -1,20 +1,15 @@
-using System.Collections.Immutable;
 using Gossip.Actors.Protocol;
-using Gossip.Actors.Storage;
 
 namespace Gossip.NodeSimulation;
 
-/// <summary>The row and the tables of one seat.</summary>
+/// <summary>One seat in the list.</summary>
+/// <param name="disk">Stands for the seat's own rows in the checks, and has no files.</param>
+/// <param name="key">Its private key.</param>
 internal sealed class SimulatedSeat(Disk disk, string key)
 {
-    /// <summary>All simulated instances are of one release.</summary>
-    public const int Format = 1;
-
     public Disk Disk => disk;
 
     public string Key => key;
-
-    public string File => Path.Combine(disk.Path, SqliteStore.FileName);
 
     /// <summary>Without the values that the server computes.</summary>
     public required Seat Row { get; set; }
@@ -23,18 +18,8 @@ internal sealed class SimulatedSeat(Disk disk, string key)
 
     public TimeSpan UsedAt { get; set; }
 
-    /// <summary>What this seat has read of the others.</summary>
-    public ImmutableDictionary<long, SeatReading> Readings { get; set; } = [];
-
-    /// <summary>Identifies the last transaction in the tables.</summary>
+    /// <summary>Identifies the last transaction of its writer.</summary>
     public object? LastCommit { get; set; }
-
-    /// <summary>The run of the server in which a store has last opened or closed the tables.
-    /// </summary>
-    public int? RunMark { get; set; }
-
-    /// <summary>How many sessions keep other seats from reading the tables.</summary>
-    public int Locks { get; set; }
 
     public bool IsDeleted { get; private set; }
 
@@ -46,28 +31,17 @@ internal sealed class SimulatedSeat(Disk disk, string key)
         disk.Load([]);
     }
 
-    public SimulatedSeat CopyTo(Disk other)
-    {
-        other.Load(disk.CreateImage());
-        return new(other, key)
-        {
-            Row = Row,
-            RenewedAt = RenewedAt,
-            UsedAt = UsedAt,
-            Readings = Readings,
-            RunMark = RunMark,
-        };
-    }
+    public SimulatedSeat CopyTo(Disk other) =>
+        new(other, key) { Row = Row, RenewedAt = RenewedAt, UsedAt = UsedAt };
 
     /// <summary>Returns what brings back the present state.</summary>
     public Action CreateImage()
     {
-        var files = disk.CreateImage();
-        var state = (Row, RenewedAt, UsedAt, Readings, LastCommit, RunMark);
+        var state = (Row, RenewedAt, UsedAt, LastCommit);
         return () =>
         {
-            disk.Load(files);
-            (Row, RenewedAt, UsedAt, Readings, LastCommit, RunMark) = state;
+            disk.Load([]);
+            (Row, RenewedAt, UsedAt, LastCommit) = state;
             IsDeleted = false;
         };
     }

@@ -11,8 +11,7 @@ internal sealed class Disk(string directory)
 
     public string Path => directory;
 
-    /// <summary>The disk that has its store, which is another one for a seat of the one store.
-    /// </summary>
+    /// <summary>The disk that has its store, which is another one for a seat.</summary>
     [AllowNull]
     public Disk Tables { get => field ?? this; init; }
 

@@ -13,7 +13,7 @@ internal abstract class Fault(string name, FaultKinds kind)
         new ReplacementFault(), new BackupFault(), new ImageFault(), new CloneFault(),
         new SiteRemovalFault(), new DatabaseCutFault(), new DatabaseRestartFault(),
         new DatabaseRestoreFault(), new DatabaseClockFault(), new ScaleUpFault(),
-        new SeatLockFault(), new ListenerLossFault(), new DatabaseDropFault(),
+        new ListenerLossFault(), new DatabaseDropFault(),
     ];
 
     public string Name => name;

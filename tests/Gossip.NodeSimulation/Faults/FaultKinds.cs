@@ -25,9 +25,8 @@ internal enum FaultKinds
     DatabaseRestore = 1 << 16,
     DatabaseClock = 1 << 17,
     ScaleUp = 1 << 18,
-    SeatLock = 1 << 19,
-    ListenerLoss = 1 << 20,
-    DatabaseDrop = 1 << 21,
+    ListenerLoss = 1 << 19,
+    DatabaseDrop = 1 << 20,
     Any = ~None,
 
     DatabaseOutage = DatabaseCut | DatabaseRestart | DatabaseDrop,
@@ -36,10 +35,10 @@ internal enum FaultKinds
     StoreFailure = FullDisk | DatabaseOutage,
 
     /// <summary>These also affect a machine that is added at the same location.</summary>
-    OfLocation = Partition | Delay | DatabaseOutage | DatabaseRestore | DatabaseClock | SeatLock,
+    OfLocation = Partition | Delay | DatabaseOutage | DatabaseRestore | DatabaseClock,
 
     /// <summary>The node's own work can take any time.</summary>
-    Slowdown = Pause | Suspend | SlowDisk | SeatLock,
+    Slowdown = Pause | Suspend | SlowDisk,
 
     /// <summary>The node's own work can fail or time out.</summary>
     Hindrance = Slowdown | StoreFailure,

@@ -41,13 +41,11 @@ internal sealed class DatabaseCutFault() : SeatFault("database-cut", FaultKinds.
 }
 
 /// <summary>
-/// Keeps breaking the connections of a machine to the one store, also between a commit and its
+/// Keeps breaking the connections of a machine to the database, also between a commit and its
 /// answer. A new connection usually works.
 /// </summary>
 internal sealed class DatabaseDropFault() : SeatFault("database-drop", FaultKinds.DatabaseDrop, 4)
 {
-    public override int WeightIn(Planner plan) => plan.HasOneStore ? base.WeightIn(plan) : 0;
-
     public override string Plan(Planner plan) => $"at={plan.PickGroup()}";
 
     protected override void Begin(Injection fault, SimulatedDatabase database)
@@ -120,21 +118,6 @@ internal sealed class DatabaseClockFault() : SeatFault("next-day", FaultKinds.Da
         fault.Involve(fault.World.Machines);
         database.ClockError += TimeSpan.FromHours(25);
         fault.End();
-    }
-}
-
-/// <summary>
-/// Keeps all instances from reading the tables of the seat in which a machine has run last. The
-/// seat's own store keeps working, so that the others really miss something.
-/// </summary>
-internal sealed class SeatLockFault() : SeatFault("seat-lock", FaultKinds.SeatLock, 2)
-{
-    public override int WeightIn(Planner plan) => plan.HasOneStore ? 0 : base.WeightIn(plan);
-
-    protected override void Begin(Injection fault, SimulatedDatabase database)
-    {
-        fault.Involve(fault.World.Machines);
-        fault.UndoLater(fault.World.CatchUps.Lock(fault.World.Seats.FindLast(fault.Machine)));
     }
 }
 

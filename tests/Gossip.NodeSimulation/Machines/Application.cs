@@ -107,9 +107,7 @@ internal static class Application
         gossip.WithParts(_ => new()
         {
             Akka = world.Story.HasAkkaHosting ? "" : Akka,
-            AkkaOfVacantSeats = Akka,
             CreateSeatRegistry = user => instance.Machine.Database!.Connect(instance, user),
-            UsesOneStore = world.Story.HasOneStore,
             CreateTransport = (options, key, times, time) =>
                 new SimulatedTransport(world.Network, key.Self, times, options.Sizes, time),
             CreateLinkSecurity = (_, key, _) => new SimulatedTls(key.Self),

@@ -35,7 +35,7 @@ internal sealed class Instance
     /// <summary>The disk or the seat of its node.</summary>
     public StoreId Store { get; private set; }
 
-    /// <summary>Where its messages are, which all seats of the one store have in common.</summary>
+    /// <summary>Where its messages are, which all seats of a database have in common.</summary>
     public StoreId Tables => Store.Disk.Tables == Store.Disk
         ? Store
         : new(Store.Disk.Tables, Store.Disk.Tables.Generation);
@@ -72,7 +72,7 @@ internal sealed class Instance
 
     public override string ToString() => Machine.Name;
 
-    /// <summary>Whether a disk stands for another seat of the same one store.</summary>
+    /// <summary>Whether a disk stands for another seat of the same database.</summary>
     public bool SharesTablesWith(Disk other) =>
         other != Store.Disk && other.Tables == Store.Disk.Tables;
 
@@ -198,6 +198,7 @@ internal sealed class Instance
         StartedAt = _world.Now;
         Note($"has started as {Node.Did}");
         _world.Health.Watch(this);
+        _world.Stores.Watch(this);
         foreach (var feature in _world.FeaturesOf(Machine))
         {
             feature.OnStarted(this);

@@ -29,8 +29,6 @@ internal sealed class Planner(Story story, double duration, Dice dice, string pr
 
     public bool HasSeats => story.HasSeats;
 
-    public bool HasOneStore => story.HasOneStore;
-
     public bool HasLink => story.HasLink;
 
     /// <summary>The settings of the feature that is being planned.</summary>

@@ -67,7 +67,7 @@ internal sealed class Plot
     private void PlanFailures(bool hasSeats)
     {
         var failure = hasSeats
-            ? _dice.Pick("database-cut", "database-restart", "seat-lock")
+            ? _dice.Pick("database-cut", "database-restart", "database-drop")
             : "full-disk";
         var at = AddWithLoad(_start, $"{failure} at={Node}", _dice.Seconds(30, hasSeats ? 55 : 45));
         _scenes.Add((at, at + 15));

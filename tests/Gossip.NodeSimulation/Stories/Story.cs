@@ -36,8 +36,6 @@ internal sealed record Story
     /// </summary>
     public bool HasOnlySeats => HasSeats && !Members.Any(KeepsDisk);
 
-    public bool HasOneStore => HasSeats && Find(OneStoreFeature.FeatureName) is not null;
-
     /// <summary>Whether its seats have peers outside their database.</summary>
     public bool HasOutsidePeers => !HasOnlySeats || Find(ServicesFeature.FeatureName) is not null;
 

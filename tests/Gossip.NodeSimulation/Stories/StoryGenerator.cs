@@ -28,12 +28,12 @@ internal sealed record StoryGenerator(IReadOnlyList<string> Features, IReadOnlyL
     /// <summary>These are so common that they also happen during any other fault.</summary>
     private static readonly string[] Everyday = ["partition", "partition", "stop", "kill"];
 
-    /// <summary>Seeds use these only if they are asked to. Each implies seats.</summary>
-    private static readonly string[] OnRequest =
-        [OneStoreFeature.FeatureName, DiskMembersFeature.FeatureName];
+    /// <summary>Each of these implies seats.</summary>
+    private static readonly string[] WithSeats =
+        [ServicesFeature.FeatureName, OneStoreFeature.FeatureName, DiskMembersFeature.FeatureName];
 
     /// <summary>Its seeds have all that those of <see cref="Unrestricted"/> never have.</summary>
-    public static StoryGenerator Optional { get; } = new(OnRequest, []);
+    public static StoryGenerator Optional { get; } = new([DiskMembersFeature.FeatureName], []);
 
     public static StoryGenerator Unrestricted { get; } = new([], []);
 
@@ -53,8 +53,16 @@ internal sealed record StoryGenerator(IReadOnlyList<string> Features, IReadOnlyL
             features.Add(new StrangerFeature());
         }
 
-        features.AddRange(Feature.CreateAll().Where(
-            feature => OnRequest.Contains(feature.Name) && Features.Contains(feature.Name)));
+        if (HasDiskMembers)
+        {
+            features.Add(new DiskMembersFeature());
+        }
+
+        if (features.Exists(feature => feature is SeatsFeature))
+        {
+            features.Add(new OneStoreFeature());
+        }
+
         var hasSites = features.Exists(feature => feature.IsForSites);
         var loads = features.FindAll(feature => feature is not DeploymentFeature);
         var kind = ChoosePlotKind(seed, loads, dice);
@@ -138,10 +146,9 @@ internal sealed record StoryGenerator(IReadOnlyList<string> Features, IReadOnlyL
     {
         var all = Feature.CreateAll()
             .Where(feature => feature is not (AkkaHostingFeature or StrangerFeature))
-            .Where(feature => !OnRequest.Contains(feature.Name))
+            .Where(feature => feature is not (OneStoreFeature or DiskMembersFeature))
             .ToList();
-        var needsSeats =
-            Features.Contains(ServicesFeature.FeatureName) || Features.Any(OnRequest.Contains);
+        var needsSeats = Features.Any(WithSeats.Contains);
         var given = all.FindAll(
             feature => Features.Contains(feature.Name) || (needsSeats && feature is SeatsFeature));
         if (given is not ([] or [DeploymentFeature]))

@@ -18,7 +18,7 @@ internal sealed class OneStoreClient(
 
     public bool IsReachable => database.IsReachableFrom(instance.Machine.Hardware);
 
-    private SimulatedOneStore Store => database.OneStore!;
+    private SimulatedOneStore Store => database.OneStore;
 
     private bool IsUnsteady => database.Unsteady.Contains(instance.Machine);
 
@@ -40,12 +40,6 @@ internal sealed class OneStoreClient(
         }
     }
 
-    public SqlSession OpenReader(SimulatedSeat seat)
-    {
-        _sessions.Add(new(Store.File, seat.Row.Id, this));
-        return _sessions[^1];
-    }
-
     public SharedStore OpenStore(SimulatedSeat seat, Seat taken)
     {
         var writing = new OneStoreWriter(Store, seat, taken, user.Describe(taken), this)
@@ -57,6 +51,12 @@ internal sealed class OneStoreClient(
     }
 
     public void Disconnect() => _sessions.ForEach(session => session.Dispose());
+
+    private OneStoreSession OpenReader(SimulatedSeat seat)
+    {
+        _sessions.Add(new(Store.File, seat.Row.Id, this));
+        return _sessions[^1];
+    }
 
     private void Record(TopicAppend append, AppendResult? result)
     {

@@ -26,6 +26,9 @@ internal sealed class OneStoreWriter(
 
     public Action<TopicAppend, AppendResult?>? Appended { get; init; }
 
+    public static StoreException SeatLost() =>
+        new(StoreFault.Locked, "This instance has lost its seat.") { IsPermanent = true };
+
     public string ReadRunMark()
     {
         Send();
@@ -112,10 +115,7 @@ internal sealed class OneStoreWriter(
     {
         if (!row.IsHeldBy(taken))
         {
-            throw new StoreException(StoreFault.Locked, "This instance has lost its seat.")
-            {
-                IsPermanent = true,
-            };
+            throw SeatLost();
         }
     }
 

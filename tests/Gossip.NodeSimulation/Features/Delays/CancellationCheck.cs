@@ -96,7 +96,7 @@ internal sealed class CancellationCheck(DelaysFeature delays)
         if (World.Database is not null)
         {
             return World.CatchUps.Applies
-                && !World.Accidents.Include(FaultKinds.SlowDisk | FaultKinds.SeatLock, own, since);
+                && !World.Accidents.Include(FaultKinds.SlowDisk, own, since);
         }
 
         var isConnected = publication.States[^1].Members.Contains(other.Did)

@@ -80,7 +80,7 @@ internal sealed class DelayCaller(DelaysFeature delays)
     /// </summary>
     private bool WinsOver(DelayCall later, DelayCall earlier) => earlier.AcknowledgedAt < later.At
         && (later.Holder.SharesDiskWith(earlier.Holder)
-            || World.CatchUps.Covers(later.At, later.AcknowledgedAt)
+            || World.CatchUps.Applies
             || _calls.Where(call => call.Name == later.Name).All(HadRightClock));
 
     private bool WasWaiting(DelayCall call) => call.Seen is { } message

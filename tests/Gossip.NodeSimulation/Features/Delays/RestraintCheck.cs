@@ -2,7 +2,7 @@ namespace Gossip.NodeSimulation;
 
 /// <summary>
 /// A node holds due messages back while it knows that it lacks writes, doubts its clock or has lost
-/// its members. With seats, it waits for no member, but for a seat that it cannot read.
+/// its members. With seats, it waits for no member.
 /// </summary>
 internal sealed class RestraintCheck(DelaysFeature delays)
 {
@@ -16,15 +16,9 @@ internal sealed class RestraintCheck(DelaysFeature delays)
 
     public void Check(DelayedPublication publication)
     {
-        if (World.CatchUps.IsLockedSince(publication.EarliestDueAt))
-        {
-            delays.Fail("published-while-locked", $"{publication}, while a seat was locked.");
-        }
-
         // With such a disk, the node may have decided at any time since the message became due.
         var mayHaveWaited = World.Accidents.Include(
-            FaultKinds.SlowDisk | FaultKinds.StoreFailure | FaultKinds.SeatLock,
-            publication.By.Machine,
+            FaultKinds.SlowDisk | FaultKinds.StoreFailure, publication.By.Machine,
             publication.At - DueWaits.Own);
         var states = mayHaveWaited
             ? publication.By.History.Since(FindEarliestDueTime(publication.Message))

@@ -47,18 +47,13 @@ internal sealed class EntityEffects(EntitiesFeature feature)
         _performed.Add(line.Marker);
     }
 
-    /// <summary>Pending side effects are lost with a disk, and wait in a vacant seat unless
-    /// it is one of the one store.</summary>
+    /// <summary>Pending side effects are lost with a disk.</summary>
     public IEnumerable<Finding> FindMissing() =>
         from stored in feature.Events.Acknowledged
-        where !_performed.Contains(stored.Marker) && stored.Writers.All(IsInUse)
+        where !_performed.Contains(stored.Marker) && stored.Writers.All(store => store.IsCurrent)
         select feature.Describe("effect-missing", $"{stored.Marker} had no side effect.");
 
-    private bool IsInUse(StoreId store) => store.IsCurrent
-        && (World.Story.HasOneStore || !World.Seats.IsVacant(store.Disk, TimeSpan.Zero));
-
-    /// <summary>In the one store, an instance takes over the side effects of a vacant seat.
-    /// </summary>
+    /// <summary>An instance takes over the side effects of a vacant seat.</summary>
     private bool MayPerform(Instance instance, StoreId writer) => writer == instance.Store
         || (instance.SharesTablesWith(writer.Disk) && World.Seats.WasVacated(writer.Disk));
 }

@@ -72,7 +72,7 @@ internal sealed class TimerRules(HandlersFeature feature)
         // A wrong clock can publish a timer long before a reader sees it.
         var accidents = World.Accidents;
         var mayBeEarly = accidents.Include(FaultKinds.Clock, since: timer.CalledAt);
-        var isInDatabase = call.IsDirect ? World.CatchUps.Covers(call.CalledAt) : !timer.IsDirect;
+        var isInDatabase = call.IsDirect ? World.CatchUps.Applies : !timer.IsDirect;
         var since = mayBeEarly ? timer.CalledAt : timer.DueAt;
         return (isInDatabase && !mayBeEarly)
             || (!accidents.Include(~FaultKinds.Clock, since: since - Aftermath)

@@ -21,7 +21,6 @@ internal sealed class ValueWriter(LatestFeature latest)
         var first = step.Has("batch") ? AddWrite(instance, CreateFirstStep(step), before) : null;
         var write = AddWrite(instance, step, before);
         write.Preceding = first;
-        var beganAt = latest.World.Now;
         var earlier = Writes.FindAll(other => other.Key == write.Key && other.IsAcknowledged);
         PublishReceipt receipt;
         try
@@ -38,7 +37,7 @@ internal sealed class ValueWriter(LatestFeature latest)
         instance.Note($"wrote {write}");
         latest.CheckReceipt(instance, write.Marker);
         var after = await latest.Reader.ReadBackAsync(write);
-        if (!write.HasGivenVersion && latest.World.CatchUps.Covers(beganAt))
+        if (!write.HasGivenVersion && latest.World.CatchUps.Applies)
         {
             CheckOrder(write, earlier, after);
         }

@@ -181,10 +181,7 @@ internal sealed class MessagesFeature : TopicFeature
         }
     }
 
-    /// <summary>
-    /// A ready instance has what was committed before it started. A locked seat delays its
-    /// readiness only by the catch-up timeout.
-    /// </summary>
+    /// <summary>A ready instance has what was committed before it started.</summary>
     private async Task CheckReadinessInSeatAsync(Instance instance)
     {
         var (createdAt, startedAt) = (instance.CreatedAt, World.Now);
@@ -192,16 +189,14 @@ internal sealed class MessagesFeature : TopicFeature
         await WaitUntilReadyAsync(instance);
         var readyAt = World.Now;
         if (readyAt - startedAt > CatchUpPromise.Timeout + CatchUpPromise.LatenessMax
-            && World.CatchUps.Applies && !World.CatchUps.WasSeatLocked(instance)
-            && !World.Accidents.Include(
-                FaultKinds.Hindrance & ~FaultKinds.SeatLock, instance.Machine, createdAt))
+            && World.CatchUps.Applies
+            && !World.Accidents.Include(FaultKinds.Hindrance, instance.Machine, createdAt))
         {
             Fail("ready-too-late", $"{instance} was not ready for {readyAt - startedAt}.");
         }
 
         var stored = await ReadAllAsync(instance);
-        if (instance.IsServing && !instance.HasLostSeat
-            && World.CatchUps.Covers(createdAt, readyAt)
+        if (instance.IsServing && !instance.HasLostSeat && World.CatchUps.Applies
             && earlier.Find(message => !stored.Contains(message)) is { } lacking)
         {
             Fail("ready-too-early", $"{instance} is ready without {lacking}.");

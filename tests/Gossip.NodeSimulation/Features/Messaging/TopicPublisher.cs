@@ -15,8 +15,6 @@ internal sealed class TopicPublisher(TopicFeature topic)
     private static readonly Situation Unseen =
         new("seats: a key was published after one of its messages that the instance had not read");
 
-    private static readonly Situation WentOn = new("seats: a publish went on beside a locked seat");
-
     private readonly Dictionary<string, SentMessage> _messages = [];
     private readonly Dictionary<Instance, List<SentMessage>> _known = [];
 
@@ -39,7 +37,6 @@ internal sealed class TopicPublisher(TopicFeature topic)
         _messages.TryAdd(marker, new(marker, step, ListCauses(step, attempt)));
         var message = _messages[marker];
         message.Attempts.Add(attempt);
-        WatchLockedSeat(message, attempt);
         World.Ledger.Count(
             RetriedElsewhere, message.Attempts[0].Instance.Machine != instance.Machine);
 
@@ -51,7 +48,6 @@ internal sealed class TopicPublisher(TopicFeature topic)
         {
             AddCause(instance, message);
             CheckReceipt(message, attempt);
-            CheckLockIsReported(message, attempt);
             await CheckConflictAsync(instance, message);
         }
         else
@@ -84,7 +80,7 @@ internal sealed class TopicPublisher(TopicFeature topic)
 
     /// <summary>
     /// A message follows what its author has published or received. With seats, it also follows all
-    /// acknowledged messages of its key. The list is lazy, because a lock can still excuse those.
+    /// acknowledged messages of its key. The list is lazy, because a restore can excuse those.
     /// </summary>
     private IEnumerable<SentMessage> ListCauses(Command step, SentMessage.Attempt attempt)
     {
@@ -98,49 +94,11 @@ internal sealed class TopicPublisher(TopicFeature topic)
             earlier.Acknowledged is not null
             && earlier.Step.Find("partition") == step.Text("partition")).ToList();
         World.Ledger.Count(Unseen, unseen.Count > 0);
-        return known.Concat(
-            unseen.Where(_ => World.CatchUps.Covers(attempt.At, attempt.ReturnedAt)));
+        return known.Concat(unseen.Where(_ => World.CatchUps.Applies));
     }
 
     private bool CatchesUp(Command step) =>
         World.CatchUps.Applies && topic.IsDurable && step.Has("partition");
-
-    /// <summary>A locked seat holds a publish up for no longer than the catch-up timeout.</summary>
-    private void WatchLockedSeat(SentMessage message, SentMessage.Attempt attempt)
-    {
-        if (attempt.Peers > 0 || !World.CatchUps.IsLockedSince(attempt.At))
-        {
-            return;
-        }
-
-        World.Loop.Schedule(CatchUpPromise.Timeout + CatchUpPromise.LatenessMax, () =>
-        {
-            if (attempt.Receipt is null && IsOnlyLockedOut(attempt) && !message.WasRetried
-                && World.CatchUps.IsLockedSince(attempt.At))
-            {
-                topic.Fail("stuck-behind-lock", $"{attempt.Instance} has not published {message}.");
-            }
-        });
-    }
-
-    private void CheckLockIsReported(SentMessage message, SentMessage.Attempt attempt)
-    {
-        if (CatchesUp(message.Step) && !message.WasRetried && IsOnlyLockedOut(attempt)
-            && World.CatchUps.IsLockedSince(attempt.At))
-        {
-            World.Ledger.Count(WentOn);
-            if (attempt.Instance.Node.Status().Problems.All(
-                problem => problem.Code != NodeProblemCodes.SeatUnreadable))
-            {
-                topic.Fail("lock-unreported", $"{attempt.Instance} has published {message}.");
-            }
-        }
-    }
-
-    private bool IsOnlyLockedOut(SentMessage.Attempt attempt) => attempt.Instance.IsServing
-        && !World.Accidents.Include(
-            FaultKinds.Hindrance & ~FaultKinds.SeatLock, attempt.Instance.Machine,
-            attempt.At - Accidents.Aftermath);
 
     /// <summary>A node that remembers an id or a key refuses it for other content.</summary>
     private async Task CheckConflictAsync(Instance instance, SentMessage message)

@@ -206,7 +206,7 @@ internal sealed class WorkerGroup(TopicFeature topic)
         // The progress of a worker that has missed two retries of dead letters no longer counts.
         var mayHaveMissedRetries = _retries > 1 && Accidents.Include(FaultKinds.Partition);
         if (_storedAt.TryGetValue(message, out var storedAt) && storedAt < instance.CreatedAt
-            && topic.World.CatchUps.Covers(instance.CreatedAt) && !mayHaveMissedRetries)
+            && topic.World.CatchUps.Applies && !mayHaveMissedRetries)
         {
             topic.Fail(
                 "group-progress-ignored", $"{instance} repeats {message}, which was stored.");

@@ -64,8 +64,7 @@ internal sealed class DeviceInbox(MqttFeature mqtt, Device device)
 
         World.Loop.Schedule(CatchUpPromise.LatenessMax, () =>
         {
-            if (visit.IsOpen && World.CatchUps.Covers(visit.BeganAt)
-                && World.CatchUps.HasWorked(host, visit.BeganAt, World.Now)
+            if (visit.IsOpen && World.CatchUps.HasWorked(host, visit.BeganAt, World.Now)
                 && Missing.FirstOrDefault(message => message.StoredAt < visit.BeganAt) is { } owed)
             {
                 mqtt.Fail("session.incomplete", $"{visit} has resumed without {owed}.");

@@ -90,7 +90,7 @@ internal sealed class SessionCheck(MqttFeature mqtt, Device device)
 
     private bool MustKnowSession(Visit visit, TimeSpan since)
     {
-        if (visit.BeganAt >= mqtt.RecoveredAt || World.CatchUps.Covers(visit.BeganAt))
+        if (visit.BeganAt >= mqtt.RecoveredAt || World.CatchUps.Applies)
         {
             return true;
         }

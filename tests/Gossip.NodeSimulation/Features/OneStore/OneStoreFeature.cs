@@ -4,14 +4,12 @@ using Gossip.Actors.Protocol;
 namespace Gossip.NodeSimulation;
 
 /// <summary>
-/// Lets the seats of each database share one set of tables, and checks what that promises. It has
-/// no effect without seats. Seeds use it only if they are asked to.
+/// Publishes, erases and purges in the tables that the seats share, and checks what those promise.
+/// All seeds with seats have it, and it has no effect without them.
 /// </summary>
 internal sealed class OneStoreFeature : DeploymentFeature
 {
     public const string FeatureName = "one-store";
-
-    private readonly List<ReplicaWatch> _watches = [];
 
     public override string Name => FeatureName;
 
@@ -51,25 +49,16 @@ internal sealed class OneStoreFeature : DeploymentFeature
         }
     }
 
-    public override bool RunsOn(Machine machine) => World.Story.HasOneStore && !machine.IsStranger;
+    public override bool RunsOn(Machine machine) => World.Story.HasSeats && base.RunsOn(machine);
 
     public override GossipOptions Configure(Machine machine, GossipOptions options) =>
-        machine.IsNeighbor
-            ? options
-            : options with
-            {
-                Topics =
-                    [.. options.Topics, TopicRef.Parse(Name), TopicRef.Parse(PurgedTopic.Name)],
-            };
+        options with
+        {
+            Topics = [.. options.Topics, TopicRef.Parse(Name), TopicRef.Parse(PurgedTopic.Name)],
+        };
 
     public override void OnStarted(Instance instance)
     {
-        if (instance.Machine.Database?.OneStore is { } tables)
-        {
-            _watches.Add(new(this, instance, tables));
-            instance.Start(_watches[^1].RunAsync);
-        }
-
         if (instance.Machine.Database == World.Database)
         {
             Topic.StartReader(instance);
@@ -79,7 +68,7 @@ internal sealed class OneStoreFeature : DeploymentFeature
 
     public override void Execute(Command step)
     {
-        if (World.Story.HasOneStore)
+        if (World.Story.HasSeats)
         {
             var marker = Markers.Of(Name, step.Number("n"));
             StartAt(step, step.Verb switch
@@ -98,14 +87,5 @@ internal sealed class OneStoreFeature : DeploymentFeature
 
     public override Task AuditAsync(Instance instance) => Topic.AuditAsync(instance);
 
-    public override IEnumerable<Finding> FindUnmet()
-    {
-        var databases = World.AllMachines.Select(machine => machine.Database?.OneStore).Distinct();
-        foreach (var tables in databases.OfType<SimulatedOneStore>())
-        {
-            TableChecks.Run(this, tables);
-        }
-
-        return [.. Topic.FindUnmet(), .. _watches.SelectMany(watch => watch.FindUnmet())];
-    }
+    public override IEnumerable<Finding> FindUnmet() => Topic.FindUnmet();
 }

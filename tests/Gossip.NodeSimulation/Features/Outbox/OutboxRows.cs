@@ -188,7 +188,7 @@ internal sealed class OutboxRows(OutboxFeature feature)
     {
         // The copy of a withdrawn message comes after later messages.
         var excuses = FaultKinds.Fork | (row.IsDelayed ? FaultKinds.Clock : FaultKinds.None);
-        var hasGivenUp = _gaveUpOrderAt >= row.SavedAt && !World.CatchUps.Covers(row.SavedAt);
+        var hasGivenUp = _gaveUpOrderAt >= row.SavedAt && !World.CatchUps.Applies;
         if (received.Find(row.MustPrecede) is { } later && !hasGivenUp
             && !World.Accidents.Include(excuses))
         {

@@ -96,8 +96,7 @@ internal sealed class ServiceMessages(ServicesFeature feature)
 
     private void CheckOrder(Instance instance, Sent message)
     {
-        var hasCaughtUp = message.By.Machine.IsNeighbor
-            || World.CatchUps.Covers(message.BeganAt, message.AcknowledgedAt);
+        var hasCaughtUp = message.By.Machine.IsNeighbor || World.CatchUps.Applies;
         var earlier = _sent.Values
             .Where(other => other.Topic == message.Topic && other.Key == message.Key)
             .Where(other => hasCaughtUp && other.AcknowledgedAt < message.BeganAt)

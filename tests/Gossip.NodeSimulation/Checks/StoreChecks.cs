@@ -2,8 +2,11 @@ using Gossip.Actors.Storage;
 
 namespace Gossip.NodeSimulation;
 
-/// <summary>Checks that the merged commits of all instances have left consistent tables.</summary>
-internal static class TableChecks
+/// <summary>
+/// Checks that the merged commits of all instances leave consistent tables in each shared database,
+/// and that every instance has followed them.
+/// </summary>
+internal sealed class StoreChecks(World world)
 {
     private const string OfLog = "FROM entries WHERE log = l.number";
 
@@ -37,14 +40,37 @@ internal static class TableChecks
             """),
     ];
 
-    public static void Run(Feature feature, SimulatedOneStore tables)
+    private readonly List<ReplicaWatch> _watches = [];
+
+    public void Watch(Instance instance)
+    {
+        if (instance.Machine.Database is { } database)
+        {
+            _watches.Add(new(world, instance, database.OneStore));
+            instance.Start(_watches[^1].RunAsync);
+        }
+    }
+
+    public IEnumerable<Finding> FindUnmet()
+    {
+        var databases = world.AllMachines.Select(machine => machine.Database?.OneStore).Distinct();
+        foreach (var tables in databases.OfType<SimulatedOneStore>())
+        {
+            CheckTables(tables);
+        }
+
+        return _watches.SelectMany(watch => watch.FindUnmet());
+    }
+
+    private void CheckTables(SimulatedOneStore tables)
     {
         using var session = SqliteSession.OpenReadOnly(tables.File);
         foreach (var (check, query) in Checks)
         {
             if (session.Scalar($"SELECT name FROM topics WHERE number IN ({query})") is { } topic)
             {
-                feature.Fail($"tables.{check}", $"{tables.Name} has this in topic '{topic}'.");
+                world.Ledger.Add(new(
+                    $"one-store.tables.{check}", $"{tables.Name} has this in topic '{topic}'."));
             }
         }
     }

@@ -3,7 +3,6 @@ seed 6
 members A B C
 feature seats
 feature disk-members
-feature one-store
 feature messages
 8.000 partition at=C from=A,B for=3
 9.000 messages.publish at=A n=1 id

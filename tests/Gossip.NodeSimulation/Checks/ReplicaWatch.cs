@@ -11,7 +11,7 @@ namespace Gossip.NodeSimulation;
 /// builds that state from its own commits and from what it follows, and a difference can stay
 /// without effect for long. So, unlike all other checks, this one reads the node's private state.
 /// </summary>
-internal sealed class ReplicaWatch(Feature feature, Instance instance, SimulatedOneStore tables)
+internal sealed class ReplicaWatch(World world, Instance instance, SimulatedOneStore tables)
 {
     /// <summary>These lose commits or their answers, or make gaps and forks.</summary>
     private const FaultKinds Unsteady =
@@ -30,8 +30,6 @@ internal sealed class ReplicaWatch(Feature feature, Instance instance, Simulated
 
     private readonly List<string> _behind = [];
     private long _reloads;
-
-    private World World => feature.World;
 
     private SharedStore Store => (SharedStore)instance.Node.StoreFeatures.Database!;
 
@@ -54,7 +52,7 @@ internal sealed class ReplicaWatch(Feature feature, Instance instance, Simulated
     }
 
     public IEnumerable<Finding> FindUnmet() => _behind.Where(_ => instance.IsServing)
-        .Select(text => feature.Describe("not-followed", text));
+        .Select(text => new Finding("one-store.not-followed", text));
 
     private static T? Read<T>(object owner, string name)
     {
@@ -79,12 +77,12 @@ internal sealed class ReplicaWatch(Feature feature, Instance instance, Simulated
     private void CheckReloads()
     {
         var hasReloaded = _reloads != (_reloads = Store.Reloads);
-        World.Ledger.Count(Reloaded, hasReloaded);
-        if (hasReloaded && !World.Accidents.Include(Unsteady) && !World.Story.Steps.Any(
-            step => step.At <= World.Now && (step.Command.Verb is "erase" or "leave"
-                || (step.Command.Verb == "purge" && World.Story.HasOutsidePeers))))
+        world.Ledger.Count(Reloaded, hasReloaded);
+        if (hasReloaded && !world.Accidents.Include(Unsteady) && !world.Story.Steps.Any(
+            step => step.At <= world.Now && (step.Command.Verb is "erase" or "leave"
+                || (step.Command.Verb == "purge" && world.Story.HasOutsidePeers))))
         {
-            feature.Fail("reloaded", $"{instance} has reloaded a topic without a cause.");
+            world.Ledger.Add(new("one-store.reloaded", $"{instance} had no cause to reload."));
         }
     }
 
@@ -131,17 +129,17 @@ internal sealed class ReplicaWatch(Feature feature, Instance instance, Simulated
         }
 
         _compared[topic.Id] = (replica, stored);
-        World.Ledger.Count(Compared);
+        world.Ledger.Count(Compared);
         var record = cache.Load(new(topic.Id, topic.Name), generation: 0);
         var (fresh, delivery) = (new TopicState(record), Read<Delivery>(replica, "_delivery")!);
         var loaded = Describe(fresh, new(fresh), record.Position);
         var held = Describe(topic, delivery.Past, delivery.Position);
         if (!held.SequenceEqual(loaded))
         {
-            feature.Fail(
-                "differs-from-load",
+            world.Ledger.Add(new(
+                "one-store.differs-from-load",
                 $"In '{topic.Name}', {instance} has [{string.Join("; ", held.Except(loaded))}], "
-                + $"and a load gives [{string.Join("; ", loaded.Except(held))}].");
+                + $"and a load gives [{string.Join("; ", loaded.Except(held))}]."));
         }
     }
 }
