@@ -9,6 +9,7 @@ namespace Gossip.Crash.Tests;
 /// </summary>
 [Row("G43")]
 [Row("G54")]
+[Row("G56")]
 [Slow]
 public sealed class SeatTrialTests
 {
@@ -16,6 +17,7 @@ public sealed class SeatTrialTests
     [
         "order", "cancellation", "latest_value",
         "inbox_output", "plain_output", "timer_fires", "timer_stops",
+        "one_copy", "one_order", "old_message", "erasure",
     ];
 
     [PostgresTheory]

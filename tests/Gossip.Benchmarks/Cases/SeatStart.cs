@@ -31,12 +31,12 @@ internal sealed class SeatStart : ICase
         {
             await PublishAsync(disks, settings, added);
             await PublishAsync(seats, settings, added);
-            List<double> onDisk = [], rolling = [], spare = [], alone = [];
+            List<double> onDisk = [], rolling = [], inNew = [], alone = [];
             for (var i = 0; i < settings.Repetitions; i++)
             {
                 onDisk.Add(await RestartOneAsync(disks, DiskCommand, settings));
                 rolling.Add(await RestartOneAsync(seats, SeatCommand, settings));
-                spare.Add(await RestartOneAsync(seats, SeatCommand, settings, ageIn: database));
+                inNew.Add(await RestartOneAsync(seats, SeatCommand, settings, newIn: database));
                 alone.Add(await RestartAllAsync(seats, settings));
             }
 
@@ -49,9 +49,9 @@ internal sealed class SeatStart : ICase
                 ["seat_seconds"] = MedianOf(rolling),
                 ["seat_p99_seconds"] = TailOf(rolling),
                 ["ratio"] = Math.Round(MedianOf(rolling) / MedianOf(onDisk), 2),
-                ["spare_seat_seconds"] = MedianOf(spare),
-                ["spare_seat_p99_seconds"] = TailOf(spare),
-                ["spare_ratio"] = Math.Round(MedianOf(spare) / MedianOf(onDisk), 2),
+                ["new_seat_seconds"] = MedianOf(inNew),
+                ["new_seat_p99_seconds"] = TailOf(inNew),
+                ["new_ratio"] = Math.Round(MedianOf(inNew) / MedianOf(onDisk), 2),
                 ["first_seat_seconds"] = MedianOf(alone),
                 ["first_seat_p99_seconds"] = TailOf(alone),
                 ["first_ratio"] = Math.Round(MedianOf(alone) / MedianOf(onDisk), 2),
@@ -68,29 +68,29 @@ internal sealed class SeatStart : ICase
         (long)(await node.AskAsync("status"))["messages"]!;
 
     /// <summary>
-    /// The last instance is replaced while the others keep running. If a database is given, its
-    /// seat looks an hour old, so that the instance must catch up before it is ready.
+    /// The last instance is replaced while the others keep running. If a database is given, the
+    /// vacant seats there are given to another application, so that the instance needs a new one.
     /// </summary>
     private static async Task<double> RestartOneAsync(
-        NodeCluster cluster, string[] command, Settings settings, string? ageIn = null)
+        NodeCluster cluster, string[] command, Settings settings, string? newIn = null)
     {
         const int Last = Instances - 1;
         await cluster.EndAsync(Last, isKilled: false);
         await PublishAsync(cluster, settings, Missed, running: Last);
-        if (ageIn is null)
+        if (newIn is null)
         {
             return (await cluster.RestartAsync(Last, phase: 0, command: command)).ReadySeconds;
         }
 
-        await OccupiedSeats.WaitUntilAtMostAsync(ageIn, Instances - 1);
+        await OccupiedSeats.WaitUntilAtMostAsync(newIn, Instances - 1);
         await PostgresServer.QueryAsync(
-            ageIn,
-            "UPDATE gossip_seats.seats SET used_at = now() - interval '1h' "
+            newIn,
+            "UPDATE gossip_seats.seats SET application = 'retired' "
             + $"WHERE NOT ({OccupiedSeats.Condition})");
         return await StartWithAllAsync(cluster, Last, await CountAsync(cluster.Nodes[0]));
     }
 
-    /// <summary>The first instance after a deployment must read both vacant seats.</summary>
+    /// <summary>The first instance after a deployment has no running peer.</summary>
     private static async Task<double> RestartAllAsync(NodeCluster cluster, Settings settings)
     {
         await PublishAsync(cluster, settings, Missed);

@@ -88,6 +88,12 @@ internal sealed class SeatAudit(SeatRig rig, IReadOnlyList<SeatLoad> loads)
         var tables = await CountAsync("pg_tables WHERE schemaname = 'gossip_seats'");
         rig.Ledger.RecordMax("seats_max", seats);
         rig.Ledger.RecordMax("tables_max", tables);
+        if (rig.Settings.Builds == SeatBuilds.Current)
+        {
+            var own = await CountAsync("pg_tables WHERE tablename ~ '^seat[0-9]+_'");
+            rig.Checks.Judge(SeatCheck.OneCopy, own == 0, $"the seats have {own} tables");
+        }
+
         var allowed = rig.Fleet.InstancesMax + rig.Fleet.All
             .Skip(SeatLayout.Services.Sum(SeatLayout.SizeOf)).Count(MayHaveFoundNoSeat);
         rig.Checks.Judge(

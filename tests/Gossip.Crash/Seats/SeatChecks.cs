@@ -76,6 +76,21 @@ internal enum SeatCheck
     /// <summary>A frozen instance whose sessions are alive continues in its seat.</summary>
     FrozenSeat,
 
+    /// <summary>An instance that is frozen inside a commit does not block the others.</summary>
+    FrozenCommit,
+
+    /// <summary>The database has a message once, and no seat has tables of its own.</summary>
+    OneCopy,
+
+    /// <summary>A message has the same position on all instances.</summary>
+    OneOrder,
+
+    /// <summary>The topic actor of a new instance handles no old message as a new one.</summary>
+    OldMessage,
+
+    /// <summary>Any instance erases a message for the whole database.</summary>
+    Erasure,
+
     /// <summary>An instance starts, and it ends with the right exit code.</summary>
     Exit,
 

@@ -272,6 +272,10 @@ internal sealed class SeatInstance : IAsyncDisposable
                 ledger.RecordHandling(
                     new(Service, topic, Parse(number)), new(new(Parse(time)), this));
                 break;
+            case ["journaled", var number, var position, var isReplay, var time]:
+                ledger.Journaled.Enqueue(new(
+                    Parse(number), Parse(position), bool.Parse(isReplay), new(Parse(time)), this));
+                break;
             case ["script", .. var words]:
                 _rig.Scripts.Hear(this, words);
                 break;

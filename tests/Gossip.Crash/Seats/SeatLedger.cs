@@ -22,6 +22,8 @@ internal sealed class SeatLedger(SeatTimeline timeline)
     /// <summary>How often a responder has started each request.</summary>
     public ConcurrentDictionary<long, int> Requests { get; } = [];
 
+    public ConcurrentQueue<Sighting> Journaled { get; } = [];
+
     public IEnumerable<Delivery> Owed => _owed.Keys;
 
     public IEnumerable<Delivery> Handled => _first.Keys;
@@ -90,6 +92,10 @@ internal sealed class SeatLedger(SeatTimeline timeline)
 
     /// <summary>A successful run of a handler.</summary>
     internal sealed record Handling(TimeSpan Time, SeatInstance Instance);
+
+    /// <summary>A message that has reached the topic actor of an instance.</summary>
+    internal sealed record Sighting(
+        long Number, long Position, bool IsReplay, TimeSpan Time, SeatInstance Instance);
 
     private sealed record Debt(TimeSpan Due, SeatCall? Call);
 }

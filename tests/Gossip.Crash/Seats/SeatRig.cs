@@ -63,6 +63,11 @@ internal sealed class SeatRig
     public SeatAccess AccessOf(string service) =>
         CopyAccess ?? Separate?.AccessOf(service) ?? new(Servers.ForNodes, Servers.ForTables);
 
+    /// <summary>Returns the connection string with which the trial uses a service's database.
+    /// </summary>
+    public string AdministratorOf(string service) =>
+        Separate?.AccessOf(service).Database ?? Servers.Primary.DefaultDatabase;
+
     public void Note(string text) => _log(text);
 
     public void Abort(string reason)
@@ -126,9 +131,7 @@ internal sealed class SeatRig
             var began = SeatClock.Now;
             try
             {
-                var database =
-                    Separate?.AccessOf(service).Database ?? Servers.Primary.DefaultDatabase;
-                result = await PostgresServer.QueryAsync(database, sql);
+                result = await PostgresServer.QueryAsync(AdministratorOf(service), sql);
                 return true;
             }
             catch (DbException) when (Timeline.Had(Disturbance.ServerDown, began))

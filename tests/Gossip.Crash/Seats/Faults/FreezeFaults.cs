@@ -15,9 +15,7 @@ internal static class FreezeFaults
         await FreezeAsync(stage, 20, 22);
     }
 
-    /// <summary>
-    /// The instance keeps its seat, although the others read vacant seats and a new one starts.
-    /// </summary>
+    /// <summary>The instance keeps its seat, although a new one starts.</summary>
     public static async Task FreezeBeyondLeaseAsync(SeatStage stage)
     {
         var (rig, fleet) = (stage.Rig, stage.Fleet);
@@ -54,17 +52,18 @@ internal static class FreezeFaults
 
     /// <summary>
     /// The server ends the sessions of a frozen instance. Its seat is then taken by the new
-    /// instance, or by one that reads it.
+    /// instance.
     /// </summary>
     public static async Task LoseSeatAsync(SeatStage stage)
     {
-        var (rig, fleet, early) = (stage.Rig, stage.Fleet, stage.Toss() ? 1 : 0);
+        var (rig, fleet) = (stage.Rig, stage.Fleet);
         var frozen = await fleet.ClaimOneAsync(stage.Random);
         var query = AskForTaking(frozen);
         var taking = await rig.QueryAsync<long>(query, frozen.Service);
         rig.Note($"{frozen} is frozen, and loses its sessions");
         await frozen.FreezeAsync();
         await stage.PauseAsync(10, 20);
+        var extra = 0;
         await rig.QueryAsync<long>(
             $"""
             SELECT count(pg_terminate_backend(pid)) FROM pg_stat_activity, gossip_seats.seats
@@ -72,15 +71,18 @@ internal static class FreezeFaults
                 AND application_name = 'gossip-' || lpad(to_hex(occupant), 16, '0')
             """,
             frozen.Service);
-        await fleet.StartAsync(frozen.Service, early);
-        await rig.UntilAsync(
-            async () =>
+
+        // A new instance can prefer a seat that was used later, and is then one too many.
+        for (var started = 0; started == 0 || await IsKeptAsync(); started++)
+        {
+            if (started > SeatLayout.SizeOf(frozen.Service) * 3)
             {
-                await rig.PauseAsync(1);
-                return await rig.QueryAsync<long>(query, frozen.Service) != taking;
-            },
-            $"the frozen {frozen} still has its seat");
-        await fleet.StartAsync(frozen.Service, 1 - early);
+                throw new SeatTrialException($"the frozen {frozen} still has its seat");
+            }
+
+            await fleet.StartAsync(frozen.Service);
+            extra = started;
+        }
 
         // The call waits in the pipe, and so races with the instance's discovery of its loss.
         var publish = PublishAsync(rig, frozen);
@@ -90,6 +92,13 @@ internal static class FreezeFaults
         rig.Checks.Judge(
             SeatCheck.Fencing, await publish is null,
             $"{frozen} has acknowledged a message without a seat");
+        for (; extra > 0; extra--)
+        {
+            await fleet.StopAsync(await fleet.ClaimOneAsync(stage.Random, frozen.Service));
+        }
+
+        async Task<bool> IsKeptAsync() =>
+            await rig.QueryAsync<long>(query, frozen.Service) == taking;
     }
 
     /// <summary>The MQTT sessions must resume at the one instance that has missed their changes.
@@ -116,7 +125,7 @@ internal static class FreezeFaults
         var old = await stage.Fleet.ClaimOneAsync(stage.Random, SeatLayout.Shop);
         await stage.Fleet.StopAsync(old);
 
-        // The others read the vacant seat meanwhile, which is also a taking.
+        // With the last release, the others read the vacant seat meanwhile, which is a taking too.
         await rig.PauseAsync(5);
         const string Takings = "SELECT sum(number + 1)::bigint FROM gossip_seats.seats";
         var takings = await rig.QueryAsync<long>(Takings);

@@ -18,6 +18,11 @@ internal sealed record SeatFault(string Name, Func<SeatStage, Task> PerformAsync
         new("long-freeze", FreezeFaults.FreezeBeyondLeaseAsync) { RunsAlone = true },
         new("lost-seat", FreezeFaults.LoseSeatAsync),
         new("lone-freeze", FreezeFaults.FreezeAloneAsync) { RunsAlone = true },
+        new("commit-freeze", CommitFreezeFault.PerformAsync)
+        {
+            RunsAlone = true,
+            Applies = settings => settings.Builds == SeatBuilds.Current,
+        },
         new("slow-start", FreezeFaults.StartSlowlyAsync),
         new("stale-sessions", FreezeFaults.LeaveStaleSessionsAsync),
         new("slow-links", LinkFaults.SlowDownAsync),

@@ -24,6 +24,9 @@ internal abstract class SeatLoad(SeatRig rig, Random seeds)
         new RequestLoad(rig, seeds), new BroadcastLoad(rig, seeds), new CacheLoad(rig, seeds),
         new SessionLoad(rig, seeds), new WillLoad(rig, seeds), new ScriptLoad(rig, seeds),
         .. rig.Separate is null ? [] : new SeatLoad[] { new CopyLoad(rig, seeds) },
+        .. rig.Settings.Builds == SeatBuilds.Current
+            ? new SeatLoad[] { new JournalLoad(rig, seeds), new ErasureLoad(rig, seeds) }
+            : [],
     ];
 
     /// <summary>Runs until it is ended, and until the calls that have begun are over.</summary>

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.Json;
 using Gossip.Actors;
+using Gossip.Actors.Protocol;
 using Gossip.EntityFrameworkCore;
 using Microsoft.AspNetCore.SignalR;
 using Microsoft.Extensions.DependencyInjection;
@@ -32,7 +33,9 @@ internal sealed class SeatCalls(IServiceProvider services)
         switch (call)
         {
             case ["publish", var topic, var number]:
-                await Publisher.PublishAsync(topic, ToMessage(number));
+                return (await Publisher.PublishAsync(topic, ToMessage(number))).Id;
+            case ["erase", var message]:
+                await Node.EraseAsync(EntryId.Parse(message.Split(':')[0]));
                 return "";
             case ["publish", var topic, var number, var key]:
                 await Publisher.PublishAsync(

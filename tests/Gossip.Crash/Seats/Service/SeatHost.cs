@@ -41,6 +41,7 @@ internal sealed record SeatHost(
         builder.WebHost.UseKestrelCore().UseUrls($"http://{Http}");
         AddNode(builder)
             .AddLatest<SeatMessage>("prices")
+            .WithTopicActor<SeatJournal>(Journal, "journal")
             .WithRecurringMessage(
                 "tick", $"*/{TickSeconds} * * * * *", Ticks,
                 time => new SeatMessage(time.ToUnixTimeSeconds()), new() { MaxMissed = 1000 });
@@ -82,6 +83,7 @@ internal sealed record SeatHost(
             Advertise = Advertise,
             DatabaseLink = HasLink,
             MemberSecret = Access.Secret,
+            Retention = new() { Topics = [new(Scratch) { Keep = TimeSpan.FromSeconds(15) }] },
         };
         var gossip = builder.Services.AddGossip(options).AddMessage<SeatMessage>("numbered");
         foreach (var (_, topic) in Groups.Where(group => group.Service == Service))

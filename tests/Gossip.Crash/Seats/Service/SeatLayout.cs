@@ -27,6 +27,15 @@ internal static class SeatLayout
     /// <summary>What the scripts publish, including their timers.</summary>
     public const string Outputs = "outputs";
 
+    /// <summary>The topic of the shop's topic actor.</summary>
+    public const string Journal = "journal";
+
+    /// <summary>Messages that are erased.</summary>
+    public const string Notes = "notes";
+
+    /// <summary>Messages that expire at once. Only a fault publishes them.</summary>
+    public const string Scratch = "scratch";
+
     public const string Quotes = "quotes";
     public const string HubPath = "/hub";
     public const int TickSeconds = 3;
