@@ -86,7 +86,7 @@ public sealed record GossipOptions
 
     /// <summary>
     /// The connection string of a PostgreSQL database that identical instances share, so that they
-    /// need no disks. Each instance takes a seat in it: a node's key and store. It may contain a
+    /// need no disks. Each instance takes a seat in it: a node's key. It may contain a
     /// password. Unless they are set, <see cref="Listen"/> is then <c>0.0.0.0:7700</c> or a free
     /// port, and <see cref="Cluster"/> is false.
     /// </summary>

@@ -37,20 +37,33 @@ internal sealed class OldSeats(ImportSession session, SeatUser user)
         return OldTopic.List(session, seat);
     }
 
-    /// <summary>Only its own application knows whether a topic may leave its region.</summary>
-    /// <exception cref="StoreException">The seats have different regions.</exception>
-    public void ThrowIfInSeveralRegions(IEnumerable<Seat> seats, IEnumerable<OldTopic> topics)
+    /// <summary>
+    /// The import would merge a topic that the regions keep apart. The settings of another
+    /// application are unknown, so a topic also counts as such if no entry has left its region.
+    /// </summary>
+    /// <exception cref="StoreException">Seats in different regions have such a topic.</exception>
+    public void ThrowIfKeptApart(IEnumerable<Seat> seats, IEnumerable<OldTopic> topics)
     {
-        var regions = seats.Where(seat => seat.Format > 0)
-            .Select(seat => session.Scalar(
-                $"SELECT value FROM {OldTopic.PrefixOf(seat)}meta WHERE key = 'region'"))
-            .OfType<string>()
-            .Concat(topics.Select(old => user.RegionOf(old.Ref.Name)).OfType<string>().Except([""]))
-            .Distinct().ToList();
-        if (regions.Count > 1)
+        var regions = (
+            from seat in seats
+            where seat.Format > 0
+            let region = session.Scalar(
+                $"SELECT value FROM {OldTopic.PrefixOf(seat)}meta WHERE key = 'region'") as string
+            where region is not null
+            select (seat.Did, region)).ToDictionary();
+        var known = topics.Where(old => regions.ContainsKey(old.Seat.Did));
+        foreach (var holders in known.GroupBy(old => old.Ref.Name))
         {
-            throw Refuse(
-                $"The instances are in different regions ('{string.Join("', '", regions)}').");
+            var own = user.RegionOf(holders.Key);
+            var all = holders.Select(old => regions[old.Seat.Did])
+                .Concat(own is null or "" ? [] : [own]).Distinct().ToList();
+            if (all.Count > 1 && (own != "" || StaysInRegions([.. holders], regions)))
+            {
+                throw Refuse(
+                    $"Instances in different regions ('{string.Join("', '", all)}') keep the topic "
+                    + $"'{holders.Key}' apart. Leave it in all but one of them, or let all "
+                    + "exchange it.");
+            }
         }
     }
 
@@ -138,6 +151,11 @@ internal sealed class OldSeats(ImportSession session, SeatUser user)
     public bool IsHeir(Seat own, Seat old) =>
         session.ReadNote(old.Id, HeirNote) == $"{own.Id} {old.Runs}";
 
+    /// <summary>Whether a seat that had topics has none left, as after its application was retired.
+    /// </summary>
+    public bool IsForgotten(Seat seat) =>
+        session.Scalar("SELECT 1 FROM seat_topics WHERE seat = ?1 LIMIT 1", seat.Id) is null;
+
     /// <summary>Returns for how long a vacant seat has been imported completely; null if it is not.
     /// </summary>
     public TimeSpan? MeasureCompletion(Seat seat, string stamp)
@@ -184,6 +202,17 @@ internal sealed class OldSeats(ImportSession session, SeatUser user)
             }
         });
         return isDropped;
+    }
+
+    private bool StaysInRegions(List<OldTopic> holders, Dictionary<Did, string> regions)
+    {
+        var crossings = holders.SelectMany(old => session
+            .Rows(
+                $"SELECT DISTINCT author FROM {old.Prefix}logs WHERE topic = ?1 AND head > 0",
+                old.Number)
+            .Select(row => regions.GetValueOrDefault(Did.FromKey(SqlRowMapper.Bytes(row, 0))))
+            .OfType<string>().Select(region => region != regions[old.Seat.Did]).ToList()).ToList();
+        return crossings.Count > 0 && !crossings.Contains(true);
     }
 
     private static StoreException Refuse(string reason) => new(

@@ -195,7 +195,7 @@ internal sealed class SeatImport
                 var all = seats.ToImmutableDictionary(seat => seat.Id, seat => IsListed(seat)
                     ? before[seat.Id]
                     : (State: StateOf(seat), Topics: _seats.Open(seat, _database.Name)));
-                _seats.ThrowIfInSeveralRegions(seats, all.Values.SelectMany(seat => seat.Topics));
+                _seats.ThrowIfKeptApart(seats, all.Values.SelectMany(seat => seat.Topics));
                 return (all, _seats.ReadJoined(seats));
             }
         }
@@ -401,7 +401,8 @@ internal sealed class SeatImport
         var open = topics.FindAll(old => _frame.Topics.IsReady(old.Ref.Name)
             && _merged.GetValueOrDefault((seat.Id, old.Ref.Id)) != (stamp, isVacant));
         await Attempts.RunEachAsync(open, CompleteAsync).ConfigureAwait(false);
-        if (IsOwn(seat) && isVacant)
+        if (isVacant && (IsOwn(seat) || (topics.Count > 0
+            && await _turns.RunAsync(() => _seats.IsForgotten(seat), stop).ConfigureAwait(false))))
         {
             await DoAsync(() => DropIfDue(seat, stamp), stop).ConfigureAwait(false);
         }

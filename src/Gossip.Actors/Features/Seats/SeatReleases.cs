@@ -13,7 +13,7 @@ internal sealed class SeatReleases(
     ReplayHolds replayHolds, SharedHolds shared, TopicActors actors)
 {
     /// <summary>An actor that the application has declared is attached by then.</summary>
-    private static readonly TimeSpan AttachWait = TimeSpan.FromMinutes(1);
+    public static readonly TimeSpan AttachWait = TimeSpan.FromMinutes(1);
 
     /// <summary>
     /// After a crash, an actor continues from its last snapshot. That must be recent, because

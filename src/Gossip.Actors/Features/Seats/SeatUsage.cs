@@ -17,6 +17,14 @@ internal sealed class SeatUsage(
     /// </summary>
     private readonly ConcurrentDictionary<TopicId, bool> _sharedOutside = new();
 
+    /// <summary>
+    /// An application that is being upgraded has no record of what it reads. It must not count as a
+    /// mere publisher before its actors have been attached.
+    /// </summary>
+    private bool MayAttachReaders => node.Now.Elapsed < SeatReleases.AttachWait
+        && facts.Seats is { } view && view.List.Seats.Any(
+            seat => seat.Application == view.Own.Application && view.List.IsOld(seat));
+
     public bool IsLatest(TopicId topic) => latest.Find(topic) is not null;
 
     /// <summary>A named subscription shows that the application reads, even if it does not run.
@@ -48,7 +56,7 @@ internal sealed class SeatUsage(
             || retention.BytesMax > 0 || retention.DeleteExpired || compaction.IsBounded;
         var traits = (known & TopicTerms.Lasting)
             | If(replays || Array.Exists(used, IsRead), SeatTraits.Reads)
-            | If(Array.Exists(used, HasPublished), SeatTraits.Publishes)
+            | If(Array.Exists(used, HasPublished) && !MayAttachReaders, SeatTraits.Publishes)
             | If(hasOwnLimit, SeatTraits.HasOwnLimit)
             | If(limits.IsProtected, SeatTraits.Protects)
             | If(HasOutsidePeers(topic.Id), SeatTraits.HasOutsidePeers)
