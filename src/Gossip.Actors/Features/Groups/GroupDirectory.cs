@@ -128,7 +128,7 @@ internal sealed class GroupDirectory(
         group.View = view.Stalls.IsEmpty ? view : NameRunningMessages(view);
         if (view.State.IsStored && view.State != before.State)
         {
-            _writer?.Write(view.Id, view.State);
+            _writer?.Write(view.Id, view.State, canWait: view.IsFromOtherSeats);
         }
 
         if (view.State.Epoch.SentBack is var closed && !closed.Equals(before.State.Epoch.SentBack))

@@ -19,9 +19,17 @@ internal sealed class GroupStateWriter(NodeContext node, IGroupStore store, Carr
     /// <summary>Workers wait for a flush even if it fails, so this wait must not grow.</summary>
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
 
+    /// <summary>
+    /// How long progress waits that another seat stores too. Otherwise, each instance would write
+    /// each report of each worker. It is not dropped, because that seat may have lost the database.
+    /// </summary>
+    private static readonly TimeSpan CopyDelay = TimeSpan.FromSeconds(2);
+
     private readonly Lock _gate = new();
     private readonly ConcurrentDictionary<GroupId, GroupRows> _rows = new();
     private readonly Pulse _arrivals = new();
+    private readonly Dictionary<GroupId, GroupState> _copies = [];
+    private TimeSpan _copiesDue;
     private Dictionary<GroupId, GroupState> _waiting = [];
     private TaskCompletionSource<GossipException?> _next = NewWrite();
     private Task<GossipException?> _last = Task.FromResult<GossipException?>(null);
@@ -36,6 +44,7 @@ internal sealed class GroupStateWriter(NodeContext node, IGroupStore store, Carr
             "group-progress", "The node cannot save the progress of consumer groups",
             WriteAndPauseAsync)
         {
+            Interval = store is SharedStore ? CopyDelay : null,
             NextChange = () => _arrivals.Next,
             RetryDelay = RetryDelay,
             Finish = CloseAsync,
@@ -50,15 +59,23 @@ internal sealed class GroupStateWriter(NodeContext node, IGroupStore store, Carr
         await CloseAsync().ConfigureAwait(false);
     }
 
-    public void Write(GroupId group, GroupState state)
+    public void Write(GroupId group, GroupState state, bool canWait = false)
     {
         lock (_gate)
         {
+            if (canWait && !_waiting.ContainsKey(group))
+            {
+                _copiesDue = _copies.Count == 0 ? node.Now.Elapsed + CopyDelay : _copiesDue;
+                _copies[group] = state;
+                return;
+            }
+
             if (_waiting.Count == 0)
             {
                 _arrivals.Beat();
             }
 
+            _copies.Remove(group);
             _waiting[group] = state;
         }
     }
@@ -73,6 +90,7 @@ internal sealed class GroupStateWriter(NodeContext node, IGroupStore store, Carr
     {
         lock (_gate)
         {
+            ReleaseCopies();
             if (_waiting.Count == 0)
             {
                 return _last;
@@ -85,6 +103,15 @@ internal sealed class GroupStateWriter(NodeContext node, IGroupStore store, Carr
 
     private static TaskCompletionSource<GossipException?> NewWrite() =>
         new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    /// <summary>Call it with the lock.</summary>
+    private void ReleaseCopies()
+    {
+        foreach (var (group, state) in _copies.ToList())
+        {
+            Write(group, state);
+        }
+    }
 
     private async Task WriteAndPauseAsync(CancellationToken stop)
     {
@@ -173,6 +200,11 @@ internal sealed class GroupStateWriter(NodeContext node, IGroupStore store, Carr
     {
         lock (_gate)
         {
+            if (_isClosed || node.Now.Elapsed >= _copiesDue)
+            {
+                ReleaseCopies();
+            }
+
             if (_waiting.Count == 0)
             {
                 return null;
@@ -189,7 +221,7 @@ internal sealed class GroupStateWriter(NodeContext node, IGroupStore store, Carr
     {
         lock (_gate)
         {
-            _waiting.TryAdd(group, state);
+            _waiting.TryAdd(group, _copies.Remove(group, out var newer) ? newer : state);
         }
     }
 }

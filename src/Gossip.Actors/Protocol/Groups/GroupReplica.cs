@@ -39,6 +39,9 @@ internal sealed class GroupReplica(
 
     private readonly MissingMessages _missing = new();
     private GroupState _state = GroupState.None;
+
+    /// <summary>The state of the last view, with what other seats have told since.</summary>
+    private GroupState _withoutOwnChanges = GroupState.None;
     private GroupWorker? _worker;
     private GroupStatus? _own;
     private TopicCondition _condition;
@@ -142,7 +145,14 @@ internal sealed class GroupReplica(
         var offered = Seats() is { } seats
             ? _outside.Admit(status, sender.Did, _state, seats, outbox)
             : status.State;
+        var hasOwnChanges = !ReferenceEquals(_state, _withoutOwnChanges);
         MergeFromPeer(offered, outbox);
+        if (!hasOwnChanges && Seats() is { } list && list.Find(status.Node) is { } seat
+            && !list.IsOld(seat) && _state.Epoch == _withoutOwnChanges.Epoch)
+        {
+            _withoutOwnChanges = _state;
+        }
+
         if (!ReferenceEquals(offered, status.State))
         {
             // The author does not list what it takes to be handled, so no loss would be reported.
@@ -636,15 +646,21 @@ internal sealed class GroupReplica(
         return entries;
     }
 
-    private void ReportView(Outbox outbox) => outbox.Add(new GroupEffect.Changed(new(
-        id,
-        _state,
-        [.. _own is { Role: not WorkerRole.None } ? _others.Workers.Append(_own) : _others.Workers],
-        _worker is { Role: WorkerRole.Working } worker ? ProblemsOf(worker) : GroupProblems.None)
+    private void ReportView(Outbox outbox)
     {
-        Stalls = _worker?.Detector.Stalls ?? [],
-        Hold = _worker?.Hold,
-    }));
+        var workers =
+            _own is { Role: not WorkerRole.None } ? _others.Workers.Append(_own) : _others.Workers;
+        var problems = _worker is { Role: WorkerRole.Working } worker
+            ? ProblemsOf(worker)
+            : GroupProblems.None;
+        outbox.Add(new GroupEffect.Changed(new(id, _state, [.. workers], problems)
+        {
+            Stalls = _worker?.Detector.Stalls ?? [],
+            Hold = _worker?.Hold,
+            IsFromOtherSeats = ReferenceEquals(_state, _withoutOwnChanges),
+        }));
+        _withoutOwnChanges = _state;
+    }
 
     private GroupProblems ProblemsOf(GroupWorker worker) =>
         (_others.Peers.IsIsolated ? GroupProblems.Isolated : 0)

@@ -15,6 +15,12 @@ internal sealed record GroupView(
 
     /// <summary>Null unless this node's worker is held back.</summary>
     public WorkerHold? Hold { get; init; }
+
+    /// <summary>
+    /// Whether all changes of the state since the last view have come from other seats of the
+    /// database, which store them there.
+    /// </summary>
+    public bool IsFromOtherSeats { get; init; }
 }
 
 [Flags]
