@@ -34,8 +34,8 @@ internal sealed class SeatCalls(IServiceProvider services)
         {
             case ["publish", var topic, var number]:
                 return (await Publisher.PublishAsync(topic, ToMessage(number))).Id;
-            case ["erase", var message]:
-                await Node.EraseAsync(EntryId.Parse(message.Split(':')[0]));
+            case ["erase", var message] when EntryId.TryParse(message.Split(':')[0], out var entry):
+                await Node.EraseAsync(entry);
                 return "";
             case ["publish", var topic, var number, var key]:
                 await Publisher.PublishAsync(
