@@ -107,7 +107,9 @@ internal sealed class DelayedRows(DbOutbox outbox, string topic)
 
         var names = replacing.Select(row => row.MessageId).Distinct().ToList();
         var rivals = await ReadRivalsAsync(db, names, stop).ConfigureAwait(false);
-        var obsolete = rivals.GroupBy(rival => rival.Name).SelectMany(FindObsolete).ToHashSet();
+        var applied = replacing.Select(row => row.Id).ToHashSet();
+        var obsolete = rivals.GroupBy(rival => rival.Name)
+            .SelectMany(named => FindObsolete(named, applied)).ToHashSet();
         await db.DeleteMessagesAsync([.. obsolete], stop).ConfigureAwait(false);
 
         // Even a row that is due takes its place among the others by its time.
@@ -124,17 +126,19 @@ internal sealed class DelayedRows(DbOutbox outbox, string topic)
         }
 
         // Another relay may have deleted a row since the batch was read.
-        var gone = replacing.Select(row => row.Id).Except(rivals.Select(rival => rival.Id));
+        var gone = applied.Except(rivals.Select(rival => rival.Id));
         HashSet<long> withheld = [.. obsolete, .. early, .. gone];
         return batch.FindAll(row => !withheld.Contains(row.Id));
     }
 
-    private static IEnumerable<long> FindObsolete(IEnumerable<Rival> rivals)
+    /// <summary>A cancellation stays until its own batch has applied it to the node's timer.
+    /// </summary>
+    private static IEnumerable<long> FindObsolete(IEnumerable<Rival> rivals, HashSet<long> applied)
     {
         var newest = rivals.Where(rival => rival.Instructions.Replaces).MaxBy(rival => rival.Id);
         return from rival in rivals
                where rival == newest
-                   ? rival.Instructions.Cancels
+                   ? rival.Instructions.Cancels && applied.Contains(rival.Id)
                    : rival.Id < newest?.Id && (rival.Instructions.Replaces || rival.IsWaiting)
                select rival.Id;
     }
