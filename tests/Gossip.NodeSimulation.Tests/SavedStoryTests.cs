@@ -41,6 +41,16 @@ public sealed class SavedStoryTests(SharedWorker worker, ITestOutputHelper log)
             outcome.Fails(known.Check), $"{known.Check} no longer fails."));
     }
 
+    /// <summary>The story depends on timing, and would otherwise pass without its race.</summary>
+    [Fact]
+    [Row("G56")]
+    public void The_story_of_a_refused_append_has_one()
+    {
+        var story = SavedStories.Read("an-erasure-refuses-the-append-of-an-outside-message");
+
+        Assert.Contains(OneStoreClient.Refused.Text, worker.Simulator.Run(story).Situations.Keys);
+    }
+
     /// <summary>
     /// The story is too long to be saved. Its checks verify the order of each key, and that every
     /// message is handled.

@@ -23,7 +23,10 @@ internal sealed class Campaign(Simulator simulator, StoryGenerator generator, Te
     public List<(long Seed, Finding Finding)> Failures { get; } = [];
 
     public IEnumerable<string> MissedSituations =>
-        _situations.Where(count => count.Value == 0).Select(count => count.Key);
+        from count in _situations
+        where count.Value == 0
+            && (generator.HasDiskMembers || count.Key != OneStoreClient.Refused.Text)
+        select count.Key;
 
     public void Run(long seed)
     {

@@ -37,7 +37,7 @@ internal sealed record StoryGenerator(IReadOnlyList<string> Features, IReadOnlyL
 
     public static StoryGenerator Unrestricted { get; } = new([], []);
 
-    private bool HasDiskMembers => Features.Contains(DiskMembersFeature.FeatureName);
+    public bool HasDiskMembers => Features.Contains(DiskMembersFeature.FeatureName);
 
     public Story Generate(long seed)
     {

@@ -7,8 +7,10 @@ namespace Gossip.NodeSimulation;
 internal sealed class OneStoreClient(
     World world, SimulatedDatabase database, Instance instance, SeatUser user) : IDatabaseRoute
 {
+    /// <summary>Only entries from outside the database meet an erasure in this way.</summary>
+    public static readonly Situation Refused = new("one-store: an append was refused");
+
     private static readonly Situation Uncertain = new("one-store: a commit lost its answer");
-    private static readonly Situation Refused = new("one-store: an append was refused");
     private static readonly Situation Merged = new("one-store: an append had stored entries");
     private static readonly Situation Overtaken =
         new("one-store: an instance wrote between two statements of another");

@@ -29,7 +29,11 @@ internal sealed class OneStoreFeature : DeploymentFeature
             var other = dice.Pick(node, plan.PickMember());
             if (erases && dice.Chance(0.4))
             {
-                plan.Add(soon + dice.Pick(0.01, 10), $"erase at={other} n={number}");
+                var erasedAt = soon + dice.Pick(0.01, 10);
+                plan.Add(erasedAt, $"erase at={other} n={number}");
+
+                // If the last member has a disk, its message meets the erasure in the store.
+                plan.Add(erasedAt, $"publish at={plan.Members[^1]} n={plan.NextNumber()}");
             }
 
             if (dice.Chance(0.6))
