@@ -184,6 +184,7 @@ internal sealed class SeatImport
             var missing = holders.Where(all => !all.All(IsJoined)).Select(all => all.ToList());
             await CopyAsync([.. missing], stop).ConfigureAwait(false);
             (_holders, _listed) = (holders, listed);
+            _frame.Facts.Imports++;
 
             bool IsJoined(OldTopic old) => joined.Contains((old.Seat.Id, old.Note));
 
@@ -195,8 +196,12 @@ internal sealed class SeatImport
                 var all = seats.ToImmutableDictionary(seat => seat.Id, seat => IsListed(seat)
                     ? before[seat.Id]
                     : (State: StateOf(seat), Topics: _seats.Open(seat, _database.Name)));
-                _seats.ThrowIfKeptApart(seats, all.Values.SelectMany(seat => seat.Topics));
-                return (all, _seats.ReadJoined(seats));
+                var known = _seats.ReadJoined(seats);
+                _seats.ThrowIfKeptApart(seats, all.Values.SelectMany(seat => seat.Topics)
+                    .GroupBy(old => old.Ref.Id)
+                    .Where(topic => !topic.All(old => known.Contains((old.Seat.Id, old.Note))))
+                    .SelectMany(topic => topic));
+                return (all, known);
             }
         }
         finally

@@ -34,9 +34,12 @@ internal sealed class ApplicationTopics(
     /// <exception cref="GossipException">topics-too-many, store-…, stopped.</exception>
     public async Task FollowAsync(CancellationToken stop)
     {
-        var list = watch.View.List;
+        var (list, imports) = (watch.View.List, frame.Facts.Imports);
         (long, SeatClaim, long, bool)[] state =
-            [.. list.Seats.Select(s => (s.Id, s.Claim, s.TopicsVersion, list.IsUnoccupied(s)))];
+        [
+            .. from seat in list.Seats
+               select (seat.Id, seat.Claim, seat.TopicsVersion ^ imports, list.IsUnoccupied(seat)),
+        ];
         if (_followed?.SequenceEqual(state) == true)
         {
             return;

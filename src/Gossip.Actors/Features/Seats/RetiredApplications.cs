@@ -27,16 +27,20 @@ internal sealed partial class RetiredApplications(
         var topics = await storage
             .AskAsync(_ => store.AskAsync(session => ReadTopics(session, application), stop))
             .ConfigureAwait(false);
-        if (!force && topics.FindAll(topic => topic.IsOnlyCopy) is [_, ..] lost)
+
+        // Only an instance that has a topic imports the messages that single old seats have.
+        var hasOldSeats = seats.Exists(view.List.IsOld);
+        var lost = topics.FindAll(
+            each => each.IsOnlyCopy || (hasOldSeats && facts.DeliveryOf(each.Topic.Id) is null));
+        if (!force && lost.Count > 0)
         {
             var names = lost.Select(each => $"'{each.Topic.Name}'").Distinct().ToList();
             var others = names.Count > NamesMax ? $" and {names.Count - NamesMax} more" : "";
             throw new GossipException(
                 "force-required",
-                $"The application '{application}' was not forgotten, because no other one has "
-                + $"{string.Join(", ", names.Take(NamesMax))}{others}, whose messages would be "
-                + "deleted. To accept this, repeat with --force (force=true in the HTTP API and "
-                + "the library).");
+                $"The application '{application}' was not forgotten, because that can delete "
+                + $"messages of {string.Join(", ", names.Take(NamesMax))}{others} that no other "
+                + "one has. To accept this, repeat with --force (force=true in the HTTP API).");
         }
 
         foreach (var seat in seats.Where(seat => topics.Exists(topic => topic.Seat == seat.Id)))

@@ -25,7 +25,7 @@ internal sealed class TopicActorProgress(
 
     public Bookmark Bookmark => bookmark;
 
-    /// <summary>Null unless all seats share one store.</summary>
+    /// <summary>Null without a shared database.</summary>
     public ApplicationProgress? Application { get; init; }
 
     /// <summary>Unlike <see cref="Position"/>, it also moves within an entry.</summary>

@@ -86,8 +86,8 @@ internal sealed class PeerDepartures(LocalNode self, GossipTimeoutOptions times)
     public bool Expects(Did peer) => _visits.ContainsKey(peer);
 
     /// <summary>
-    /// Another service reads the seat of an instance that has ended, so that instance is forgotten
-    /// before it could be reported as unreachable.
+    /// The other instances of a service have the messages of one that has ended, so that one is
+    /// forgotten before it could be reported as unreachable.
     /// </summary>
     private TimeSpan? VanishesAt(Visit visit) => visit switch
     {

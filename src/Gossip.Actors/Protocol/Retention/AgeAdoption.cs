@@ -56,12 +56,6 @@ internal sealed class AgeAdoption(bool hasMembers)
         };
     }
 
-    /// <summary>The same for entries that were read from another seat.</summary>
-    public void Adopt(
-        IReadOnlyDictionary<Dot, EntryAge> ages, Entry[] admitted, PendingCommit commit,
-        ClockReading now) =>
-        Adopt(entry => ages.GetValueOrDefault(entry.Dot), admitted, commit, now);
-
     private void Adopt(
         Func<Entry, EntryAge> ageOf, Entry[] admitted, PendingCommit commit, ClockReading now)
     {

@@ -164,18 +164,6 @@ internal sealed class HistorySkipping(TopicState topic, GossipOptions options, A
         }
     }
 
-    /// <summary>The same for starts that were found in the tables of another seat.</summary>
-    public void SkipTo(ImmutableArray<Dot> starts)
-    {
-        foreach (var (log, start) in MaySkip ? starts : [])
-        {
-            if (topic.Logs.GetValueOrDefault(log)?.Holds(start) == true)
-            {
-                PassGaps(log, start);
-            }
-        }
-    }
-
     /// <summary>
     /// Raises floors to the starts that are delivered, so that the skipped slots are never
     /// requested. Entries that had arrived below a start are left to retention.

@@ -80,7 +80,14 @@ internal sealed record SeatList(ImmutableArray<Seat> Seats, TimeSpan ServerUptim
     public IReadOnlyList<Did>? FindOccupants(Seat own, TimeSpan uptime) =>
         !IsStillHeld(own) || (own.IsTakenOver && uptime < NoticeTime)
             ? null
-            : [.. Seats.Where(seat => seat.Id != own.Id && MayRun(seat)).Select(seat => seat.Did)];
+            :
+            [
+                // The last progress of an old seat counts only when it has been imported.
+                .. from seat in Seats
+                   where seat.Id != own.Id
+                       && (MayRun(seat) || (IsOld(seat) && seat.SinceUse < NoticeTime))
+                   select seat.Did,
+            ];
 
     /// <summary>
     /// Lists the seats in which release 0.5.0 runs. It cannot connect to this release, so both

@@ -112,7 +112,13 @@ internal sealed class NodeFacts
     /// <summary>Whether nobody waits for a peer in a topic, because it has the same store.
     /// </summary>
     public bool IsReadDirectly(Did peer, TopicId topic) =>
-        Seats?.IsReadable(peer) == true && SeatStages.ContainsKey(topic);
+        Seats?.IsReadable(peer) == true && SeatStages.ContainsKey(topic) && !IsApart(topic, peer);
+
+    /// <summary>Whether a seat keeps a topic in another row of the store.</summary>
+    public Func<TopicId, Did, bool> IsApart { get; set; } = (_, _) => false;
+
+    /// <summary>Rises when the import may have added topics to old seats.</summary>
+    public long Imports { get; set; }
 
     /// <summary>Whether other services, which are all other members, do not have a topic.</summary>
     public bool IsOnlyInThisDatabase(TopicId topic) => Outside?.IsOnlyInThisDatabase(topic) == true

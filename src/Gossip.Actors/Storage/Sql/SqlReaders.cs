@@ -31,7 +31,7 @@ internal sealed class SqlReaders(
         }
 
         // Reads that still wait find the store closed.
-        _room.Release(Math.Max(database.ReadersMax, 1));
+        _room.Release(database.ReadersMax);
     }
 
     /// <summary>Reads tables that contain every commit, so the tail is merged first.</summary>
@@ -60,12 +60,6 @@ internal sealed class SqlReaders(
             .ConfigureAwait(false))
         {
             return result;
-        }
-
-        if (database.ReadersMax == 0)
-        {
-            return await writer.WithAsync((session, _) => ReadAsWriter(read, session), stop)
-                .ConfigureAwait(false);
         }
 
         await _room.WaitAsync(stop).ConfigureAwait(false);
@@ -105,19 +99,6 @@ internal sealed class SqlReaders(
             }
 
             throw;
-        }
-    }
-
-    /// <summary>A failed read must not leave its transaction to the next write.</summary>
-    private T ReadAsWriter<T>(Func<SqlSession, T> read, SqlSession session)
-    {
-        try
-        {
-            return Read(read, session);
-        }
-        finally
-        {
-            session.Rollback();
         }
     }
 

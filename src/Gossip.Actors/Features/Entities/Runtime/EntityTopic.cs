@@ -22,7 +22,7 @@ internal sealed class EntityTopic(
 
     public IEntryStore Store => storage.Store;
 
-    /// <summary>Null unless all seats share one store.</summary>
+    /// <summary>Null without a shared database.</summary>
     public SharedStore? SharedStore => storage.Features.Database as SharedStore;
 
     public SeatView? Seats => outputs.Facts.Seats;
