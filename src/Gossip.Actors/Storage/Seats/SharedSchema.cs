@@ -23,6 +23,16 @@ internal static class SharedSchema
     private const int BaseVersion = 13;
 
     /// <summary>
+    /// Restoring a backup from before the upgrade replaces the list of seats, and can leave these
+    /// tables. They then have what the restore has undone, under ids that new seats will get.
+    /// </summary>
+    private const string IsLeftByRestore = $"""
+        SELECT '{SeatSchema.Name}.format'::regclass::oid > '{SeatSchema.Name}.run'::regclass::oid
+            AND EXISTS(SELECT FROM {SeatSchema.Name}.meta)
+            AND NOT EXISTS(SELECT FROM {SeatSchema.Name}.seats WHERE format >= ?1)
+        """;
+
+    /// <summary>
     /// No index has a column that an append changes, so that the server can keep each new version
     /// of a row on its page.
     /// </summary>
@@ -92,7 +102,14 @@ internal static class SharedSchema
         if (isInUse || tables.Parts.Overlaps(Parts))
         {
             tables.ThrowUnlessComplete(Parts, database, giveUp);
-            return;
+            if (isInUse || session.Scalar(IsLeftByRestore, Seat.OneStoreFormat) is not true)
+            {
+                return;
+            }
+
+            session.Execute(
+                $"DROP TABLE {string.Join(", ", Tables.Select(Qualify))}; DROP ROUTINE "
+                + $"{Qualify(AppendFunction.Name)}, {Qualify(AppendFunction.Lock)}");
         }
 
         session.Execute($"SET LOCAL search_path TO {SeatSchema.Name}");
@@ -101,6 +118,8 @@ internal static class SharedSchema
         session.Execute(Changes);
         session.Execute(AppendFunction.Definition);
     }
+
+    private static string Qualify(string name) => $"{SeatSchema.Name}.{name}";
 
     private static string AddSeat(string table, string key) =>
         $"ALTER TABLE {table} ADD seat integer NOT NULL, DROP CONSTRAINT {table}_pkey, "
