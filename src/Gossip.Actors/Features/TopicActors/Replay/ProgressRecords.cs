@@ -42,7 +42,7 @@ internal sealed class ProgressRecords(SharedStore store)
     {
         var stored = await store.Writer
             .WithAsync((session, _) => SeatActors.ReadProgress(session, actor), stop)
-            .ConfigureAwait(false);
+            .ObserveFailure().WaitAsync(stop).ConfigureAwait(false);
         return _open.GetOrAdd(actor, new ApplicationProgress(actor, stored));
     }
 
