@@ -2,10 +2,10 @@ using Gossip.Tests.Storage;
 
 namespace Gossip.Tests.Releases;
 
-/// <summary>The current build takes and reads the seats in the shared database of a release.
-/// </summary>
+/// <summary>The current build imports the seats in the shared database of a release.</summary>
 [Slow]
 [Row("G43")]
+[Row("G56")]
 public sealed class ReleaseSharedDatabaseTests(PostgresServer server)
     : IClassFixture<PostgresServer>
 {
@@ -24,7 +24,7 @@ public sealed class ReleaseSharedDatabaseTests(PostgresServer server)
 
         var lines = await ReleaseSeats.ContinueAsync(database);
 
-        Assert.Equal(ReleaseArchive.ReportOf(name), lines);
+        AssertContinued(ReleaseArchive.ReportOf(name), lines);
     }
 
     [PostgresTheory]
@@ -38,19 +38,35 @@ public sealed class ReleaseSharedDatabaseTests(PostgresServer server)
 
         var lines = await ReleaseServiceSeats.ContinueAsync(database);
 
-        Assert.Equal(ReleaseArchive.ReportOf(name), lines);
+        // Each topic has the longest retention, and each subscription continues from the furthest.
+        const string Earlier = "order 5, order 6, order 7";
+        var expected = ReleaseArchive.ReportOf(name).Select(line => line
+            .Replace("has order 8", $"has {Earlier}, order 8", StringComparison.Ordinal)
+            .Replace("with order 9", "with order 10", StringComparison.Ordinal)
+            .Replace("with order 6", "with order 7", StringComparison.Ordinal));
+        AssertContinued([.. expected], lines);
     }
 
     /// <summary>This fails if someone changes the tables without a migration.</summary>
     [PostgresTheory]
     [InlineData("cf43580c/shared")]
     [InlineData("7d59997a/shared")]
-    public async Task The_list_and_a_taken_seat_have_the_schema_of_a_new_database(string name)
+    public async Task The_list_and_the_shared_tables_have_the_schema_of_a_new_database(string name)
     {
         var (migrated, created) = (await LoadAsync(name), await server.CreateDatabaseAsync());
-        await PostgresServer.QueryAsync(migrated, "DELETE FROM gossip_seats.seats WHERE id > 1");
 
         Assert.Equal(await ReadSchemaAsync(created), await ReadSchemaAsync(migrated));
+    }
+
+    /// <summary>Only the seats may differ, because no instance takes one of a release.</summary>
+    private static void AssertContinued(string[] report, List<string> lines)
+    {
+        Assert.Equal(WithoutSeats(report), WithoutSeats(lines));
+        Assert.DoesNotContain(
+            lines.Intersect(report), line => line.Contains("takes", StringComparison.Ordinal));
+
+        static string WithoutSeats(IEnumerable<string> all) =>
+            string.Join('\n', all.Select(line => line.Split(" takes seat ")[0]));
     }
 
     private static Task<object?> DescribeSeatsAsync(string database) =>
@@ -73,9 +89,9 @@ public sealed class ReleaseSharedDatabaseTests(PostgresServer server)
                 UNION SELECT proname, regexp_replace(pg_get_functiondef(oid), '\s+', ' ', 'g')
                     FROM pg_proc WHERE pronamespace = 'gossip_seats'::regnamespace
                 UNION SELECT 'format', 'format ' || version FROM gossip_seats.format
-            ) AS parts(owner, item) WHERE owner !~ '^seat[23]_'
+            ) AS parts(owner, item) WHERE owner !~ '^seat[0-9]'
             """);
-        Assert.Contains("seat1_actor_events", $"{schema}", StringComparison.Ordinal);
+        Assert.Contains("|actor_events ", $"{schema}", StringComparison.Ordinal);
         return $"{schema}".Split('|');
     }
 

@@ -4,7 +4,6 @@ using Gossip.Actors.Entities;
 using Gossip.Actors.Protocol;
 using Gossip.Tests.Nodes;
 using Gossip.Tests.Storage;
-using Npgsql;
 using static Gossip.Tests.Seats.Instances;
 
 namespace Gossip.Tests.Seats;
@@ -138,44 +137,19 @@ public sealed class SeatCatchUpTests(PostgresServer server) : IClassFixture<Post
     }
 
     [StoreFact]
-    public async Task Entries_that_every_seat_has_deleted_are_not_waited_for()
+    public async Task Entries_that_another_instance_has_deleted_are_not_waited_for()
     {
         await using var shop = await CreateAsync(server);
         var (one, other) = (await shop.StartAsync(Apart), await shop.StartAsync(Apart));
         await other.PublishAsync(Topic, new Order(1));
         await other.WaitForCatchUpAsync(Topic);
-        await PublishEachAsync(one, 2, 5);
+        await PublishEachAsync(one, 2, 3);
 
-        await DeleteFirstTwoAsync(shop, one);
+        await one.PurgeTopicAsync(Topic, force: true);
+        await PublishEachAsync(one, 4, 5);
         await other.PublishAsync(Topic, new Order(6), WithKey);
 
-        Assert.Equal([1, 4, 5, 6], await ReadAsync(other, 4));
-    }
-
-    [StoreFact]
-    public async Task A_first_copy_leaves_out_what_its_own_limits_would_delete()
-    {
-        await using var shop = await CreateAsync(server);
-        var sweep = new GossipRetentionOptions { SweepInterval = TimeSpan.FromSeconds(1) };
-        var archive = await shop.StartAsync(options => Apart(options) with { Retention = sweep });
-        for (var i = 0; i < 100; i++)
-        {
-            await archive.PublishAsync(Topic, new byte[1000]);
-        }
-
-        var hasClock =
-            $"SELECT count(*) FROM gossip_seats.seat{SeatOf(archive)}_meta WHERE key = 'clock'";
-        await Cluster.UntilAsync(
-            async () => await shop.QueryAsync(hasClock) is 1L, () => "no sweep has run");
-        var small = await shop.StartAsync(options => Apart(options) with
-        {
-            ApplicationName = "dashboard",
-            Topics = [new(Topic)],
-            Retention = new() { Topics = [new(Topic) { BytesMax = 20_000 }] },
-        });
-
-        Assert.True(await small.WaitForCatchUpAsync(Topic));
-        Assert.InRange(small.ReaderOf(new(Topic)).Newest, 1, 50);
+        Assert.Equal([4, 5, 6], await ReadAsync(other, 3));
     }
 
     [StoreFact]
@@ -211,86 +185,12 @@ public sealed class SeatCatchUpTests(PostgresServer server) : IClassFixture<Post
             Apart(options) with { Region = region, DefaultTopicScope = TopicScope.Region });
     }
 
-    [StoreFact]
-    public async Task A_locked_seat_is_reported_and_holds_back_due_messages_but_not_publishes()
-    {
-        await using var shop = await CreateAsync(server);
-        var locked = await shop.StartAsync(Apart);
-        var node = await shop.StartAsync(options => Apart(options) with
-        {
-            Times = options.Times with { CatchUpTimeout = TimeSpan.FromSeconds(1) },
-        });
-        var third = await shop.StartAsync(Apart);
-        await third.PublishAsync(Topic, new Order(1));
-        await using var migration = await LockAsync(shop, locked);
-
-        var soon = new PublishOptions { Delay = TimeSpan.FromMilliseconds(1) };
-        await node.PublishAsync(Topic, new Order(3), soon);
-        await node.PublishAsync(Topic, new Order(2), WithKey);
-        await UntilAsync(() => FindProblem()?.Contains("and 1 more") == true, "it is not reported");
-
-        Assert.Contains($"seat {SeatOf(locked)} in topic", FindProblem());
-        Assert.Equal(2, await CountAsync(node));
-        Assert.False(node.Seats!.Lost.IsCompleted);
-        await migration.CloseAsync();
-        Assert.Equal([1, 2, 3], await ReadAsync(node, 3));
-        await UntilAsync(() => FindProblem() is null, "it is still reported");
-
-        string? FindProblem() => node.Problems.Read()
-            .FirstOrDefault(problem => problem.Code == NodeProblemCodes.SeatUnreadable)?.Message;
-    }
-
-    [StoreFact]
-    public async Task Entries_are_not_given_up_while_a_locked_seat_may_have_them()
-    {
-        await using var shop = await CreateAsync(server);
-        var (trims, keeps) = (await shop.StartAsync(Apart), await shop.StartAsync(Apart));
-        var node = await shop.StartAsync(options => Apart(options) with
-        {
-            Topics = [new(Topic)],
-            Times = options.Times with { CatchUpTimeout = TimeSpan.FromSeconds(1) },
-        });
-        await keeps.JoinAsync(new(Topic));
-        await node.WaitForCatchUpAsync(Topic);
-        await PublishEachAsync(trims, 1, 4);
-        await keeps.Seats!.CatchUp.CatchUpAsync(keeps.GetTopic(new(Topic)).Id);
-        await DeleteFirstTwoAsync(shop, trims);
-
-        await using (await LockAsync(shop, keeps))
-        {
-            await node.PublishAsync(Topic, new Order(0), WithKey);
-        }
-
-        await UntilAsync(() => !node.Problems.Read().Any(), "a problem remains");
-        Assert.Equal([0, 1, 2, 3, 4], await ReadAsync(node, 5));
-    }
-
     private static async Task PublishEachAsync(GossipNode node, int first, int last)
     {
         for (var number = first; number <= last; number++)
         {
             await node.PublishAsync(Topic, new Order(number), WithKey);
         }
-    }
-
-    /// <summary>Does to a log of four entries what retention would.</summary>
-    private static Task<object?> DeleteFirstTwoAsync(Instances shop, GossipNode node) =>
-        shop.QueryAsync($"""
-            DELETE FROM gossip_seats.seat{SeatOf(node)}_entries WHERE seq < 3
-                AND log IN (SELECT number FROM gossip_seats.seat{SeatOf(node)}_logs WHERE head = 4);
-            UPDATE gossip_seats.seat{SeatOf(node)}_logs SET floor = 3, floor_max = 3 WHERE head = 4
-            """);
-
-    /// <summary>Locks a seat as a migration does, until the connection is closed.</summary>
-    private static async Task<NpgsqlConnection> LockAsync(Instances shop, GossipNode node)
-    {
-        var settings = new NpgsqlConnectionStringBuilder(shop.Database) { Pooling = false };
-        var connection = new NpgsqlConnection(settings.ConnectionString);
-        await connection.OpenAsync();
-        await using var locking =
-            new NpgsqlCommand($"BEGIN; LOCK gossip_seats.seat{SeatOf(node)}_logs", connection);
-        await locking.ExecuteNonQueryAsync();
-        return connection;
     }
 
     private static GossipOptions Apart(GossipOptions options) =>

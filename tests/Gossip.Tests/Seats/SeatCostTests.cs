@@ -1,3 +1,5 @@
+using System.Diagnostics;
+using System.Globalization;
 using Gossip.Actors;
 using Gossip.Actors.Protocol;
 using Gossip.Tests.Groups;
@@ -17,7 +19,7 @@ public sealed class SeatCostTests(PostgresServer server) : IClassFixture<Postgre
     private const string Reset = "SELECT pg_stat_statements_reset()";
 
     [StoreFact]
-    public async Task A_publish_does_not_read_the_row_versions_that_a_snapshot_keeps()
+    public async Task Appends_and_follows_do_not_read_the_row_versions_that_a_snapshot_keeps()
     {
         const int Pages = 150;
         const int Publishes = 30;
@@ -34,26 +36,29 @@ public sealed class SeatCostTests(PostgresServer server) : IClassFixture<Postgre
         await using var begin =
             new NpgsqlCommand("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1", backup);
         await begin.ExecuteNonQueryAsync();
-        foreach (var seat in new[] { SeatOf(node), SeatOf(other) })
-        {
-            await RewriteAsync($"seat{seat}_logs", "head", "true");
-            await RewriteAsync($"seat{seat}_topics", "position", "true");
-            await RewriteAsync($"seat{seat}_meta", "value", "key = 'commit'");
-        }
+        await RewriteAsync("logs", "head", "true");
+        await RewriteAsync("topics", "position", "true");
+        await RewriteAsync("meta", "value", "key = 'commit'");
 
         await shop.QueryAsync(Reset);
         await PublishAsync(Publishes);
+        await StoreOf(node).FindChangedAsync(default);
 
-        var most = await shop.QueryAsync(
-            "SELECT max((shared_blks_hit + shared_blks_read) / calls) FROM pg_stat_statements "
-            + $"WHERE calls >= {Publishes}");
-        Assert.InRange((long)most!, 1, Pages / 2);
+        var most = (string[])(await shop.QueryAsync($"""
+            SELECT ARRAY[blocks::text, query] FROM pg_stat_statements,
+                LATERAL (SELECT (shared_blks_hit + shared_blks_read) / calls) AS each_call(blocks)
+            WHERE calls >= {Publishes} OR query ~ 'SELECT changes . revision' ORDER BY blocks DESC
+            """))!;
+        Assert.True(
+            int.Parse(most[0], CultureInfo.InvariantCulture) is > 0 and <= Pages / 2,
+            $"{most[0]} blocks: {most[1]}");
 
         async Task PublishAsync(int count)
         {
             for (var i = 0; i < count; i++)
             {
                 await node.PublishAsync(Topic, new Order(i), new() { PartitionKey = "k" });
+                await other.PublishAsync(Topic, new Order(i));
             }
         }
 
@@ -86,9 +91,7 @@ public sealed class SeatCostTests(PostgresServer server) : IClassFixture<Postgre
         var joins = Task.WhenAll(names.Select(name => store.JoinAsync(name, null, default)));
         held.SetResult();
         await Task.WhenAll(holding, joins);
-        var commits = await shop.QueryAsync(
-            "SELECT count(DISTINCT xmin::text) FROM gossip_seats.seat1_topics WHERE name ~ '^t'");
-        Assert.Equal(1L, commits);
+        Assert.Equal(1, await CountCommitsAsync(first));
 
         await shop.QueryAsync(Reset);
         var log = new LoggedWarnings { Level = LogLevel.Information };
@@ -97,14 +100,15 @@ public sealed class SeatCostTests(PostgresServer server) : IClassFixture<Postgre
 
         Assert.Empty(names.Except(second.JoinedTopics.Select(topic => topic.Name)));
         Assert.Single(log.With($"has 0 of {Topics}"));
-        var perTopic = await shop.QueryAsync(
-            "SELECT sum(calls)::bigint FROM pg_stat_statements "
-            + "WHERE query ~ '^(DELETE FROM .*left_topics|SELECT own_incarnation FROM .*seat2)'");
-        Assert.InRange((long)perTopic!, 1, Topics / 10);
+        Assert.Fail($"{await CountCommitsAsync(second)} {await shop.QueryAsync("SELECT string_agg(calls || ' ' || left(regexp_replace(query, '\\s+', ' ', 'g'), 200), chr(10) ORDER BY calls DESC) FROM pg_stat_statements WHERE calls > 10")}");
+
+        async Task<long> CountCommitsAsync(GossipNode node) => (long)(await shop.QueryAsync(
+            "SELECT count(DISTINCT xmin::text) FROM gossip_seats.seat_topics "
+            + $"WHERE seat = {SeatOf(node)} AND name ~ '^t'"))!;
     }
 
     [StoreFact]
-    public async Task A_large_seat_without_retention_is_advice_until_the_remedy_is_applied()
+    public async Task A_large_store_without_retention_is_advice_until_the_remedy_is_applied()
     {
         await using var shop = await CreateCountedAsync();
         var parts = new GossipDependencies
@@ -120,10 +124,10 @@ public sealed class SeatCostTests(PostgresServer server) : IClassFixture<Postgre
             await node.PublishAsync(topic, new Order(1));
         }
 
-        await shop.QueryAsync("UPDATE gossip_seats.seat1_logs SET bytes = 500 << 20");
+        await shop.QueryAsync("UPDATE gossip_seats.logs SET bytes = 500 << 20");
         Assert.Empty(await node.GrowthWarningsAsync(default));
 
-        await shop.QueryAsync("UPDATE gossip_seats.seat1_logs SET bytes = 600 << 20");
+        await shop.QueryAsync("UPDATE gossip_seats.logs SET bytes = 600 << 20");
         var advice = Assert.Single(await node.GrowthWarningsAsync(default)).Text;
         Assert.Contains("1.2 GiB", advice, StringComparison.Ordinal);
         Assert.Contains("'orders' (600 MiB)", advice, StringComparison.Ordinal);
@@ -136,6 +140,47 @@ public sealed class SeatCostTests(PostgresServer server) : IClassFixture<Postgre
         node = await shop.StartAsync(options => options with { Retention = kept });
         Assert.Equal(1, SeatOf(node));
         Assert.Empty(await node.GrowthWarningsAsync(default));
+    }
+
+    [StoreFact]
+    [Row("G56")]
+    public async Task A_seat_stores_the_progress_of_another_seats_worker_rarely_but_in_the_end()
+    {
+        await using var shop = await CreateCountedAsync();
+        var nodes = await OneStoreTests.StartConnectedAsync(shop, 2);
+        await nodes[0].Groups.JoinAsync<Order>(Topic, "mail", (_, _) => Task.CompletedTask);
+        await HandleAsync(1);
+        await shop.QueryAsync("""
+            CREATE TABLE writes(seat integer);
+            CREATE FUNCTION note() RETURNS trigger LANGUAGE plpgsql
+                AS 'BEGIN INSERT INTO public.writes VALUES(NEW.seat); RETURN NULL; END';
+            CREATE TRIGGER note AFTER UPDATE ON gossip_seats.consumer_groups
+                FOR EACH ROW EXECUTE FUNCTION note()
+            """);
+        var watch = Stopwatch.StartNew();
+
+        await HandleAsync(20);
+
+        var writes = await shop.QueryAsync(
+            $"SELECT count(*) FROM writes WHERE seat = {SeatOf(nodes[1])}");
+        Assert.InRange((long)writes!, 0, 2 + (watch.Elapsed.TotalSeconds / 2));
+
+        async Task HandleAsync(int count)
+        {
+            for (var i = 0; i < count; i++)
+            {
+                await nodes[1].PublishAsync(Topic, new Order(i));
+                await Cluster.UntilAsync(
+                    async () => await nodes[1].Groups.FindAsync(Topic, "mail") is { Lag: 0 },
+                    () => "The progress has not arrived.");
+            }
+
+            await Cluster.UntilAsync(
+                async () => await shop.QueryAsync(
+                    "SELECT count(*) = 2 AND count(DISTINCT state) = 1 "
+                    + "FROM gossip_seats.consumer_groups") is true,
+                () => "The seats have stored different progress.");
+        }
     }
 
     [PostgresTheory]
@@ -161,11 +206,11 @@ public sealed class SeatCostTests(PostgresServer server) : IClassFixture<Postgre
             Assert.Equal(letters, retry.SentBack);
             var blocks = await shop.QueryAsync(
                 "SELECT sum(shared_blks_hit + shared_blks_read)::bigint FROM pg_stat_statements "
-                + "WHERE query ~ '^SELECT.*(_entries|_message_ids)'");
+                + "WHERE query ~ '^SELECT.*(entries|message_ids)'");
             queries.Add(await shop.QueryAsync(
                 "SELECT string_agg(concat_ws(' ', calls, shared_blks_hit, right(query, 250)), "
                 + "E'\\n' ORDER BY shared_blks_hit DESC) FROM pg_stat_statements "
-                + "WHERE query ~ '^SELECT.*(_entries|_message_ids)'"));
+                + "WHERE query ~ '^SELECT.*(entries|message_ids)'"));
             return (long)blocks! / (double)letters;
         }
     }

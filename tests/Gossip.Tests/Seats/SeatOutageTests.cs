@@ -67,8 +67,8 @@ public sealed class SeatOutageTests(PostgresServer server) : IClassFixture<Postg
             await server.StartAsync();
         }
 
-        var stored = $"SELECT count(*) FROM gossip_seats.seat{SeatOf(one)}_topics "
-            + "WHERE name IN ('prices', 'memory:live')";
+        var stored = $"SELECT count(*) FROM gossip_seats.seat_topics WHERE seat = {SeatOf(one)} "
+            + "AND name IN ('prices', 'memory:live')";
         await Cluster.UntilAsync(
             async () => await shop.QueryAsync(stored) is 2L, () => "The joins are not stored.");
     }
@@ -111,8 +111,9 @@ public sealed class SeatOutageTests(PostgresServer server) : IClassFixture<Postg
 
         // The writer finds another mark than its last one, as it does after a failover.
         await shop.QueryAsync($"""
-            BEGIN; LOCK gossip_seats.seat{SeatOf(node)}_meta;
-            UPDATE gossip_seats.seat{SeatOf(node)}_meta SET value = 'earlier' WHERE key = 'commit';
+            BEGIN; LOCK gossip_seats.meta;
+            UPDATE gossip_seats.meta SET value = 'earlier'
+                WHERE seat = {SeatOf(node)} AND key = 'commit';
             SELECT pg_terminate_backend(pid) FROM pg_stat_activity
                 WHERE application_name LIKE 'gossip-%' AND datname = current_database();
             COMMIT

@@ -63,10 +63,11 @@ public sealed class SeatSchemaTests(PostgresServer server) : IClassFixture<Postg
         var dump = await shop.DumpAsync("--clean");
         var younger = await shop.StartAsync();
         await younger.DisposeAsync();
+        await shop.QueryAsync("CREATE TABLE gossip_seats.seat2_entries(number bigint)");
         await first.DisposeAsync();
         await UntilDisconnectedAsync(shop);
 
-        // These two statements fail, because the dump does not know the younger seat's tables.
+        // These two statements fail, because the dump does not know that table of release 0.6.0.
         await shop.QueryAsync(dump
             .Replace("DROP SCHEMA gossip_seats;", "", StringComparison.Ordinal)
             .Replace("CREATE SCHEMA gossip_seats;", "", StringComparison.Ordinal));

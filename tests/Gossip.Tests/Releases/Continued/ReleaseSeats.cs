@@ -25,14 +25,10 @@ internal sealed class ReleaseSeats(string database, ReleaseClock clock)
 
     public string Listen { get; init; } = "127.0.0.1:0";
 
-    /// <summary>Replaces the ordinary start of a node.</summary>
-    public Func<GossipOptions, TimeProvider, Task<GossipNode>>? Start { get; init; }
-
-    public static async Task<List<string>> ContinueAsync(
-        string database, Func<GossipOptions, TimeProvider, Task<GossipNode>>? start = null)
+    public static async Task<List<string>> ContinueAsync(string database)
     {
         // The server's clock decides which seat is taken, and deletes one that is a day old.
-        var seats = new ReleaseSeats(database, new()) { Start = start };
+        var seats = new ReleaseSeats(database, new());
         await seats.QueryAsync(
             "UPDATE gossip_seats.seats SET used_at = now() - id * interval '1 hour'");
 
@@ -73,7 +69,7 @@ internal sealed class ReleaseSeats(string database, ReleaseClock clock)
     public static Task<PublishReceipt> PublishAsync(GossipNode node, string topic, string text) =>
         node.PublishAsync(topic, text, new() { MessageId = text.Replace(' ', '-') });
 
-    public Task<GossipNode> StartAsync(string application) => (Start ?? StartAsync)(
+    public Task<GossipNode> StartAsync(string application) => GossipNode.StartAsync(
         new GossipOptions
         {
             SharedDatabase = database,
@@ -83,7 +79,7 @@ internal sealed class ReleaseSeats(string database, ReleaseClock clock)
             Listen = Listen,
             Times = new() { AcksTimeout = ReleaseHub.Patience, StopTimeout = ReleaseHub.Patience },
         },
-        clock);
+        NullLoggerFactory.Instance, clock, default);
 
     /// <summary>Lets the actor of a topic store an event, and waits until it has applied it.
     /// </summary>
@@ -93,9 +89,6 @@ internal sealed class ReleaseSeats(string database, ReleaseClock clock)
         await ReleaseHub.UntilAsync(
             "the event is stored", () => _states[topic].Contains("Bonus = 7"));
     }
-
-    private static Task<GossipNode> StartAsync(GossipOptions options, TimeProvider time) =>
-        GossipNode.StartAsync(options, NullLoggerFactory.Instance, time, default);
 
     private static async Task<List<string>> ContinueOrdersAsync(GossipNode node)
     {

@@ -14,10 +14,9 @@ internal static class ReleaseServiceSeats
 
     public static string RemindersOf(string application) => $"{application}-reminders";
 
-    public static async Task<List<string>> ContinueAsync(
-        string database, Func<GossipOptions, TimeProvider, Task<GossipNode>>? start = null)
+    public static async Task<List<string>> ContinueAsync(string database)
     {
-        var services = await OpenAsync(database, start);
+        var services = await OpenAsync(database);
         await using var shop1 = await services.StartAsync(ReleaseServices.Shop);
         await using var shop2 = await services.StartAsync(ReleaseServices.Shop);
         await using var billing1 = await services.StartAsync(Billing);
