@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Globalization;
 using Gossip.Actors;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Wire;
 using Gossip.Tests.Groups;
 using Gossip.Tests.Nodes;
 using Gossip.Tests.Storage;
@@ -100,7 +101,13 @@ public sealed class SeatCostTests(PostgresServer server) : IClassFixture<Postgre
 
         Assert.Empty(names.Except(second.JoinedTopics.Select(topic => topic.Name)));
         Assert.Single(log.With($"has 0 of {Topics}"));
-        Assert.Fail($"{await CountCommitsAsync(second)} {await shop.QueryAsync("SELECT string_agg(calls || ' ' || left(regexp_replace(query, '\\s+', ' ', 'g'), 200), chr(10) ORDER BY calls DESC) FROM pg_stat_statements WHERE calls > 10")}");
+        Assert.InRange(await CountCommitsAsync(second), 1, Topics / 10);
+
+        // The shared topics can have entries, so the new seat must load each of them.
+        var perTopic = await shop.QueryAsync(
+            $"SELECT sum(calls)::bigint / {Topics} FROM pg_stat_statements "
+            + $"WHERE calls >= {Topics} AND query ~ 'topic'");
+        Assert.InRange((long)perTopic!, 1, 14);
 
         async Task<long> CountCommitsAsync(GossipNode node) => (long)(await shop.QueryAsync(
             "SELECT count(DISTINCT xmin::text) FROM gossip_seats.seat_topics "
@@ -149,25 +156,25 @@ public sealed class SeatCostTests(PostgresServer server) : IClassFixture<Postgre
         await using var shop = await CreateCountedAsync();
         var nodes = await OneStoreTests.StartConnectedAsync(shop, 2);
         await nodes[0].Groups.JoinAsync<Order>(Topic, "mail", (_, _) => Task.CompletedTask);
-        await HandleAsync(1);
+        await HandleAsync(1, 1);
         await shop.QueryAsync("""
             CREATE TABLE writes(seat integer);
             CREATE FUNCTION note() RETURNS trigger LANGUAGE plpgsql
                 AS 'BEGIN INSERT INTO public.writes VALUES(NEW.seat); RETURN NULL; END';
-            CREATE TRIGGER note AFTER UPDATE ON gossip_seats.consumer_groups
+            CREATE TRIGGER note AFTER INSERT OR UPDATE ON gossip_seats.consumer_groups
                 FOR EACH ROW EXECUTE FUNCTION note()
             """);
         var watch = Stopwatch.StartNew();
 
-        await HandleAsync(20);
+        await HandleAsync(2, 20);
 
         var writes = await shop.QueryAsync(
             $"SELECT count(*) FROM writes WHERE seat = {SeatOf(nodes[1])}");
         Assert.InRange((long)writes!, 0, 2 + (watch.Elapsed.TotalSeconds / 2));
 
-        async Task HandleAsync(int count)
+        async Task HandleAsync(int first, int last)
         {
-            for (var i = 0; i < count; i++)
+            for (var i = first; i <= last; i++)
             {
                 await nodes[1].PublishAsync(Topic, new Order(i));
                 await Cluster.UntilAsync(
@@ -176,10 +183,16 @@ public sealed class SeatCostTests(PostgresServer server) : IClassFixture<Postgre
             }
 
             await Cluster.UntilAsync(
-                async () => await shop.QueryAsync(
-                    "SELECT count(*) = 2 AND count(DISTINCT state) = 1 "
-                    + "FROM gossip_seats.consumer_groups") is true,
-                () => "The seats have stored different progress.");
+                async () => (await ReadStoredAsync()).Any(range => range.Entries.Last == last),
+                () => "The other seat has not stored the progress.");
+        }
+
+        async Task<IEnumerable<MessageRange>> ReadStoredAsync()
+        {
+            var rows =
+                await StoreOf(nodes[0]).ReadOtherGroupsAsync([new TopicRef(Topic).Id], default);
+            return GroupRows.DecodeAll(rows.Select(row => (row.Group, row.State)))
+                .SelectMany(group => group.State!.Progress.Ranges);
         }
     }
 
