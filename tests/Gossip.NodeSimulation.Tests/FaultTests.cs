@@ -38,7 +38,7 @@ public sealed class FaultTests(SharedWorker worker)
     [InlineData("database-restore at=A for=5", @"destroyed: \[~messages-1~\]", "Delete")]
     [InlineData("pause at=A for=45\n55 stop at=B for=1", "~: ok", "seat-lost")]
     [InlineData(
-        "pause at=A for=45\n4 database-cut at=A for=40\n55 stop at=B for=1", "A .*seat-lost",
+        "pause at=A for=45\n4 database-cut at=A for=40\n35 scale-up at=B for=25", "A .*seat-lost",
         "Delete")]
     [InlineData("scale-up at=A kill for=1", @"A1 +has started[\s\S]*A1 +is down", "Delete")]
     [InlineData("scale-up at=A for=1\n8 next-day at=A", "Seat 3 was deleted", "seat-lost")]

@@ -34,6 +34,26 @@ internal sealed class SeatChecks(World world)
     public bool WasVacated(Disk disk) => _seated.Exists(
         instance => instance.Store.Disk == disk && (!instance.IsServing || instance.HasLostSeat));
 
+    /// <summary>
+    /// Whether some seat may have lacked its limits in a period, which stops all deletions. An
+    /// instance that is killed before it has stored them counts for ten more minutes.
+    /// </summary>
+    /// <param name="since">The start of the period, which lasts until now.</param>
+    /// <param name="storingTime">How long an instance needs for that after its start.</param>
+    public bool MayHaveLackedLimits(TimeSpan since, TimeSpan storingTime) =>
+        _occupants.Values.Any(instance =>
+        {
+            var storedAt = instance.StartedAt + storingTime ?? world.Now;
+            var delays = world.Accidents.All.Where(accident => accident.From <= storedAt
+                && FaultKinds.Hindrance.HasFlag(accident.Kind)
+                && accident.Involves(instance.Machine));
+            storedAt = delays.Select(delay => (delay.Until ?? world.Now) + storingTime)
+                .Append(storedAt).Max();
+            return instance.ExitedAt < storedAt
+                ? instance.ExitedAt + TimeSpan.FromMinutes(10) > since
+                : storedAt > since;
+        });
+
     public void RecordTaking(Instance instance, SimulatedSeat seat, SeatUse use)
     {
         if (use != SeatUse.Run)

@@ -26,6 +26,11 @@ internal sealed class DeletionWatch(RetentionFeature retention)
 
     private bool HadWrongClock => World.Accidents.Include(FaultKinds.Clock);
 
+    /// <summary>The instances of a database take turns, also with those that were killed.
+    /// </summary>
+    private TimeSpan DeletionTime =>
+        Margin + (RetentionFeature.SweepInterval * ((World.Database?.Seats.Count ?? 1) - 1));
+
     public async Task RunAsync(Instance instance)
     {
         while (instance.IsServing)
@@ -105,7 +110,8 @@ internal sealed class DeletionWatch(RetentionFeature retention)
         World.Ledger.Count(Spared, due.Exists(entry => entry.IsOwn));
         var hasPeers = World.Accidents.All is [] && World.Story.Members.Count > 1;
         if (due.Find(entry => !entry.IsOwn || hasPeers) is { } kept
-            && !HadWrongClock && !MayDistrustClock(instance))
+            && !HadWrongClock && !MayDistrustClock(instance)
+            && !World.Seats.MayHaveLackedLimits(World.Now - DeletionTime, Margin))
         {
             retention.Fail("not-deleted", $"{instance} still has {kept}.");
         }
@@ -113,7 +119,7 @@ internal sealed class DeletionWatch(RetentionFeature retention)
 
     /// <summary>After a restart or a pause, a clock must run evenly for a minute.</summary>
     private bool MayDistrustClock(Instance instance) =>
-        WasHindered(instance, 60.Seconds() + Margin);
+        WasHindered(instance, 60.Seconds() + DeletionTime);
 
     private bool WasHindered(Instance instance, TimeSpan period) =>
         (instance.CreatedAt > TimeSpan.Zero && World.Now - instance.CreatedAt < period)
@@ -124,7 +130,7 @@ internal sealed class DeletionWatch(RetentionFeature retention)
     private List<Held> ListDue(List<Held> held)
     {
         var deletable = held.FindAll(entry => held.Exists(later => later.Dot.Log == entry.Dot.Log
-            && later.Dot.Seq > entry.Dot.Seq && World.Now - later.SeenAt > Margin));
+            && later.Dot.Seq > entry.Dot.Seq && World.Now - later.SeenAt > DeletionTime));
         var pastGrace = FindOlder(RetentionFeature.Grace);
         return pastGrace.Sum(entry => entry.Bytes) > retention.Quota
             ? pastGrace
@@ -133,7 +139,7 @@ internal sealed class DeletionWatch(RetentionFeature retention)
         // An entry that arrives late waits for its own age, and holds up the later ones of its log.
         List<Held> FindOlder(TimeSpan? age) => deletable.FindAll(entry => held
             .Where(other => other.Dot.Log == entry.Dot.Log && other.Dot.Seq <= entry.Dot.Seq)
-            .All(other => World.Now - other.SeenAt > age + Margin));
+            .All(other => World.Now - other.SeenAt > age + DeletionTime));
     }
 
     private sealed record Held(Dot Dot, string[] Markers, long Bytes, bool IsOwn, TimeSpan SeenAt)
