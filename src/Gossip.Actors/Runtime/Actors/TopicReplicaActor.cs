@@ -241,6 +241,7 @@ internal sealed class TopicReplicaActor(
     {
         var (reloading, former) = (_reloading = new(), (TopicReplica)StateMachine!);
         StateMachine = null;
+        _shared!.CountReload();
         Run(ReloadAsync());
 
         async Task ReloadAsync()

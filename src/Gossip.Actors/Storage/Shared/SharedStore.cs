@@ -79,17 +79,16 @@ internal sealed partial class SharedStore : SqlStore, ITopicRemovalStore
         Cache.Invalidate(commit);
         var before = Followed.PositionOf(commit.Topic);
         var news = await Writer.ExchangeAsync(commit, generation).ConfigureAwait(false);
-        if (news.MustReload)
-        {
-            Interlocked.Increment(ref _reloads);
-        }
-        else
+        if (!news.MustReload)
         {
             Cache.Follow(commit, news, before);
         }
 
         return news;
     }
+
+    /// <summary>A state machine can also need a reload that the store has not asked for.</summary>
+    public void CountReload() => Interlocked.Increment(ref _reloads);
 
     /// <summary>Runs a query on a connection for reading.</summary>
     public Task<T> AskAsync<T>(Func<SqlSession, T> query, CancellationToken stop) =>
