@@ -110,7 +110,7 @@ internal sealed class ValueWriter(LatestFeature latest)
 
     /// <summary>
     /// Of two writes with the same given version, the later one of a log wins. An instance keeps
-    /// its log unless its clock jumps or a disk is lost.
+    /// its log unless its clock jumps, a disk is lost, or its database is interrupted.
     /// </summary>
     private ValueWrite? FindReplaced(Instance instance, Command step, ValueState state)
     {
@@ -120,7 +120,10 @@ internal sealed class ValueWriter(LatestFeature latest)
         }
 
         var isTie = state.Winner?.Version == version && state.Winner.Instance == instance
-            && !latest.World.Accidents.Include(FaultKinds.Clock | FaultKinds.DiskLoss);
+            && !latest.World.Accidents.Include(FaultKinds.Clock | FaultKinds.DiskLoss)
+            && !latest.World.Accidents.Include(
+                FaultKinds.DatabaseOutage, instance.Machine,
+                state.Winner.AcknowledgedAt ?? TimeSpan.Zero);
         latest.World.Ledger.Count(Tie, isTie);
         return isTie ? state.Winner : null;
     }
