@@ -76,8 +76,10 @@ public sealed class ImportTests(PostgresServer server) : IClassFixture<PostgresS
         await ExpectTwoOrdersAsync(instances);
     }
 
-    [ImportFact]
-    public async Task What_the_source_erases_and_adds_during_the_copy_counts()
+    [ImportTheory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task What_the_source_removes_and_adds_during_the_copy_counts(bool isPurged)
     {
         await using var old = await CreateOldAsync();
         await using var instances = Upgrade(old);
@@ -91,13 +93,39 @@ public sealed class ImportTests(PostgresServer server) : IClassFixture<PostgresS
         Assert.False(await new Killer { Only = Topic }.TryStartAsync(instances.Options, Shop));
         Assert.Equal(1L, await CountSecretsAsync(instances));
 
-        await source.RunAsync(EraseFirstAsync);
+        await source.RunAsync(
+            node => isPurged ? node.PurgeTopicAsync(Topic, force: true) : EraseFirstAsync(node));
         await source.RunAsync(node => PublishAsync(node, [7]));
         await source.DisposeAsync();
         var next = await instances.StartAsync();
 
         Assert.Equal(0L, await CountSecretsAsync(instances));
-        Assert.Equal(Range(1, 7), await Instances.ReadAsync(next, 7));
+        int[] kept = isPurged ? [7] : [.. Range(1, 7)];
+        Assert.Equal(kept, await Instances.ReadAsync(next, kept.Length));
+    }
+
+    [ImportFact]
+    public async Task An_erasure_after_the_copy_counts_although_its_seat_has_deleted_the_request()
+    {
+        await using var old = await CreateOldAsync();
+        await using var instances = Upgrade(old);
+        var former = await old.StartAsync(Apart(Shop));
+        await former.RunAsync(node => node.PublishAsync(Name, Secret));
+        var next = await instances.StartAsync(Apart(Shop));
+        Assert.Equal(1L, await CountSecretsAsync(instances));
+
+        await former.RunAsync(async node =>
+        {
+            await EraseFirstAsync(node);
+            await PublishAsync(node, [1]);
+            await node.PurgeTopicAsync(Topic, force: true);
+            await PublishAsync(node, [2]);
+        });
+        await former.DisposeAsync();
+
+        await UntilAsync(old, $"SELECT ({CountComplete}) = 1");
+        Assert.Equal(0L, await CountSecretsAsync(instances));
+        Assert.Equal([2], await Instances.ReadAsync(next, 1));
     }
 
     /// <summary>The seat that has deleted is the source only if it is far ahead.</summary>

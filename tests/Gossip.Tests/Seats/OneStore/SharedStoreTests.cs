@@ -4,6 +4,7 @@ using Gossip.Actors.Storage;
 using Gossip.Tests.Nodes;
 using Gossip.Tests.Storage;
 using Microsoft.Extensions.Logging.Abstractions;
+using Npgsql;
 
 namespace Gossip.Tests.Seats;
 
@@ -233,6 +234,38 @@ public sealed class SharedStoreTests(PostgresServer server)
                     logs.Select(log => store.ExchangeAsync(log.Append(seq, seq, seq), 1)));
             }
         }
+    }
+
+    /// <summary>The previous test meets a wrong order only by chance.</summary>
+    [StoreFact]
+    public async Task An_append_that_waits_for_a_topic_has_locked_no_later_one()
+    {
+        const int Kind = SeatSchema.LockClass + (int)SharedLock.Append;
+        var later = new TestLog(new("later"), 1);
+        await JoinAsync(_one, TopicRef.Public(new("later")));
+        await using var holder = new NpgsqlConnection($"{_database};Pooling=false");
+        await holder.OpenAsync();
+        await using var hold = new NpgsqlCommand($"SELECT pg_advisory_lock({Kind}, 1)", holder);
+        await hold.ExecuteNonQueryAsync();
+
+        // The blocked writer gets both commits at once.
+        var asked = new TaskCompletionSource();
+        var all = Task.WhenAll(
+            _one.Writer.DoAsync((_, _) => asked.Task.Wait(CancellationToken.None), default),
+            _one.ExchangeAsync(later.Append(1, 1, 1), 1),
+            _one.ExchangeAsync(_log.Append(1, 1, 1), 1));
+        asked.SetResult();
+
+        object? locked = null;
+        await Cluster.UntilAsync(
+            async () => (locked = await PostgresServer.QueryAsync(
+                _database,
+                $"SELECT count(*) FILTER (WHERE objid > 1) FROM pg_locks WHERE classid = {Kind} "
+                + "HAVING NOT bool_and(granted)")) is not null,
+            () => "The append does not wait.");
+        await holder.CloseAsync();
+        await all;
+        Assert.Equal(0L, locked);
     }
 
     [StoreFact]
