@@ -44,7 +44,7 @@ internal sealed class GroupStateWriter(NodeContext node, IGroupStore store, Carr
             "group-progress", "The node cannot save the progress of consumer groups",
             WriteAndPauseAsync)
         {
-            Interval = store is SharedStore ? CopyDelay : null,
+            Interval = node.Options.HasSeat ? CopyDelay : null,
             NextChange = () => _arrivals.Next,
             RetryDelay = RetryDelay,
             Finish = CloseAsync,
