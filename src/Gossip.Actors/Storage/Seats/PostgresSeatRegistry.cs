@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using System.Data.Common;
 using Gossip.Actors.Protocol;
 using Microsoft.Extensions.Logging;
-using Npgsql;
 
 namespace Gossip.Actors.Storage;
 

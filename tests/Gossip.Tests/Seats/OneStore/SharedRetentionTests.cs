@@ -1,7 +1,6 @@
 using Gossip.Actors;
 using Gossip.Actors.Entities;
 using Gossip.Actors.Protocol;
-using Gossip.Actors.Runtime;
 using Gossip.Actors.Storage;
 using Gossip.Simulation.Scenarios;
 using Gossip.Tests.Nodes;

@@ -14,7 +14,7 @@ internal sealed class ProgressRecords(SharedStore store)
     private readonly ConcurrentDictionary<string, ApplicationProgress> _open =
         new(StringComparer.Ordinal);
 
-    /// <summary>Returns null unless all seats share one store.</summary>
+    /// <summary>Returns null without a shared database.</summary>
     public static ProgressRecords? Build(NodeFrame frame)
     {
         if (frame.Storage.Features.Database is not SharedStore shared)
