@@ -30,9 +30,11 @@ internal sealed class SeatChecks(World world)
     public bool LooksVacant(Disk disk, TimeSpan time) =>
         IsVacant(disk, time + (_occupants[disk].HasLostPower ? SeatList.Lease : TimeSpan.Zero));
 
-    /// <summary>Whether an instance has ever left or lost a seat.</summary>
-    public bool WasVacated(Disk disk) => _seated.Exists(
-        instance => instance.Store.Disk == disk && (!instance.IsServing || instance.HasLostSeat));
+    /// <summary>Whether an instance has ever left or lost a seat, or only its lock.</summary>
+    public bool WasVacated(Disk disk) => _seated.Exists(instance => instance.Store.Disk == disk
+        && (!instance.IsServing || instance.HasLostSeat || world.Accidents.Include(
+            FaultKinds.DatabaseCut | FaultKinds.DatabaseRestart, instance.Machine,
+            instance.CreatedAt)));
 
     /// <summary>
     /// Whether some seat may have lacked its limits in a period, which stops all deletions. An

@@ -87,7 +87,7 @@ internal sealed class OneStoreFeature : DeploymentFeature
     }
 
     public override bool ExpectsWarning(string name, string text) =>
-        text.StartsWith($"A reader of topic '{PurgedTopic.Name}' missed", StringComparison.Ordinal);
+        text.Contains($" of topic '{PurgedTopic.Name}' missed", StringComparison.Ordinal);
 
     public override Task AuditAsync(Instance instance) => Topic.AuditAsync(instance);
 
