@@ -62,7 +62,11 @@ internal sealed class Outbox
 /// restarts.
 /// </summary>
 internal sealed class InvariantException(string message)
-    : InvalidOperationException($"BUG! {message}");
+    : InvalidOperationException($"BUG! {message}")
+{
+    /// <summary>The id or the name of a topic that a store does not have.</summary>
+    public object? UnknownTopic { get; init; }
+}
 
 /// <summary>Assertions that stay on in production, because they guard data.</summary>
 internal static class Invariant

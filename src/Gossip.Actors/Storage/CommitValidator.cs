@@ -43,7 +43,7 @@ internal static class CommitValidator
             $"The closure of {record.Log} moves from {closedAt} to {record.ClosedAt}.");
 
     public static InvariantException TopicUnknown(object topic) =>
-        new($"Topic {topic} is used before it was joined.");
+        new($"Topic {topic} is used before it was joined.") { UnknownTopic = topic };
 
     public static StoreException Named(TopicRef topic) =>
         new(StoreFault.Named,

@@ -69,6 +69,8 @@ internal sealed class FollowedTopics(SqlSession session, SqlTopicCache topics)
     public bool IsApart(TopicId topic, Did seat) =>
         _followed.GetValueOrDefault(topic)?.Apart?.Contains(seat) == true;
 
+    public bool Has(TopicId topic) => _followed.ContainsKey(topic);
+
     public void Forget(TopicId topic) => _followed.TryRemove(topic, out _);
 
     /// <summary>Records a revision that this node has written, and so need not load.</summary>

@@ -16,6 +16,7 @@ internal sealed partial class SharedStore : SqlStore, ITopicRemovalStore
     private readonly ISharedSession _writing;
     private readonly SharedRun _run;
     private long _reloads;
+    private int _runningLeaves;
 
     private SharedStore(
         ISqlDatabase database, SqlSession writing, SharedRun run, string description,
@@ -24,6 +25,7 @@ internal sealed partial class SharedStore : SqlStore, ITopicRemovalStore
     {
         (_writing, _run, Description) = ((ISharedSession)writing, run, description);
         _writing.Reconnected = () => run.Enter(Followed.All);
+        Reads.IsJoined = topic => Volatile.Read(ref _runningLeaves) == 0 && Followed.Has(topic);
     }
 
     public override string Description { get; }
@@ -108,6 +110,7 @@ internal sealed partial class SharedStore : SqlStore, ITopicRemovalStore
 
     async Task ITopicRemovalStore.LeaveAsync(TopicRef topic, CancellationToken stop)
     {
+        Interlocked.Increment(ref _runningLeaves);
         try
         {
             await ChangeAsync(session => SharedLeaving.Remove(session, Own.Id, topic), stop)
@@ -120,6 +123,7 @@ internal sealed partial class SharedStore : SqlStore, ITopicRemovalStore
                 .ConfigureAwait(false);
             Followed.Forget(topic.Id);
             Cache.Forget(topic.Id);
+            Interlocked.Decrement(ref _runningLeaves);
         }
     }
 

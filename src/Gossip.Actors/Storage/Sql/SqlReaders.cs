@@ -16,6 +16,9 @@ internal sealed class SqlReaders(
     private readonly ConcurrentBag<SqlSession> _idle = [];
     private volatile bool _isClosed;
 
+    /// <summary>Whether a shared database must have a topic, unless it has lost commits.</summary>
+    public Predicate<TopicId> IsJoined { private get; set; } = _ => false;
+
     /// <summary>Waits for the reads that run, then closes the connections.</summary>
     public async ValueTask DisposeAsync()
     {
@@ -107,6 +110,14 @@ internal sealed class SqlReaders(
         try
         {
             return read(session);
+        }
+        catch (InvariantException e) when (e.UnknownTopic is TopicId topic && IsJoined(topic))
+        {
+            // Readers are not fenced, so they can notice lost commits before the writer does.
+            throw new StoreException(
+                StoreFault.Io,
+                "The database has lost a topic that this instance has joined, as in a failover or "
+                + "a restore.");
         }
         catch (DamagedRowException damage)
         {
