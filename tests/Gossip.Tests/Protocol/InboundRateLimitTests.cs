@@ -38,6 +38,18 @@ public sealed class InboundRateLimitTests
     }
 
     [Fact]
+    [Row("G56")]
+    public void The_notice_of_a_change_in_a_shared_store_passes_and_counts_as_a_row()
+    {
+        var rateLimit = Throttle();
+        var notice = GossipMessage.Announcement.OfChange(Push(1).Topic);
+
+        var passed = Enumerable.Range(0, 4).Select(_ => rateLimit.Admit(notice, Now, _outbox));
+
+        Assert.Equal([notice, notice, notice, null], passed.ToList());
+    }
+
+    [Fact]
     public void A_proof_costs_two_signatures_and_waits_for_both()
     {
         var rateLimit = Throttle();

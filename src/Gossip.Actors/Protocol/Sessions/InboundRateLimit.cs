@@ -34,6 +34,9 @@ internal sealed class InboundRateLimit(Did peer, IPeerRateLimiter peerRateLimite
     {
         switch (message)
         {
+            case GossipMessage.Announcement { Entries: [], Proofs: [] }:
+                // It tells of a change in a shared store.
+                return Take(LimitKind.PeerRows, 1, now, outbox) == 1 ? message : null;
             case GossipMessage.Announcement said:
                 var (entries, proofs) = Cut(said.Entries, said.Proofs, now, outbox);
                 return entries.IsEmpty && proofs.IsEmpty
