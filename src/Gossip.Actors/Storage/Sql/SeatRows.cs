@@ -29,8 +29,11 @@ internal static class SeatRows
     public static string Apply(string sql, long seat)
     {
         var id = seat.ToString(CultureInfo.InvariantCulture);
-        var isJoined =
-            $"EXISTS(SELECT 1 FROM seat_topics j WHERE j.seat = {id} AND j.number = topic)";
+
+        // The offset keeps it a filter. As a join, it could make the planner begin with all rows of
+        // the seat's topics.
+        var isJoined = $"EXISTS(SELECT 1 FROM seat_topics j WHERE j.seat = {id} "
+            + "AND j.number = topic LIMIT 1 OFFSET 0)";
         return sql
             .Replace(Column, "seat, ", StringComparison.Ordinal)
             .Replace(Value, $"{id}, ", StringComparison.Ordinal)
