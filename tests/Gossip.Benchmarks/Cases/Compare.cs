@@ -118,11 +118,13 @@ internal sealed class Compare : ICase
         };
         var warmUp = await RepeatAsync(load, burst, settings.WarmUp ?? DefaultWarmUpSeconds);
         var bursts = await RepeatAsync(load, burst, settings.Seconds);
+        var before = await cluster.ReadDatabaseCostAsync();
         var paced = await load.RunAsync(
             new Work(burst.Concurrency) { Rate = settings.Rate, Seconds = settings.Seconds });
         var latencies = await load.LatenciesAsync();
+        var cost = (await cluster.ReadDatabaseCostAsync())?.Since(before!, paced.Published);
         var deliveries = (double)Math.Max(1, bursts.Sum(b => b.Received));
-        return new()
+        JsonObject row = new()
         {
             ["case"] = "compare",
             ["system"] = system.Name,
@@ -145,6 +147,14 @@ internal sealed class Compare : ICase
             ["warm_up_seconds"] = Math.Round(warmUp.Sum(phase => phase.Taken.Seconds), 1),
             ["memory_bytes_max"] = cluster.Processes.Sum(Machine.MemoryBytesMax),
         };
+        if (cost is not null)
+        {
+            row["table_bytes"] = Math.Round(cost.TableBytes);
+            row["wal_bytes"] = Math.Round(cost.LogBytes);
+            row["statements"] = Math.Round(cost.Statements, 1);
+        }
+
+        return row;
     }
 
     private static async Task<List<Phase>> RepeatAsync(Load load, Work burst, double seconds)

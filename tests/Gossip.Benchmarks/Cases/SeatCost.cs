@@ -15,17 +15,14 @@ internal sealed class SeatCost : ICase
     /// <summary>So slow that messages do not share commits, which is the expensive case.</summary>
     private const double PerSecond = 50;
 
-    private const string LogBytes = "SELECT (pg_current_wal_insert_lsn() - '0/0')::bigint";
-
-    private const string TableBytes =
-        "SELECT sum(pg_total_relation_size(relid))::bigint FROM pg_stat_user_tables";
-
     public async Task RunAsync(Settings settings, Report report)
     {
         var server = new PostgresServer { UsesFsync = true };
         await server.InitializeAsync();
         try
         {
+            await DatabaseCost.EnableAsync(server);
+
             // The write-ahead log belongs to the whole server, so nothing else may write to it.
             await server.ConfigureAsync("autovacuum", "off");
             await server.ConfigureAsync("checkpoint_timeout", "1d");
@@ -53,7 +50,7 @@ internal sealed class SeatCost : ICase
         PostgresServer server, OtherBuild? build, Settings settings, Report report)
     {
         var count = settings.Count ?? DefaultMessages;
-        (double Tables, double Log)? alone = null;
+        DatabaseCost? alone = null;
         foreach (var instances in new[] { 1, 3, InstancesMax })
         {
             var database = await server.CreateDatabaseAsync();
@@ -63,21 +60,20 @@ internal sealed class SeatCost : ICase
 
             // The first rows of a table or an index cost whole pages.
             await service.PublishAndHandleAsync(100, MessageBytes, PerSecond);
-            var before = await ReadBytesAsync(database);
+            var before = await DatabaseCost.ReadAsync(database);
             await service.PublishAndHandleAsync(count, MessageBytes, PerSecond);
-            var after = await ReadBytesAsync(database);
-            var (tables, log) =
-                ((after.Tables - before.Tables) / count, (after.Log - before.Log) / count);
-            alone ??= (tables, log);
+            var cost = (await DatabaseCost.ReadAsync(database)).Since(before, count);
+            alone ??= cost;
             report.Add(new()
             {
                 ["case"] = "seat-cost",
                 ["build"] = build is null ? "present" : "other",
                 ["instances"] = instances,
-                ["table_bytes"] = Math.Round(tables),
-                ["table_ratio"] = Math.Round(tables / alone.Value.Tables, 2),
-                ["wal_bytes"] = Math.Round(log),
-                ["wal_ratio"] = Math.Round(log / alone.Value.Log, 2),
+                ["table_bytes"] = Math.Round(cost.TableBytes),
+                ["table_ratio"] = Math.Round(cost.TableBytes / alone.TableBytes, 2),
+                ["wal_bytes"] = Math.Round(cost.LogBytes),
+                ["wal_ratio"] = Math.Round(cost.LogBytes / alone.LogBytes, 2),
+                ["statements"] = Math.Round(cost.Statements, 1),
             });
         }
     }
@@ -124,8 +120,4 @@ internal sealed class SeatCost : ICase
         await service.StartAsync(database, topics: 1, instances: instances);
         return service;
     }
-
-    private static async Task<(double Tables, double Log)> ReadBytesAsync(string database) => (
-        (long)(await PostgresServer.QueryAsync(database, TableBytes))!,
-        (long)(await PostgresServer.QueryAsync(database, LogBytes))!);
 }

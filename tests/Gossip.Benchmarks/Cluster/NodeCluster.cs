@@ -73,8 +73,13 @@ internal sealed class NodeCluster : IDisposable
         var server = new PostgresServer { UsesFsync = true };
         await server.InitializeAsync();
         (_postgres, _sharesDatabase) = (server, isShared);
+        await DatabaseCost.EnableAsync(server);
         return server.DefaultDatabase;
     }
+
+    /// <summary>Returns null unless the nodes share a database.</summary>
+    public async Task<DatabaseCost?> ReadDatabaseCostAsync() =>
+        _sharesDatabase ? await DatabaseCost.ReadAsync(_postgres!.DefaultDatabase) : null;
 
     /// <summary>Adds nodes on loopback, and waits until all are connected.</summary>
     public async Task AddAsync(int count, string[] command, Func<int, bool>? subscribes = null)
