@@ -31,7 +31,8 @@ internal sealed class RetentionOverrides(CarriedTopics topics)
                where now - _since[(each.Key, each.seat.Application)] >= patience
                let report = topics.FindReport(each.Key)
                where report is not null
-               group (report.Name.Value, each.seat.IsRunning) by each.seat.Application into app
+               let name = topics.MakeReadable(report.Name.Value)
+               group (Value: name, each.seat.IsRunning) by each.seat.Application into app
                select Describe(
                    app.Key, [.. app.Select(each => each.Value).Distinct()],
                    app.Any(each => each.IsRunning)),

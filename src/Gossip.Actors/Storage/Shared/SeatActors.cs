@@ -86,8 +86,12 @@ internal static class SeatActors
         foreach (var stands in ReadStands(session, seats, values).GroupBy(stand => stand.Actor))
         {
             var mine = stands.FirstOrDefault(stand => stand.Seat == own) ?? new(own, stands.Key);
-            foreach (var other in stands.Where(stand => stand.Rank.CompareTo(mine.Rank) > 0)
-                .OrderByDescending(stand => stand.Rank))
+            var further = stands.Where(stand => stand.Rank.CompareTo(mine.Rank) > 0)
+                .GroupBy(stand => stand.Rank).OrderByDescending(equal => equal.Key)
+                .SelectMany(equal => equal.Count() == 1
+                    ? equal
+                    : equal.OrderByDescending(s => CountHandledAhead(session, s)).AsEnumerable());
+            foreach (var other in further)
             {
                 // The others are skips and hidden copies, which only the replaced state has used.
                 var differing = ReadDifferingEvents(session, mine, other.Seat);
@@ -101,6 +105,25 @@ internal static class SeatActors
         }
 
         return sources;
+    }
+
+    /// <summary>
+    /// Imported states can wait before the same entry, although one has handled more after it.
+    /// </summary>
+    private static long CountHandledAhead(SqlSession session, Stand stand)
+    {
+        var bytes = session.Scalar(
+            $"SELECT bytes FROM actor_snapshots WHERE {OfActor} ORDER BY seq DESC LIMIT 1",
+            stand.Seat, stand.Actor);
+        try
+        {
+            return ActorSnapshot.Parser.ParseFrom(bytes as byte[] ?? []).Handled?.Ranges
+                .Sum(range => (long)(range.Last - range.First + 1)) ?? 0;
+        }
+        catch (InvalidProtocolBufferException)
+        {
+            return -1;
+        }
     }
 
     private static List<(long Seq, ActorEvent Event)> ReadDifferingEvents(

@@ -14,11 +14,12 @@ namespace Gossip.Actors.Storage;
 internal static class SeatSubscriptions
 {
     private const string ResetPrefix = "\treset/";
+    private const string HandledPrefix = "\thandled/";
 
     private const string Select = "SELECT name, position, payloads, topic, seat FROM subscriptions";
 
     /// <summary>Marks whose names continue with that of their subscription and a tab.</summary>
-    private static readonly string[] MarkPrefixes = [ResetPrefix, "\tpassed/", "\thandled/"];
+    private static readonly string[] MarkPrefixes = [ResetPrefix, "\tpassed/", HandledPrefix];
 
     /// <summary>Returns the writes that bring some topics of the own seat up to date.</summary>
     public static List<Action> Plan(SqlSession session, long own, IEnumerable<long> topics)
@@ -88,7 +89,7 @@ internal static class SeatSubscriptions
         var mine = CopyOf(own, copies);
         var ordered = copies.Prepend(mine)
             .OrderByDescending(copy => (copy.Place?.Position ?? -1, copy.Place?.Payloads ?? 0))
-            .ToList();
+            .ThenByDescending(copy => copy.HandledAhead).ToList();
         var latest = ordered.MaxBy(copy => copy.Resets)!;
 
         // An instance that has continued beside the reset keeps the work that it has done since.
@@ -193,6 +194,14 @@ internal static class SeatSubscriptions
         long Seat, ConsumerOffset? Place, ConsumerOffset? Reset, List<ConsumerOffset> Marks)
     {
         public int Resets => Reset?.Payloads ?? 0;
+
+        /// <summary>
+        /// Imported copies can wait before the same entry, although one has handled more after it.
+        /// </summary>
+        public long HandledAhead => Marks
+            .Where(mark => mark.Name.StartsWith(HandledPrefix, StringComparison.Ordinal)
+                && !mark.Name.EndsWith("\tuntil", StringComparison.Ordinal))
+            .Sum(mark => mark.Position);
 
         public List<ConsumerOffset> Rows =>
             [.. Marks.Append(Place).Append(Reset).OfType<ConsumerOffset>()];

@@ -38,6 +38,32 @@ public sealed class ImportTests(PostgresServer server) : IClassFixture<PostgresS
     }
 
     [ImportFact]
+    public async Task Readers_continue_from_the_seat_that_has_handled_most_after_a_common_gap()
+    {
+        await using var old = await CreateOldAsync();
+        OldInstances.Instance[] nodes =
+        [
+            await old.StartAsync(Apart(Billing)), await old.StartAsync(Apart(Shop)),
+            await old.StartAsync(Apart(Shop)), await old.StartAsync(Apart(Shop)),
+        ];
+        int[][] orders = [[1, 2, 3, 4, 5], [6], [7, 8, 9], [10]];
+        await Task.WhenAll(nodes.Select((one, index) => one.RunAsync(async node =>
+        {
+            await PublishAsync(node, orders[index]);
+            await AcknowledgeAllAsync(node);
+            await ListAsync(node);
+        })));
+        await StopTogetherAsync(nodes);
+        await using var instances = Upgrade(old);
+
+        var shop = await instances.StartAsync();
+        await PublishAsync(shop, [-1]);
+
+        Assert.Equal([1, 2, 3, 4, 5, 6, 10], (await ReadNamedAsync(shop)).Order());
+        Assert.Equal([7, 8, 9], (await ListAsync(shop)).Take(3));
+    }
+
+    [ImportFact]
     public async Task An_import_that_is_killed_after_every_step_loses_and_repeats_nothing()
     {
         await using var old = await WriteInTwoOrdersAsync();
