@@ -103,7 +103,10 @@ public sealed class PostgresDriverTests(PostgresServer server) : IClassFixture<P
         var database = await server.CreateDatabaseAsync();
         var copies = new AssemblyLoadContext(Switch);
         copies.LoadFromAssemblyPath(typeof(NpgsqlCommand).Assembly.Location);
-        var open = copies.LoadFromAssemblyPath(typeof(PostgresStore).Assembly.Location)
+
+        // A process ends if it loads the same precompiled code twice. A stream has none.
+        await using var library = File.OpenRead(typeof(PostgresStore).Assembly.Location);
+        var open = copies.LoadFromStream(library)
             .GetType(typeof(PostgresStore).FullName!)!.GetMethod(nameof(PostgresStore.OpenAsync))!;
         AppContext.SetSwitch(Switch, false);
         var refusal = await Record.ExceptionAsync(
