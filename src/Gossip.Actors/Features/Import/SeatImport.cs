@@ -73,8 +73,6 @@ internal sealed class SeatImport
         }
 
         var import = new SeatImport(frame, lease, store, registry.Database, registry.User);
-        frame.Facts.IsInOldSeat =
-            peer => lease.List.Find(peer) is { } seat && lease.List.IsOld(seat);
         catchUp.WaitForImport = import.WaitForAbsentSeatsAsync;
         frame.Lifecycle.OnStart(StartStage.Store, import.BeginAsync);
         frame.Lifecycle.OnStart(StartStage.CatchUp, () => frame.Jobs.Start(new(

@@ -36,7 +36,7 @@ internal sealed class SeatUpkeep(
         var (node, facts, all, dialer) = (frame.Node, frame.Facts, frame.Topics, frame.Dialer);
         var watch = new SeatWatch(node, lease, frame.Storage, facts, all, latest, dialer);
         var store = (SharedStore)frame.Storage.Features.Database!;
-        facts.IsApart = store.IsApart;
+        (facts.IsApart, facts.LatestSeats) = (store.IsApart, () => lease.List);
         var topics = new ApplicationTopics(frame, store, lease, watch, joining, leaving, latest);
         var links = transport is null ? null : new SeatLinks(node, transport, dialer);
         var peers = new SeatPeers(node, administration, dialer, links);

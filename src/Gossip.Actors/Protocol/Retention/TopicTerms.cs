@@ -97,8 +97,9 @@ internal sealed class TopicTerms
     /// </summary>
     public bool HasTurn(long round)
     {
-        var running = Seats.Where(seat => seat.IsRunning).Select(seat => seat.Id).Order().ToList();
-        return running.Count == 0 || running[(int)(round % running.Count)] == _view.Own.Id;
+        var running = Seats.Select(seat => seat.Id).Intersect(_view.Occupied.Select(s => s.Id))
+            .Append(_view.Own.Id).Order().ToList();
+        return running[(int)(round % running.Count)] == _view.Own.Id;
     }
 
     private static bool IsShorter(SeatTerms own, SeatTerms other) => !other.IsBounded

@@ -124,10 +124,17 @@ internal sealed class NodeFacts
     public bool IsOnlyInThisDatabase(TopicId topic) => Outside?.IsOnlyInThisDatabase(topic) == true
         && (HoldingsOf(topic)?.Copies ?? []).All(copy => HasSeatHere(copy.Did));
 
-    /// <summary>Asks the latest list, which has every seat whose instance has connected.</summary>
-    public Predicate<Did> IsInOldSeat { get; set; } = _ => false;
+    /// <summary>
+    /// Returns the latest list. Unlike <see cref="Seats"/>, it has every seat whose instance has
+    /// connected.
+    /// </summary>
+    public Func<SeatList> LatestSeats { private get; set; } = () => SeatList.Empty;
 
-    public bool HasSeatHere(Did peer) => Seats?.List.Find(peer) is not null;
+    public bool IsInOldSeat(Did peer) =>
+        LatestSeats() is var list && list.Find(peer) is { } seat && list.IsOld(seat);
+
+    public bool HasSeatHere(Did peer) =>
+        (LatestSeats().Find(peer) ?? Seats?.List.Find(peer)) is not null;
 
     /// <summary>Whether a former member has a disk, or had a seat that has been deleted.</summary>
     public bool RemembersSeatlessMember => !Members.Remembered.All(HasSeatHere);

@@ -26,8 +26,7 @@ internal sealed class DeletionWatch(RetentionFeature retention)
 
     private bool HadWrongClock => World.Accidents.Include(FaultKinds.Clock);
 
-    /// <summary>The instances of a database take turns, also with those that were killed.
-    /// </summary>
+    /// <summary>The instances of a database take turns.</summary>
     private TimeSpan DeletionTime =>
         Margin + (RetentionFeature.SweepInterval * ((World.Database?.Seats.Count ?? 1) - 1));
 

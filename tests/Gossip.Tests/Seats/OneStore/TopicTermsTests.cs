@@ -1,5 +1,6 @@
 using Gossip.Actors.Keys;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Runtime;
 using Gossip.Actors.Storage;
 
 namespace Gossip.Tests.Seats;
@@ -33,6 +34,29 @@ public sealed class TopicTermsTests
         Assert.Equal((TimeSpan.Zero, 0), (sibling.NodeGrace, sibling.Unconditional.Bytes));
         Assert.Equal(Day, aged.NodeGrace);
         Assert.Equal((TimeSpan.MaxValue, 900), (equal.NodeGrace, equal.Unconditional.Bytes));
+    }
+
+    /// <summary>Retention would otherwise wait forever for a peer outside the database.</summary>
+    [Fact]
+    public void A_peer_has_a_seat_as_soon_as_the_list_that_admitted_it_says_so()
+    {
+        var (known, added) = (Held(2), Held(3));
+        NodeFacts facts = new() { Seats = ViewOf(known), LatestSeats = () => ViewOf(added).List };
+
+        Assert.True(facts.HasSeatHere(added.Did));
+        Assert.False(facts.HasSeatHere(Held(4).Did));
+    }
+
+    [Theory]
+    [InlineData(true, 2)]
+    [InlineData(false, 4)]
+    public void Only_instances_that_are_alive_take_turns(bool isOtherAlive, int ownTurns)
+    {
+        var other = Held(2, "shop") with { IsLocked = isOtherAlive };
+
+        var terms = Combine(Keeping(Day), (other, Keeping(Day)));
+
+        Assert.Equal(ownTurns, Enumerable.Range(0, 4).Count(round => terms.HasTurn(round)));
     }
 
     [Theory]
