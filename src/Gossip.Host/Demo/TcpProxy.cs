@@ -45,10 +45,11 @@ internal sealed class TcpProxy : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
+        // A stopped listener throws at the next accept, so the loop must end first.
         await _stop.CancelAsync();
+        await _accepting;
         _listener.Stop();
         Cut();
-        await _accepting;
         _stop.Dispose();
     }
 
