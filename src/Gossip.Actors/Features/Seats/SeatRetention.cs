@@ -184,6 +184,7 @@ internal sealed class SeatRetention(
     {
         var began = node.Now.Elapsed;
         var deadline = began + (3 * IntervalMax);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(stop, node.Stopping);
         try
         {
             while (node.Now.Elapsed < deadline && await IsAwaitedAsync().ConfigureAwait(false))
@@ -193,8 +194,12 @@ internal sealed class SeatRetention(
                     await WriteAsync(releasesMore: false, stop).ConfigureAwait(false);
                 }
 
-                await Task.Delay(IntervalMax / 50, node.Time, stop).ConfigureAwait(false);
+                await Task.Delay(IntervalMax / 50, node.Time, either.Token).ConfigureAwait(false);
             }
+        }
+        catch (OperationCanceledException) when (!stop.IsCancellationRequested)
+        {
+            throw CallErrors.Stopped;
         }
         finally
         {
