@@ -49,7 +49,8 @@ internal sealed class ActorFailures(ActorsFeature feature, StoreId store)
         return (work, earlier < (isReplaying ? relapses : input.Fails));
     }
 
-    public void RecordFailure(Instance instance, string marker, bool isReplaying)
+    /// <summary>A message that only another seat has handled is given up like a new one.</summary>
+    public void RecordFailure(Instance instance, string marker, bool wasHandledHere)
     {
         var series = _series?.Instance == instance && _series.Marker == marker
             ? _series
@@ -58,7 +59,7 @@ internal sealed class ActorFailures(ActorsFeature feature, StoreId store)
         {
             Count = series.Count + 1,
             Length = World.Now - series.Since,
-            IsReplay = isReplaying,
+            IsReplay = wasHandledHere,
         };
         var isSlow = World.Accidents.Include(FaultKinds.Slowdown, instance.Machine, series.Since);
         if (feature.GivesUp && _series is { Count: >= FailuresMax, IsReplay: false }

@@ -38,7 +38,8 @@ internal sealed class ListActor : TopicActor<string>
         await Task.Delay(work, _instance.Process.Clock, stop);
         if (fails)
         {
-            _history.Failures.RecordFailure(_instance, message, IsReplaying);
+            _history.Failures.RecordFailure(
+                _instance, message, IsReplaying && _history.HasHandled(message));
             throw new InvalidOperationException(Failure);
         }
 
