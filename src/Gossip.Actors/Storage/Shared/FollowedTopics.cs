@@ -38,6 +38,7 @@ internal sealed class FollowedTopics(SqlSession session, SqlTopicCache topics)
         + $"FROM {SeatRows.Topics} j WHERE {SeatRows.And}true";
 
     private readonly ConcurrentDictionary<TopicId, TopicVersion> _followed = new();
+    private readonly ConcurrentDictionary<Did, bool> _seats = new();
 
     public TopicVersion this[TopicId topic] =>
         _followed.GetValueOrDefault(topic) ?? throw CommitValidator.TopicUnknown(topic);
@@ -69,6 +70,9 @@ internal sealed class FollowedTopics(SqlSession session, SqlTopicCache topics)
     public bool IsApart(TopicId topic, Did seat) =>
         _followed.GetValueOrDefault(topic)?.Apart?.Contains(seat) == true;
 
+    /// <inheritdoc cref="SharedStore.IsSeat"/>
+    public bool IsSeat(Did author) => _seats.ContainsKey(author);
+
     public bool Has(TopicId topic) => _followed.ContainsKey(topic);
 
     public void Forget(TopicId topic) => _followed.TryRemove(topic, out _);
@@ -93,7 +97,7 @@ internal sealed class FollowedTopics(SqlSession session, SqlTopicCache topics)
 
         TopicVersion Read(long number) => ReadVersion(session, number) with
         {
-            Apart = SharedTopics.ReadSeatsApart(session, topic.Id, number),
+            Apart = [.. ReadSeats(topic.Id).Where(s => s.Number != number).Select(s => s.Seat)],
         };
     }
 
@@ -135,8 +139,22 @@ internal sealed class FollowedTopics(SqlSession session, SqlTopicCache topics)
 
     private static string Row(string number) => HotRow.Find("number", number);
 
+    private List<(Did Seat, long Number)> ReadSeats(TopicId topic)
+    {
+        var seats = SharedTopics.ReadSeats(session, topic);
+        seats.ForEach(each => _seats[each.Seat] = true);
+        return seats;
+    }
+
     private StoreNews Advance(TopicId topic, TopicVersion version, StoreNews news)
     {
+        // A new seat begins a log. Its message ids must count before any reader sees them.
+        if (news.Logs.Any(each => !IsSeat(each.Log.Author)) || news.Entries.Any(
+            each => each.Entry.Seq == 1 && !IsSeat(each.Entry.Header.Log.Author)))
+        {
+            ReadSeats(topic);
+        }
+
         _followed[topic] = version;
         return news with { Position = version.Position };
     }

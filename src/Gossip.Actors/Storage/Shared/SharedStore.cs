@@ -108,6 +108,12 @@ internal sealed partial class SharedStore : SqlStore, ITopicRemovalStore
     /// <summary>Whether a seat keeps a topic in another row, as that of another region.</summary>
     public bool IsApart(TopicId topic, Did seat) => Followed.IsApart(topic, seat);
 
+    /// <summary>
+    /// Whether the author of a followed entry has a seat here. The list of seats can be older than
+    /// the entry.
+    /// </summary>
+    public bool IsSeat(Did author) => Followed.IsSeat(author);
+
     async Task ITopicRemovalStore.LeaveAsync(TopicRef topic, CancellationToken stop)
     {
         Interlocked.Increment(ref _runningLeaves);

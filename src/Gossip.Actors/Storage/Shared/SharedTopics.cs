@@ -125,15 +125,15 @@ internal static class SharedTopics
         ];
     }
 
-    /// <summary>Lists the seats that keep a topic in another row than this one.</summary>
-    public static HashSet<Did> ReadSeatsApart(SqlSession session, TopicId topic, long number) =>
+    /// <summary>Lists the seats that have a topic, and the row in which each keeps it.</summary>
+    public static List<(Did Seat, long Number)> ReadSeats(SqlSession session, TopicId topic) =>
     [
         .. session
             .Rows(
-                "SELECT j.did FROM topics t JOIN seat_topics j ON j.number = t.number "
-                + "WHERE t.network = ?1 AND t.id = ?2 AND t.number <> ?3",
-                ((ISharedSession)session).Seat.Network, topic.Hash.ToArray(), number)
-            .Select(row => Did.FromKey(SqlRowMapper.Bytes(row, 0))),
+                "SELECT j.did, j.number FROM topics t JOIN seat_topics j ON j.number = t.number "
+                + "WHERE t.network = ?1 AND t.id = ?2",
+                ((ISharedSession)session).Seat.Network, topic.Hash.ToArray())
+            .Select(row => (Did.FromKey(SqlRowMapper.Bytes(row, 0)), row.GetInt64(1))),
     ];
 
     private static List<(TopicRef Topic, bool IsLeaving)> ReadUnsettled(

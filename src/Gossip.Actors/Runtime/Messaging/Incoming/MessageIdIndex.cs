@@ -213,5 +213,6 @@ internal sealed class MessageIdIndex(
     /// <summary>In a topic with an owner, only the entries of writers are stored.</summary>
     public bool Counts(TopicName topic, Did author, long time) => !topic.IsPublic
         || author == node.Self.Did || facts.Members.Includes(author, time)
-        || node.Options.Members.Contains(author);
+        || node.Options.Members.Contains(author)
+        || (storage.Features.Database is SharedStore shared && shared.IsSeat(author));
 }
