@@ -150,7 +150,7 @@ internal sealed class FollowedTopics(SqlSession session, SqlTopicCache topics)
     {
         // A new seat begins a log. Its message ids must count before any reader sees them.
         if (news.Logs.Any(each => !IsSeat(each.Log.Author)) || news.Entries.Any(
-            each => each.Entry.Seq == 1 && !IsSeat(each.Entry.Header.Log.Author)))
+            each => each.Entry.Dot is (var log, 1) && !IsSeat(log.Author)))
         {
             ReadSeats(topic);
         }
