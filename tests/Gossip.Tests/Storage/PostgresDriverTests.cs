@@ -104,9 +104,12 @@ public sealed class PostgresDriverTests(PostgresServer server) : IClassFixture<P
         var copies = new AssemblyLoadContext(Switch);
         copies.LoadFromAssemblyPath(typeof(NpgsqlCommand).Assembly.Location);
 
-        // A process ends if it loads the same precompiled code twice. A stream has none.
-        await using var library = File.OpenRead(typeof(PostgresStore).Assembly.Location);
-        var open = copies.LoadFromStream(library)
+        // The library beside the tests can be precompiled, and a second copy of that ends the
+        // process. The one that its own project has built never is.
+        var own = new DirectoryInfo(AppContext.BaseDirectory);
+        var library = Path.Join(
+            own.Parent!.Parent!.FullName, "Gossip.Actors", own.Name, "Gossip.Actors.dll");
+        var open = copies.LoadFromAssemblyPath(library)
             .GetType(typeof(PostgresStore).FullName!)!.GetMethod(nameof(PostgresStore.OpenAsync))!;
         AppContext.SetSwitch(Switch, false);
         var refusal = await Record.ExceptionAsync(

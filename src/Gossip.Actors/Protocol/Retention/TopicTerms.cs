@@ -20,10 +20,10 @@ internal sealed class TopicTerms
 
     /// <param name="rows">The seats that have the topic, with what they have stored.</param>
     /// <param name="view">The seats as this node knows them.</param>
-    public TopicTerms(IEnumerable<(long Seat, SeatTerms? Terms)> rows, SeatView view)
+    public TopicTerms(IEnumerable<SeatTermsRow> rows, SeatView view)
     {
         _view = view;
-        _applications = rows.Select(row => Describe(row.Seat, row.Terms))
+        _applications = rows.Select(Describe)
             .ToLookup(seat => seat.Application, StringComparer.Ordinal);
         Seats = [.. _applications.SelectMany(Choose)];
         var counted = Seats.Where(seat => !IsMerePublisher(seat)).ToList();
@@ -112,11 +112,12 @@ internal sealed class TopicTerms
         && LastingTraitsOf(seat.Application) == SeatTraits.Publishes;
 
     /// <summary>A seat that this node does not know yet has just been created.</summary>
-    private TopicSeat Describe(long id, SeatTerms? stored)
+    private TopicSeat Describe(SeatTermsRow row)
     {
+        var (id, application, stored) = row;
         if (_view.List.Find(id) is not { } seat)
         {
-            return new(id, "", IsRunning: true, Terms: null, stored);
+            return new(id, application, IsRunning: true, Terms: null, stored);
         }
 
         var isRunning = id == _view.Own.Id || _view.List.MayRun(seat)
@@ -133,10 +134,12 @@ internal sealed class TopicTerms
                 .Take(1);
 }
 
+/// <summary>What the store says about a seat that has a topic.</summary>
+internal readonly record struct SeatTermsRow(long Seat, string Application, SeatTerms? Terms);
+
 /// <summary>A seat that has a topic.</summary>
 /// <param name="Id">Its number.</param>
-/// <param name="Application">Its application; empty if this node does not know the seat yet.
-/// </param>
+/// <param name="Application">Its application.</param>
 /// <param name="IsRunning">Whether an instance may be reading the topic in it.</param>
 /// <param name="Terms">Null if its instance has not stored any, or not yet.</param>
 /// <param name="Stored">The terms that are stored, also by an earlier instance.</param>

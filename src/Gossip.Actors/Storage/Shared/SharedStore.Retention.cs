@@ -14,7 +14,7 @@ internal sealed partial class SharedStore : IEntryAgeStore
         Writer.DoAsync((_, _) => Clock.Check(), stop);
 
     /// <inheritdoc cref="SqlSeatTerms.Read"/>
-    public Task<ILookup<TopicId, (long Seat, SeatTerms? Terms)>> ReadTermsAsync(
+    public Task<ILookup<TopicId, SeatTermsRow>> ReadTermsAsync(
         TopicId? topic, CancellationToken stop) =>
         AskAsync(session => SqlSeatTerms.Read(session, topic), stop);
 

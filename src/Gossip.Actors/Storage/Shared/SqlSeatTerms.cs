@@ -7,14 +7,14 @@ namespace Gossip.Actors.Storage;
 internal static class SqlSeatTerms
 {
     /// <summary>Lists the seats that have a topic, or any topic of this seat.</summary>
-    public static ILookup<TopicId, (long Seat, SeatTerms? Terms)> Read(
+    public static ILookup<TopicId, SeatTermsRow> Read(
         SqlSession session, TopicId? topic) => (topic is { } one
             ? session.Rows(Query("id = ?1"), one.Hash.ToArray())
             : session.Rows(Query("true")))
         .ToLookup(
             row => new TopicId(SqlRowMapper.Id(row, 0).Hash),
-            row => (
-                row.GetInt64(1),
+            row => new SeatTermsRow(
+                row.GetInt64(1), row.GetText(3),
                 row.IsDBNull(2) ? null : SeatTermsFormat.Decode(SqlRowMapper.Bytes(row, 2))));
 
     /// <summary>Passes over a topic that the seat has left meanwhile.</summary>
@@ -43,7 +43,7 @@ internal static class SqlSeatTerms
     ];
 
     private static string Query(string condition) => $"""
-        SELECT t.id, o.seat, r.terms
+        SELECT t.id, o.seat, r.terms, o.application
         FROM (SELECT id, number FROM seat_topics WHERE {SeatRows.And}{condition}) t
         JOIN seat_topics o ON o.number = t.number
         LEFT JOIN retention_terms r ON r.topic = o.number AND r.seat = o.seat

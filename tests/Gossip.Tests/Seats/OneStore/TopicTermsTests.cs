@@ -76,12 +76,26 @@ public sealed class TopicTermsTests
     [Fact]
     public void Nothing_is_lost_to_an_instance_that_starts_or_has_just_joined()
     {
-        var own = (Own.Id, (SeatTerms?)(Keeping(Day) with { Occupant = Own.Occupant }));
+        SeatTermsRow own = new(Own.Id, "shop", Keeping(Day) with { Occupant = Own.Occupant });
         var view = ViewOf(Held(2, "shop"));
 
-        Assert.All<(long, SeatTerms?)>(
-            [(2, null), (2, Keeping(Day) with { Occupant = 7 }), (3, Keeping(Day))],
+        Assert.All<SeatTermsRow>(
+            [
+                new(2, "shop", null), new(2, "shop", Keeping(Day) with { Occupant = 7 }),
+                new(3, "shop", Keeping(Day)),
+            ],
             other => Assert.Same(SharedLimits.None, new TopicTerms([own, other], view).Limits));
+    }
+
+    [Theory]
+    [InlineData("shop")]
+    [InlineData("audit")]
+    public void A_seat_that_is_not_listed_yet_belongs_to_its_application(string application)
+    {
+        var terms = new TopicTerms(
+            [new(Own.Id, "shop", Keeping(Day)), new(3, application, null)], ViewOf(Held(2)));
+
+        Assert.Equal(application, Assert.Single(terms.Others).Application);
     }
 
     [Theory]
@@ -140,8 +154,10 @@ public sealed class TopicTermsTests
 
     private static TopicTerms Combine(SeatTerms own, (Seat Seat, SeatTerms Terms) other) => new(
         [
-            (Own.Id, own with { Occupant = Own.Occupant }),
-            (other.Seat.Id, other.Terms with { Occupant = other.Seat.Occupant }),
+            new(Own.Id, Own.Application, own with { Occupant = Own.Occupant }),
+            new(
+                other.Seat.Id, other.Seat.Application,
+                other.Terms with { Occupant = other.Seat.Occupant }),
         ],
         ViewOf(other.Seat));
 
