@@ -22,6 +22,13 @@ switch (args)
 
         return ending == "returns-7" ? 7 : 0;
 
+    case ["no-rewriting", var database]:
+        AppContext.SetSwitch("Npgsql.EnableSqlRewriting", false);
+        await RunAsync(
+            new() { SharedDatabase = database, Listen = null },
+            services => services.AddHostedService<Quitter>());
+        return 0;
+
     case ["store", var directory, "TestServer"]:
         var test = WebApplication.CreateBuilder();
         test.WebHost.UseTestServer();

@@ -3,11 +3,11 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Net;
 using System.Reflection;
-using System.Runtime.Loader;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Gossip.Actors.Storage;
 using Gossip.Tests.Library;
+using Gossip.Tests.Lifecycle;
 using Gossip.Tests.Seats;
 using Npgsql;
 
@@ -97,27 +97,17 @@ public sealed class PostgresDriverTests(PostgresServer server) : IClassFixture<P
     [StoreFact]
     public async Task Without_the_rewriting_of_SQL_the_error_names_the_switch()
     {
-        const string Switch = "Npgsql.EnableSqlRewriting";
+        await using var shop = await Instances.CreateAsync(server);
 
-        // Npgsql reads the switch once, which the copy that other tests use has done here.
-        var database = await server.CreateDatabaseAsync();
-        var copies = new AssemblyLoadContext(Switch);
-        copies.LoadFromAssemblyPath(typeof(NpgsqlCommand).Assembly.Location);
+        // Npgsql reads the switch once in a process.
+        using var service = new LimitedProcess(["no-rewriting", shop.Database]);
+        await service.AssertExitAsync(0);
 
-        // The library beside the tests can be precompiled, and a second copy of that ends the
-        // process. The one that its own project has built never is.
-        var own = new DirectoryInfo(AppContext.BaseDirectory);
-        var library = Path.Join(
-            own.Parent!.Parent!.FullName, "Gossip.Actors", own.Name, "Gossip.Actors.dll");
-        var open = copies.LoadFromAssemblyPath(library)
-            .GetType(typeof(PostgresStore).FullName!)!.GetMethod(nameof(PostgresStore.OpenAsync))!;
-        AppContext.SetSwitch(Switch, false);
-        var refusal = await Record.ExceptionAsync(
-            () => (Task)open.Invoke(null, [database, null, CancellationToken.None])!);
-        AppContext.SetSwitch(Switch, true);
-
-        Assert.Contains($"{Switch}, turn it on", refusal?.Message, StringComparison.Ordinal);
-        await using var store = await PostgresStore.OpenAsync(database, null, default);
+        Assert.Contains(
+            "Npgsql.EnableSqlRewriting, turn it on", service.Output, StringComparison.Ordinal);
+        var node = await shop.StartAsync();
+        await node.PublishAsync(Instances.Topic, new Order(1));
+        Assert.Equal([1], await Instances.ReadAsync(node, 1));
     }
 
     [StoreFact]
