@@ -135,6 +135,17 @@ public sealed class SeatRulesTests
 
     [Fact]
     [Row("G56")]
+    public void An_old_seat_is_awaited_after_a_restart_of_the_server_but_is_never_taken()
+    {
+        var settled = ListOf(Held(2) with { Format = 13, IsLocked = false });
+        var restarted = settled with { ServerUptime = TimeSpan.FromSeconds(5) };
+
+        Assert.Equal(new SeatChoice.Wait(), restarted.Choose("shop", TimeSpan.Zero));
+        Assert.Equal(new SeatChoice.Create(), settled.Choose("shop", TimeSpan.Zero));
+    }
+
+    [Fact]
+    [Row("G56")]
     public void A_frozen_seat_is_neither_awaited_nor_taken_nor_vacant()
     {
         var silence = TimeSpan.FromDays(2);

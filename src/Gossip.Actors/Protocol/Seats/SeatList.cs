@@ -137,10 +137,9 @@ internal sealed record SeatList(ImmutableArray<Seat> Seats, TimeSpan ServerUptim
                 : new SeatChoice.Wait();
         }
 
-        var own = Seats
-            .Where(seat => seat.Application == application && !IsTooNew(seat) && !IsOld(seat))
-            .ToList();
-        if (own.Where(IsUnoccupied).MinBy(seat => (seat.SinceUse, seat.Id)) is { } lastUsed)
+        var own = Seats.Where(seat => seat.Application == application && !IsTooNew(seat)).ToList();
+        var free = own.Where(seat => IsUnoccupied(seat) && !IsOld(seat));
+        if (free.MinBy(seat => (seat.SinceUse, seat.Id)) is { } lastUsed)
         {
             return StateOf(lastUsed) == SeatState.Borrowed && waited < BorrowedWaitMax
                 ? new SeatChoice.Wait()
@@ -148,6 +147,7 @@ internal sealed record SeatList(ImmutableArray<Seat> Seats, TimeSpan ServerUptim
         }
 
         // A seat that is soon vacant has the publish keys and the actors' events of its instance.
+        // That includes an old one, because only a new seat can inherit them.
         return own.Exists(seat => StateOf(seat) == SeatState.Silent) && waited < SilenceWaitMax
             ? new SeatChoice.Wait()
             : new SeatChoice.Create();
