@@ -29,19 +29,41 @@ public sealed class FleetSites
     /// <param name="nodes">The DIDs of the site's nodes.</param>
     /// <param name="cancellationToken">Interrupts the change.</param>
     /// <returns>Whether anything was changed.</returns>
-    /// <exception cref="GossipException">site-invalid, policy-refused, store-…, stopped.
+    /// <exception cref="GossipException">
+    /// force-required: a removed site had this name, and other nodes; site-invalid, policy-refused,
+    /// store-…, stopped.
     /// </exception>
-    public async Task<bool> AddAsync(
+    public Task<bool> AddAsync(
         string name, IEnumerable<string> nodes, CancellationToken cancellationToken = default) =>
-        await AddAsync([new(name, [.. nodes])], cancellationToken).ConfigureAwait(false) > 0;
+        AddAsync(name, nodes, force: false, cancellationToken);
 
-    /// <summary>Adds many sites. If one of them is invalid, nothing is changed.</summary>
+    /// <summary>Adds a site, and can give it the name and the messages of a removed one.</summary>
+    /// <param name="name">See <see cref="FleetSite.Name"/>.</param>
+    /// <param name="nodes">The DIDs of the site's nodes.</param>
+    /// <param name="force">Whether new nodes may get the name of a removed site.</param>
+    /// <param name="cancellationToken">Interrupts the change.</param>
+    /// <inheritdoc cref="AddAsync(string, IEnumerable{string}, CancellationToken)"/>
+    public async Task<bool> AddAsync(
+        string name, IEnumerable<string> nodes, bool force,
+        CancellationToken cancellationToken = default) =>
+        await AddAsync([new(name, [.. nodes])], readmits: true, force, cancellationToken)
+            .ConfigureAwait(false) is { Changed: > 0 };
+
+    /// <summary>
+    /// Adds many sites. If one of them is invalid, nothing is changed. Nodes that were revoked are
+    /// logged and left out, so that an outdated list does not admit them again.
+    /// </summary>
     /// <returns>The number of sites that were added or changed.</returns>
-    /// <exception cref="GossipException">site-invalid, policy-refused, store-…, stopped.
-    /// </exception>
-    public Task<int> AddAsync(
+    /// <inheritdoc cref="AddAsync(string, IEnumerable{string}, CancellationToken)"/>
+    public async Task<int> AddAsync(
         IEnumerable<FleetSite> sites, CancellationToken cancellationToken = default) =>
-        _enrolment.AddAsync([.. sites], cancellationToken).AbandonOn(cancellationToken);
+        (await AddAsync([.. sites], readmits: false, force: false, cancellationToken)
+            .ConfigureAwait(false)).Changed;
+
+    /// <inheritdoc cref="SiteEnrolment.AddAsync(FleetSite[], bool, bool, CancellationToken)"/>
+    internal Task<SitesAdded> AddAsync(
+        FleetSite[] sites, bool readmits, bool force, CancellationToken stop) =>
+        _enrolment.AddAsync(sites, readmits, force, stop).AbandonOn(stop);
 
     /// <summary>
     /// Revokes a site's nodes in all topics of the fleet. The messages that this node has

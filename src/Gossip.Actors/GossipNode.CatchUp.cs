@@ -18,7 +18,8 @@ public sealed partial class GossipNode
     /// <returns>
     /// False if the node has stopped waiting without having caught up, because no member sent it
     /// the topic within <see cref="GossipTimeoutOptions.CatchUpTimeout"/>.
-    /// <see cref="TopicStatus.ConditionReason"/> then says why.
+    /// <see cref="TopicStatus.ConditionReason"/> then says why. An empty node keeps waiting while a
+    /// node at a bootstrap address is silent or refuses it.
     /// </returns>
     /// <exception cref="GossipException">topic-unknown, store-…, stopped.</exception>
     public async Task<bool> WaitForCatchUpAsync(
@@ -41,6 +42,22 @@ public sealed partial class GossipNode
         }
 
         return hasCaughtUp;
+    }
+
+    /// <summary>Waits while a new node would answer from a part of the topic.</summary>
+    /// <exception cref="GossipException">not-caught-up: the wait would not end by itself.
+    /// </exception>
+    internal async Task WaitUntilAnswersAsync(TopicName topic, CancellationToken stop)
+    {
+        const FitnessCause Lasting = FitnessCause.KeptOut;
+        var last = await Conditions.WaitWhileAsync(
+            IdOf(topic), report => Conditions.DelaysAnswers(report) && report.Cause != Lasting,
+            stop).ConfigureAwait(false);
+        if (last.Cause == Lasting)
+        {
+            throw new GossipException(
+                GossipErrorCodes.NotCaughtUp, ConditionText.Describe(Lasting, [topic], Did));
+        }
     }
 
     internal async Task<bool> WaitForFirstCatchUpAsync(TopicId topic, CancellationToken stop)

@@ -37,6 +37,7 @@ public sealed partial class GossipNode
             }
 
             var rounds = await SyncAsync(peer, stop).ConfigureAwait(false);
+            var expectsPeers = PeerExpectations.ExpectsComparison;
             foreach (var one in topics)
             {
                 var peers = PeersOf(one.Id, rounds);
@@ -45,7 +46,7 @@ public sealed partial class GossipNode
                     _node.Setup.Resources.Signer, one);
                 await foreach (var found in verifier.RunAsync(stop).ConfigureAwait(false))
                 {
-                    yield return found with { Peers = peers };
+                    yield return found with { Peers = peers, ExpectsPeers = expectsPeers };
                 }
             }
         }

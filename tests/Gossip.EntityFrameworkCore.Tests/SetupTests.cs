@@ -123,7 +123,7 @@ public sealed class SetupTests
         await using var shop = await Shop.CreateAsync(null);
         await using var db = shop.Add().Open();
 
-        Assert.Equal("payload-too-large", CodeOf(() => db.Publish("orders", new byte[300_000])));
+        Assert.Equal("payload-too-large", CodeOf(() => db.Publish("orders", new byte[1_000_000])));
         Assert.Equal("message-type-unknown", CodeOf(() => db.Publish("orders", new Letter())));
         Assert.Equal("ttl-invalid", CodeOf(() => db.Publish(
             "orders", "", new() { TimeToLive = TimeSpan.Zero, Delay = TimeSpan.FromDays(1) })));

@@ -8,10 +8,4 @@ public sealed record TopicRemoval(string Topic, long Messages, long Bytes)
 {
     /// <summary>The number of messages that a purge had to keep; 0 after leaving.</summary>
     public long RemainingMessages { get; init; }
-
-    /// <summary>
-    /// Says that some of the deleted entries remain only on peers without a disk. It is null if
-    /// none does, and after a forced removal, which does not ask the peers.
-    /// </summary>
-    public string? Warning { get; init; }
 }

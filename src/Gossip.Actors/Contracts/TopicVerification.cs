@@ -12,6 +12,9 @@ public sealed record TopicVerification(TopicName Topic, long Entries, long Store
     /// <summary>Whether the topic was read to its end: this is its last report.</summary>
     public bool IsComplete { get; init; }
 
+    /// <inheritdoc cref="Runtime.PeerExpectations.ExpectsComparison"/>
+    internal bool ExpectsPeers { get; init; }
+
     /// <summary>Stored entries that cannot be read, or are not what their author signed.</summary>
     public long Damaged { get; init; }
 

@@ -12,9 +12,10 @@ public sealed record GossipLimitOptions
     public int FrameBytesMax { get; init; } = 1024 * 1024;
 
     /// <summary>
-    /// Largest payload, in bytes. Put larger content in a blob store and publish its hash.
+    /// Largest payload, in bytes. Put larger content in a blob store and publish its hash. The
+    /// default leaves room for the headers in an entry, also for those of an MQTT message.
     /// </summary>
-    public int PayloadBytesMax { get; init; } = 256 * 1024;
+    public int PayloadBytesMax { get; init; } = 900 * 1024;
 
     /// <summary>
     /// Largest answer to a pull, in bytes; small, so that control messages never wait long behind

@@ -55,6 +55,9 @@ internal abstract record Signal : Akka.Event.IDeadLetterSuppression
     {
         /// <summary>The peer that answered, when this node refused it; otherwise null.</summary>
         public Did? Answered { get; init; }
+
+        /// <summary>Whether a node runs there, but is silent or has another secret.</summary>
+        public bool IsOccupied { get; init; }
     }
 
     /// <summary>Call to a topic from outside, which waits for an answer.</summary>

@@ -353,6 +353,9 @@ public sealed record PeerView(
     /// <summary>Whether this node dials the address; otherwise the peer only claims it.</summary>
     internal bool IsDialed { get; init; }
 
+    /// <inheritdoc cref="DialTarget.IsOccupied"/>
+    internal bool IsOccupied { get; init; }
+
     /// <summary>This node's trust in the peer, and the reason.</summary>
     public PeerReputation Reputation { get; init; } = PeerReputation.Unknown;
 

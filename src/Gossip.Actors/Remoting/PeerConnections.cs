@@ -326,7 +326,10 @@ internal sealed class PeerConnections(
                 throw new TransportException(
                     $"{connection.RemoteAddress} did not send its greeting within "
                     + $"{options.Times.HandshakeTimeout}.",
-                    e);
+                    e)
+                {
+                    IsSilent = true,
+                };
             }
 
             throw;

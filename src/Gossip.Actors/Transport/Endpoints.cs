@@ -72,7 +72,7 @@ internal static class Endpoints
     /// <exception cref="TransportException">The address is unreachable or too slow.</exception>
     public static async Task<T> DialAsync<T>(
         string address, Func<CancellationToken, Task<T>> dial, TimeSpan timeout, TimeProvider time,
-        CancellationToken stop)
+        CancellationToken stop, Func<bool>? isAccepted = null)
     {
         using var late = new CancellationTokenSource(timeout, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(late.Token, stop);
@@ -94,7 +94,10 @@ internal static class Endpoints
             throw new TransportException(
                 FormattableString.Invariant(
                     $"{address} did not answer within {timeout.TotalSeconds:0.###} s."),
-                e);
+                e)
+            {
+                IsSilent = isAccepted?.Invoke() == true,
+            };
         }
     }
 }

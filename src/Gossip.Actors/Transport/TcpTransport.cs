@@ -48,18 +48,27 @@ internal sealed class TcpTransport(
         var wanted = Address.Parse(address);
         var options = Certificates.Client(
             await _own.ConfigureAwait(false), ProtocolsFor(wanted.IsOnLoopback));
+        var isAccepted = false;
         var duplexStream = await Endpoints
-            .DialAsync(address, HandshakeAsync, times.HandshakeTimeout, time, stop)
+            .DialAsync(
+                address, HandshakeAsync, times.HandshakeTimeout, time, stop, () => isAccepted)
             .ConfigureAwait(false);
         return new FramedConnection(duplexStream, times, sizes, time);
 
         async Task<DuplexStream> HandshakeAsync(CancellationToken late) =>
             await TlsHandshake.HandshakeAsync(
-                await Carrier.DialAsync(wanted, ConnectAsync, late).ConfigureAwait(false),
+                await Carrier.DialAsync(wanted, OpenAsync, late).ConfigureAwait(false),
                 address,
                 (tls, s) => tls.AuthenticateAsClientAsync(options, s),
                 time,
                 late).ConfigureAwait(false);
+
+        async Task<Socket> OpenAsync(Address target, CancellationToken late)
+        {
+            var socket = await ConnectAsync(target, late).ConfigureAwait(false);
+            isAccepted = true;
+            return socket;
+        }
     }
 
     /// <summary>A WebSocket on loopback may come from a proxy, and so from anywhere.</summary>

@@ -16,6 +16,9 @@ public sealed class TransportException(string message, Exception? inner = null)
     /// <summary>Whether this node refused the peer because it is not a cluster member.</summary>
     internal bool IsStranger { get; init; }
 
+    /// <summary>Whether the address accepted the connection, and then did not answer.</summary>
+    internal bool IsSilent { get; init; }
+
     /// <summary>Whether a seat was refused although both sides use the same database.</summary>
     internal bool IsOwnInstance { get; init; }
 

@@ -34,7 +34,12 @@ internal sealed record NewSiteShape(string? Name, string[]? Nodes);
 internal sealed record AddSitesShape(NewSiteShape[]? Sites);
 
 /// <summary>How many sites were added or changed, and how many were already complete.</summary>
-internal sealed record SitesAddedShape(int Changed, int Unchanged);
+internal sealed record SitesAddedShape(int Changed, int Unchanged)
+{
+    /// <summary>Is present if revoked nodes were left out, and has their DIDs.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string[]? Skipped { get; init; }
+}
 
 /// <summary>The nodes to revoke. Without the field, all nodes of the site are revoked.</summary>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]

@@ -1,15 +1,8 @@
-using System.Text.Json.Serialization;
-
 namespace Gossip.AspNetCore.Contracts;
 
 /// <summary>What leaving or purging a topic deleted on this node, and what a purge kept.</summary>
 internal sealed record TopicRemovalShape(
-    string Topic, long Messages, long Bytes, long RemainingMessages)
-{
-    /// <summary>Is present if some of the entries remain only on peers without a disk.</summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
-    public string? Warning { get; init; }
-}
+    string Topic, long Messages, long Bytes, long RemainingMessages);
 
 /// <summary>A retired application, and the number of topics that it has left.</summary>
 internal sealed record ForgottenShape(string Application, int Topics);

@@ -13,7 +13,7 @@ internal sealed record VerifyRequestShape(string? Topic, string? Peer);
 /// </summary>
 internal sealed record VerificationShape(
     string Topic, bool Complete, long Entries, long Stored, long Damaged, long Missing,
-    DefectShape[] Defects, VerifiedPeer[] Peers)
+    DefectShape[] Defects, VerifiedPeer[] Peers, bool ExpectsPeers = false)
 {
     public static VerificationShape Of(TopicVerification found) => new(
         found.Topic.Value, found.IsComplete, found.Entries, found.Stored, found.Damaged,
@@ -21,7 +21,7 @@ internal sealed record VerificationShape(
         [.. found.Defects.Select(defect => new DefectShape(
             ResponseMapper.Name(defect.Log), defect.Slots.First, defect.Slots.Last,
             defect.Reason))],
-        [.. found.Peers]);
+        [.. found.Peers], found.ExpectsPeers);
 }
 
 /// <summary>Damaged entries, or missing ones, between two slots of a log.</summary>

@@ -17,6 +17,9 @@ internal sealed class CursorTail(
 
     public MessageSelector? Filter { get; init; }
 
+    /// <summary>Whether a node at which the stream continues joins the topic.</summary>
+    public bool Joins { get; init; }
+
     /// <inheritdoc cref="Tail.ShownTopic"/>
     public string? ShownTopic { get; init; }
 
@@ -66,7 +69,7 @@ internal sealed class CursorTail(
     private async Task<bool> StreamAsync(long count, bool follows, CancellationToken stop)
     {
         using var node = connect();
-        if (node.FailsOver && _cursor is not null)
+        if (Joins && node.FailsOver && _cursor is not null)
         {
             await node.JoinIfMayAsync(topic, terminal, stop);
         }

@@ -204,5 +204,5 @@ internal sealed class LinePublisher(
 
     private CommandException TooLong() => CommandException.Failed("payload-too-large",
         $"Line {_line + 1} has more than {lineBytesMax} bytes, the node's limit for a message. "
-        + "Shorten the line, or raise sizes.payload-bytes-max.");
+        + "Shorten the line. The limit is the setting sizes.payload-bytes-max.");
 }

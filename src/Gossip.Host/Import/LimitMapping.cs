@@ -11,18 +11,14 @@ internal sealed class LimitMapping(MosquittoSection broker, ImportNotes notes)
     private const long Day = 24 * 3600;
     private const string Seconds = "seconds";
 
-    /// <summary>It leaves room for a message's name and properties in an entry.</summary>
-    public const long PayloadBytesMax = 900 * KiB;
-
     /// <summary>Mosquitto has no limit, but each one slows the node, as it reads all messages.
     /// </summary>
     public const int SharedSubscriptionsMax = 128;
 
     private static readonly MqttOptions Defaults = new();
 
-    private static readonly string DropsLargeMessages =
-        $"drops and logs each message above {PayloadBytesMax / KiB} KiB. Its client stays "
-        + "connected.";
+    private static readonly string RefusesLargeMessages =
+        $"refuses and logs each message above {Defaults.MaxPayloadBytes / KiB} KiB.";
 
     public IEnumerable<ImportedSetting> Map(IEnumerable<MosquittoSection> listeners) =>
         [.. MapConnections([.. listeners]), .. MapSessions(), .. MapPayloads()];
@@ -98,12 +94,9 @@ internal sealed class LimitMapping(MosquittoSection broker, ImportNotes notes)
 
     private IEnumerable<ImportedSetting> MapPayloads()
     {
-        const string NodeLimit = "sizes.payload-bytes-max";
         if (Lowest("message_size_limit", "max_packet_size") is not var (line, limit))
         {
-            notes.Remark(null, $"Unlike Mosquitto, the node {DropsLargeMessages}");
-            yield return new(NodeLimit, PayloadBytesMax,
-                "Mosquitto accepts larger messages than this, which is the most for a node.");
+            notes.Remark(null, $"Unlike Mosquitto, the node {RefusesLargeMessages}");
             yield break;
         }
 
@@ -112,14 +105,14 @@ internal sealed class LimitMapping(MosquittoSection broker, ImportNotes notes)
             notes.Remark(line, "The node applies this limit to the payload, not to the packet.");
         }
 
-        if (limit > PayloadBytesMax)
+        if (limit > Defaults.MaxPayloadBytes)
         {
-            notes.ReportLoss(line, $"The node {DropsLargeMessages}");
+            notes.ReportLoss(line, $"The node {RefusesLargeMessages}");
+            yield break;
         }
 
-        // Session records must fit into the node's limit, so it is never lowered.
-        var bytes = Math.Min(limit, PayloadBytesMax);
-        yield return new(bytes > 256 * KiB ? NodeLimit : "mqtt.payload-bytes-max", bytes);
+        // Session records must fit into the node's limit, so that one is never lowered.
+        yield return new("mqtt.payload-bytes-max", limit);
     }
 
     private static string Duration(long seconds) =>

@@ -43,7 +43,7 @@ internal sealed class PublishBatcher(
     public bool Add(MqttPublishPacket packet, PropertySet present, int packetBytes)
     {
         var (message, reason) = Read(packet, present, packetBytes);
-        var answer = Replies.ToPublish(packet, reason);
+        var answer = reason == Reason.PacketTooLarge ? null : Replies.ToPublish(packet, reason);
         var write = (message is { IsRetained: true }
             ? message.From(session.Record.Connection)
             : message)?.ToWrite(context.Options.PartitionBy);
@@ -125,7 +125,8 @@ internal sealed class PublishBatcher(
 
     /// <summary>
     /// Returns the message to store, or else the reason with which it is answered. Version 3.1.1
-    /// has only a positive answer, without which its client would repeat the message forever.
+    /// has only a positive answer, which a message that is too large does not get. Its client stays
+    /// connected, because it would repeat that message before all others at each new connection.
     /// </summary>
     private (ClientMessage? Message, Reason Reason) Read(
         MqttPublishPacket packet, PropertySet present, int packetBytes)
@@ -139,7 +140,9 @@ internal sealed class PublishBatcher(
             ReportDropped(packet.Topic, Reason.PacketTooLarge, rules.TooLarge);
 
             // PUBACK and PUBREC have no code for a size.
-            return (null, Reason.QuotaExceeded);
+            return (
+                null,
+                session.Terms.Format.IsVersion5 ? Reason.QuotaExceeded : Reason.PacketTooLarge);
         }
 
         if (isReply)
@@ -181,13 +184,17 @@ internal sealed class PublishBatcher(
     private void RefuseWrite(PendingWrite write)
     {
         var (name, isVersion5) = (write.Message.Name, session.Terms.Format.IsVersion5);
+        if (write.Answer is not null)
+        {
+            WithdrawAnswer(write.Answer);
+        }
+
         if (write.Answer is null || (write.CanNeverFit && !isVersion5))
         {
             ReportDropped(name, Reason.QuotaExceeded, write.Refusal!);
             return;
         }
 
-        WithdrawAnswer(write.Answer);
         var detail = $"Its message to '{MqttLog.Printable(name)}' is not stored. {write.Refusal}";
         if (isVersion5)
         {

@@ -110,8 +110,8 @@ public sealed record MqttOptions
 
     /// <summary>
     /// The most bytes of messages that are copied for one absent session, so that retention cannot
-    /// delete them. The default holds some 400 commands, and is half of the node's largest payload,
-    /// because a queue is stored as one value.
+    /// delete them. The default holds some 400 commands. It must be below the node's largest
+    /// payload, because a queue is stored as one value.
     /// </summary>
     public int MaxQueueBytes { get; init; } = 128 * 1024;
 
@@ -136,7 +136,7 @@ public sealed record MqttOptions
     /// </summary>
     public int MaxPayloadBytes
     {
-        get => OwnPayloadLimit ?? (256 * 1024);
+        get => OwnPayloadLimit ?? (900 * 1024);
         init => OwnPayloadLimit = value;
     }
 

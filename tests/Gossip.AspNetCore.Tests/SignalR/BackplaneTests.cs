@@ -75,7 +75,7 @@ public sealed class BackplaneTests
         Assert.Equal("xx", await AskAsync<string>(b, "Repeat", 2));
         await FailsAsync("non-negative", AskAsync<string>(a, "Repeat", -1));
         await FailsAsync("deserialize result to Int32", AskAsync<int>(a, "Repeat", 1));
-        Assert.Equal(300_000, (await AskAsync<string>(a, "Repeat", 300_000)).Length);
+        Assert.Equal(1_000_000, (await AskAsync<string>(a, "Repeat", 1_000_000)).Length);
 
         var canceled = AskAsync<int>(a, "Wait");
         await client.ExpectAsync("Wait");

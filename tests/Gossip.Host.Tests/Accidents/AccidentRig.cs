@@ -40,10 +40,10 @@ internal sealed class AccidentRig : IDisposable
                 .Select(problem => (string)problem!["code"]!).ToHashSet().SetEquals(codes));
 
     /// <summary>Adds a site to its hub, and waits until it may publish.</summary>
-    public static async Task EnrolAsync(RunningBuild hub, RunningBuild site)
+    public static async Task EnrolAsync(RunningBuild hub, RunningBuild site, string query = "")
     {
         var oslo = new JsonObject { ["name"] = "oslo", ["nodes"] = new JsonArray(site.Did) };
-        await hub.PostAsync("/fleet/sites", new() { ["sites"] = new JsonArray(oslo) });
+        await hub.PostAsync($"/fleet/sites{query}", new() { ["sites"] = new JsonArray(oslo) });
         await site.UntilAsync("its topic", async () =>
             (await site.GetAsync("/topics"))["topics"]!.AsArray().Any(topic =>
                 $"{topic!["name"]}".StartsWith("site/", StringComparison.Ordinal)

@@ -32,7 +32,7 @@ public sealed class RemovedSiteTests
         Assert.Contains("write-refused", refusal?.Message);
         Assert.Contains("offline", (string?)removal["warning"]);
 
-        await EnrolAsync(hub, site);
+        await EnrolAsync(hub, site, "?readmit=true");
         await ExpectProblemsAsync(site, "messages-withdrawn");
         var exported = await RunAsync("export");
         Assert.Equal("10 messages published again\n", await RunAsync("republish"));

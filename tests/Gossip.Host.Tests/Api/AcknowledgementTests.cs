@@ -21,8 +21,6 @@ public sealed class AcknowledgementTests
     [InlineData("1.0", "", "1.1")]
     [InlineData("1.10", "", "1.11")]
     [InlineData("\"1.11\"", "", "2.0")]
-    [InlineData("1", "", "2.0")]
-    [InlineData("\"1\"", "", "2.0")]
     [InlineData("\"1.4\"", "&after=1.2", "1.5")]
     [InlineData("\"1.4\"", "&after=1.6", "1.7")]
     public async Task A_stream_resumes_after_the_acknowledged_event(
@@ -34,6 +32,23 @@ public sealed class AcknowledgementTests
         Assert.Equal((200, ""), await PutAsync(http, position));
 
         Assert.Equal(next, await FirstIdAsync(http, Stream + query));
+    }
+
+    [Theory]
+    [Row("G57")]
+    [InlineData("1")]
+    [InlineData("\"1\"")]
+    public async Task A_position_acknowledges_several_messages_only_on_request(string position)
+    {
+        await using var rig = await StartAsync(new());
+        using var http = rig.Client();
+
+        Assert.Equal((400, "query-invalid"), await PutAsync(http, position));
+        Assert.Equal(
+            0, Assert.Single(await rig.Node.SubscriptionsAsync(new("news"), default)).Position);
+
+        Assert.Equal((200, ""), await PutAsync(http, position, "?all=true"));
+        Assert.Equal("2.0", await FirstIdAsync(http, Stream));
     }
 
     [Fact]
@@ -101,7 +116,7 @@ public sealed class AcknowledgementTests
         await using var rig = await StartAsync(new() { Tokens = path });
         using var viewer = rig.Client(token);
 
-        Assert.Equal("1.0", await FirstIdAsync(viewer, "/topics/news/stream"));
+        Assert.Equal("1.1", await FirstIdAsync(viewer, "/topics/news/stream?after=1.0"));
         Assert.Null(await FirstIdAsync(viewer, "/dashboard/stream"));
         Assert.Equal((403, "scope-missing"), await PutAsync(viewer, "2"));
         Assert.Equal(
@@ -125,10 +140,11 @@ public sealed class AcknowledgementTests
         return rig;
     }
 
-    private static async Task<(int Status, string Code)> PutAsync(HttpClient http, string position)
+    private static async Task<(int Status, string Code)> PutAsync(
+        HttpClient http, string position, string query = "")
     {
         using var body = new StringContent($"{{\"position\":{position}}}");
-        using var response = await http.PutAsync(Subscription, body);
+        using var response = await http.PutAsync(Subscription + query, body);
         return await ApiAnswer.ReadAsync(response);
     }
 

@@ -132,7 +132,7 @@ public sealed class GroupRouteTests : IDisposable
             ("read", $"{Group}/fetch", "{\"start\":{}}", "position-invalid"),
             ("read", $"{Group}/fetch", "{\"start\":{\"position\":\"9\"}}", "position-ahead"),
             ("read", $"{Group}/fetch", "{\"start\":{\"last\":-1}}", "body-invalid"),
-            ("admin", $"{Group}/discard", "", "group-unknown"),
+            ("admin", $"{Group}/discard?all=true", "", "group-unknown"),
             ("admin", $"{Group}/failing/retry-now", "", "query-invalid"),
             ("admin", $"{Group}/failing/give-up?id=x", "", "group-unknown"),
             ("admin", $"{Group}/reset", "{\"since\":\"9:30\",\"create\":true}", "body-invalid"),

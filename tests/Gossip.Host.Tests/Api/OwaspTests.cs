@@ -121,7 +121,7 @@ public sealed class OwaspTests(GuardedNode node) : IClassFixture<GuardedNode>
     [Theory]
     [InlineData("GET", "/topics/news/entries?limit=1001", 400, "limit-invalid", 0, "")]
     [InlineData("GET", "/topics/news/entries?limit=99999999999", 400, "limit-invalid", 0, "")]
-    [InlineData("POST", "/topics/news/entries", 413, "payload-too-large", 300_000, "text/plain")]
+    [InlineData("POST", "/topics/news/entries", 413, "payload-too-large", 1_000_000, "text/plain")]
     [InlineData("POST", "/topics/news/entries", 413, "body-too-large", 7_000_000,
         ApiNames.BatchType)]
     [InlineData("POST", "/topics/news/entries", 413, "payloads-too-many", -2_000_000,

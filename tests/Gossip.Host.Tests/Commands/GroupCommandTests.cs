@@ -204,20 +204,16 @@ public sealed class GroupCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task Only_a_call_without_all_causes_a_warning_when_it_discards_all_dead_letters()
+    public async Task A_call_that_discards_all_dead_letters_must_say_so()
     {
         const string Route = "/topics/news/groups/g/discard";
-        using var logs = new LoggedWarnings();
-        await using var rig = await ApiRig.StartAsync(new(), logs: logs);
+        await using var rig = await ApiRig.StartAsync(new());
         await rig.Node.Groups.ResetAsync("news", "g", StartAt.Beginning);
 
         await RunAsync(rig, "group", "discard", "news", "g", "--all");
         Assert.Equal(HttpStatusCode.OK, await PostAsync($"{Route}?all=true"));
         Assert.Equal(HttpStatusCode.BadRequest, await PostAsync($"{Route}?all=false"));
-        Assert.Empty(logs.With("all=true"));
-
-        Assert.Equal(HttpStatusCode.OK, await PostAsync(Route));
-        Assert.Matches("group 'g' of topic 'news'", Assert.Single(logs.With("all=true")));
+        Assert.Equal(HttpStatusCode.BadRequest, await PostAsync(Route));
 
         async Task<HttpStatusCode> PostAsync(string route)
         {

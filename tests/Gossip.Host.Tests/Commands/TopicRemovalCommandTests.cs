@@ -61,19 +61,15 @@ public sealed class TopicRemovalCommandTests : IDisposable
     }
 
     [Theory]
-    [InlineData("leave", "warning: ")]
-    [InlineData("purge", "warning: ")]
-    [InlineData("leave --json", "\"warning\":\"")]
-    public async Task The_command_warns_if_the_only_other_copy_is_in_memory(
-        string verb, string prefix)
+    [InlineData("leave")]
+    [InlineData("purge")]
+    public async Task The_command_needs_force_if_the_only_other_copy_is_in_memory(string verb)
     {
-        const string Warning = "Only peers without a disk have copies of 1 entries of topic";
-        using var logs = new LoggedWarnings();
         await using var peers = new Cluster();
         var secret = peers.DirectoryOf("secret");
         Actors.Remoting.MemberSecret.CreateIfMissing(secret);
         await using var rig = await ApiRig.StartAsync(
-            new(), listen: "127.0.0.1:0", logs: logs,
+            new(), listen: "127.0.0.1:0",
             with: o => o with { DataDirectory = _data.FullName, MemberSecretFile = secret });
         await rig.Node.PublishAsync("spare", "a");
         var worker = await peers.StartAsync(
@@ -82,11 +78,10 @@ public sealed class TopicRemovalCommandTests : IDisposable
             .FirstAsync().AsTask().WaitAsync(GossipProcess.Deadline);
         await Cluster.CompareAsync(rig.Node, peers: 1);
 
-        var (code, output, error) = await RunAsync(rig, $"topics {verb} spare");
+        var (code, _, error) = await RunAsync(rig, $"topics {verb} spare");
 
-        Assert.Equal(ExitCode.Done, code);
-        Assert.Contains(prefix + Warning, output + error, StringComparison.Ordinal);
-        Assert.Single(logs.With($"{Warning} 'spare'"));
+        Assert.Equal(ExitCode.Refused, code);
+        Assert.Matches("no connected peer holds 1 of its entries.*lasting disk.*--force", error);
     }
 
     [Fact]

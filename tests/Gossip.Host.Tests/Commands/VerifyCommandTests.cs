@@ -2,6 +2,7 @@ using System.Net;
 using Gossip.Host.Commands;
 using Gossip.Host.Contracts;
 using Gossip.Host.Tests.Api;
+using Gossip.Tests;
 
 namespace Gossip.Host.Tests.Commands;
 
@@ -26,6 +27,21 @@ public sealed class VerifyCommandTests
         (code, _, error) = await InProcess.RunAsync("verify", "olds", "--api", api);
         Assert.Equal(ExitCode.Refused, code);
         Assert.Contains("has not joined topic 'olds'", error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    [Row("G57")]
+    public async Task It_fails_if_the_node_expects_peers_and_has_none()
+    {
+        await using var rig = await ApiRig.StartAsync(
+            new(), with: options => options with { Bootstrap = [Ports.FindAddress()] });
+
+        var (code, output, error) =
+            await InProcess.RunAsync("verify", "news", "--api", rig.Server.Address);
+
+        Assert.Equal(ExitCode.Failed, code);
+        Assert.Contains("all intact", output, StringComparison.Ordinal);
+        Assert.Contains("nothing was compared", error, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -29,6 +29,19 @@ public sealed class CursorRouteTests(TwoNodes nodes) : IClassFixture<TwoNodes>, 
         }
     }
 
+    [Fact]
+    [Row("G57")]
+    public async Task A_stream_without_parameters_resumes_on_another_node()
+    {
+        var events = await StreamAsync(nodes.ApiOfA, "");
+        Assert.Equal("a1 a2 a3 b1 caught-up", Texts(events));
+
+        var id = events[1].EventId;
+        Assert.Equal("b1 a3 caught-up", Texts(await StreamAsync(nodes.ApiOfB, "", id)));
+        Assert.Equal("b1 a3 caught-up", Texts(await StreamAsync(nodes.ApiOfB, $"after={id}")));
+        Assert.Equal("a3 b1 caught-up", Texts(await StreamAsync(nodes.ApiOfA, "", "1.1")));
+    }
+
     [Theory]
     [InlineData("", "0", "a1 a2 a3 b1 ")]
     [InlineData("after=now", "2", "")]
@@ -44,10 +57,13 @@ public sealed class CursorRouteTests(TwoNodes nodes) : IClassFixture<TwoNodes>, 
         using var response =
             await _http.GetAsync($"{nodes.ApiOfA}/topics/news/stream?follow=false&{query}");
         Assert.Equal(["no"], response.Headers.GetValues("X-Accel-Buffering"));
-        Assert.StartsWith(
-            $": from {id}\n\nid: {id}\n\n", await response.Content.ReadAsStringAsync(),
-            StringComparison.Ordinal);
+        var opening = (await response.Content.ReadAsStringAsync()).Split("\n\n");
+        Assert.Equal($": from {id}", opening[0]);
+        Assert.Equal(
+            query.StartsWith("after=1", StringComparison.Ordinal), opening[1] == $"id: {id}");
         Assert.Equal($"{rest}caught-up", Texts(await StreamAsync(nodes.ApiOfA, query)));
+        Assert.Equal(
+            $"{rest}caught-up", Texts(await StreamAsync(nodes.ApiOfA, "", opening[1][4..])));
 
         var start = (await StreamAsync(nodes.ApiOfA, $"cursor=&{query}"))[0].EventId;
         Assert.Equal(

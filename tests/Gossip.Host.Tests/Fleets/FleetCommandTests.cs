@@ -40,6 +40,38 @@ public sealed class FleetCommandTests : IAsyncLifetime
     }
 
     [Fact]
+    [Row("G57")]
+    public async Task A_file_admits_no_revoked_node_and_a_removed_name_needs_force()
+    {
+        await using var hub = await ServedHub.StartAsync(_cluster);
+        var (stolen, kept, closed, other) = (NewDid(), NewDid(), NewDid(), NewDid());
+        await File.WriteAllTextAsync(SitesPath, $"oslo,{stolen},{kept}\nbergen,{closed}\n");
+        await hub.RunAsync($"fleet add --file {SitesPath}");
+        await hub.RunAsync($"fleet remove oslo {stolen}");
+        await hub.RunAsync("fleet remove bergen");
+        var moved = NewDid();
+        await hub.RunAsync($"fleet add oslo {moved}");
+        await hub.RunAsync($"fleet remove oslo {moved}");
+
+        await File.AppendAllTextAsync(SitesPath, $"tromso,{moved}\n");
+        var repeated = await hub.RunAsync($"fleet add --file {SitesPath}");
+        var reused = await hub.RunAsync($"fleet add bergen {other}");
+
+        Assert.Equal(ExitCode.Done, repeated.Code);
+        Assert.Matches($"(?s){stolen} was left out.*{closed} was left out", repeated.Error);
+        Assert.Equal(ExitCode.Refused, reused.Code);
+        Assert.Matches("'bergen' was removed.*--force", reused.Error);
+        Assert.Equal([$"{kept}"], await NodesAsync());
+
+        await hub.RunAsync($"fleet add bergen {other} --force");
+        await hub.RunAsync($"fleet add oslo {stolen}");
+        Assert.Equivalent(new[] { $"{other}", $"{stolen}", $"{kept}" }, await NodesAsync(), true);
+
+        async Task<string[]> NodesAsync() =>
+            [.. (await hub.Node.Fleet.ListAsync()).SelectMany(site => site.Nodes)];
+    }
+
+    [Fact]
     public async Task A_site_is_added_addressed_listed_and_removed()
     {
         await using var hub = await ServedHub.StartAsync(_cluster);

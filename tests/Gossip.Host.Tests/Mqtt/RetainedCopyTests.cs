@@ -95,7 +95,7 @@ public sealed class RetainedCopyTests : IAsyncLifetime, IDisposable
     public async Task The_command_fails_if_a_message_is_unreadable_or_too_large()
     {
         using var old = await RecordingClient.ConnectAsync(Open);
-        await old.PublishAsync("large", new('x', 300_000));
+        await old.PublishAsync("large", new('x', 1_000_000));
         await old.PublishAsync("small", "1");
         await old.PublishAllAsync("secret", 100);
         var password = Path.Combine(_shell.Folder, "secret");

@@ -29,7 +29,8 @@ public sealed class NewcomerTests : IDisposable
     public async Task Two_nodes_an_actor_a_cut_and_its_mending()
     {
         using var seed = await StartAsync("gossip seed");
-        using var member = await StartAsync("gossip member", "--bootstrap", seed.Listen);
+        using var member =
+            await StartAsync("gossip member", "--topic", "news", "--bootstrap", seed.Listen);
         Assert.Contains("echo 'hello' | gossip publish news", Tutorial, StringComparison.Ordinal);
         await PublishAsync(seed, "hello");
         var (_, read, _) = await GossipProcess.RunAsync(

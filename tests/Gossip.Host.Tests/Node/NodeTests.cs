@@ -174,7 +174,7 @@ public sealed class NodeTests : IDisposable
         var (code, _, error) = await GossipProcess.RunAsync(
             $"one\ntwo\n{new string('x', 3_000_000)}\n", ["publish", "news", "--api", node.Api]);
         Assert.Equal(ExitCode.Failed, code);
-        Assert.Contains("Line 3 has more than 262144 bytes", error, StringComparison.Ordinal);
+        Assert.Contains("Line 3 has more than 921600 bytes", error, StringComparison.Ordinal);
         Assert.Contains("acknowledged 2 messages", error, StringComparison.Ordinal);
     }
 

@@ -208,7 +208,7 @@ internal static class Operations
     private static Operation[] Policies =>
     [
         With<CreateShape>("POST /topics", "createTopic", "Creates a topic that this node owns."),
-        With<CreateShape>($"PUT {Topic}/terms", "setTerms", "Replaces an owned topic's terms."),
+        With<CreateShape>($"PUT {Topic}/terms", "setTerms", "Changes an owned topic's terms."),
         new($"GET {Topic}/policy", "getPolicy", "Shows an owned topic's terms and members."),
         With<InviteShape>($"POST {Topic}/invite", "inviteMember", "Invites a node to a topic."),
         With<RevokeShape>($"POST {Topic}/revoke", "revokeMember", "Revokes an invitation."),

@@ -65,7 +65,9 @@ internal static class Parameters
         ["eraseEntry force"] = "Proceed although a message has the header gossip-key.",
         ["forgetApplication force"] =
             "Proceed even if no other application has some of its topics.",
-        ["all"] = "Set it to true to confirm the call. Without it, the node logs a warning.",
+        ["all"] = "Confirms that the call is meant for all messages, and not for one.",
+        ["readmit"] = "Also add nodes that were revoked. Otherwise, they are left out.",
+        ["addSites force"] = "Give new nodes the name and the messages of a removed site.",
         ["accept-gap"] = "Proceed although this node lacks entries, whose values are then lost.",
         ["version"] = "The version in Unix microseconds. The highest one wins. Default: now.",
         ["wait"] = "Fail unless the node has caught up once. With false, do not wait for that.",
@@ -91,7 +93,7 @@ internal static class Parameters
 
     private static readonly string[] Integers = ["limit", "last"];
     private static readonly string[] Flags =
-        ["public", "skip", "follow", "force", "accept-gap", "wait", "ready", "all"];
+        ["public", "skip", "follow", "force", "accept-gap", "wait", "ready", "all", "readmit"];
 
     private static readonly string[] Lists = ["header"];
     private static readonly string[] Required = ["entry", "slot", "id", "first", "second"];

@@ -155,7 +155,7 @@ internal sealed class ScriptWriter(int seed)
                     _steps.Add(new Step.Receive());
                     break;
                 case 5:
-                    _steps.Add(new Step.Publish(NextOversized(), Progress.Finished));
+                    _steps.Add(new Step.Publish(NextOversized(actor), Progress.Finished));
                     break;
                 default:
                     _steps.Add(new Step.Publish(NextNote(), Progress.Finished));
@@ -214,12 +214,14 @@ internal sealed class ScriptWriter(int seed)
 
     /// <summary>
     /// The largest one exceeds what the listener buffers. With QoS 0, it could still be in the
-    /// client's own buffer when a reset discards that.
+    /// client's own buffer when a reset discards that. With a higher one, a client of version 3.1.1
+    /// would wait for an answer that only Mosquitto sends.
     /// </summary>
-    private Note NextOversized()
+    private Note NextOversized(Actor actor)
     {
         var note = NextNote() with { Bytes = Note.PayloadBytesMax + 1 };
-        return note.Qos == 0 ? note : note with { Bytes = OneOf(note.Bytes, 30_000, 400_000) };
+        var large = note.Qos == 0 ? note : note with { Bytes = OneOf(note.Bytes, 30_000, 400_000) };
+        return actor.IsVersion5 ? large : note with { Qos = 0 };
     }
 
     private string NextText() => $"m{++_notes}";

@@ -15,6 +15,8 @@ public sealed class SizeLimitTests
 {
     private const int KiB = 1024;
 
+    private static readonly GossipLimitOptions Lowered = new() { PayloadBytesMax = 256 * KiB };
+
     [Fact]
     public async Task A_persistent_session_has_2000_ordinary_subscriptions_by_default()
     {
@@ -40,7 +42,7 @@ public sealed class SizeLimitTests
     [Fact]
     public async Task A_subscription_that_does_not_fit_into_the_record_is_refused()
     {
-        await using var brokers = await Brokers.StartAsync(1);
+        await using var brokers = await Brokers.StartAsync(1, sizes: Lowered);
         var filters = Enumerable.Range(0, 270).Select(n => $"{n}".PadLeft(1000, 'x')).ToArray();
         var client = await brokers.ConnectAsync(0, "many");
         var clean = await brokers.ConnectAsync(0, "clean", c => c.SessionExpiryInterval = 0);
@@ -58,8 +60,8 @@ public sealed class SizeLimitTests
     [Fact]
     public async Task A_persistent_session_can_fill_its_record_with_short_filters()
     {
-        await using var brokers =
-            await Brokers.StartAsync(1, Brokers.Defaults with { MaxSubscriptions = 10_000 });
+        await using var brokers = await Brokers.StartAsync(
+            1, Brokers.Defaults with { MaxSubscriptions = 10_000 }, sizes: Lowered);
         var filters = Enumerable.Range(0, 6500).Select(n => $"{n}".PadLeft(34, 'x')).ToArray();
         var client = await brokers.ConnectAsync(0, "many");
 
@@ -73,7 +75,7 @@ public sealed class SizeLimitTests
     [Fact]
     public async Task A_record_that_is_too_large_does_not_keep_others_from_being_saved()
     {
-        await using var brokers = await Brokers.StartAsync(1);
+        await using var brokers = await Brokers.StartAsync(1, sizes: Lowered);
         var node = brokers.Cluster[0].Node;
         var time = TimeProvider.System;
         var context =
@@ -153,10 +155,9 @@ public sealed class SizeLimitTests
     }
 
     [Fact]
-    public async Task The_limit_of_the_node_is_enough_to_admit_large_messages()
+    public async Task A_message_can_have_900_KiB_by_default()
     {
-        await using var brokers =
-            await Brokers.StartAsync(2, sizes: new() { PayloadBytesMax = 900 * KiB });
+        await using var brokers = await Brokers.StartAsync(2);
         var subscriber = await brokers.SubscriberAsync(1, "s", "devices");
         var text = new string('x', 900 * KiB);
 
@@ -171,7 +172,7 @@ public sealed class SizeLimitTests
         using var logs = new LoggedWarnings();
         var options = Brokers.Defaults with { MaxPayloadBytes = 1 << 20, MaxSubscriptions = 5000 };
 
-        await using var brokers = await Brokers.StartAsync(1, options, logs: logs);
+        await using var brokers = await Brokers.StartAsync(1, options, sizes: Lowered, logs: logs);
 
         Assert.Collection(
             logs.With("sizes.payload-bytes-max"),
@@ -189,7 +190,8 @@ public sealed class SizeLimitTests
         var client = await brokers.ConnectAsync(0, "new");
         var old = await brokers.ConnectAsync(0, "old", isVersion5: false);
 
-        await old.PublishAsync("a", "large");
+        await old.SendAsync(RawClient.Publish("a", "large", id: 99));
+        await old.PublishAsync("b", "fits");
         await client.SendAsync(
             RawClient.Publish("a", "large", qos: 0), RawClient.Publish("a", "large", qos: 2));
 

@@ -18,9 +18,33 @@ public sealed class UnacceptableMessageTests
     };
 
     [Theory]
-    [InlineData("camera", 0, 9000, "packet-too-large")]
-    [InlineData("camera", 0, 3_000_000, "packet-too-large")]
-    [InlineData("camera", 60_000, 1, "packet-too-large")]
+    [Row("G57")]
+    [InlineData(1, 0, 9000)]
+    [InlineData(2, 0, 3_000_000)]
+    [InlineData(1, 60_000, 1)]
+    public async Task One_that_is_too_large_is_not_acknowledged_and_the_next_one_is(
+        int qos, int nameBytes, int payloadBytes)
+    {
+        using var logs = new LoggedWarnings();
+        await using var brokers = await Brokers.StartAsync(1, Limited, logs: logs);
+        var subscriber = await brokers.SubscriberAsync(0, "subscriber", "#");
+        var old = await brokers.ConnectAsync(0, "old-device", isVersion5: false);
+        var modern = await brokers.ConnectAsync(0, "modern");
+        var (name, text) = ("camera".PadRight(nameBytes, 'x'), new string('x', payloadBytes));
+
+        await old.SendAsync(
+            RawClient.Publish(name, text, qos: 0), RawClient.Publish(name, text, qos: qos, id: 2),
+            RawClient.Publish("a", "1", id: 1));
+
+        Assert.Equal(1, (await old.ExpectAsync<MqttPubAckPacket>()).PacketIdentifier);
+        Assert.InRange(await modern.PublishAsync(name, text), 0x80, 0xFF);
+        Assert.Equal(0, await modern.PublishAsync("a", "2"));
+        await subscriber.ExpectTextsAsync("1", "2");
+        Assert.Equal(3, brokers[0].Status().Refusals["packet-too-large"]);
+        Assert.Matches("old-device.*Its message to 'camera", logs.With("packet-too-large")[0]);
+    }
+
+    [Theory]
     [InlineData("camera", 1025, 1, "name-invalid")]
     [InlineData("secret", 0, 1, "not-authorized")]
     public async Task It_is_acknowledged_and_logged_and_the_next_message_arrives(

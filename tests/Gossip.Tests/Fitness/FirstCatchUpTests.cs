@@ -1,4 +1,7 @@
+using System.Net;
+using System.Net.Sockets;
 using System.Reflection;
+using System.Security.Cryptography;
 using Gossip.Actors;
 using Gossip.Actors.Entities;
 using Gossip.Actors.Protocol;
@@ -55,6 +58,46 @@ public sealed class FirstCatchUpTests : IAsyncLifetime
         await ReadyAsync(node);
         Assert.Equal(["new", "old"], await Cluster.ReadAllAsync(node));
         Assert.True(await caughtUp.WaitAsync(Deadline));
+    }
+
+    [Theory]
+    [Row("G57")]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task An_empty_node_is_not_ready_beside_one_that_is_silent_or_refuses_it(
+        bool isSilent)
+    {
+        var clock = new ShiftedClock();
+        await using var cluster = new Cluster { Time = _ => clock };
+        using var frozen = new TcpListener(IPAddress.Loopback, 0);
+        frozen.Start();
+        var other = await cluster.StartAsync("other", o => WithSecret(o, 1));
+        var node = await cluster.StartAsync("new", o => WithSecret(Patient(o), 2) with
+        {
+            Bootstrap = [isSilent ? $"{frozen.LocalEndpoint}" : other.Address!],
+            Times = Patient(o).Times with
+            {
+                HandshakeTimeout = isSilent ? TimeSpan.FromSeconds(1) : Deadline,
+            },
+        });
+        await GroupRig.UntilAsync(
+            () => node.Peers().Any(peer => peer.IsOccupied), () => "no dial has failed");
+
+        clock.Skip(TimeSpan.FromHours(2));
+
+        await NotReadyAsync(node, "is silent or refuses it");
+        frozen.Stop();
+        await cluster.StopAsync(other);
+        await NotReadyAsync(node, "waiting for cluster members");
+
+        clock.Skip(TimeSpan.FromHours(2));
+        await ReadyAsync(node);
+
+        static GossipOptions WithSecret(GossipOptions options, byte number) => options with
+        {
+            MembersOnly = true,
+            MemberSecret = Convert.ToBase64String(SHA256.HashData([number])),
+        };
     }
 
     [Fact]

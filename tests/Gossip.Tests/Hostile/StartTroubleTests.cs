@@ -153,7 +153,7 @@ public sealed class StartTroubleTests
         await using var cluster = new Cluster();
         var node = await cluster.StartAsync("a", null);
         var small = new Payload(new byte[1]);
-        var large = new Payload(new byte[node.Status().Counters.Count + 256 * 1024]);
+        var large = new Payload(new byte[new GossipLimitOptions().PayloadBytesMax + 1]);
         await FailsAsync("payload-too-large", () => Publish(large));
         await FailsAsync("payloads-none", () => Publish());
         await FailsAsync("payloads-too-many", () => Publish(

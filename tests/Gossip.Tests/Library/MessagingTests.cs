@@ -77,7 +77,7 @@ public sealed class MessagingTests : IAsyncLifetime
         (object Bad, string Code)[] refusals =
         [
             (new Version(), "message-type-unknown"), ("\ud800", "message-invalid"),
-            (new byte[300_000], "payload-too-large"),
+            (new byte[1_000_000], "payload-too-large"),
         ];
         foreach (var (bad, code) in refusals)
         {

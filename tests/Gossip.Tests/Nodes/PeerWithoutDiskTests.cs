@@ -114,15 +114,18 @@ public sealed class PeerWithoutDiskTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task A_purge_warns_if_it_has_the_only_other_copy()
+    [Row("G57")]
+    public async Task Its_copy_permits_neither_a_purge_nor_leaving()
     {
-        var node = await Nodes.StartAsync("node", OnDisk);
+        var node = await Nodes.StartAsync("node", options => OnDisk(options) with { Topics = [] });
+        await node.JoinAsync(new TopicName(News));
         await ReplicateAsync(node, await Nodes.StartAsync("worker", InMemory, node));
 
-        var removal = await node.PurgeTopicAsync(News);
+        var purge = await Assert.ThrowsAsync<GossipException>(() => node.PurgeTopicAsync(News));
+        var leave = await Assert.ThrowsAsync<GossipException>(() => node.LeaveTopicAsync(News));
 
-        var logged = _log.With("without a disk have copies of 1 entries of topic 'news'");
-        Assert.Equal(Assert.Single(logged), removal.Warning);
+        Assert.Equal(("force-required", "force-required"), (purge.Code, leave.Code));
+        Assert.Equal(1, (await node.PurgeTopicAsync(News, force: true)).Messages);
     }
 
     [Fact]

@@ -250,7 +250,7 @@ public sealed class PublishBatchTests : IAsyncLifetime
         ("message-type-unknown", OutgoingMessage.Of(1.5)),
         ("message-id-invalid", Identified("")),
         ("subject-invalid", Identified("x") with { Subject = "new york" }),
-        ("payload-too-large", OutgoingMessage.Of(new byte[300_000])),
+        ("payload-too-large", OutgoingMessage.Of(new byte[1_000_000])),
         ("payload-header-invalid", Identified("x") with { PartitionKey = "half \ud800" }),
         ("payloads-too-many", Identified("x") with { PartitionKey = new('k', 1_000_000) }),
     ];

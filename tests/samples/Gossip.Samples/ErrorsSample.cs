@@ -12,7 +12,7 @@ public static class ErrorsSample
         Func<Task>[] calls =
         [
             () => node.PublishAsync(new TopicName("unknown"), "x"u8.ToArray(), stop),
-            () => node.PublishAsync(Samples.Topic, new byte[300 * 1024], stop),
+            () => node.PublishAsync(Samples.Topic, new byte[1024 * 1024], stop),
             () => node.SubscribeAsync(Samples.Topic, name: "", stop),
             () => node.ResumeActorAsync(Samples.Topic, "nobody", skip: true, stop),
         ];

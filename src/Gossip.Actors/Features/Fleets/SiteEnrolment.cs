@@ -16,13 +16,25 @@ internal sealed partial class SiteEnrolment(
 
     private Task _lastChange = Task.CompletedTask;
 
-    /// <summary>Checks all sites, adds them, and returns how many were changed.</summary>
-    public Task<int> AddAsync(FleetSite[] sites, CancellationToken stop) => InTurnAsync(async () =>
+    /// <summary>Checks all sites, and adds them.</summary>
+    /// <param name="sites">The sites.</param>
+    /// <param name="readmits">Whether revoked nodes are added again. An old list has them too.
+    /// </param>
+    /// <param name="force">Whether new nodes may get the name of a removed site.</param>
+    /// <param name="stop">Interrupts the change.</param>
+    public Task<SitesAdded> AddAsync(
+        FleetSite[] sites, bool readmits, bool force,
+        CancellationToken stop) => InTurnAsync<SitesAdded>(async () =>
     {
         ThrowIfNotOwner(sites.Select(site => site.Name));
         var replaced = roster.FindReplacedKeys();
         ThrowIfInvalid(sites, replaced);
         ThrowIfSecondHubIsIn(replaced);
+        var revoked = roster.ListRevokedNodes();
+        Array.ForEach(force ? [] : sites, site => ThrowIfNameIsReused(site, revoked));
+        var everRevoked = revoked.SelectMany(former => former).ToHashSet();
+        List<string> skipped = [];
+        sites = readmits ? sites : [.. sites.Select(WithoutRevoked).Where(s => s.Nodes.Count > 0)];
         TopicName[] common = [];
         if (node.Options.Fleet.CommonTopic)
         {
@@ -44,7 +56,21 @@ internal sealed partial class SiteEnrolment(
             changed += results.Count(hasChanged => hasChanged);
         }
 
-        return changed;
+        return new(changed, [.. skipped]);
+
+        FleetSite WithoutRevoked(FleetSite site)
+        {
+            var isRevoked = site.Nodes.ToLookup(text => ParseNode(text) is var did
+                && everRevoked.Contains(did)
+                && !(FindTopicOf(site.Name) is { } own && roster.SiteNodesOf(own).Contains(did)));
+            foreach (var did in isRevoked[true].Select(ParseNode))
+            {
+                skipped.Add($"{did}");
+                RevokedNodeSkipped(node.Logger, did, site.Name);
+            }
+
+            return site with { Nodes = [.. isRevoked[false]] };
+        }
     });
 
     /// <summary>Revokes some nodes of a site, or all for null, and returns their number.</summary>
@@ -138,6 +164,11 @@ internal sealed partial class SiteEnrolment(
 
     [LoggerMessage(991, LogLevel.Information, "Removed the node {did} from the site '{site}'.")]
     private static partial void NodeRemoved(ILogger logger, Did did, string site);
+
+    [LoggerMessage(1677, LogLevel.Warning,
+        "The node {did} was not added to the site '{site}', because it was revoked. To admit it "
+        + "again, add that site by its name, and not in a list.")]
+    private static partial void RevokedNodeSkipped(ILogger logger, Did did, string site);
 
     [LoggerMessage(1116, LogLevel.Warning, "{warning}")]
     private static partial void RemovedOffline(ILogger logger, string warning);
@@ -241,6 +272,20 @@ internal sealed partial class SiteEnrolment(
         if (refusals.OfType<string>().FirstOrDefault() is { } refusal)
         {
             throw new GossipException("site-invalid", $"{refusal} Nothing was changed.");
+        }
+    }
+
+    private void ThrowIfNameIsReused(FleetSite site, ILookup<string, Did> revoked)
+    {
+        var former = revoked[site.Name];
+        if (former.Any() && !roster.HasNodes(site.Name)
+            && site.Nodes.Select(ParseNode).Except(former).FirstOrDefault() is { } stranger)
+        {
+            throw new GossipException(
+                GossipErrorCodes.ForceRequired,
+                $"The site '{site.Name}' was removed, and its new node {stranger} could read all "
+                + "of its old messages. Choose another name, or repeat with --force (force=true "
+                + "in the HTTP API and the library). Nothing was changed.");
         }
     }
 
@@ -360,3 +405,7 @@ internal sealed partial class SiteEnrolment(
     private IEnumerable<MemberRight?> RightsOf(TopicName topic, Did did) =>
         (hub.PolicyOf(topic)?.Members ?? []).Where(m => m.Did == did).Select(m => m.Granted);
 }
+
+/// <param name="Changed">The number of sites that were added or changed.</param>
+/// <param name="Skipped">The revoked nodes that were not added.</param>
+internal sealed record SitesAdded(int Changed, string[] Skipped);

@@ -51,6 +51,14 @@ internal sealed class SiteRoster(
         return current.UnionBy(revoked, found => found.Node);
     }
 
+    /// <summary>Lists the nodes that each site has had, and no longer has.</summary>
+    public ILookup<string, Did> ListRevokedNodes() => (
+            from topic in hub.SitesWhere(policy => !policy.FormerWriters.IsEmpty)
+            from did in (hub.PolicyOf(topic)?.FormerWriters ?? []).Where(w => !w.WasOwner)
+                .Select(writer => writer.Did).Except(SiteNodesOf(topic)).Except(HubNodesOf(topic))
+            select (Site: FleetTopics.SiteOf(topic.Value)!, Node: did))
+        .ToLookup(found => found.Site, found => found.Node, StringComparer.Ordinal);
+
     /// <summary>Returns the sites whose node was a cluster member at its last connection.</summary>
     public IEnumerable<string> FindSitesInCluster()
     {

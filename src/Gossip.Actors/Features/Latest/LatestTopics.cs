@@ -194,7 +194,7 @@ internal sealed class LatestTopics(LatestParts parts, Func<TopicName, bool> hasA
         if (hasActors(topic.Name) || readers.Any(reader => RetentionHolds.IsHold(reader.Name))
             || GroupId.SourceOf(topic.Name) is not null
             || EntityIndexFiles.Of(parts.Node.Options.DataDirectory, topic.Id).Length > 0
-            || await EntityClasses.AreRecentAsync(parts.Storage, parts.Watermarks, topic.Id, stop)
+            || await EntityClasses.AreInAsync(parts.Storage, parts.Watermarks, topic.Id, stop)
                 .ConfigureAwait(false))
         {
             throw new GossipException(

@@ -59,13 +59,12 @@ internal sealed class PeerCopies(
     }
 
     /// <summary>As below, but first gives peers a round in which to fetch what they lack.</summary>
-    public async Task<CopyCount> CountAfterSyncAsync(
+    public async Task<long> CountAfterSyncAsync(
         TopicId topic, Dictionary<LogId, IntervalSet> slots, CancellationToken stop)
     {
-        var count = await CountUncopiedAsync(topic, slots, stop).ConfigureAwait(false);
-        if (count.Uncopied == 0)
+        if (await CountUncopiedAsync(topic, slots, stop).ConfigureAwait(false) == 0)
         {
-            return count;
+            return 0;
         }
 
         await calls.SyncAsync(null, null, stop).ConfigureAwait(false);
@@ -74,9 +73,9 @@ internal sealed class PeerCopies(
 
     /// <summary>
     /// Counts those of the slots that no connected peer reports to hold. A peer that keeps less of
-    /// the topic than this node is not asked.
+    /// the topic than this node, or has no lasting disk, is not asked.
     /// </summary>
-    public async Task<CopyCount> CountUncopiedAsync(
+    public async Task<long> CountUncopiedAsync(
         TopicId topic, Dictionary<LogId, IntervalSet> slots, CancellationToken stop)
     {
         var known = await calls.CallAsync<SoleCopies>(
@@ -84,24 +83,9 @@ internal sealed class PeerCopies(
             .WaitAsync(stop).ConfigureAwait(false);
 
         // What the seats of a shared store hold are the very rows that would be deleted.
-        var peers = KeepersOf(topic).Except(known.Uncounted.Shorter)
+        var peers = KeepersOf(topic)
+            .Except(known.Uncounted.Shorter).Except(known.Uncounted.WithoutDisk)
             .Where(peer => !facts.HasSeatHere(peer)).ToList();
-        var counted = peers.Except(known.Uncounted.WithoutDisk).ToList();
-        var onNoDisk = await CountMissingAsync(topic, slots, counted, stop).ConfigureAwait(false);
-        if (onNoDisk == 0 || counted.Count == peers.Count)
-        {
-            return new(Uncopied: onNoDisk, OnlyInMemory: 0);
-        }
-
-        var uncopied = await CountMissingAsync(topic, slots, peers, stop).ConfigureAwait(false);
-        return new(uncopied, OnlyInMemory: Math.Max(0, onNoDisk - uncopied));
-    }
-
-    private async Task<long> CountMissingAsync(
-        TopicId topic, Dictionary<LogId, IntervalSet> slots, IEnumerable<Did> asked,
-        CancellationToken stop)
-    {
-        var peers = asked.ToList();
         var count = 0L;
         foreach (var (log, held) in slots)
         {
@@ -127,8 +111,3 @@ internal sealed class PeerCopies(
         return count;
     }
 }
-
-/// <summary>The entries of a topic that are at risk if this node deletes them.</summary>
-/// <param name="Uncopied">Those that no connected peer holds.</param>
-/// <param name="OnlyInMemory">Those that only peers without a disk hold.</param>
-internal readonly record struct CopyCount(long Uncopied, long OnlyInMemory);

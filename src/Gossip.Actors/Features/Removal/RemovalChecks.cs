@@ -46,7 +46,7 @@ internal sealed class RemovalChecks(
 
         foreach (var topic in force ? [] : topics)
         {
-            var (reasons, _) = await LossesAsync(topic, stop).ConfigureAwait(false);
+            var reasons = await LossesAsync(topic, stop).ConfigureAwait(false);
             if (node.Self.Did.Equals(facts.Policies.Of(topic.Id)?.Owner))
             {
                 reasons.Add("this node owns it, and cannot invite or revoke until it joins again");
@@ -57,21 +57,18 @@ internal sealed class RemovalChecks(
     }
 
     /// <summary>Checks the copies again, now that the topic can accept no more entries.</summary>
-    /// <returns>See <see cref="CopyCount.OnlyInMemory"/>.</returns>
     /// <exception cref="GossipException">force-required.</exception>
-    public async Task<long> CheckStoppedAsync(TopicRecord record, CancellationToken stop)
+    public async Task CheckStoppedAsync(TopicRecord record, CancellationToken stop)
     {
         var slots = PeerCopies.SlotsOf(record);
-        var (reasons, onlyInMemory) = await UncopiedAsync(
+        var reasons = await UncopiedAsync(
             record.Name, () => copies.CountUncopiedAsync(record.Topic, slots, stop))
             .ConfigureAwait(false);
         ThrowIfAny(reasons, record.Name, "left");
-        return onlyInMemory;
     }
 
-    /// <returns>See <see cref="CopyCount.OnlyInMemory"/>; 0 if the purge is forced.</returns>
     /// <exception cref="GossipException">removal-refused, force-required.</exception>
-    public async Task<long> CheckPurgeAsync(TopicRef topic, bool force, CancellationToken stop)
+    public async Task CheckPurgeAsync(TopicRef topic, bool force, CancellationToken stop)
     {
         ThrowIfKept(topic.Name, "purged");
         if (await storage.AskAsync(store => LatestHolds.ExistsAsync(topic.Id, store, stop))
@@ -83,7 +80,7 @@ internal sealed class RemovalChecks(
         }
 
         if ((await ReadersAsync(topic.Id, stop).ConfigureAwait(false)).Any(IsHold)
-            || await EntityClasses.AreRecentAsync(storage, watermarks, topic.Id, stop)
+            || await EntityClasses.AreInAsync(storage, watermarks, topic.Id, stop)
                 .ConfigureAwait(false))
         {
             throw Refused(topic.Name, "purged",
@@ -100,10 +97,10 @@ internal sealed class RemovalChecks(
 
         if (force)
         {
-            return 0;
+            return;
         }
 
-        var (reasons, onlyInMemory) = await LossesAsync(topic, stop).ConfigureAwait(false);
+        var reasons = await LossesAsync(topic, stop).ConfigureAwait(false);
         if (shared is not null)
         {
             reasons.AddRange(await shared.FindLossesAsync(topic.Id, stop).ConfigureAwait(false));
@@ -118,7 +115,6 @@ internal sealed class RemovalChecks(
         }
 
         ThrowIfAny(reasons, topic.Name, "purged");
-        return onlyInMemory;
     }
 
     /// <exception cref="GossipException">topic-in-use.</exception>
@@ -148,15 +144,15 @@ internal sealed class RemovalChecks(
         new("removal-refused", $"Topic '{topic}' cannot be {verb}, because {reason}.");
 
     /// <summary>A memory topic needs no copies, because its entries soon expire anyway.</summary>
-    private static async Task<Losses> UncopiedAsync(TopicName topic, Func<Task<CopyCount>> count)
+    private static async Task<List<string>> UncopiedAsync(TopicName topic, Func<Task<long>> count)
     {
-        var (entries, inMemory) = topic.IsInMemory ? default : await count().ConfigureAwait(false);
-        List<string> reasons = entries == 0 ? [] :
+        var entries = topic.IsInMemory ? 0 : await count().ConfigureAwait(false);
+        return entries == 0 ? [] :
         [
             $"no connected peer holds {entries} of its entries, which may be lost for good (only "
-                + "cluster members and invited writers count, unless their limits are shorter)",
+                + "cluster members and invited writers count, unless they lack a lasting disk or "
+                + "have shorter limits)",
         ];
-        return new(reasons, inMemory);
     }
 
     private static void ThrowIfAny(List<string> reasons, TopicName topic, string verb)
@@ -194,10 +190,10 @@ internal sealed class RemovalChecks(
         select $"consumer group '{view.Id.Name}' has not handled {lag} of its entries";
 
     /// <summary>Describes what would be lost with the topic's entries.</summary>
-    private async Task<Losses> LossesAsync(TopicRef topic, CancellationToken stop)
+    private async Task<List<string>> LossesAsync(TopicRef topic, CancellationToken stop)
     {
         var slots = PeerCopies.SlotsOf(facts.DeliveryOf(topic.Id));
-        var (reasons, onlyInMemory) = await UncopiedAsync(
+        var reasons = await UncopiedAsync(
             topic.Name, () => copies.CountAfterSyncAsync(topic.Id, slots, stop))
             .ConfigureAwait(false);
         foreach (var (name, position) in (await ReadersAsync(topic.Id, stop).ConfigureAwait(false))
@@ -210,14 +206,10 @@ internal sealed class RemovalChecks(
             }
         }
 
-        return new(reasons, onlyInMemory);
+        return reasons;
     }
 
     private async Task<IEnumerable<ConsumerOffset>> ReadersAsync(
         TopicId topic, CancellationToken stop) =>
         await storage.AskAsync(store => store.ReadersAsync(topic, stop)).ConfigureAwait(false);
-
-    /// <param name="Reasons">Why the removal needs to be forced.</param>
-    /// <param name="OnlyInMemory">See <see cref="CopyCount.OnlyInMemory"/>.</param>
-    private sealed record Losses(List<string> Reasons, long OnlyInMemory);
 }

@@ -119,8 +119,6 @@ internal sealed class TopicLeaving(
         await groups.Directory.StopPatternWorkersAsync(topic.Id).ConfigureAwait(false);
         var generation = await StopActorAsync(topic).ConfigureAwait(false);
         StoreStatistics held;
-        TopicRemoval? ofOthers = null;
-        var onlyInMemory = 0L;
         try
         {
             // This waits for the actor's last commit, and makes the store refuse a later one.
@@ -128,7 +126,7 @@ internal sealed class TopicLeaving(
                 .ConfigureAwait(false);
             if (!force)
             {
-                onlyInMemory = await checks.CheckStoppedAsync(record, stop).ConfigureAwait(false);
+                await checks.CheckStoppedAsync(record, stop).ConfigureAwait(false);
             }
 
             held = await storage.AskAsync(store => store.StatisticsAsync(topic.Id, stop))
@@ -136,7 +134,7 @@ internal sealed class TopicLeaving(
             held = TopicPurge.WithoutPolicy(held, record.Policies);
             if (others.Length > 0)
             {
-                ofOthers = await LeaveInTurnAsync(others, force, stop).ConfigureAwait(false);
+                await LeaveInTurnAsync(others, force, stop).ConfigureAwait(false);
             }
 
             DeleteIndexes(topic.Id);
@@ -151,15 +149,10 @@ internal sealed class TopicLeaving(
         }
 
         node.Logger.TopicLeft(topic.Name, held.Payloads, held.Bytes);
-        var own = node.Logger.WarnOfCopiesInMemory(onlyInMemory, topic.Name);
-        var warnings = new[] { own, ofOthers?.Warning }.OfType<string>().ToList();
         await ForgetAsync(topic).ConfigureAwait(false);
         await TryDeleteLeftAsync().ConfigureAwait(false);
         holds.Forget(topic.Id);
-        return new(topic.Name.Value, held.Payloads, held.Bytes)
-        {
-            Warning = warnings.Count == 0 ? null : string.Join(' ', warnings),
-        };
+        return new(topic.Name.Value, held.Payloads, held.Bytes);
     }
 
     /// <summary>After a failure, only the store knows which names the topics have.</summary>

@@ -47,7 +47,7 @@ internal sealed class TopicPurge(
         // Taken before the check, which then covers at least these entries.
         var delivery = facts.DeliveryOf(topic.Id);
         var slots = PeerCopies.SlotsOf(delivery);
-        var onlyInMemory = await checks.CheckPurgeAsync(topic, force, stop).ConfigureAwait(false);
+        await checks.CheckPurgeAsync(topic, force, stop).ConfigureAwait(false);
         await actors.SaveAsync(topic.Id).ConfigureAwait(false);
         if (shared is not null && delivery is not null)
         {
@@ -76,7 +76,6 @@ internal sealed class TopicPurge(
             Math.Max(0, before.Bytes - after.Bytes))
         {
             RemainingMessages = await CountKeptAsync(topic.Id, slots, stop).ConfigureAwait(false),
-            Warning = node.Logger.WarnOfCopiesInMemory(onlyInMemory, topic.Name),
         };
         node.Logger.TopicPurged(topic.Name, removal.Messages, removal.Bytes);
         return removal;

@@ -101,6 +101,11 @@ internal sealed class CatchUp(TimeSpan timeout, TimeSpan quietSince)
             return FitnessCause.MembersReceiving;
         }
 
+        if (!hasSource && seen.Search.IsKeptOut)
+        {
+            return HasTimedOut(seen, now) ? FitnessCause.KeptOut : FitnessCause.Searching;
+        }
+
         return HasTimedOut(seen, now) ? JudgeSilence(seen, hasSource) : Search(seen, hasSource);
     }
 

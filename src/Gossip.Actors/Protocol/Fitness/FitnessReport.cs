@@ -68,6 +68,9 @@ internal enum FitnessCause
     /// <summary>No member that has the topic answered in time.</summary>
     NoAnswer,
 
+    /// <summary>See <see cref="MemberSearch.IsKeptOut"/>.</summary>
+    KeptOut,
+
     /// <summary>The member from which it was fetching has disconnected.</summary>
     Interrupted,
 

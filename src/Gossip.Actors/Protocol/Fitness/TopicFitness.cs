@@ -28,6 +28,7 @@ internal sealed class TopicFitness(bool hasCaughtUp, TimeSpan timeout, TimeSpan 
     private TimeSpan? _uninvitedSince;
     private TimeSpan? _uncomparedSince;
     private bool _lackedPolicy;
+    private bool _wasKeptOut;
 
     /// <summary>A node that went on without its data stays degraded until it has them.</summary>
     private bool _hasStoppedWaiting;
@@ -70,7 +71,7 @@ internal sealed class TopicFitness(bool hasCaughtUp, TimeSpan timeout, TimeSpan 
         }
 
         // The policy arrives in parts, and the invitation may be in the last one.
-        var isOverdue = now - _uninvitedSince >= timeout;
+        var isOverdue = now - _uninvitedSince >= timeout && !seen.Search.IsKeptOut;
         if (seen.LacksPolicy || isOverdue)
         {
             _hasStoppedWaiting |= isOverdue;
@@ -95,7 +96,8 @@ internal sealed class TopicFitness(bool hasCaughtUp, TimeSpan timeout, TimeSpan 
             _hasStoppedWaiting |= hasTimedOut && !mayEndSoon;
             return new(awaited)
             {
-                IsProblem = _hasStoppedWaiting || FindDelay(seen, now) != FitnessCause.None,
+                IsProblem = _hasStoppedWaiting || awaited == FitnessCause.KeptOut
+                    || FindDelay(seen, now) != FitnessCause.None,
                 IsFirstWait = !hasTimedOut,
                 IsSyncing = !hasTimedOut,
                 Stage = seen.LacksInvitation && _catchUp.Stage == CatchUpStage.Searching
@@ -154,14 +156,15 @@ internal sealed class TopicFitness(bool hasCaughtUp, TimeSpan timeout, TimeSpan 
 
     private void FollowDurations(TopicObservation seen, TimeSpan now)
     {
-        if (_lackedPolicy && !seen.LacksPolicy)
+        // A silent node that is restarted needs the usual time to answer.
+        if ((_lackedPolicy && !seen.LacksPolicy) || (_wasKeptOut && !seen.Search.IsKeptOut))
         {
             _catchUp.RestartTimeout(now);
             _uninvitedSince = null;
         }
 
         _standstill.Update(seen, now);
-        _lackedPolicy = seen.LacksPolicy;
+        (_lackedPolicy, _wasKeptOut) = (seen.LacksPolicy, seen.Search.IsKeptOut);
         _deliveringSince = seen.IsDelivering ? _deliveringSince ?? now : null;
         _uninvitedSince = seen.LacksPolicy || seen.LacksInvitation ? _uninvitedSince ?? now : null;
         _uncomparedSince = seen.Members.Any(m => m.IsUnfetched) ? _uncomparedSince ?? now : null;

@@ -89,6 +89,12 @@ internal readonly record struct MemberSearch
     /// <summary>Whether it was given an address at which nobody is connected.</summary>
     public bool HasSilentAddress { get; init; }
 
+    /// <summary>
+    /// Whether this node is empty, and a node at a bootstrap address is silent or refuses it. That
+    /// node may have all the data, so no timeout makes this one ready.
+    /// </summary>
+    public bool IsKeptOut { get; init; }
+
     /// <summary>Whether the first attempt to connect to such an address is still running.</summary>
     public bool IsDialing { get; init; }
 

@@ -53,6 +53,9 @@ internal sealed class DialTarget(string address)
 
     public string? LastError { get; set; }
 
+    /// <summary>See <see cref="Signal.DialFailed.IsOccupied"/>, for the last dial.</summary>
+    public bool IsOccupied { get; set; }
+
     /// <summary>Whether the last dial led to this node itself.</summary>
     public bool IsSelf { get; set; }
 
@@ -70,7 +73,7 @@ internal sealed class DialTarget(string address)
     {
         Peer ??= peer;
         (State, Attempts, LastError, LastSeen) = (TargetState.Connected, 0, null, since);
-        IsSelf = false;
+        (IsSelf, IsOccupied) = (false, false);
         Successes++;
         Failures.Clear();
     }

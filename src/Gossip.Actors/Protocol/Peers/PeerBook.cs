@@ -492,7 +492,7 @@ internal sealed class PeerBook(
         }
         else if (target.State == TargetState.Dialing)
         {
-            target.IsSelf = false;
+            (target.IsSelf, target.IsOccupied) = (false, failed.IsOccupied);
 
             // Nobody asked for a known peer, so nobody has to hear that it is gone.
             if (target.Record is null
@@ -593,6 +593,7 @@ internal sealed class PeerBook(
                 Region = peer?.Region ?? "",
                 ClockOffset = linked?.Clock?.Offset,
                 IsDialed = true,
+                IsOccupied = t.IsOccupied,
             };
         var connected = EnumText<PeerPresence>.Of(PeerPresence.Connected);
         var accepted = _links.Values

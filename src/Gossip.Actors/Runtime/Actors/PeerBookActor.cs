@@ -72,6 +72,8 @@ internal sealed class PeerBookActor(
             Effects.Router.Tell(new Signal.DialFailed(address, code, e.Message)
             {
                 Answered = refusal is { IsOtherDatabase: true } ? refusal.Peer : null,
+                IsOccupied = e is TransportException { IsSilent: true }
+                    || (refusal is not null && Node.Options.HasMembers),
             });
         }
         catch (OperationCanceledException)

@@ -99,6 +99,11 @@ internal static class ConditionText
                 + "member answered within times.catch-up-timeout.",
                 "That is normal in a new cluster. Otherwise, do not replace other nodes, and check "
                 + "the connections with: gossip peers"),
+            FitnessCause.KeptOut => (
+                $"{catchingUp}: it is empty, and a node at a bootstrap address is silent or "
+                + "refuses it.",
+                "Repair or stop that node, or correct the member secret. To see the address and "
+                + "the reason, run: gossip peers"),
             FitnessCause.Interrupted => (
                 $"This node has only a part of {topics}, because the peer that was sending the "
                 + "messages has disconnected.",

@@ -61,6 +61,7 @@ internal sealed class TopicConditions(
     private TimeSpan _memberSeenAt;
     private bool _expectsAnswers;
     private bool _hadPeer;
+    private bool _isEmpty;
 
     /// <summary>Completes when the node has stopped, and the last marks are stored.</summary>
     public Task Ended { get; private set; } = Task.CompletedTask;
@@ -186,6 +187,10 @@ internal sealed class TopicConditions(
         lock (_gate)
         {
             _startedAt = _memberSeenAt = node.Now.Elapsed;
+
+            // What a node has published itself before a restart does not make it established.
+            _isEmpty = _early.TrueForAll(early => !(facts.DeliveryOf(early.Topic.Id)?.Position > 0)
+                || early is { Origin: TopicOrigin.Stored, Mark: CatchUpMark.Unfinished });
             var around = ReadSurroundings();
             _early.ForEach(early => Track(early.Topic, early.Origin, early.Mark, around));
             _early.Clear();
@@ -447,16 +452,17 @@ internal sealed class TopicConditions(
 
     private TopicObserver.Surroundings ReadSurroundings()
     {
-        var around = observer.ReadSurroundings(Uptime);
+        var around = observer.ReadSurroundings(Uptime, _isEmpty);
         _memberSeenAt = around.HasMember ? node.Now.Elapsed : _memberSeenAt;
         return around;
     }
 
     private void Judge(TrackedTopic tracked, TopicObserver.Surroundings around)
     {
-        var before = tracked.Report.Condition;
+        var before = tracked.Report;
         var seen = observer.Observe(tracked, around);
         tracked.Report = tracked.Fitness.Judge(seen, node.Now.Elapsed);
+        _isEmpty &= !before.IsFirstWait || tracked.Report.IsFirstWait;
         tracked.Responder?.Judge(seen, node.Now.Elapsed);
         if (tracked.AwaitsCallers)
         {
@@ -478,7 +484,7 @@ internal sealed class TopicConditions(
             _markChanges.Beat();
         }
 
-        if (tracked.Report.Condition != before)
+        if (tracked.Report.Condition != before.Condition)
         {
             router.Tell(
                 new GroupSignal.ConditionChanged(tracked.Topic.Id, tracked.Report.Condition));

@@ -22,7 +22,8 @@ internal sealed class TopicObserver(
 
     /// <summary>Reads what is the same for all topics.</summary>
     /// <param name="uptime">The time since the node began to connect.</param>
-    public Surroundings ReadSurroundings(TimeSpan uptime)
+    /// <param name="isEmpty">Whether it began without data, and no first wait has ended.</param>
+    public Surroundings ReadSurroundings(TimeSpan uptime, bool isEmpty)
     {
         var (options, times) = (node.Options, node.Options.Times);
         var given = options.Bootstrap.Concat(Discovered()).ToHashSet();
@@ -46,6 +47,7 @@ internal sealed class TopicObserver(
         {
             MayHaveMembers = peers.KnowsOrSeeksPeers,
             HasSilentAddress = silent.Count > 0,
+            IsKeptOut = isEmpty && !options.IsSite && silent.Exists(KeepsOut),
             IsDialing = isStarting && silent.Exists(peer => peer.Attempts == 0),
             HasJustStarted = hasJustStarted,
             ExpectsMore = isStarting && (silent.Count > 0 || mayBeDialed),
@@ -55,6 +57,10 @@ internal sealed class TopicObserver(
             byTrust[false].ToLookup(link => link.Peer),
             facts.Outside?.AreAllServices == true ? LimitToFirstDials(search, uptime) : search,
             new(() => Actors().ToLookup(actor => actor.Topic)));
+
+        // The long handshake of a hub outlasts the timeout, so its first dial must end first.
+        bool KeepsOut(PeerView peer) => options.Bootstrap.Contains(peer.Address)
+            && (peer.IsOccupied || (peer.Attempts == 0 && options.Preset == GossipPreset.Hub));
     }
 
     public TopicObservation Observe(TrackedTopic tracked, Surroundings around)

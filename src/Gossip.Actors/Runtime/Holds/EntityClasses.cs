@@ -8,6 +8,8 @@ internal static class EntityClasses
     /// <summary>Few, because every public topic is searched for <c>gossip doctor</c>.</summary>
     private const int RecentEntries = 64;
 
+    private const int PageEntries = 1000;
+
     /// <summary>Returns their names. Entries of public topics have none that could be held.
     /// </summary>
     public static IEnumerable<string> In(Entry entry) => MayHaveAny(entry)
@@ -16,20 +18,48 @@ internal static class EntityClasses
 
     /// <summary>Whether the newest entries of a topic, also a public one, have events.</summary>
     /// <exception cref="GossipException">store-…, stopped.</exception>
-    public static async Task<bool> AreRecentAsync(
-        StoreAccess storage, DeliveryWatermarks watermarks, TopicId topic, CancellationToken stop)
+    public static Task<bool> AreRecentAsync(
+        StoreAccess storage, DeliveryWatermarks watermarks, TopicId topic,
+        CancellationToken stop) => AreAfterAsync(
+        new(storage, watermarks, topic), watermarks.Of(topic) - RecentEntries,
+        watermarks.Of(topic), _ => true, stop);
+
+    /// <summary>Reads a whole topic, before a step that would delete its events.</summary>
+    /// <exception cref="GossipException">store-…, stopped.</exception>
+    public static Task<bool> AreInAsync(
+        StoreAccess storage, DeliveryWatermarks watermarks, TopicId topic,
+        CancellationToken stop) =>
+        AreAfterAsync(new(storage, watermarks, topic), 0, watermarks.Of(topic), _ => true, stop);
+
+    /// <summary>Whether the entries between two positions have events of some classes.</summary>
+    /// <exception cref="GossipException">store-…, stopped.</exception>
+    public static async Task<bool> AreAfterAsync(
+        TopicReader reader, long after, long last, Func<string, bool> selects,
+        CancellationToken stop)
     {
-        var after = Math.Max(0, watermarks.Of(topic) - RecentEntries);
-        var page = await new TopicReader(storage, watermarks, topic)
-            .ReadAsync(after, RecentEntries, stop).ConfigureAwait(false);
-        return page.SelectMany(entry => entry.Payloads).Any(payload => NameIn(payload) is not null);
+        for (var position = Math.Max(0, after); position < last;)
+        {
+            var page = await reader.ReadAsync(position, PageEntries, stop).ConfigureAwait(false);
+            if (page.Any(found => NamesEntity(found.Entry)
+                && found.Payloads.Select(NameIn).OfType<string>().Any(selects)))
+            {
+                return true;
+            }
+
+            position = page.IsEmpty ? last : page[^1].Position;
+        }
+
+        return false;
     }
 
-    /// <summary>Searches the bytes, so that most entries are not decoded.</summary>
     private static bool MayHaveAny(Entry entry) =>
         entry.Header.Log.Invitation != InvitationId.None && !entry.Header.IsPolicy
-        && (entry.PayloadList.Span.IndexOf("entity"u8) >= 0
-            || entry.PayloadList.Span.IndexOf("checkpoint-of"u8) >= 0);
+        && NamesEntity(entry);
+
+    /// <summary>Searches the bytes, so that most entries are not decoded.</summary>
+    private static bool NamesEntity(Entry entry) =>
+        entry.PayloadList.Span.IndexOf("entity"u8) >= 0
+        || entry.PayloadList.Span.IndexOf("checkpoint-of"u8) >= 0;
 
     private static string? NameIn(Payload payload)
     {

@@ -55,6 +55,9 @@ internal sealed class PeerExpectations(
     public bool ExpectsPeers => SeeksOrRemembersPeers || !history.IsEmpty || !peers.Peers.IsEmpty
         || _options.Members.Any(key => key != node.Self.Did);
 
+    /// <summary>A lone instance has nobody to compare with, because its store is shared.</summary>
+    public bool ExpectsComparison => _options.HasSeat ? KnowsOrSeeksPeers : ExpectsPeers;
+
     /// <summary>Whether the node expects peers that can be neither members nor guests.</summary>
     public bool LacksMemberSettings => !CanHaveMembers && !_options.HasGuests && ExpectsPeers;
 

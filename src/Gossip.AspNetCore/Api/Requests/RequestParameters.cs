@@ -73,6 +73,16 @@ internal static class RequestParameters
             $"The position '{text}' is invalid. Use a number, or position.index as in the id of a "
             + "stream event.");
 
+    /// <summary>Refuses a call that affects more than its caller may have meant.</summary>
+    public static void RequireAll(HttpContext context, string effect, string otherwise)
+    {
+        if (!Flag(context, "all"))
+        {
+            throw ApiException.Invalid(
+                "query-invalid", $"{effect} To confirm that, add all=true. {otherwise}");
+        }
+    }
+
     public static int Limit(HttpContext context, int fallback, int max)
     {
         string? text = context.Request.Query["limit"];

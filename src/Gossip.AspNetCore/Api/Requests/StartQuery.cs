@@ -34,7 +34,19 @@ internal sealed class StartQuery
     /// </summary>
     public bool IsPlain => !Names.Skip(1).Any(_query.ContainsKey);
 
-    public static StartAt After(ReadPosition position) => new StartAt.AtOffset(
+    /// <summary>Whether the start is a position of this node. Every node understands 0.</summary>
+    public bool HasPosition => (string?)_query["after"] is { } text and not "0" && IsPosition(text);
+
+    /// <summary>Reads the id of an event, which is a position or a cursor, or the word now.
+    /// </summary>
+    public static StartAt After(string id) => id == "now" ? StartAt.Now
+        : IsPosition(id) ? After(RequestParameters.After(id)!.Value)
+        : StartAt.After(id);
+
+    private static bool IsPosition(string text) =>
+        text != "now" && text.Length < GroupStartShape.CursorLengthMin;
+
+    private static StartAt After(ReadPosition position) => new StartAt.AtOffset(
         position.Index >= ProtocolLimits.PayloadsPerEntryMax - 1
             ? new(position.Position, 0)
             : new(position.After, position.Index + 1));
@@ -54,7 +66,6 @@ internal sealed class StartQuery
             ?? throw ApiException.Invalid("query-invalid",
                 $"The parameter since must be {StartTime.Forms}; not '{since}'. In a URL, write + "
                 + "as %2B."))
-        : _query["after"] == "now" ? StartAt.Now
-        : RequestParameters.After(_query["after"]) is { } position ? After(position)
+        : (string?)_query["after"] is { } id ? After(id)
         : StartAt.After((string?)_query["cursor"]);
 }

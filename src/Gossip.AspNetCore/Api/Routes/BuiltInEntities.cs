@@ -3,6 +3,8 @@ using Gossip.Actors;
 using Gossip.Actors.Entities;
 using Gossip.Actors.Entities.Runtime;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Runtime;
+using Gossip.AspNetCore.Contracts;
 
 namespace Gossip.AspNetCore.Api;
 
@@ -13,6 +15,36 @@ internal sealed class BuiltInEntities(GossipNode node)
     private static readonly TimeSpan ResumeInterval = TimeSpan.FromMinutes(10);
 
     private readonly ConcurrentDictionary<(TopicName, Type), Lazy<Task>> _started = new();
+
+    /// <summary>The last position of each topic up to which it is known to have no events.
+    /// </summary>
+    private readonly ConcurrentDictionary<TopicId, long> _searched = new();
+
+    /// <summary>
+    /// Whether a caller that may only view must get an empty answer. A class that starts leaves an
+    /// index and holds behind, after which the topic can be neither purged nor used otherwise.
+    /// </summary>
+    public async Task<bool> IsUnusedForAsync(HttpContext context, TopicName topic)
+    {
+        if (context.Request.Method != HttpMethods.Get
+            || ApiCaller.ScopesOf(context).HasFlag(Scope.Read)
+            || node.Actors().Any(actor => actor.Topic == topic && IsBuiltIn(actor.Name)))
+        {
+            return false;
+        }
+
+        var (id, stop) = (node.GetTopic(topic).Id, context.RequestAborted);
+        await node.WaitUntilAnswersAsync(topic, stop);
+        var last = node.NewestOf(topic);
+        var hasEvents = await EntityClasses.AreAfterAsync(
+            node.ReaderOf(topic), _searched.GetValueOrDefault(id), last, IsBuiltIn, stop);
+        if (!hasEvents)
+        {
+            _searched[id] = last;
+        }
+
+        return !hasEvents;
+    }
 
     /// <summary>
     /// Starts a class; in a topic with an owner all of them, since each needs checkpoints from
@@ -73,6 +105,9 @@ internal sealed class BuiltInEntities(GossipNode node)
             await Task.Delay(settle < ResumeInterval ? settle : ResumeInterval, time, stop);
         }
     }
+
+    private static bool IsBuiltIn(string type) =>
+        type is KeyValue.Name or KeyCounter.Name or KeySet.Name;
 
     /// <summary>
     /// Starts a class once, and again after a failure. One that the application runs is used as is.

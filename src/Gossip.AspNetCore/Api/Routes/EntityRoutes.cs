@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
@@ -15,6 +16,8 @@ namespace Gossip.AspNetCore.Api;
 internal sealed class EntityRoutes(
     GossipNode node, BuiltInEntities builtIn, GossipOptions options, ServerSentEventWriter pump)
 {
+    private static readonly MultiValueRegister<string> NoValue = MultiValueRegister.Empty<string>();
+
     public void Map(IEndpointRouteBuilder routes)
     {
         new KeyListRoutes(node, builtIn).Map(routes);
@@ -57,7 +60,8 @@ internal sealed class EntityRoutes(
 
     private async Task<KeyShape> AskAsync(HttpContext context, KeyValueCommand command)
     {
-        var (topic, key, state, position) = await AskAsync<KeyValue>(context, command);
+        var (topic, key, state, position) =
+            await AskAsync<KeyValue>(context, command, NoValue);
         return Shape(topic, key, (MultiValueRegister<string>)state) with { Position = position };
     }
 
@@ -73,7 +77,8 @@ internal sealed class EntityRoutes(
 
     private async Task<CounterShape> CountAsync(HttpContext context, long add, string? commandId)
     {
-        var (topic, key, state, position) = await AskAsync<KeyCounter>(context, add, commandId);
+        var (topic, key, state, position) = await AskAsync<KeyCounter>(
+            context, add, default(Actors.Entities.Counter), commandId);
         return new(topic.Value, key, ((Actors.Entities.Counter)state).Sum, position);
     }
 
@@ -90,16 +95,22 @@ internal sealed class EntityRoutes(
 
     private async Task<SetShape> SetAsync(HttpContext context, KeySet.Change change)
     {
-        var (topic, key, state, position) = await AskAsync<KeySet>(context, change);
+        var (topic, key, state, position) =
+            await AskAsync<KeySet>(context, change, ObservedRemoveSet.Empty<string>());
         return new(topic.Value, key, [.. ((ObservedRemoveSet<string>)state).Elements], position);
     }
 
     private async Task<(TopicName Topic, string Key, object State, string? Position)> AskAsync<T>(
-        HttpContext context, object command, string? commandId = null)
+        HttpContext context, object command, object empty, string? commandId = null)
         where T : ReplicatedEntity, new()
     {
         var (topic, key) = (
             RequestParameters.Topic(context), RequestParameters.LastSegment(context));
+        if (After(context) is null && await builtIn.IsUnusedForAsync(context, topic))
+        {
+            return (topic, key, empty, null);
+        }
+
         var entities = await builtIn.GetAsync<T>(topic, context.RequestAborted);
         node.ThrowIfActorsAreStarting(topic);
         var asked = new EntityCommand(key, command) { CommandId = commandId, WithPosition = true };
@@ -128,17 +139,46 @@ internal sealed class EntityRoutes(
     {
         var (topic, key) = (
             RequestParameters.Topic(context), RequestParameters.LastSegment(context));
-        var keys = await builtIn.GetAsync<KeyValue>(topic, context.RequestAborted);
+        var isUnused = await builtIn.IsUnusedForAsync(context, topic);
+        var keys =
+            isUnused ? null : await builtIn.GetAsync<KeyValue>(topic, context.RequestAborted);
         await pump.RunAsync(
-            context, "from now on", stop => keys.WatchAsync<MultiValueRegister<string>>(key, stop),
+            context, "from now on", ValuesAsync,
             state => $"event: value\ndata: {ApiJson.Text(Shape(topic, key, state))}\n\n");
+
+        async IAsyncEnumerable<MultiValueRegister<string>> ValuesAsync(
+            [EnumeratorCancellation] CancellationToken stop)
+        {
+            if (keys is null)
+            {
+                yield return NoValue;
+                for (var seen = node.NewestOf(topic);
+                    await builtIn.IsUnusedForAsync(context, topic);
+                    seen = node.NewestOf(topic))
+                {
+                    await node.ReaderOf(topic).WaitBeyondAsync(seen, stop);
+                }
+
+                keys = await builtIn.GetAsync<KeyValue>(topic, stop);
+            }
+
+            await foreach (var state in keys.WatchAsync<MultiValueRegister<string>>(key, stop)
+                .SkipWhile(state => isUnused && state.Versions.IsEmpty))
+            {
+                yield return state;
+            }
+        }
     }
 
     private async Task<EntityShape> InspectAsync(HttpContext context)
     {
         var (topic, type) = (
             RequestParameters.Topic(context), (string)context.Request.RouteValues["type"]!);
-        await builtIn.StartAsync(topic, type, context.RequestAborted);
+        if (!await builtIn.IsUnusedForAsync(context, topic))
+        {
+            await builtIn.StartAsync(topic, type, context.RequestAborted);
+        }
+
         var report = await node.InspectEntityAsync(
             topic, type, RequestParameters.LastSegment(context), context.RequestAborted);
         return new(

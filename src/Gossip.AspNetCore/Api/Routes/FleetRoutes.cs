@@ -14,7 +14,8 @@ internal sealed class FleetRoutes(GossipNode node)
     public void Map(IEndpointRouteBuilder routes)
     {
         routes.MapGet("/fleet/sites", Json(ListAsync)).Needs(Scope.Read);
-        routes.MapPost("/fleet/sites", Json(AddAsync)).ReadsBody().Needs(Scope.Admin);
+        routes.MapPost("/fleet/sites", Json(AddAsync)).ReadsQuery("readmit", "force").ReadsBody()
+            .Needs(Scope.Admin);
         routes.MapPost("/fleet/sites/{site}/remove", Json(RemoveAsync)).ReadsBody()
             .Needs(Scope.Admin);
         routes.MapPost("/fleet/take-over", Json(async _ =>
@@ -32,10 +33,11 @@ internal sealed class FleetRoutes(GossipNode node)
             context, ApiJson.Shared.AddSitesShape, Expected, SitesBytesMax);
         var sites = asked?.Sites
             ?? throw ApiException.Invalid("body-invalid", $"Expected {Expected}.");
-        var changed = await node.Fleet.AddAsync(
-            sites.Select(site => new FleetSite(site?.Name ?? "", site?.Nodes ?? [])),
+        var (changed, skipped) = await node.Fleet.AddAsync(
+            [.. sites.Select(site => new FleetSite(site?.Name ?? "", site?.Nodes ?? []))],
+            RequestParameters.Flag(context, "readmit"), RequestParameters.Flag(context, "force"),
             CancellationToken.None);
-        return new(changed, sites.Length - changed);
+        return new(changed, sites.Length - changed) { Skipped = skipped is [] ? null : skipped };
     }
 
     private async Task<SiteRemovedShape> RemoveAsync(HttpContext context)

@@ -6,7 +6,7 @@ using static Gossip.AspNetCore.Api.JsonAnswer;
 namespace Gossip.AspNetCore.Api;
 
 /// <summary>Routes that show and administer consumer groups.</summary>
-internal sealed partial class GroupRoutes(GossipNode node, TimeProvider time)
+internal sealed class GroupRoutes(GossipNode node, TimeProvider time)
 {
     public const string One = "/topics/{name}/groups/{group}";
 
@@ -149,22 +149,10 @@ internal sealed partial class GroupRoutes(GossipNode node, TimeProvider time)
     private async Task<DiscardedShape> DiscardAsync(HttpContext context)
     {
         var (topic, group) = NameOf(context, node);
-        var isConfirmed = RequestParameters.Flag(context, "all");
-        if (!isConfirmed && context.Request.Query.ContainsKey("all"))
-        {
-            throw ApiException.Invalid(
-                "query-invalid",
-                "This route discards all dead letters of the group, so the parameter all must be "
-                + "true. To discard one, use dead-letters/ID/discard.");
-        }
-
-        var count = await node.Groups.DiscardDeadLettersAsync(topic, group, context.RequestAborted);
-        if (!isConfirmed)
-        {
-            LogUnconfirmedDiscard(node.Logger, count, group, topic);
-        }
-
-        return new(count);
+        RequestParameters.RequireAll(
+            context, "This route discards all dead letters of the group.",
+            "To discard one, use dead-letters/ID/discard.");
+        return new(await node.Groups.DiscardDeadLettersAsync(topic, group, context.RequestAborted));
     }
 
     private async Task<DiscardedShape> DiscardOneAsync(HttpContext context)
@@ -191,11 +179,4 @@ internal sealed partial class GroupRoutes(GossipNode node, TimeProvider time)
         await node.Groups.ResetAsync(topic, group, start, context.RequestAborted);
         return await ShapeAsync(context, Find(context));
     }
-
-    [LoggerMessage(262, LogLevel.Warning,
-        "A request without all=true has discarded all {count} dead letters of consumer group "
-        + "'{group}' of topic '{topic}'. If that was intended, add the parameter. Otherwise, check "
-        + "whether a client has used '..' as the id of a dead letter.")]
-    private static partial void LogUnconfirmedDiscard(
-        ILogger logger, long count, string group, string topic);
 }

@@ -37,6 +37,11 @@ internal sealed class KeyListRoutes(GossipNode node, BuiltInEntities builtIn)
     {
         var (topic, query) = (RequestParameters.Topic(context), context.Request.Query);
         var limit = RequestParameters.Limit(context, PageDefault, PageMax);
+        if (await builtIn.IsUnusedForAsync(context, topic))
+        {
+            return new(topic.Value, [], null);
+        }
+
         var entities = await builtIn.GetAsync<T>(topic, context.RequestAborted);
         node.ThrowIfActorsAreStarting(topic);
         var keys = new List<string>();

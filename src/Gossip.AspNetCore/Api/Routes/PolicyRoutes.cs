@@ -65,16 +65,12 @@ internal sealed class PolicyRoutes(GossipNode node)
         var topic = await node.Policies.CreateAsync(
             asked.Label ?? throw ApiException.Invalid(
                 "body-invalid", "A topic needs a label: {\"label\":\"plans\"}."),
-            TermsOf(asked),
+            ChangeTerms(new(), asked),
             CancellationToken.None);
         new TopicWarning(node).Add(context, new(topic.Name.Label));
         return new(topic.Name.Value, topic.ToString());
     }
 
-    /// <summary>
-    /// Replaces the terms, but for the scope if none is named: a forgotten word must not give the
-    /// topic to more nodes.
-    /// </summary>
     private async Task SetTermsAsync(TopicName name, CreateShape asked)
     {
         if (asked.Label is not null)
@@ -82,11 +78,9 @@ internal sealed class PolicyRoutes(GossipNode node)
             throw ApiException.Invalid("body-invalid", "The label of a topic cannot be changed.");
         }
 
-        var terms = TermsOf(asked);
         var topic = await TopicRoutes.TopicAsync(node, name, CancellationToken.None);
         await node.Policies.SetTermsAsync(
-            name, asked.Scope is null ? terms with { Scope = topic.Scope } : terms,
-            CancellationToken.None);
+            name, ChangeTerms(topic.Policy?.Terms ?? new(), asked), CancellationToken.None);
     }
 
     private async Task<PolicyShape> ShowAsync(HttpContext context)
@@ -108,24 +102,27 @@ internal sealed class PolicyRoutes(GossipNode node)
             "role-invalid", $"The role must be delegate or successor, not '{role}'."),
     };
 
-    private static PolicyTerms TermsOf(CreateShape asked) => new()
+    /// <summary>Keeps the terms that the request leaves out.</summary>
+    private static PolicyTerms ChangeTerms(PolicyTerms terms, CreateShape asked) => new()
     {
         Kind = asked.Kind switch
         {
-            null or "private" => TopicKind.Private,
+            null => terms.Kind,
+            "private" => TopicKind.Private,
             "trust-gated" => TopicKind.TrustGated,
             _ => throw ApiException.Invalid(
                 "kind-invalid", $"The kind must be private or trust-gated, not '{asked.Kind}'."),
         },
-        MinTrust = asked.MinTrust ?? 0,
-        Keep = asked.KeepSeconds is null or (>= 0 and <= 1e10)
-            ? TimeSpan.FromSeconds(asked.KeepSeconds ?? 0)
+        MinTrust = asked.MinTrust ?? (asked.Kind == "private" ? 0 : terms.MinTrust),
+        Keep = asked.KeepSeconds is not { } seconds ? terms.Keep
+            : seconds is >= 0 and <= 1e10 ? TimeSpan.FromSeconds(seconds)
             : throw ApiException.Invalid(
                 "policy-terms", $"keepSeconds must be from 0 to 1e10, not {asked.KeepSeconds}."),
-        KeepBytes = asked.KeepBytes ?? 0,
+        KeepBytes = asked.KeepBytes ?? terms.KeepBytes,
         Scope = asked.Scope switch
         {
-            null or "global" => TopicScope.Global,
+            null => terms.Scope,
+            "global" => TopicScope.Global,
             "region" => TopicScope.Region,
             "cluster" => TopicScope.Cluster,
             _ => throw ApiException.Invalid(

@@ -9,9 +9,8 @@ internal sealed class RemovalRoutes(GossipNode node)
 {
     public void Map(IEndpointRouteBuilder routes)
     {
-        routes.MapDelete("/topics/{name}", Json(context => RunAsync(context, node.LeaveTopicAsync)))
-            .WithMetadata(PathGuard.NoFinalSlash)
-            .ReadsQuery("force")
+        routes.MapDelete("/topics/{name}", Json(LeaveAsync))
+            .ReadsQuery("all", "force")
             .Needs(Scope.Admin);
         routes
             .MapPost(
@@ -32,10 +31,21 @@ internal sealed class RemovalRoutes(GossipNode node)
         var removal = await remove(
             RequestParameters.Topic(context).Value, RequestParameters.Flag(context, "force"),
             CancellationToken.None);
-        return new(removal.Topic, removal.Messages, removal.Bytes, removal.RemainingMessages)
+        return new(removal.Topic, removal.Messages, removal.Bytes, removal.RemainingMessages);
+    }
+
+    /// <summary>A client that resolves the key .. also sends this path, but without a flag.
+    /// </summary>
+    private Task<TopicRemovalShape> LeaveAsync(HttpContext context)
+    {
+        if (!RequestParameters.Flag(context, "force"))
         {
-            Warning = removal.Warning,
-        };
+            RequestParameters.RequireAll(
+                context, "This route deletes the whole topic on this node.",
+                "A name or key in a longer path cannot be '..'.");
+        }
+
+        return RunAsync(context, node.LeaveTopicAsync);
     }
 
     private async Task<ForgottenShape> ForgetAsync(HttpContext context)

@@ -9,8 +9,9 @@ namespace Gossip.AspNetCore.Api;
 
 /// <summary>
 /// Streams a topic as server-sent events: every payload after a start, then new ones, each once,
-/// and an event <c>end</c> where an author ended its log. The id of an event is its position or its
-/// cursor, so a broken stream resumes without loss and without a duplicate.
+/// and an event <c>end</c> where an author ended its log. The id of an event is its cursor, so a
+/// broken stream resumes at any node. A reader that names a position or a subscription, which both
+/// belong to this node, gets positions instead.
 /// </summary>
 internal sealed class StreamRoute(GossipNode node, ServerSentEventWriter pump, TimeProvider time)
 {
@@ -28,10 +29,7 @@ internal sealed class StreamRoute(GossipNode node, ServerSentEventWriter pump, T
         var query = new StartQuery(context.Request.Query);
         var follows = !context.Request.Query.ContainsKey("follow")
             || RequestParameters.Flag(context, "follow");
-        var policy = (query.UsesCursors ? ReadPolicy.Messages : ReadPolicy.PositionStream) with
-        {
-            Filter = FilterQuery.Read(context.Request.Query)?.ToFilter(),
-        };
+        var filter = FilterQuery.Read(context.Request.Query)?.ToFilter();
         string? lastId = context.Request.Headers["Last-Event-ID"];
         if (context.Request.Query["name"] is [{ } subscription])
         {
@@ -42,20 +40,30 @@ internal sealed class StreamRoute(GossipNode node, ServerSentEventWriter pump, T
             }
 
             await StreamAsync(
-                context, topic, subscription, lastId ?? context.Request.Query["after"], policy);
+                context, topic, subscription, lastId ?? context.Request.Query["after"],
+                ReadPolicy.PositionStream with { Filter = filter });
             return;
         }
 
         var start = string.IsNullOrEmpty(lastId) ? query.Start(time)
             : query.UsesCursors ? StartAt.After(lastId)
-            : lastId == "now" ? StartAt.Now
-            : StartQuery.After(RequestParameters.After(lastId)!.Value);
+            : StartQuery.After(lastId);
+        var policy = query.UsesCursors ? ReadPolicy.Messages
+            : query.HasPosition ? ReadPolicy.PositionStream
+            : ReadPolicy.PortableStream;
+
+        // The end of the topic, and so its last messages, are not known before the catch-up.
+        if (!follows || start is StartAt.BeforeEnd { Messages: > 0 })
+        {
+            await node.WaitUntilAnswersAsync(topic, stop);
+        }
 
         // A browser would not connect again after an error, so the opening waits too.
         var incoming = node.Incoming.Waiting(stop);
         var found = await incoming.FindStartAsync(topic, start, stop);
         using var progress = new ReaderProgress(ReaderKind.HttpStream, ClientOf(context));
-        var session = await incoming.OpenAsync(topic, found, policy, progress, stop);
+        var session = await incoming.OpenAsync(
+            topic, found, policy with { Filter = filter }, progress, stop);
 
         // Fails early: once a stream has begun, no HTTP status can report a refusal.
         await incoming.ReaderOf(topic).CheckAsync(topic, found.Offset.Position, stop);
@@ -65,7 +73,7 @@ internal sealed class StreamRoute(GossipNode node, ServerSentEventWriter pump, T
         var position = ReadPosition.Of(found.Offset.Position, found.Offset.Messages);
         var opening = query.UsesCursors
             ? $"retry: 1000\nid: {session.Cursor}\nevent: {StreamEvents.Start}\ndata: {{}}\n\n"
-            : $"id: {position}\n\n";
+            : $"id: {(policy.HasCursors ? session.Cursor : position.ToString())}\n\n";
         await pump.RunAsync(
             context, $"from {position}",
             ended => EventsAsync(follows

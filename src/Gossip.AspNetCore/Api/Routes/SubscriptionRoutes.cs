@@ -15,7 +15,7 @@ internal sealed class SubscriptionRoutes(GossipNode node)
         routes.MapGet("/topics/{name}/subscriptions", Json(async context => Shape(
             await node.SubscriptionsAsync(
                 RequestParameters.Topic(context), context.RequestAborted)))).Needs(Scope.Read);
-        routes.MapPut(one, Json(PutAsync)).ReadsBody().Needs(Scope.Read);
+        routes.MapPut(one, Json(PutAsync)).ReadsQuery("all").ReadsBody().Needs(Scope.Read);
         routes.MapDelete(one, Json(RemoveAsync)).Needs(Scope.Admin);
     }
 
@@ -45,6 +45,19 @@ internal sealed class SubscriptionRoutes(GossipNode node)
 
         if (asked?.Position is { } cursor)
         {
+            // The command names a whole entry only when it means that, also that of release 0.6.0.
+            var isCommand = asked.Reader?.StartsWith("gossip ", StringComparison.Ordinal) == true;
+            if (cursor.IsWholeEntry && cursor.Position > subscription.Position && !isCommand
+                && await node.ReaderOf(topic).FindAsync(cursor.Position, stop)
+                    is { PayloadCount: > 1 and var count })
+            {
+                RequestParameters.RequireAll(
+                    context,
+                    $"The position {cursor} acknowledges all {count} messages of that entry.",
+                    "To acknowledge one, send the id of its event as a string, such as "
+                    + $"\"{cursor}.0\".");
+            }
+
             await (cursor.IsWholeEntry
                 ? subscription.ResetAsync(cursor.Position, stop)
                 : subscription.ResetAsync(cursor.Position, cursor.Index, stop));

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Gossip.Actors;
 using Gossip.AspNetCore.Contracts;
 using Gossip.Host.Client;
 using Gossip.Host.Contracts;
@@ -22,8 +23,9 @@ internal static class VerifyCommand
             CommandHelp.Of(
                 "Checks all stored entries and compares them with peers.",
                 "Reads every entry from the disk and checks its hashes, signature and order. Exits "
-                + "with 1 if anything is damaged, missing or different. It uses all cores for "
-                + "about a minute per million entries.",
+                + "with 1 if anything is damaged, missing or different, or if the node expects "
+                + "peers and could compare with none. It uses all cores for about a minute per "
+                + "million entries.",
                 "gossip verify news"))
         {
             topic,
@@ -36,6 +38,7 @@ internal static class VerifyCommand
                     call.Result.GetValue(topic), call.Result.GetValue(peer))),
             };
             var (isGood, progress) = (true, new Progress(call.Terminal, time));
+            var (expectsPeers, hasCompared) = (false, false);
             await foreach (var found in call.Node.ReadAsync(
                 request, ApiJson.Shared.VerificationShape, call.Stop))
             {
@@ -49,6 +52,16 @@ internal static class VerifyCommand
                 call.Terminal.Print(
                     call.Terminal.IsJson ? ApiJson.Text(found) : Text(call.Names, found));
                 isGood &= found.Damaged + found.Missing == 0 && found.Peers.All(p => p.IsEqual);
+                expectsPeers |= found.ExpectsPeers;
+                hasCompared |= found.Peers.Length > 0;
+            }
+
+            if (isGood && expectsPeers && !hasCompared)
+            {
+                throw CommandException.Failed(
+                    GossipErrorCodes.PeerUnknown,
+                    "The stored entries are intact, but no connected peer has their topic, so "
+                    + "nothing was compared. Check the connections with: gossip peers");
             }
 
             return isGood ? ExitCode.Done : ExitCode.Failed;

@@ -154,7 +154,7 @@ internal static class PublishCommand
                 {
                     throw CommandException.Failed("payload-too-large",
                         $"The input has more than {bytesMax} bytes, the node's limit for a "
-                        + "message. Publish its hash, or raise sizes.payload-bytes-max.");
+                        + "message (sizes.payload-bytes-max). Publish its hash instead.");
                 }
             }
 

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Gossip.Actors;
+using Gossip.AspNetCore.Contracts;
 using Gossip.Host.Client;
 using Gossip.Host.Output;
 using static Gossip.Host.Commands.Inputs;
@@ -12,6 +13,8 @@ internal static class TailCommand
     public const string TopicHelp =
         "A public topic's name, label@owner for an owned topic, or a pattern such as "
         + "'site/*@OWNER'. Separate several patterns with commas.";
+
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500);
 
     public static Command Create(TimeProvider time)
     {
@@ -34,15 +37,19 @@ internal static class TailCommand
             "Exit after this number of messages, or with --name after the entry that contains the "
             + "last of them.")
             .Check(AtLeastOne);
+        var join = Flag("--join",
+            "Let the node join the topic, and store it from now on. --name and --group imply it.");
         var filters = new FilterOptions();
         var command = new Command("tail",
             CommandHelp.Of(
                 "Prints the messages of a topic.",
                 "Prints text unchanged and other bytes as base64 (with --json, in the field base64 "
-                + "instead of data). The node joins the topic if it does not replicate it yet.",
+                + "instead of data). If the node does not replicate the topic, the command waits "
+                + "for it, or with --no-follow fails.",
                 "gossip tail news -n 5"))
         {
             topic, name, takeOver, group, filters.Subject, filters.Headers, follow, noFollow, count,
+            join,
         };
         from.AddTo(command);
         return command.Follows(async (result, connect, terminal, stop) =>
@@ -103,13 +110,35 @@ internal static class TailCommand
                 return;
             }
 
-            await new StreamRetry(terminal, time)
-                .BeginAsync(() => node.JoinIfMayAsync(carried, terminal, stop), stop);
+            var joins = result.GetValue(join) || subscription is not null;
+            await new StreamRetry(terminal, time).BeginAsync(
+                () => joins ? node.JoinIfMayAsync(carried, terminal, stop) : FindTopicAsync(),
+                stop);
+            if (subscription is not null && !follows)
+            {
+                // This empty stream ends after the first catch-up, before which the lag is 0.
+                await node.GetAsync(
+                    NodeClient.Path(carried, "/stream?after=now&follow=false"), stop);
+            }
+
             await (subscription is null
-                ? new CursorTail(connect, carried, start.Query, terminal, time) { Filter = filter }
-                    .RunAsync(max, follows, stop)
+                ? new CursorTail(connect, carried, start.Query, terminal, time)
+                {
+                    Filter = filter,
+                    Joins = joins,
+                }.RunAsync(max, follows, stop)
                 : new Tail(connect, carried, subscription, terminal, max, time)
                     .RunAsync(start.Position, follows, stop));
+
+            // The first messages of a topic that appears later are new, as with a pattern.
+            async Task FindTopicAsync()
+            {
+                if (await WaitForTopicAsync(node, carried, follows, terminal, time, stop)
+                    && start.Position is { After: null })
+                {
+                    start = TailStartOptions.Choice.Beginning;
+                }
+            }
 
             ITopicTail OpenMatch(string match, bool isInitial)
             {
@@ -128,5 +157,43 @@ internal static class TailCommand
                     };
             }
         });
+    }
+
+    /// <summary>Returns false if the node has the topic at once.</summary>
+    private static async Task<bool> WaitForTopicAsync(
+        NodeClient node, string topic, bool follows, Terminal terminal, TimeProvider time,
+        CancellationToken stop)
+    {
+        for (var hasWaited = false; ; hasWaited = true)
+        {
+            try
+            {
+                await node.GetAsync(NodeClient.Path(topic, "/entries?last=0"), stop);
+                return hasWaited;
+            }
+            catch (CommandException e) when (follows && e.Code == GossipErrorCodes.TopicUnknown)
+            {
+                if (!hasWaited)
+                {
+                    // The label of an owned topic is a mistake that no waiting corrects.
+                    var all = await node.GetAsync("/topics", ApiJson.Shared.TopicsShape, stop);
+                    if (all.Topics.Any(known => known.Name.Split('@') is [var label, _]
+                        && label == topic))
+                    {
+                        throw;
+                    }
+
+                    terminal.Note(
+                        $"waiting until this node replicates the topic '{topic}'. To fetch it "
+                        + "from peers, and store it from now on, add --join.");
+                }
+            }
+            catch (CommandException e) when (hasWaited && StreamRetry.IsTemporary(e))
+            {
+                // The node is restarting.
+            }
+
+            await Task.Delay(PollInterval, time, stop);
+        }
     }
 }

@@ -11,6 +11,9 @@ namespace Gossip.Host.Commands;
 /// <summary><c>gossip fleet</c>: adds, removes and lists the sites of a hub.</summary>
 internal static class FleetCommand
 {
+    private static readonly Option<bool> Force = Flag("--force",
+        "Give new nodes the name of a removed site. They can then read its old messages.");
+
     public static Command Create() => new("fleet",
         CommandHelp.Of(
             "Manages the sites of a hub.",
@@ -25,18 +28,20 @@ internal static class FleetCommand
         var name = OptionalArgument("NAME", "The name of the site.");
         var nodes = Nodes("The site's nodes, as gossip key new prints them there.");
         var path = Option<string?>("--file", "FILE",
-            "Add all sites of a text or CSV file, in which each line has a name and its DIDs.");
+            "Add all sites of a text or CSV file, in which each line has a name and its DIDs. "
+            + "Nodes that were revoked are left out.");
         var command = new Command("add", CommandHelp.Of(
             "Adds a site, or adds nodes to one.",
             "Run it on the first node of the hub. It is safe to repeat, and then completes an "
             + "interrupted run. If any site is invalid, nothing is changed.",
             "gossip fleet add oslo did:key:zDnaerDaTF5BXEavCrfRZEk316dpbLsfPDZ3WJ5hRTPFU2169"))
         {
-            name, nodes, path,
+            name, nodes, path, Force,
         };
         return command.Asks(call => (call.Result.GetValue(name), call.Result.GetValue(path)) switch
         {
-            ({ } site, null) => AddAsync([new(site, call.Result.GetValue(nodes) ?? [])], call),
+            ({ } site, null) =>
+                AddAsync([new(site, call.Result.GetValue(nodes) ?? [])], readmits: true, call),
             (null, { Length: > 0 } file) => AddFileAsync(SiteFile.Read(file, call.Terminal), call),
             _ => throw CommandException.Usage("Specify either a name and its DIDs, or --file."),
         });
@@ -46,9 +51,10 @@ internal static class FleetCommand
     {
         try
         {
-            return await AddAsync(file.Sites, call);
+            return await AddAsync(file.Sites, readmits: false, call);
         }
-        catch (CommandException e) when (e.Code == GossipErrorCodes.SiteInvalid)
+        catch (CommandException e)
+            when (e.Code is GossipErrorCodes.SiteInvalid or GossipErrorCodes.ForceRequired)
         {
             throw new CommandException(e.ExitCode, e.Code, file.Locate(e.Message), e);
         }
@@ -58,16 +64,30 @@ internal static class FleetCommand
         }
     }
 
-    private static async Task<int> AddAsync(IEnumerable<FleetSite> sites, ClientCall call)
+    private static async Task<int> AddAsync(
+        IEnumerable<FleetSite> sites, bool readmits, ClientCall call)
     {
         var body = new AddSitesShape(
             [.. sites.Select(site => new NewSiteShape(site.Name, [.. site.Nodes]))]);
-        await call.ShowAsync<SitesAddedShape>(
-            new(HttpMethod.Post, "/fleet/sites") { Content = ApiJson.Content(body) },
-            added => call.Terminal.Print(
-                $"{Plural.Of(added.Changed, "site")} added or changed, "
-                + $"{added.Unchanged} unchanged"));
+        var force = call.Result.GetValue(Force);
+        var added = await SendAsync(force ? "?force=true" : "");
+        if (readmits && added.Skipped is not null)
+        {
+            // A hub of release 0.6.0 skips nobody, and would refuse this parameter.
+            added = await SendAsync($"?readmit=true{(force ? "&force=true" : "")}");
+        }
+
+        Array.ForEach(added.Skipped ?? [], did => call.Terminal.Warn(
+            $"The node {did} was left out, because it was revoked. Delete it from the file, or "
+            + "admit it again with: gossip fleet add NAME DID"));
+        call.Terminal.Print(call.Terminal.IsJson
+            ? ApiJson.Text(added)
+            : $"{Plural.Of(added.Changed, "site")} added or changed, {added.Unchanged} unchanged");
         return ExitCode.Done;
+
+        Task<SitesAddedShape> SendAsync(string query) => call.Node.SendAsync<SitesAddedShape>(
+            new(HttpMethod.Post, $"/fleet/sites{query}") { Content = ApiJson.Content(body) },
+            call.Stop);
     }
 
     private static Command Remove()

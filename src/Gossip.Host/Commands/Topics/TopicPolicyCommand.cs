@@ -26,26 +26,30 @@ internal static class TopicPolicyCommand
     private static readonly Argument<string> Who =
         Argument("DID", "The other node's DID, as gossip status prints it there.");
 
-    private static readonly Option<string> Kind =
-        Option("--kind", null, "private (by invitation) or trust-gated (by score).", "private")
-            .AcceptOnly("private", "trust-gated");
+    private static readonly Option<string?> Kind = Choice(
+        "--kind", "Admit nodes by invitation or by score. Default: private, or unchanged.",
+        "private", "trust-gated");
 
-    private static readonly Option<double> MinTrust =
-        Option<double>(
+    private static readonly Option<double?> MinTrust =
+        Option<double?>(
             "--min-trust", null,
             "With --kind trust-gated, the trust score from 0 to 1 that admits a node.");
 
-    private static readonly Option<double> Keep =
-        Option<double>(
+    private static readonly Option<double?> Keep =
+        Option<double?>(
             "--keep-seconds", null,
             $"How long nodes keep entries, or 0 to keep them forever. However, {AlwaysKept}.");
 
-    private static readonly Option<long> KeepBytes =
-        Option<long>(
+    private static readonly Option<long?> KeepBytes =
+        Option<long?>(
             "--keep-bytes", null,
             $"How many bytes of entries a node keeps, or 0 for no limit. However, {AlwaysKept}.");
 
-    private static readonly Option<string?> Scope = CreateScope();
+    private static readonly Option<string?> Scope = Choice(
+        "--scope",
+        "Which invited nodes replicate it: all, those in this node's region, or those in its "
+        + "cluster. Default: all, or unchanged.",
+        "global", "region", "cluster");
 
     public static IEnumerable<Command> CreateAll() =>
     [
@@ -82,22 +86,19 @@ internal static class TopicPolicyCommand
                 "gossip topics take-over plans@OWNER")) { Name }
             .Asks(HttpMethod.Post, "take-over", _ => null),
         new Command("terms", CommandHelp.Of(
-            "Replaces all terms of an owned topic.",
-            "The topic scope stays unless you give one.",
+            "Changes the terms of an owned topic.",
+            "The terms that you leave out stay as they are.",
             "gossip topics terms plans@OWNER --keep-seconds 2592000"))
         {
             Name, Kind, MinTrust, Keep, KeepBytes, Scope,
         }.Asks(HttpMethod.Put, "terms", result => Terms(result, null)),
     ];
 
-    private static Option<string?> CreateScope()
+    private static Option<string?> Choice(string name, string description, params string[] values)
     {
-        var scope = Option<string?>(
-            "--scope", "global|region|cluster",
-            "Which invited nodes replicate it: all, those in this node's region, or those in its "
-            + "cluster. Default: all, or unchanged.");
-        scope.AcceptOnlyFromAmong("global", "region", "cluster");
-        return scope;
+        var option = Option<string?>(name, string.Join('|', values), description);
+        option.AcceptOnlyFromAmong(values);
+        return option;
     }
 
     private static Command Create()

@@ -15,7 +15,7 @@ internal static class TopicRemovalCommand
             "Also deletes its subscriptions, consumer groups, dead letters and publish keys. "
             + "Other nodes keep the topic. You can join it again later.",
             "gossip topics leave news")),
-        HttpMethod.Delete, "", "this node owns the topic",
+        HttpMethod.Delete, "", "?all=true", "this node owns the topic",
         left => $"left topic '{left.Topic}' and deleted {Amount(left)} on this node");
 
     public static Command Purge() => Removes(
@@ -24,7 +24,7 @@ internal static class TopicRemovalCommand
             "They do not come back from peers, and the node goes on replicating new messages. In "
             + "an owned topic, the last entry of each log stays.",
             "gossip topics purge news")),
-        HttpMethod.Post, "/purge", "a consumer group or a topic actor still needs them",
+        HttpMethod.Post, "/purge", "", "a consumer group or a topic actor still needs them",
         purged => $"deleted {Amount(purged)} of topic '{purged.Topic}' on this node"
             + (purged.RemainingMessages == 0
                 ? ""
@@ -32,7 +32,7 @@ internal static class TopicRemovalCommand
                     + "of its logs"));
 
     private static Command Removes(
-        Command command, HttpMethod method, string route, string risk,
+        Command command, HttpMethod method, string route, string query, string risk,
         Func<TopicRemovalShape, string> text)
     {
         var name = Argument("NAME", "A topic that the node replicates.");
@@ -43,16 +43,8 @@ internal static class TopicRemovalCommand
         command.Add(force);
         return command.Asks<TopicRemovalShape>(
             result => new(method, NodeClient.Path(
-                result.GetValue(name)!, result.GetValue(force) ? $"{route}?force=true" : route)),
-            (removal, call) =>
-            {
-                if (removal.Warning is { } warning)
-                {
-                    call.Terminal.Warn(warning);
-                }
-
-                call.Terminal.Print(text(removal));
-            });
+                result.GetValue(name)!, route + (result.GetValue(force) ? "?force=true" : query))),
+            text);
     }
 
     private static string Amount(TopicRemovalShape removal) =>

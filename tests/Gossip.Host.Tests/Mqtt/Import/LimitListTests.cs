@@ -90,7 +90,7 @@ public sealed class LimitListTests
         Assert.Empty(limits.Keys.Except(classified));
         Assert.Empty(classified.Except(limits.Keys));
         Assert.All(Lower, limit => AssertStated(limit.Value, limits[limit.Key]));
-        AssertStated("A payload", LimitMapping.PayloadBytesMax);
+        AssertStated("A payload", new MqttOptions().MaxPayloadBytes);
         AssertStated("Shared subscriptions", LimitMapping.SharedSubscriptionsMax);
         AssertStated("Each file", FileSet.Of("").BytesMax);
     }

@@ -118,7 +118,7 @@ internal sealed class FleetOperator(FleetFeature fleet)
         if (!removes)
         {
             _removedAt.Remove(site);
-            await sites.AddAsync(site, fleet.Keys.OfSite(site));
+            await sites.AddAsync(site, fleet.Keys.OfSite(site), force: true);
             hub.Note($"operator added {site}");
             await CheckListAsync(hub, site, isRemoved: false);
         }

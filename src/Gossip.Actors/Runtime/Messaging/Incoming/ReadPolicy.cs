@@ -25,6 +25,9 @@ internal sealed record ReadPolicy
     /// </summary>
     public static readonly ReadPolicy PositionStream = new() { HidesExpired = true };
 
+    /// <summary>The same for a stream whose client may resume at another node.</summary>
+    public static readonly ReadPolicy PortableStream = PositionStream with { HasCursors = true };
+
     /// <summary>
     /// A topic actor gets expired messages, because a replay must lead to the same state. For the
     /// same reason, its feed finds copies by <see cref="Copies"/>, and stores what it has found.
