@@ -84,7 +84,7 @@ public sealed class PathParameterTests : IAsyncLifetime
                 var url = $"{root}/topics/t/delayed/{key}";
                 Assert.Equal((400, "path-invalid"), await AskAsync("DELETE", url));
                 Assert.Equal(
-                    (400, "query-invalid"), await AskAsync("DELETE", url, clientResolves: true));
+                    (400, "path-invalid"), await AskAsync("DELETE", url, clientResolves: true));
             }
 
             Assert.Equal((200, ""), await AskAsync("GET", $"{root}/./topics/t/"));

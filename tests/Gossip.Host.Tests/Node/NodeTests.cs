@@ -147,7 +147,7 @@ public sealed class NodeTests : IDisposable
         await GossipProcess.RunAsync("a\nb\nc", ["publish", "news", "--api", node.Api]);
         using var http = new HttpClient();
         using var request = new HttpRequestMessage(
-            HttpMethod.Get, $"{node.Api}/topics/news/stream");
+            HttpMethod.Get, $"{node.Api}/topics/news/stream?after=1");
         request.Headers.Add("Last-Event-ID", "1.0");
         using var response = await http.SendAsync(
             request, HttpCompletionOption.ResponseHeadersRead).WaitAsync(GossipProcess.Deadline);

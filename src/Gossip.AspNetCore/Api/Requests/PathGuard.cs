@@ -5,8 +5,8 @@ namespace Gossip.AspNetCore.Api;
 
 /// <summary>
 /// Refuses requests that a name or key such as <c>..</c> has moved to another route. If the server
-/// has resolved the dots, the raw URL still has them. Dots that the client has resolved cannot be
-/// seen, so the routes to which they lead call <see cref="RequestParameters.RequireAll"/>.
+/// has resolved the dots, the raw URL still has them. If the client has, only a final slash is
+/// left: <c>/topics/t/keys/..</c> arrives as <c>/topics/t/</c>.
 /// </summary>
 /// <param name="listRoutes">Returns the routes. It is first called for a request.</param>
 internal sealed class PathGuard(Func<IEnumerable<Endpoint>> listRoutes)
@@ -16,8 +16,15 @@ internal sealed class PathGuard(Func<IEnumerable<Endpoint>> listRoutes)
     /// <summary>The first segments of the routes that have parameters.</summary>
     private readonly Lazy<HashSet<string>> _roots = new(() => FindRoots(listRoutes()));
 
+    /// <summary>
+    /// The metadata of a route that changes something, and that a key at the end of a longer route
+    /// can lead to. All other routes accept a final slash.
+    /// </summary>
+    public static object NoFinalSlash { get; } = new();
+
     public Task Guard(HttpContext context, RequestDelegate next)
     {
+        var request = context.Request;
         var rawPath = RequestParameters.RawPath(context);
         if (HasDotsAsParameter(rawPath))
         {
@@ -31,6 +38,15 @@ internal sealed class PathGuard(Func<IEnumerable<Endpoint>> listRoutes)
             throw ApiException.Invalid(Code,
                 "A name or key cannot contain a slash if the request line has a whole URL. Send "
                 + "only the path, without the scheme and the host.");
+        }
+
+        if (request.Path.Value is [.., '/']
+            && context.GetEndpoint() is { } route && route.Metadata.Contains(NoFinalSlash))
+        {
+            throw ApiException.Invalid(Code,
+                $"{request.Method} {request.Path} is refused, because clients also send it for a "
+                + "longer path that ends in the key '..'. To cancel a delayed message with that "
+                + "key, use POST /topics/{name}/cancel-delayed?id=..");
         }
 
         return next(context);

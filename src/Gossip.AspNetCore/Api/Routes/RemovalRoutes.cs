@@ -10,6 +10,7 @@ internal sealed class RemovalRoutes(GossipNode node)
     public void Map(IEndpointRouteBuilder routes)
     {
         routes.MapDelete("/topics/{name}", Json(LeaveAsync))
+            .WithMetadata(PathGuard.NoFinalSlash)
             .ReadsQuery("all", "force")
             .Needs(Scope.Admin);
         routes
@@ -34,7 +35,7 @@ internal sealed class RemovalRoutes(GossipNode node)
         return new(removal.Topic, removal.Messages, removal.Bytes, removal.RemainingMessages);
     }
 
-    /// <summary>A client that resolves the key .. also sends this path, but without a flag.
+    /// <summary>A proxy can drop the final slash, by which a resolved key .. is recognized.
     /// </summary>
     private Task<TopicRemovalShape> LeaveAsync(HttpContext context)
     {
