@@ -46,7 +46,7 @@ internal sealed class StartQuery
     private static bool IsPosition(string text) =>
         text != "now" && text.Length < GroupStartShape.CursorLengthMin;
 
-    private static StartAt After(ReadPosition position) => new StartAt.AtOffset(
+    private static StartAt.AtOffset After(ReadPosition position) => new(
         position.Index >= ProtocolLimits.PayloadsPerEntryMax - 1
             ? new(position.Position, 0)
             : new(position.After, position.Index + 1));
