@@ -104,7 +104,7 @@ internal sealed class NamedSubscriber(int node, TimeProvider time)
         Asks(position);
         await SubscriptionCursor.PutAsync(
             life.Client,
-            SubscriptionCursor.Path(CrashSettings.Topic, Name),
+            SubscriptionCursor.Path(CrashSettings.Topic, Name) + "?all=true",
             new(ReadPosition.AfterEntry(position)),
             life.Over);
         _acknowledged = position;
