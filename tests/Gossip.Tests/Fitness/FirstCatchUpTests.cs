@@ -68,7 +68,7 @@ public sealed class FirstCatchUpTests : IAsyncLifetime
         bool isSilent)
     {
         var clock = new ShiftedClock();
-        await using var cluster = new Cluster { Time = _ => clock };
+        await using var cluster = new Cluster { Time = _ => clock, Logs = _warnings };
         using var frozen = new TcpListener(IPAddress.Loopback, 0);
         frozen.Start();
         var other = await cluster.StartAsync("other", o => WithSecret(o, 1));
@@ -86,6 +86,8 @@ public sealed class FirstCatchUpTests : IAsyncLifetime
         clock.Skip(TimeSpan.FromHours(2));
 
         await NotReadyAsync(node, "is silent or refuses it");
+        await GroupRig.UntilAsync(
+            () => _warnings.With("is silent or refuses it").Length > 0, () => "no warning");
         frozen.Stop();
         await cluster.StopAsync(other);
         await NotReadyAsync(node, "waiting for cluster members");

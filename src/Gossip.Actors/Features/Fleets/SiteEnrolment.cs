@@ -110,7 +110,7 @@ internal sealed partial class SiteEnrolment(
     public string? WarningForRemoval(string site, string[]? nodes) =>
         FindTopicOf(site) is { } topic && roster.FindAbsentNodes(topic)
             .Any(did => nodes is null || nodes.Select(ParseNode).Contains(did))
-            ? $"The site '{site}' is removed although a node of it is offline. Messages that it "
+            ? $"A node of the site '{site}' is revoked although it is offline. Messages that it "
                 + "has not sent are withdrawn. To recover them, add it again, and run gossip "
                 + "withdrawn republish there."
             : null;

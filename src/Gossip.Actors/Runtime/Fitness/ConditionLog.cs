@@ -33,7 +33,8 @@ internal sealed partial class ConditionLog(NodeContext node)
             var text = same.Key == FitnessCause.None
                 ? DescribeEnd([.. same], hasMember)
                 : ConditionText.Describe(same, node.Self.Did).Single();
-            LogProgress(node.Logger, text);
+            var level = same.Key == FitnessCause.KeptOut ? LogLevel.Warning : LogLevel.Information;
+            LogProgress(node.Logger, level, text);
             same.ToList().ForEach(tracked => tracked.LoggedCause = same.Key);
         }
     }
@@ -52,12 +53,12 @@ internal sealed partial class ConditionLog(NodeContext node)
     {
         var same when same == tracked.LoggedCause => false,
         FitnessCause.None => true,
-        FitnessCause.Receiving => !tracked.NeedsAttention,
+        FitnessCause.Receiving or FitnessCause.KeptOut => !tracked.NeedsAttention,
         FitnessCause.Searching =>
             tracked is { HoldsReadiness: true, LoggedCause: FitnessCause.None },
         _ => false,
     };
 
-    [LoggerMessage(700, LogLevel.Information, "{condition}")]
-    private static partial void LogProgress(ILogger logger, string condition);
+    [LoggerMessage(EventId = 700, Message = "{condition}")]
+    private static partial void LogProgress(ILogger logger, LogLevel level, string condition);
 }

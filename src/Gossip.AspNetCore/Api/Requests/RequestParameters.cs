@@ -70,8 +70,8 @@ internal static class RequestParameters
         text is null ? null
         : ReadPosition.TryParse(text, out var position) ? position
         : throw ApiException.Invalid("position-invalid",
-            $"The position '{text}' is invalid. Use a number, or position.index as in the id of a "
-            + "stream event.");
+            $"The position '{text}' is invalid. Use a number, or position.index such as 17.0. A "
+            + "stream also takes the whole id of an event.");
 
     /// <summary>Refuses a call that affects more than its caller may have meant.</summary>
     public static void RequireAll(HttpContext context, string effect, string otherwise)

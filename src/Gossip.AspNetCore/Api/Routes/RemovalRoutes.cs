@@ -43,7 +43,7 @@ internal sealed class RemovalRoutes(GossipNode node)
         {
             RequestParameters.RequireAll(
                 context, "This route deletes the whole topic on this node.",
-                "A name or key in a longer path cannot be '..'.");
+                "To delete its messages and keep the topic, purge it instead.");
         }
 
         return RunAsync(context, node.LeaveTopicAsync);

@@ -33,7 +33,7 @@ internal static class TopicPolicyCommand
     private static readonly Option<double?> MinTrust =
         Option<double?>(
             "--min-trust", null,
-            "With --kind trust-gated, the trust score from 0 to 1 that admits a node.");
+            "In a trust-gated topic, the trust score from 0 to 1 that admits a node.");
 
     private static readonly Option<double?> Keep =
         Option<double?>(
