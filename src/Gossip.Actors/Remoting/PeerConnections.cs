@@ -72,6 +72,10 @@ internal sealed class PeerConnections(
     /// <summary>Returns this node's <see cref="KnownMemberList"/>.</summary>
     public Func<KeyValuePair<Did, long>[]>? KnownMembers { get; set; }
 
+    /// <summary>Returns where a node is dialed if others have its address too; otherwise null.
+    /// </summary>
+    public Func<AkkaAddress, string?> FindDetour { get; set; } = _ => null;
+
     /// <inheritdoc cref="LocalGreeting.Evidence"/>
     public IRefusalEvidence? Evidence { get; set; }
 
@@ -155,8 +159,10 @@ internal sealed class PeerConnections(
     {
         if (!_unclaimed.TryRemove(address, out var dialed))
         {
-            var target = RemoteAddress.ListenAddressOf(address) ?? throw new TransportException(
-                $"{address} does not listen for connections, so it has to connect to this node.");
+            var target = FindDetour(address) ?? RemoteAddress.ListenAddressOf(address)
+                ?? throw new TransportException(
+                    $"{address} does not listen for connections, so it has to connect to this "
+                    + "node.");
 
             // Akka sends heartbeats to a replaced member until it has removed it. Each would cost
             // a TLS handshake with the successor.

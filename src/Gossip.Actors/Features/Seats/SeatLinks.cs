@@ -23,6 +23,11 @@ internal sealed class SeatLinks
     {
         (_node, _transport, _connections) = (node, transport, connections);
         transport.IsConnectedDirectly = IsConnectedDirectly;
+
+        // Akka.Remote often dials a connection of its own in order to answer on a new one.
+        connections.FindDetour = address => transport.Routes.FirstOrDefault(route =>
+            route.Value.Listens && route.Key != route.Value.Address
+            && RemoteAddress.IsOf(address, route.Value.Did)).Key;
     }
 
     /// <summary>Returns the routes to the seats, which the transport uses from now on.</summary>

@@ -54,11 +54,17 @@ internal sealed class SeatPeers(
     private void DialOccupied(SeatView view, ImmutableDictionary<string, Seat> routes)
     {
         var addresses = view.Occupied.ExceptBy(routes.Values.Select(s => s.Id), s => s.Id)
-            .Select(seat => seat.Address).Concat(routes.Keys.Order(StringComparer.Ordinal))
-            .Where(address => Address.TryParse(address) is not null).ToHashSet();
-        _dialed.Except(addresses).ToList().ForEach(address => peers.Vanish(address, this));
-        addresses.Except(_dialed).ToList().ForEach(address => peers.Discover(address, this));
-        _dialed = addresses;
+            .Select(seat => KeyValuePair.Create(seat.Address, seat))
+            .Concat(routes.OrderBy(route => route.Key, StringComparer.Ordinal))
+            .Where(route => Address.TryParse(route.Key) is not null).ToList();
+        HashSet<string> dialed = [.. addresses.Select(route => route.Key)];
+        _dialed.Except(dialed).ToList().ForEach(address => peers.Vanish(address, this));
+
+        // The peer book drops the address of a peer that seems to be gone, for example because
+        // another instance has the same private address. Here, only the list of seats decides.
+        addresses.FindAll(route => !_dialed.Contains(route.Key) || !view.IsConnected(route.Value))
+            .ForEach(route => peers.Discover(route.Key, this));
+        _dialed = dialed;
     }
 
     /// <summary>
