@@ -27,6 +27,32 @@ public sealed class InterruptedJoinTests
         Assert.Equal(GossipErrorCodes.Stopped, error.Code);
     }
 
+    [Fact]
+    [Row("G56")]
+    public async Task A_join_continues_after_the_first_load_of_its_topic_has_failed()
+    {
+        await using var store = new FailingOnceStore();
+        await using var cluster = new Cluster();
+        var node = await cluster.StartAsync("node", null, store);
+
+        await node.PublishAsync(Topic, "first").WaitAsync(Deadline);
+
+        var stored = node.SubscribeAsync<string>(Topic, new() { StopAtEnd = true });
+        Assert.Equal(["first"], await stored.Select(message => message.Value).ToListAsync());
+        Assert.Equal(2, store.Loads);
+    }
+
+    private sealed class FailingOnceStore() : DelegatingStore(new MemoryStore())
+    {
+        public int Loads { get; private set; }
+
+        public override Task<TopicRecord> LoadAsync(
+            TopicRef topic, long generation, CancellationToken stop) =>
+            topic.Name.Value == Topic && ++Loads == 1
+                ? throw new StoreException(StoreFault.Io, "The connection was lost.")
+                : base.LoadAsync(topic, generation, stop);
+    }
+
     /// <summary>Never finishes loading the topic of the test.</summary>
     private sealed class StalledStore() : DelegatingStore(new MemoryStore())
     {

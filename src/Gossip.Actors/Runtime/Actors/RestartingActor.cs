@@ -136,7 +136,7 @@ internal abstract class RestartingActor(
         }
 
         machine.Fault = fault is StoreException ? fault.Message : $"{DisplayName}: {fault.Message}";
-        if (!isOutage || !machine.StartsAfterOutage)
+        if (!machine.StartsAfterOutage || !(isOutage || fault is StoreException { CanPass: true }))
         {
             machine.Started.TrySetException(fault);
         }

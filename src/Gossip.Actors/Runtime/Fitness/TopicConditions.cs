@@ -73,6 +73,8 @@ internal sealed class TopicConditions(
 
     private RetentionHolds? Holds { get; init; }
 
+    public required StoreAccess WaitingStore { private get; init; }
+
     public static TopicConditions Build(
         NodeFrame frame, IPeerExpectations peers, Func<IEnumerable<string>> discovered,
         Func<IEnumerable<TopicActorStatus>> actors)
@@ -89,6 +91,7 @@ internal sealed class TopicConditions(
             node, frame.Topics, frame.Facts, frame.Router, observer, new(store), peers)
         {
             Holds = frame.Outputs.Holds,
+            WaitingStore = frame.Storage.Waiting(node.StoreWaits, node.Stopping),
         };
         frame.Problems.AddSource(conditions.FindProblems);
         frame.Lifecycle.OnStart(StartStage.Peers, () => conditions.Start(frame.Jobs));
@@ -129,7 +132,8 @@ internal sealed class TopicConditions(
         var mark = CatchUpMark.None;
         if (origin == TopicOrigin.Stored)
         {
-            mark = await marks.ReadAsync(topic.Id, node.Stopping).ConfigureAwait(false);
+            mark = await ReadAtStartAsync(() => marks.ReadAsync(topic.Id, node.Stopping))
+                .ConfigureAwait(false);
         }
         else if (_joining.ContainsKey(topic.Id))
         {
@@ -137,7 +141,8 @@ internal sealed class TopicConditions(
         }
 
         if ((origin == TopicOrigin.Joined || mark != CatchUpMark.None)
-            && await marks.IsInheritedAsync(topic, node.Stopping).ConfigureAwait(false))
+            && await ReadAtStartAsync(() => marks.IsInheritedAsync(topic, node.Stopping))
+                .ConfigureAwait(false))
         {
             origin = TopicOrigin.Inherited;
         }
@@ -179,6 +184,11 @@ internal sealed class TopicConditions(
 
         _additions.Beat();
     }
+
+    /// <summary>A topic's start is never repeated, so a running node waits through an outage.
+    /// </summary>
+    private Task<T> ReadAtStartAsync<T>(Func<Task<T>> read) =>
+        _startedAt is null ? read() : WaitingStore.AskAsync(_ => read());
 
     /// <summary>Called when the node accepts connections, because the timeout runs from then.
     /// </summary>

@@ -62,7 +62,10 @@ public abstract class ActorTestKit : Akka.TestKit.Xunit2.TestKit
             Actors = () => [],
         };
         var conditions = new TopicConditions(
-            Node, Topics, Outputs.Facts, effects.Router, observer, new(Store), peers);
+            Node, Topics, Outputs.Facts, effects.Router, observer, new(Store), peers)
+        {
+            WaitingStore = Storage,
+        };
         var incoming = new IncomingPipeline(
             Node, Storage, Topics, Outputs.Watermarks, Outputs.Facts,
             new(Node, Storage, Outputs.Watermarks, Outputs.Facts, Topics), Outputs.ReaderWatch,
