@@ -387,7 +387,7 @@ internal sealed class TopicReplica : IStateMachine
                 SlotSkipping.Skip(_topic, _delivery, skip, outbox);
                 break;
             case Signal.Purge purge:
-                LogTruncation.Purge(_topic, purge, outbox);
+                LogTruncation.Purge(_topic, purge);
                 break;
             case Imported imported:
                 new ImportIngest(_topic, _ingest, _rules).Handle(imported, now, outbox);
@@ -475,7 +475,7 @@ internal sealed class TopicReplica : IStateMachine
                 LogTruncation.Trim(_topic, trim.Floors);
                 break;
             case Signal.TrimStep step:
-                LogTruncation.Trim(_topic, step, outbox);
+                LogTruncation.Trim(_topic, step);
                 break;
             case Signal.HeadersLookedUp found:
                 TakeLookedUp(found, outbox);

@@ -27,20 +27,18 @@ internal static class LogTruncation
     }
 
     /// <summary>As above, and answers the call once that is durable.</summary>
-    public static void Trim(TopicState topic, Signal.TrimStep step, Outbox outbox)
+    public static void Trim(TopicState topic, Signal.TrimStep step)
     {
-        var changes = topic.Next.Bounds.Count;
         Trim(topic, step.Floors);
-        AnswerWhenDurable(topic, step.Call, changes, outbox);
+        topic.Next.Skips.Add(step.Call);
     }
 
     /// <summary>
     /// Raises floors to any delivered slot, and answers the call once that is durable. In a topic
     /// with an owner each log keeps its last entry, because a revocation cuts the log there.
     /// </summary>
-    public static void Purge(TopicState topic, Signal.Purge purge, Outbox outbox)
+    public static void Purge(TopicState topic, Signal.Purge purge)
     {
-        var changes = topic.Next.Bounds.Count;
         foreach (var (log, wanted) in purge.Floors)
         {
             if (!topic.Logs.TryGetValue(log, out var state) || topic.IsPolicyLog(log))
@@ -58,7 +56,8 @@ internal static class LogTruncation
             }
         }
 
-        AnswerWhenDurable(topic, purge.Call, changes, outbox);
+        // Another purge may have raised these floors in a commit that is not durable yet.
+        topic.Next.Skips.Add(purge.Call);
     }
 
     /// <summary>Deletes all that a log of a memory topic has below a slot.</summary>
@@ -151,19 +150,6 @@ internal static class LogTruncation
     /// <summary>A closure can make a node request entries again that it had deleted.</summary>
     private static long CountUndelivered(LogState state, IntervalSet slots) =>
         slots.Within(Math.Max(state.Delivered + 1, state.FloorMax), Dot.SeqMax).Slots;
-
-    private static void AnswerWhenDurable(
-        TopicState topic, CallId call, int changesBefore, Outbox outbox)
-    {
-        if (topic.Next.Bounds.Count > changesBefore)
-        {
-            topic.Next.Skips.Add(call);
-        }
-        else
-        {
-            outbox.Add(new Effect.Acknowledge(call, []));
-        }
-    }
 
     private static void Change(TopicState topic, LogState state, long trimmed, long lost)
     {
