@@ -31,6 +31,7 @@ internal sealed class SharedWorker(
     private readonly SharedGroup _group = SharedGroup.Of(filter);
     private readonly string _names = TopicFilter.WithoutShare(filter);
     private readonly CancellationTokenSource _leaving = new();
+    private readonly CancellationTokenSource _left = new();
 
     /// <summary>It is bounded by the messages that the group hands out at once.</summary>
     private readonly Channel<Settlement> _settlements = Channel.CreateUnbounded<Settlement>();
@@ -152,15 +153,14 @@ internal sealed class SharedWorker(
     private async Task RunAsync(Task<ConsumerGroupWorker> joining)
     {
         var worker = await joining.ConfigureAwait(false);
-        using var left = new CancellationTokenSource();
         var settle = MqttJob.Continuous(
             "shared-settle", "acknowledge shared messages", stop => SettleAsync(worker, stop));
         var fetch = MqttJob.Continuous(
             "shared-fetch", "fetch shared messages", stop => FetchAsync(worker, stop));
-        var settling = startJob(settle, left.Token);
+        var settling = startJob(settle, _left.Token);
         await startJob(fetch, _leaving.Token).ConfigureAwait(false);
         await worker.DisposeAsync().AsTask().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await left.CancelAsync().ConfigureAwait(false);
+        await _left.CancelAsync().ConfigureAwait(false);
         await settling.ConfigureAwait(false);
     }
 
@@ -214,7 +214,9 @@ internal sealed class SharedWorker(
         var isHandled = false;
         try
         {
-            isHandled = await relay.PassAsync(topic, filter, id, message, Members, _leaving.Token)
+            // An offer outlasts the last member, or the other node would deliver the message twice.
+            isHandled = Members.Count > 0 && await relay
+                .PassAsync(topic, filter, id, message, Members, _left.Token)
                 .ConfigureAwait(false);
         }
         catch (Exception e)
