@@ -360,7 +360,8 @@ public abstract class TopicActor : ReceiveActor
             {
                 Entry = entry,
                 Index = _index,
-                WasReplaying = !_isLate && bookmark?.HasHandled(entry.Position, _index) is true,
+                WasReplaying = !_isLate && (bookmark?.HasHandled(entry.Position, _index) is true
+                    || application?.HasSucceededAt(entry.Position) is true),
                 Messages = _index is null ? entry.Entry.PayloadCount : 1,
             };
         }

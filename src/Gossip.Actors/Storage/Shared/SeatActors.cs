@@ -11,7 +11,14 @@ namespace Gossip.Actors.Storage;
 /// <param name="Version">Identifies the types.</param>
 /// <param name="Types">The types that it could read, one in each line; empty for all.</param>
 /// <param name="Position">The last such position.</param>
-internal sealed record ActorProgress(string Actor, long Version, string Types, long Position);
+internal sealed record ActorProgress(string Actor, long Version, string Types, long Position)
+{
+    /// <summary>
+    /// The version of the row that belongs to a seat's state. Up to its position, each message
+    /// has succeeded, or is among the skips of that state.
+    /// </summary>
+    public const long OfState = -1;
+}
 
 /// <summary>
 /// Copies the state of each topic actor from the seat of the application that is furthest in it,
@@ -73,6 +80,7 @@ internal static class SeatActors
     [
         .. from row in session.Rows($"{SelectProgress} WHERE seat IN ({seats})", values)
                .Select(row => (Progress: ProgressOf(row), IsOwn: row.GetInt64(4) == own))
+           where row.Progress.Version != ActorProgress.OfState
            group row by (row.Progress.Actor, row.Progress.Version) into rows
            let highest = rows.MaxBy(row => (row.Progress.Position, row.IsOwn))
            where !highest.IsOwn
@@ -145,8 +153,14 @@ internal static class SeatActors
         var actor = from.Actor;
         var snapshot = Read("actor_snapshots", "ORDER BY seq DESC LIMIT 1", firstSeq: 0);
         var events = Read("actor_events", "ORDER BY seq", firstEvent);
+        var succeeded = session
+            .Rows(
+                $"{SelectProgress} WHERE {OfActor} AND version = ?3",
+                from.Seat, actor, ActorProgress.OfState)
+            .Select(ProgressOf).SingleOrDefault() ?? new(actor, ActorProgress.OfState, "", 0);
         return () =>
         {
+            WriteProgress(session, succeeded);
             session.Run($"DELETE FROM actor_snapshots WHERE {OfActor}", own, actor);
             session.Run(
                 $"DELETE FROM actor_events WHERE {OfActor} AND seq >= ?3", own, actor, firstEvent);

@@ -49,8 +49,12 @@ internal sealed class ActorFailures(ActorsFeature feature, StoreId store)
         return (work, earlier < (isReplaying ? relapses : input.Fails));
     }
 
-    /// <summary>A message that only another seat has handled is given up like a new one.</summary>
-    public void RecordFailure(Instance instance, string marker, bool wasHandledHere)
+    /// <summary>
+    /// A message that only another seat has handled is given up like a new one, unless this seat
+    /// has copied that state.
+    /// </summary>
+    public void RecordFailure(
+        Instance instance, string marker, bool wasHandledHere, bool wasHandledElsewhere)
     {
         var series = _series?.Instance == instance && _series.Marker == marker
             ? _series
@@ -60,6 +64,7 @@ internal sealed class ActorFailures(ActorsFeature feature, StoreId store)
             Count = series.Count + 1,
             Length = World.Now - series.Since,
             IsReplay = wasHandledHere,
+            MayBeReplay = wasHandledHere || wasHandledElsewhere,
         };
         var isSlow = World.Accidents.Include(FaultKinds.Slowdown, instance.Machine, series.Since);
         if (feature.GivesUp && _series is { Count: >= FailuresMax, IsReplay: false }
@@ -102,7 +107,7 @@ internal sealed class ActorFailures(ActorsFeature feature, StoreId store)
         if (_series is { Count: >= FailuresMax } series && series.Instance == instance
             && !World.Accidents.Include(FaultKinds.Hindrance, instance.Machine, instance.CreatedAt)
             && (feature.StaysParked || (feature.GivesUp && series.Marker == marker
-                && !series.IsReplay && series.Length > RetryFor + Tolerance)))
+                && !series.MayBeReplay && series.Length > RetryFor + Tolerance)))
         {
             feature.Fail("policy-ignored", $"{instance} gets {marker} after {series}.");
         }
@@ -111,5 +116,5 @@ internal sealed class ActorFailures(ActorsFeature feature, StoreId store)
     /// <summary>The failures in a row on one message.</summary>
     private sealed record Series(
         Instance Instance, string Marker, TimeSpan Since, int Count = 0, TimeSpan Length = default,
-        bool IsReplay = false);
+        bool IsReplay = false, bool MayBeReplay = false);
 }

@@ -52,6 +52,8 @@ internal sealed class ActorHistory(ActorsFeature feature, StoreId store)
 
     public bool HasHandled(string marker) => _handled.Any(change => change.Marker == marker);
 
+    public bool HasSourceHandled(string marker) => _sources.Any(other => other.HasHandled(marker));
+
     /// <summary>Records the instance in which the actor runs.</summary>
     public void Enter(Instance instance, IEnumerable<ActorHistory> all)
     {
@@ -69,7 +71,7 @@ internal sealed class ActorHistory(ActorsFeature feature, StoreId store)
     /// <summary>A wait may end only when the actor has handled or skipped its message.</summary>
     public void CheckWait(string marker)
     {
-        if (!_sources.Append(this).Any(history => history.HasHandled(marker))
+        if (!HasHandled(marker) && !HasSourceHandled(marker)
             && !Failures.MayHaveSkipped(marker) && store.Generation == 0
             && feature.Keep is null && !World.Accidents.Include(FaultKinds.Fork))
         {

@@ -39,7 +39,8 @@ internal sealed class ListActor : TopicActor<string>
         if (fails)
         {
             _history.Failures.RecordFailure(
-                _instance, message, IsReplaying && _history.HasHandled(message));
+                _instance, message, IsReplaying && _history.HasHandled(message),
+                IsReplaying && _history.HasSourceHandled(message));
             throw new InvalidOperationException(Failure);
         }
 

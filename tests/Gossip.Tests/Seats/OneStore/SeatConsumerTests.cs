@@ -33,7 +33,7 @@ public sealed class SeatConsumerTests(PostgresServer server) : IClassFixture<Pos
         Assert.Equal(["1", "2", "3"], handled);
         await Cluster.UntilAsync(
             async () => await shop.QueryAsync(
-                "SELECT count(*) FROM gossip_seats.actor_progress WHERE position = 3") is 2L,
+                "SELECT count(*) FROM gossip_seats.actor_progress WHERE position = 3") is 4L,
             () => "The running actors have not stored their progress.");
 
         var (next, inNewSeat, _) = await StartBillingAsync(shop);
@@ -57,6 +57,45 @@ public sealed class SeatConsumerTests(PostgresServer server) : IClassFixture<Pos
         Assert.Equal("15 after 1", await sum.Ask<string>(0, Patience));
         Assert.Equal(5, await CountAsync(last, Output));
         Assert.Empty(shop.Warnings.With(""));
+    }
+
+    [StoreTheory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_replay_after_a_deployment_gives_up_no_message_that_has_succeeded(
+        bool reusesSeat)
+    {
+        await using var shop = await CreateAsync(server);
+        var options = new TopicActorOptions
+        {
+            OnFailure = FailurePolicy.Skip(retryFor: TimeSpan.Zero),
+            RetryDelay = TimeSpan.FromMilliseconds(10),
+            MaxRetryDelay = TimeSpan.FromMilliseconds(10),
+        };
+        var previous = await shop.StartAsync();
+        await previous.AttachAsync(Topic, "picky", () => new Picky([], n => n == 1), options);
+        await previous.PublishAsync(Topic, new Order(1));
+        await previous.WaitForActorAsync("picky", await previous.PublishAsync(Topic, new Order(2)));
+        await Cluster.UntilAsync(
+            async () => await shop.QueryAsync(
+                "SELECT count(*) FROM gossip_seats.actor_progress WHERE position = 2") is 2L,
+            () => "The actor has not stored its progress.");
+        if (reusesSeat)
+        {
+            await previous.DisposeAsync();
+        }
+
+        // The policy would apply after three failures.
+        var failures = 0;
+        ConcurrentQueue<int> handled = [];
+        var next = await shop.StartAsync();
+        await next.AttachAsync(
+            Topic, "picky", () => new Picky(handled, n => n == 1 || (n == 2 && ++failures <= 6)),
+            options);
+        await next.PublishAsync(Topic, new Order(3));
+        await UntilAsync(() => handled.Contains(3), "The actor has not continued.");
+
+        Assert.Equal([2, 3], handled);
     }
 
     [StoreFact]
@@ -366,6 +405,17 @@ public sealed class SeatConsumerTests(PostgresServer server) : IClassFixture<Pos
             var number = message is Refund refund ? -refund.Number : ((Order)message).Number;
             handled.Enqueue(IsReplaying ? $"{number} again" : $"{number}");
             PublishMessage(Output, new Order(number));
+            return Task.CompletedTask;
+        }
+    }
+
+    private sealed class Picky(ConcurrentQueue<int> handled, Predicate<int> fails)
+        : TopicActor<Order>
+    {
+        protected override Task OnMessageAsync(Order message, CancellationToken stop)
+        {
+            handled.Enqueue(
+                fails(message.Number) ? throw new IOException("It is down.") : message.Number);
             return Task.CompletedTask;
         }
     }

@@ -27,9 +27,11 @@ internal sealed class ApplicationProgress(string actor, List<ActorProgress> stor
             var text = string.Join('\n', types);
             _version = text.Length == 0 ? 0 : Bookmark.Fingerprint(text);
             _known.TryAdd(_version, new(actor, _version, text, 0));
+            _known.TryAdd(ActorProgress.OfState, new(actor, ActorProgress.OfState, "", 0));
             List<(long, string[])> steps = [];
             string[] unread = [.. types];
-            foreach (var version in _known.Values.OrderByDescending(version => version.Position))
+            foreach (var version in _known.Values.Where(row => row.Version != ActorProgress.OfState)
+                .OrderByDescending(version => version.Position))
             {
                 unread = version.Types.Length == 0
                     ? []
@@ -56,14 +58,29 @@ internal sealed class ApplicationProgress(string actor, List<ActorProgress> stor
         }
     }
 
+    /// <summary>
+    /// Whether the entry at a position has become a part of this seat's state before. Another
+    /// seat's progress does not tell, because that seat may have given the entry up.
+    /// </summary>
+    public bool HasSucceededAt(long position)
+    {
+        lock (_gate)
+        {
+            return position <= _known[ActorProgress.OfState].Position;
+        }
+    }
+
     /// <summary>Call it when an entry is handled, and its output is stored.</summary>
     public void Advance(long position)
     {
         lock (_gate)
         {
-            if (position > _known[_version].Position)
+            foreach (var version in (ReadOnlySpan<long>)[_version, ActorProgress.OfState])
             {
-                _known[_version] = _known[_version] with { Position = position };
+                if (position > _known[version].Position)
+                {
+                    _known[version] = _known[version] with { Position = position };
+                }
             }
         }
     }
