@@ -36,7 +36,9 @@ internal sealed class RestraintCheck(DelaysFeature delays)
             return;
         }
 
-        if (!publication.IsOwn && publication.States.All(state => state.Clock.Status.IsInDoubt))
+        // A starting node can publish before the first sample, and meet a wrong clock afterward.
+        if (!publication.IsOwn && publication.States[0].At <= publication.At
+            && publication.States.All(state => state.Clock.Status.IsInDoubt))
         {
             delays.Fail("taken-over-in-doubt", $"{publication}, while it doubted its clock.");
         }

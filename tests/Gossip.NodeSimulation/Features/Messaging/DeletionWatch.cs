@@ -42,7 +42,7 @@ internal sealed class DeletionWatch(RetentionFeature retention)
             {
                 deleted.ForEach(entry => CheckDeleted(instance, entry));
                 CheckRemaining(instance, after);
-                await CheckQuotaAsync(instance, deleted);
+                await CheckQuotaAsync(instance, deleted, after);
             }
 
             await instance.DelayAsync(RetentionFeature.SweepInterval);
@@ -83,7 +83,7 @@ internal sealed class DeletionWatch(RetentionFeature retention)
 
     /// <summary>Without the last deletion for its quota, a topic must have been too large.
     /// </summary>
-    private async Task CheckQuotaAsync(Instance instance, List<Held> deleted)
+    private async Task CheckQuotaAsync(Instance instance, List<Held> deleted, List<Held> kept)
     {
         var isOld = deleted.ToLookup(entry => AgeOf(entry.Markers[0]) >= retention.AgeMax);
         World.Ledger.Count(ForAge, isOld[true].Any());
@@ -95,6 +95,9 @@ internal sealed class DeletionWatch(RetentionFeature retention)
 
         var topics = await instance.Node.TopicsAsync(instance.Stopping);
         var stored = topics.Single(topic => topic.Name.Value == retention.Topic).Statistics.Bytes;
+
+        // In a shared database, another instance may have deleted more since the entries were read.
+        stored = Math.Max(stored, kept.Sum(held => held.Bytes));
         var needed = isOld[true].Sum(held => held.Bytes) + isOld[false].Max(held => held.Bytes);
         if (stored + needed < retention.Quota && !WasHindered(instance, Margin))
         {

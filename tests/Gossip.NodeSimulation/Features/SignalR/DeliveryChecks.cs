@@ -62,12 +62,17 @@ internal sealed class DeliveryChecks(Feature feature)
 
     /// <summary>
     /// Only a fault that began a minute ago can have made a message expire. A machine that is
-    /// replaced takes the messages that it has not sent with it.
+    /// replaced takes the messages that it has not sent with it. An instance that starts during a
+    /// partition passes on only later messages, and the wait for the gap before them is limited.
     /// </summary>
     public void CheckClosingByHub(Connection connection)
     {
         World.Ledger.Count(Closed);
+        var mayHaveGap = World.AllMachines.Exists(machine =>
+            machine.Serving?.CreatedAt is { } start && start > connection.OpenedAt
+            && World.Accidents.Disturb(FaultKinds.Partition, start, start));
         if (!World.Accidents.Disturb(~FaultKinds.Clock, connection.OpenedAt, World.Now - Keep)
+            && !mayHaveGap
             && !World.Accidents.Include(FaultKinds.Replacement, since: connection.OpenedAt)
             && !World.Clocks.MayLookLikeFreeze)
         {
