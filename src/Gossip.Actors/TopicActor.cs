@@ -356,12 +356,15 @@ public abstract class TopicActor : ReceiveActor
             || !_context.Stopping.IsCancellationRequested)
         {
             MessageTracing.Fail(span, e);
+
+            // With a seat, only the output of a newly readable message can fail in a replay.
+            var hasSucceeded = application?.HasSucceededAt(entry.Position) is true;
             throw new TopicActorFault(entry.Position, e)
             {
                 Entry = entry,
                 Index = _index,
                 WasReplaying = !_isLate && (bookmark?.HasHandled(entry.Position, _index) is true
-                    || application?.HasSucceededAt(entry.Position) is true),
+                    || (hasSucceeded && _published is not null)),
                 Messages = _index is null ? entry.Entry.PayloadCount : 1,
             };
         }

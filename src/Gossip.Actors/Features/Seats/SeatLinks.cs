@@ -26,8 +26,9 @@ internal sealed class SeatLinks
 
         // Akka.Remote often dials a connection of its own in order to answer on a new one.
         connections.FindDetour = address => transport.Routes.FirstOrDefault(route =>
-            route.Value.Listens && route.Key != route.Value.Address
-            && RemoteAddress.IsOf(address, route.Value.Did)).Key;
+            route.Key != route.Value.Address && RemoteAddress.IsOf(address, route.Value.Did)
+            && route.Value.Address.Equals(
+                RemoteAddress.ListenAddressOf(address), StringComparison.OrdinalIgnoreCase)).Key;
     }
 
     /// <summary>Returns the routes to the seats, which the transport uses from now on.</summary>

@@ -75,7 +75,8 @@ internal sealed class SeatUpkeep(
     /// <summary>Joins the application's topics. Call it before peers can connect.</summary>
     private async Task JoinTopicsAsync(NodeJobs jobs, CancellationToken stop)
     {
-        var failure = await Attempts.CatchAsync(topics.FollowAsync(stop)).ConfigureAwait(false);
+        var failure = await Attempts.CatchAsync(topics.FollowAsync(stop)).WaitAsync(stop)
+            .ConfigureAwait(false);
         jobs.Start(new(
             "seat-topics", "The node cannot follow the topics of its application",
             topics.FollowAsync)

@@ -139,6 +139,12 @@ internal sealed class NodeFacts
     /// <summary>Whether a former member has a disk, or had a seat that has been deleted.</summary>
     public bool RemembersSeatlessMember => !Members.Remembered.All(HasSeatHere);
 
+    /// <summary>
+    /// From then on, a topic that cannot start no longer fails the node's start. Its own start is
+    /// never repeated, so it must wait through an outage.
+    /// </summary>
+    public bool HasOpenedStoredTopics { get; set; }
+
     /// <summary>Lists the remembered members that may return, unlike vacant and deleted seats.
     /// </summary>
     public IEnumerable<Did> FindAwaitedMembers(NodeContext node) =>

@@ -185,10 +185,8 @@ internal sealed class TopicConditions(
         _additions.Beat();
     }
 
-    /// <summary>A topic's start is never repeated, so a running node waits through an outage.
-    /// </summary>
     private Task<T> ReadAtStartAsync<T>(Func<Task<T>> read) =>
-        _startedAt is null ? read() : WaitingStore.AskAsync(_ => read());
+        facts.HasOpenedStoredTopics ? WaitingStore.AskAsync(_ => read()) : read();
 
     /// <summary>Called when the node accepts connections, because the timeout runs from then.
     /// </summary>

@@ -9,7 +9,6 @@ internal sealed class NodeActors
 {
     private readonly ActorParts _parts;
     private readonly SupervisedMachines _machines;
-    private volatile bool _hasStarted;
 
     public NodeActors(
         ActorSystem system, NodeLifecycle lifecycle, SupervisedMachines machines, ActorParts parts)
@@ -27,11 +26,12 @@ internal sealed class NodeActors
 
         // It is the last, because it dials: peers that answer find every topic here.
         lifecycle.OnStart(StartStage.Topics, _ => StartAsync(new MachineId.PeerBook()));
+        lifecycle.OnStart(
+            StartStage.Topics, () => { parts.Outputs.Facts.HasOpenedStoredTopics = true; });
         lifecycle.OnStart(StartStage.Peers, () => StartJob(
             "trust-gates",
             "The node cannot manage the invitations of trust-gated topics",
             parts.Trust.KeepGatesAsync));
-        lifecycle.OnStart(StartStage.CatchUp, () => { _hasStarted = true; });
         lifecycle.OnStop(StopStage.Goodbye, EndSessionsAsync);
         lifecycle.OnStop(
             StopStage.Actors,
@@ -72,7 +72,7 @@ internal sealed class NodeActors
     private async Task StartAsync(MachineId id)
     {
         var machine = _machines.Add(id);
-        machine.StartsAfterOutage = _hasStarted;
+        machine.StartsAfterOutage = _parts.Outputs.Facts.HasOpenedStoredTopics;
 
         // An actor that is stopped while it starts never reports a result.
         using var stopping = _parts.Node.Stopping.Register(

@@ -153,14 +153,9 @@ internal static class SeatActors
         var actor = from.Actor;
         var snapshot = Read("actor_snapshots", "ORDER BY seq DESC LIMIT 1", firstSeq: 0);
         var events = Read("actor_events", "ORDER BY seq", firstEvent);
-        var succeeded = session
-            .Rows(
-                $"{SelectProgress} WHERE {OfActor} AND version = ?3",
-                from.Seat, actor, ActorProgress.OfState)
-            .Select(ProgressOf).SingleOrDefault() ?? new(actor, ActorProgress.OfState, "", 0);
         return () =>
         {
-            WriteProgress(session, succeeded);
+            WriteProgress(session, new(actor, ActorProgress.OfState, "", from.Succeeded));
             session.Run($"DELETE FROM actor_snapshots WHERE {OfActor}", own, actor);
             session.Run(
                 $"DELETE FROM actor_events WHERE {OfActor} AND seq >= ?3", own, actor, firstEvent);
@@ -204,6 +199,17 @@ internal static class SeatActors
         {
             var key = (Seat: row.GetInt64(0), Actor: row.GetText(1));
             stands[key] = ReadHead(new(key.Seat, key.Actor), SqlRowMapper.Bytes(row, 2));
+        }
+
+        // This is the row of the state. It must not be newer than the skips among the events.
+        foreach (var row in session.Rows(
+            $"SELECT seat, actor, position FROM actor_progress WHERE seat IN ({seats}) "
+            + "AND version = -1",
+            values))
+        {
+            var key = (Seat: row.GetInt64(0), Actor: row.GetText(1));
+            var known = stands.GetValueOrDefault(key, new(key.Seat, key.Actor));
+            stands[key] = known with { Succeeded = row.GetInt64(2) };
         }
 
         foreach (var row in session.Rows(
@@ -263,6 +269,9 @@ internal static class SeatActors
 
         public long LastEvent { get; init; }
 
-        public (long, long, long) Rank => (TakenBack, Position, LastEvent);
+        /// <summary>The position in the row <see cref="ActorProgress.OfState"/>.</summary>
+        public long Succeeded { get; init; }
+
+        public (long, long, long, long) Rank => (TakenBack, Position, LastEvent, Succeeded);
     }
 }

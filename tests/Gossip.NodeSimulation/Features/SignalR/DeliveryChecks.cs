@@ -70,7 +70,9 @@ internal sealed class DeliveryChecks(Feature feature)
         World.Ledger.Count(Closed);
         var mayHaveGap = World.AllMachines.Exists(machine =>
             machine.Serving?.CreatedAt is { } start && start > connection.OpenedAt
-            && World.Accidents.Disturb(FaultKinds.Partition, start, start));
+            && World.Accidents.All.Any(accident => accident.Kind == FaultKinds.Partition
+                && accident.From <= start && (accident.Until ?? World.Now) >= start)
+            && World.Now - start < Keep);
         if (!World.Accidents.Disturb(~FaultKinds.Clock, connection.OpenedAt, World.Now - Keep)
             && !mayHaveGap
             && !World.Accidents.Include(FaultKinds.Replacement, since: connection.OpenedAt)

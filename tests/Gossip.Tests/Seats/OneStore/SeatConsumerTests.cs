@@ -60,10 +60,11 @@ public sealed class SeatConsumerTests(PostgresServer server) : IClassFixture<Pos
     }
 
     [StoreTheory]
-    [InlineData(true)]
-    [InlineData(false)]
+    [InlineData(true, true)]
+    [InlineData(false, true)]
+    [InlineData(false, false)]
     public async Task A_replay_after_a_deployment_gives_up_no_message_that_has_succeeded(
-        bool reusesSeat)
+        bool reusesSeat, bool skipsFirst)
     {
         await using var shop = await CreateAsync(server);
         var options = new TopicActorOptions
@@ -73,7 +74,7 @@ public sealed class SeatConsumerTests(PostgresServer server) : IClassFixture<Pos
             MaxRetryDelay = TimeSpan.FromMilliseconds(10),
         };
         var previous = await shop.StartAsync();
-        await previous.AttachAsync(Topic, "picky", () => new Picky([], n => n == 1), options);
+        await previous.AttachAsync(Topic, "picky", () => new Picky([], IsBad), options);
         await previous.PublishAsync(Topic, new Order(1));
         await previous.WaitForActorAsync("picky", await previous.PublishAsync(Topic, new Order(2)));
         await Cluster.UntilAsync(
@@ -90,12 +91,14 @@ public sealed class SeatConsumerTests(PostgresServer server) : IClassFixture<Pos
         ConcurrentQueue<int> handled = [];
         var next = await shop.StartAsync();
         await next.AttachAsync(
-            Topic, "picky", () => new Picky(handled, n => n == 1 || (n == 2 && ++failures <= 6)),
+            Topic, "picky", () => new Picky(handled, n => IsBad(n) || (n == 2 && ++failures <= 6)),
             options);
         await next.PublishAsync(Topic, new Order(3));
         await UntilAsync(() => handled.Contains(3), "The actor has not continued.");
 
-        Assert.Equal([2, 3], handled);
+        Assert.Equal([2, 3], handled.Where(number => number > 1));
+
+        bool IsBad(int number) => skipsFirst && number == 1;
     }
 
     [StoreFact]
