@@ -50,7 +50,9 @@ internal sealed class SeatReleases(
         if (hasActors || node.Now.Elapsed < AttachWait)
         {
             var stored = all.Own!.Terms?.Find(HoldKind.Actors) ?? new(HoldKind.Actors);
-            found.Add(hasActors && releasesMore
+
+            // An actor that is not attached yet needs all entries after its last snapshot.
+            found.Add(hasActors && releasesMore && !actors.Stored.AreAwaitedIn(topic.Name)
                 ? await SaveIfDueAsync(topic, stored, own, all).ConfigureAwait(false)
                 : stored);
         }

@@ -132,6 +132,10 @@ internal sealed class StoredActorNames(NodeContext node, IEntryStore entries)
     public bool AreIn(TopicName topic) =>
         _recorded.Any(record => record.Value != Removed && IsIn(topic, record.Key));
 
+    /// <summary>Whether a stored actor of a topic has not been attached yet, but still may be.
+    /// </summary>
+    public bool AreAwaitedIn(TopicName topic) => _absent.Any(actor => IsIn(topic, actor.Key));
+
     /// <summary>Forgets the actors of a topic that was left; the store already has.</summary>
     public void Forget(TopicName topic)
     {
