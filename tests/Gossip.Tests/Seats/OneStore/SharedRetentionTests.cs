@@ -147,6 +147,29 @@ public sealed class SharedRetentionTests(PostgresServer server)
     }
 
     [StoreFact]
+    public async Task An_instance_releases_nothing_before_its_actor_is_attached()
+    {
+        var previous = await StartAsync("counter", Unlimited);
+        await previous.AttachAsync(Topic, "count", () => new Counter(Task.CompletedTask));
+        await PublishAsync(previous, 5);
+        await Cluster.UntilAsync(
+            async () => await _shop.QueryAsync(
+                "SELECT count(*) FROM gossip_seats.meta WHERE key LIKE 'actor:%'") is 1L,
+            () => "The actor is not recorded.");
+        await previous.DisposeAsync();
+
+        var next = await StartAsync("counter", Short);
+        SeatTerms? terms = null;
+        await Cluster.UntilAsync(
+            async () => (terms = (await ReadTermsAsync(next)).Single()) is { IsBounded: true },
+            () => "The instance has not stored its limit.");
+        Assert.Equal(0, terms?.Find(HoldKind.Actors)?.End);
+
+        await next.AttachAsync(Topic, "count", () => new Counter(Task.CompletedTask));
+        await UntilStoredAsync(1);
+    }
+
+    [StoreFact]
     public async Task Steady_traffic_rewrites_no_terms()
     {
         const string Versions = "SELECT string_agg(xmin::text, ',' ORDER BY seat) "
