@@ -96,6 +96,12 @@ internal sealed class SeatAudit(SeatRig rig, IReadOnlyList<SeatLoad> loads)
 
         var allowed = rig.Fleet.InstancesMax + rig.Fleet.All
             .Skip(SeatLayout.Services.Sum(SeatLayout.SizeOf)).Count(MayHaveFoundNoSeat);
+        if (rig.Settings.Builds == SeatBuilds.Upgrade)
+        {
+            // A new instance never takes a seat of the release, which stays for a day.
+            allowed += rig.Fleet.All.Count(instance => instance.IsOld);
+        }
+
         rig.Checks.Judge(
             SeatCheck.Seats, seats <= allowed, $"{seats} seats exist, but {allowed} are enough");
     }
