@@ -276,6 +276,7 @@ public sealed class Subscription : IDurableSubscription
         CheckName(name);
         CheckName(reader);
         node.Options.RequireStore("A named subscription of the topic", topic.Value);
+        leases.NoteUse((id, name));
         var opened = new Subscription(node, storage, leases, id, topic, name, reader);
         await node.StoreWaits.RepeatAsync(LoadOrCreateAsync, stop).ConfigureAwait(false);
         return opened;

@@ -77,12 +77,28 @@ public sealed class SeedTests(SharedWorker worker)
         Assert.True(campaign.Failures is [], output.ToString());
     }
 
+    [Theory]
+    [Row("G57")]
+    [InlineData(1, "holds")]
+    [InlineData(2, "holds", "seats")]
+    public void Retention_spares_what_consumers_need_and_nothing_else(
+        long seed, params string[] features)
+    {
+        using var output = new StringWriter();
+        var campaign = new Campaign(worker.Simulator, new(features, []), output);
+
+        campaign.Run(seed);
+
+        Assert.True(campaign.Failures is [], output.ToString());
+    }
+
     [Fact]
     public void The_fixed_seeds_use_every_feature_and_every_fault()
     {
         var used = Seeds.Select(StoryGenerator.Unrestricted.Generate)
             .Concat(SeatSeeds.Select(new StoryGenerator(["seats"], []).Generate))
             .Append(StoryGenerator.Optional.Generate(2))
+            .Append(new StoryGenerator(["holds"], []).Generate(1))
             .SelectMany(story => story.Steps.Select(step => step.Feature ?? step.Command.Name)
                 .Concat(story.Features.Select(feature => feature.Name)));
         var all = Feature.CreateAll().Select(feature => feature.Name)

@@ -35,7 +35,7 @@ internal static class BatchPublisher
         PublishOptions? options)
         where T : notnull
     {
-        options = (options ?? PublishOptions.Default) with { IsPaced = true };
+        options = (options ?? PublishOptions.Default) with { IsPaced = true, IsRelayed = true };
         var together = await TryAsync(messages).ConfigureAwait(false);
         if (together[0].Refusal is null || messages.Count == 1)
         {

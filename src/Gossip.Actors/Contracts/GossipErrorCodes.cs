@@ -139,6 +139,7 @@ public static class GossipErrorCodes
     public const string TopicBusy = "topic-busy";
     public const string TopicExists = "topic-exists";
     public const string TopicFailed = "topic-failed";
+    public const string TopicFull = "topic-full";
     public const string TopicInMemory = "topic-in-memory";
     public const string TopicInUse = "topic-in-use";
     public const string TopicLabel = "topic-label";

@@ -162,6 +162,15 @@ internal static class NodeProblemCodes
     /// </summary>
     public const string RetentionOverridden = "retention-overridden";
 
+    /// <summary>A consumer or a peer still needs messages that are beyond a limit.</summary>
+    public const string RetentionHeld = "retention-held";
+
+    /// <summary>Such messages fill a quota, so their topic refuses publishes.</summary>
+    public const string TopicFull = "topic-full";
+
+    /// <summary>The disk of the data directory has little free space.</summary>
+    public const string DiskNearlyFull = "disk-nearly-full";
+
     /// <summary>An instance with a seat dials a node, and one of the two refuses the other.
     /// </summary>
     public const string PeerRefused = "peer-refused";

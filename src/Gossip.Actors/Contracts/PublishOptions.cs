@@ -137,6 +137,12 @@ public sealed record PublishOptions
     /// </summary>
     internal bool IsPaced { get; init; }
 
+    /// <summary>
+    /// Whether a paced call passes on the application's messages. A full topic refuses those, but
+    /// not the node's own writes.
+    /// </summary>
+    internal bool IsRelayed { get; init; }
+
     /// <summary>Whether the write is the node's own, which it also makes without a store.</summary>
     internal bool NeedsNoStore { get; init; }
 

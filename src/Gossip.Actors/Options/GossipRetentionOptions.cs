@@ -3,10 +3,10 @@ using Gossip.Actors.Protocol;
 namespace Gossip.Actors;
 
 /// <summary>
-/// Limits on stored entries, in addition to each topic's policy. New entries are always stored, and
-/// the oldest are removed, except for the last entry of each log (but see
-/// <see cref="DeleteIdleLogs"/>). Entries that wait for delivery, disputed entries and policies are
-/// kept, too. System topics are never trimmed.
+/// Limits on stored entries, in addition to each topic's policy. The oldest entries are removed,
+/// except for the last one of each log (but see <see cref="DeleteIdleLogs"/>). Apart from
+/// <see cref="Topics"/>, the limits spare what a consumer or a peer still needs, and a topic
+/// refuses publishes if that fills a quota. System topics are never trimmed.
 /// </summary>
 public sealed record GossipRetentionOptions
 {
@@ -52,7 +52,7 @@ public sealed record GossipRetentionOptions
     /// <summary>
     /// Limits for single topics and patterns. For each limit, the most specific element that sets
     /// it replaces <see cref="Keep"/> or <see cref="TopicBytesMax"/>, and what a library has
-    /// declared.
+    /// declared. These limits also delete messages that consumers have not read.
     /// </summary>
     public IReadOnlyList<TopicLimits> Topics { get; init; } = [];
 
@@ -95,6 +95,7 @@ public sealed record GossipRetentionOptions
     /// <summary>
     /// Peers that keep more history than this node needs. It does not fetch from them what other
     /// members have deleted, or what it has given up as lost, unless it protects the topic itself.
+    /// The general limits spare what they have not received.
     /// </summary>
     public IReadOnlyList<Did> Archives { get; init; } = [];
 

@@ -98,6 +98,7 @@ internal static class Routing
         Signal.DigestsReceived(_, var topic, _, _) => To(new MachineId.Topic(topic)),
         Signal.Trim(var topic, _) => To(new MachineId.Topic(topic)),
         Signal.QuotaChecked(var topic, _) => To(new MachineId.Topic(topic)),
+        Signal.KeepPassed(var topic, _) => To(new MachineId.Topic(topic)),
         Signal.LimitsDeclared(var topic, _) => To(new MachineId.Topic(topic)),
         Signal.FoundEqual(var topic, _) => To(new MachineId.Topic(topic)),
         Signal.Refetch(var topic, _) => To(new MachineId.Topic(topic)),

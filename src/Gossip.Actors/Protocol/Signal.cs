@@ -125,7 +125,11 @@ internal abstract record Signal : Akka.Event.IDeadLetterSuppression
     internal sealed record FindSoleCopies(
         TopicId Topic, CallId Call, ImmutableHashSet<Did> Peers,
         ImmutableDictionary<LogId, IntervalSet>? Among, bool CountsPeersWithoutDisk = false)
-        : Called(Topic, Call);
+        : Called(Topic, Call)
+    {
+        /// <summary>Whether it is enough that a peer has received a slot.</summary>
+        public bool CountsEveryPeer { get; init; }
+    }
 
     /// <summary>Changes a topic's policy.</summary>
     public sealed record Govern(TopicId Topic, CallId Call, PolicyCommand Wish)
@@ -213,7 +217,10 @@ internal abstract record Signal : Akka.Event.IDeadLetterSuppression
         /// <summary>For some logs, a slot below which all messages have expired.</summary>
         internal ImmutableDictionary<LogId, long> ExpiredBelow { get; init; } = [];
 
-        /// <summary>Marks entries as staying.</summary>
+        /// <summary>The holds of consumers and peers, each of which spares some limits.</summary>
+        internal ImmutableArray<Hold> Holds { get; init; } = [];
+
+        /// <summary>Marks entries as staying, whatever the limit.</summary>
         /// <param name="firstKept">Returns the first such slot of a log; null for none.</param>
         internal StorageMeasured Keeping(Func<LogId, long?> firstKept) => this with
         {
@@ -476,7 +483,14 @@ internal abstract record Signal : Akka.Event.IDeadLetterSuppression
     public sealed record Refetch(TopicId Topic, ImmutableArray<Dot> Damaged) : Signal;
 
     /// <summary>To a topic: whether what its entities need exceeds this node's quota.</summary>
-    public sealed record QuotaChecked(TopicId Topic, bool IsExceeded) : Signal;
+    public sealed record QuotaChecked(TopicId Topic, bool IsExceeded) : Signal
+    {
+        /// <summary>Whether the entries that consumers and peers need fill a quota.</summary>
+        internal bool IsFull { get; init; }
+    }
+
+    /// <summary>To a topic: its messages are deleted at this age.</summary>
+    internal sealed record KeepPassed(TopicId Topic, TimeSpan Keep) : Signal;
 
     /// <summary>To a topic: delete the entries below these slots.</summary>
     public sealed record Trim(TopicId Topic, ImmutableArray<Dot> Floors) : Signal

@@ -143,6 +143,9 @@ internal abstract record StatusView
 
         /// <summary>The quotas that cannot be kept.</summary>
         internal ImmutableArray<QuotaOverrun> Overruns { get; init; } = [];
+
+        /// <summary>Who keeps entries beyond a limit.</summary>
+        internal ImmutableArray<HeldEntries> Held { get; init; } = [];
     }
 
     /// <summary>From retention: the bytes of all memory topics, and the largest of them.</summary>

@@ -55,7 +55,7 @@ internal static class ErrorCodes
                 + "no-responder publishes-full responder-busy "
                 + "store-closed store-locked store-superseded topic-busy topic-failed"),
             (StatusCodes.Status504GatewayTimeout, "acks-missing request-timeout"),
-            (StatusCodes.Status507InsufficientStorage, "store-full"),
+            (StatusCodes.Status507InsufficientStorage, "store-full topic-full"),
         }.SelectMany(
             row => row.Codes.Split(' '), (row, code) => KeyValuePair.Create(code, row.Status))
             .ToFrozenDictionary(StringComparer.Ordinal);

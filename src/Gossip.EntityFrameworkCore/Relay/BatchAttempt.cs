@@ -90,7 +90,7 @@ internal sealed class BatchAttempt(
     private PublishOptions ChooseOptions(List<OutboxMessage> rows, List<RowContent> contents)
     {
         var peers = waitsForPeers ? rows.Max(PeersOf) : 0;
-        var options = PacedPublishes.Options with
+        var options = PacedPublishes.Relayed with
         {
             Acks = peers == 0 ? Acks.Local : Acks.Peers(peers),
             AcksTimeout = AcksTimeout,

@@ -2,6 +2,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using System.Threading.Channels;
 using Gossip.Actors;
+using Gossip.Actors.Packages;
 using Gossip.Mqtt.Context;
 using Gossip.Mqtt.Sessions.Handover;
 using Gossip.Mqtt.Storage;
@@ -44,7 +45,7 @@ internal sealed class HandoverChannel(
             }
 
             await AddTokensAsync(batch, stop).ConfigureAwait(false);
-            await records.Values.WriteAsync(batch.Select(ToWrite), null, stop)
+            await records.Values.WriteAsync(batch.Select(ToWrite), PacedPublishes.Options, stop)
                 .ConfigureAwait(false);
         }
     }

@@ -219,7 +219,7 @@ internal sealed class ListenerRoster(ListenerContext context, ListenerTopic topi
         return topic.Values.PutAsync(
             Prefix + node,
             Encoding.ASCII.GetBytes(run?.ToString("x16", CultureInfo.InvariantCulture) ?? ""),
-            new() { TimeToLive = Lifetime, Headers = headers }, stop);
+            PacedPublishes.Options with { TimeToLive = Lifetime, Headers = headers }, stop);
     }
 
     private Entry EntryOf(string node) =>

@@ -32,8 +32,12 @@ internal sealed class ListenerTopic(
     /// <param name="answers">The answers that promise them. Without any, no peer is awaited.
     /// </param>
     /// <param name="stop">Ends the wait. The writes may still be stored.</param>
+    public Task WriteAsync(IEnumerable<LatestWrite> writes, int answers, CancellationToken stop) =>
+        WriteAsync(writes, answers, areFromClient: false, stop);
+
+    /// <summary>The same. A full topic refuses only the messages that clients publish.</summary>
     public async Task WriteAsync(
-        IEnumerable<LatestWrite> writes, int answers, CancellationToken stop)
+        IEnumerable<LatestWrite> writes, int answers, bool areFromClient, CancellationToken stop)
     {
         var acks = answers > 0 ? context.Options.Acks : MqttAcks.Local;
         var options = acks switch
@@ -43,6 +47,7 @@ internal sealed class ListenerTopic(
             _ => null,
         };
         var lacksCopy = acks == MqttAcks.Available && options is null;
+        options = areFromClient ? options : PacedPublishes.AsOwn(options);
         try
         {
             NoteStored(await values.WriteAsync(writes, options, stop).ConfigureAwait(false));

@@ -91,11 +91,13 @@ internal sealed class PublishWriter(ListenerTopic topic, RetainedQuota quota, Me
         try
         {
             var answers = writes.Count(pending => pending.Answer is not null);
-            await topic.WriteAsync(writes.Select(pending => pending.Write), answers, stop)
+            await topic
+                .WriteAsync(writes.Select(each => each.Write), answers, areFromClient: true, stop)
                 .ConfigureAwait(false);
             return null;
         }
-        catch (GossipException e) when (e.Code == GossipErrorCodes.LatestFull)
+        catch (GossipException e)
+            when (e.Code is GossipErrorCodes.LatestFull or GossipErrorCodes.TopicFull)
         {
             return e.Message;
         }

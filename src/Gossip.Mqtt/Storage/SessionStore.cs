@@ -282,7 +282,8 @@ internal sealed class SessionStore(ListenerContext context, ListenerTopic topic)
     }
 
     public Task SaveHeartbeatAsync(CancellationToken stop) => topic.Values.PutAsync(
-        HeartbeatKeyOf(context.Id), Heartbeat, new() { TimeToLive = TimeSpan.FromDays(1) }, stop);
+        HeartbeatKeyOf(context.Id), Heartbeat,
+        PacedPublishes.Options with { TimeToLive = TimeSpan.FromDays(1) }, stop);
 
     public static string KeyOf(ClientKey client) =>
         $"{RecordPrefix}{Uri.EscapeDataString(client.Name)}/{client.Id}";

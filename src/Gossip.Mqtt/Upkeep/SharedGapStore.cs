@@ -33,7 +33,7 @@ internal sealed class SharedGapStore(
         var key = Enumerable.Range(0, KeysMax).Select(number => $"{prefix}{number}")
             .Except(own.Select(entry => entry.Key)).FirstOrDefault()
             ?? await MergeOldestAsync(own, stop).ConfigureAwait(false);
-        await values.WriteAsync([WriteOf(key, gap)], null, stop).ConfigureAwait(false);
+        await WriteAsync(WriteOf(key, gap), stop).ConfigureAwait(false);
     }
 
     /// <summary>
@@ -43,7 +43,7 @@ internal sealed class SharedGapStore(
     public Task ReplaceAsync(Entry entry, SharedGap? gap, CancellationToken stop)
     {
         var write = gap is null ? LatestWrite.Delete(entry.Key) : WriteOf(entry.Key, gap);
-        return values.WriteAsync([write with { Version = entry.Version + 1 }], null, stop);
+        return WriteAsync(write with { Version = entry.Version + 1 }, stop);
     }
 
     /// <summary>A cursor that this node cannot use counts as the beginning.</summary>
@@ -60,6 +60,10 @@ internal sealed class SharedGapStore(
     }
 
     /// <summary>Returns the key that has become free.</summary>
+    private Task<IReadOnlyList<PublishReceipt>> WriteAsync(
+        LatestWrite write, CancellationToken stop) =>
+        values.WriteAsync([write], PacedPublishes.Options, stop);
+
     private async Task<string> MergeOldestAsync(List<Entry> entries, CancellationToken stop)
     {
         var ranges = new List<(Entry Entry, ResolvedStart From, ResolvedStart To)>();
@@ -78,8 +82,7 @@ internal sealed class SharedGapStore(
             await from.GetCursorAsync(stop).ConfigureAwait(false),
             await to.GetCursorAsync(stop).ConfigureAwait(false),
             first.Entry.Gap.Filter);
-        await values.WriteAsync([WriteOf(first.Entry.Key, merged)], null, stop)
-            .ConfigureAwait(false);
+        await WriteAsync(WriteOf(first.Entry.Key, merged), stop).ConfigureAwait(false);
         return second.Entry.Key;
     }
 

@@ -7,7 +7,7 @@ namespace Gossip.Actors.Adapters;
 internal sealed class OutboxPublisher(IGossipPublisher publisher, OutboxOptions options)
 {
     private readonly PublishOptions _call =
-        new() { Acks = options.Acks, HasPermanentIds = true, IsPaced = true };
+        new() { Acks = options.Acks, HasPermanentIds = true, IsPaced = true, IsRelayed = true };
 
     /// <summary>Is called for each event of a batch when it is done, from any thread.</summary>
     public Action? EventDone { get; init; }

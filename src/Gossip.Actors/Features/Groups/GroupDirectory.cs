@@ -42,6 +42,9 @@ internal sealed class GroupDirectory(
 
     public KnownGroup? Find(GroupId id) => _groups.GetValueOrDefault(id);
 
+    public IEnumerable<KnownGroup> In(TopicId topic) =>
+        _groups.Where(known => known.Key.Topic == topic).Select(known => known.Value);
+
     public LocalWorker? FindWorker(GroupId id) => _workers.GetValueOrDefault(id);
 
     public IEnumerable<string> ProblemsOf(GroupView view) =>

@@ -57,6 +57,14 @@ internal sealed class SeatReleases(
                 : stored);
         }
 
+        // The hold above leaves it out, because that one has no limit in time.
+        if (actors.In(topic.Id).Select(actor => actor.Now)
+            .Where(now => now.State == TopicActorState.Parked).Min(now => (long?)now.Position)
+            is { } parked)
+        {
+            found.Add(new(HoldKind.Parked) { End = parked });
+        }
+
         // This follows the snapshots, so that it has the holds for the messages which they cover.
         var clock = facts.DeliveryOf(topic.Id)?.Clock ?? VectorClock.Zero;
         foreach (var (until, first) in

@@ -11,7 +11,7 @@ namespace Gossip.Actors.Runtime;
 #pragma warning disable CA1001 // A semaphore without a wait handle holds no resources.
 internal sealed class SeatRetention(
     NodeContext node, SharedStore store, NodeFacts facts, CarriedTopics topics, SharedHolds shared,
-    SeatUsage usage, SeatReleases releases)
+    SeatUsage usage, SeatReleases releases, SubscriptionReaders readers)
 #pragma warning restore CA1001
 {
     private const string JobName = "shared-retention";
@@ -52,7 +52,8 @@ internal sealed class SeatRetention(
             new(
                 node, store, facts, topics, outputs.ReaderWatch, frame.Replayed, actors, latest,
                 groups),
-            new(node, store, facts, outputs.Holds.Latest, outputs.ReplayHolds, shared, actors));
+            new(node, store, facts, outputs.Holds.Latest, outputs.ReplayHolds, shared, actors),
+            outputs.Readers);
         removals.Shared = new(frame.Storage, store, facts, shared, seats.CatchUp)
         {
             WaitForActors = retention.AwaitSnapshotsAsync,
@@ -107,7 +108,8 @@ internal sealed class SeatRetention(
         }
 
         bool HasChanged(TopicRef topic) => _written.GetValueOrDefault(topic.Id) is not { } written
-            || written with { Holds = [] } != usage.Describe(topic, written.Traits);
+            || written with { Holds = [], Subscriptions = [], Archives = [] }
+                != usage.Describe(topic, written.Traits);
     }
 
     private async Task<Dictionary<TopicId, TopicTerms>> WriteAsync(
@@ -168,6 +170,8 @@ internal sealed class SeatRetention(
         return usage.Describe(topic, known) is { } terms
             ? terms with
             {
+                Subscriptions = [.. readers.ListUsed(topic.Id).Order(StringComparer.Ordinal)],
+                Archives = [.. node.Options.Retention.Archives],
                 PurgesUpTo = _purges.GetValueOrDefault(topic.Id),
                 Holds = await releases
                     .ListAsync(topic, terms, usage.IsLatest(topic.Id), all, releasesMore, stop)

@@ -10,9 +10,6 @@ internal sealed class SeatUsage(
     ReaderWatch readers, ReplayedLabels replayed, TopicActors actors, LatestTopics latest,
     GroupDirectory groups)
 {
-    /// <summary>Stands for a compaction that keeps no covered entry.</summary>
-    private static readonly KeepBounds Nothing = new(TimeSpan.FromMilliseconds(1), 0);
-
     /// <summary>The topics that a peer outside the database has had since the node started.
     /// </summary>
     private readonly ConcurrentDictionary<TopicId, bool> _sharedOutside = new();
@@ -65,7 +62,7 @@ internal sealed class SeatUsage(
             | If(retention.DeleteIdleLogs, SeatTraits.DeletesIdleLogs);
         return new(facts.Seats!.Own.Claim.Instance, traits)
         {
-            Unconditional = limits.Unconditional.And(compaction),
+            Chosen = limits.Sparing,
             Effective = limits.Effective.And(compaction),
             NodeBytes = limits.IsProtected ? 0 : retention.BytesMax,
             Grace = retention.Grace,
@@ -79,7 +76,7 @@ internal sealed class SeatUsage(
         latest.Find(topic)?.Compactor.Options is not { } options ? default
         : new KeepBounds(options.Keep ?? default, options.KeepBytes ?? 0) is { IsBounded: true } set
             ? set
-        : Nothing;
+        : SeatTerms.KeepsNothing;
 
     private bool IsRead(TopicId topic) => readers.ReadTopics.ContainsKey(topic)
         || groups.Workers.Any(worker => worker.Id.Topic == topic)

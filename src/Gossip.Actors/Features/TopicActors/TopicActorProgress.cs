@@ -21,6 +21,8 @@ internal sealed class TopicActorProgress(
 
     public TopicActorRegistration Registration => registration;
 
+    public string Name => registration.Name;
+
     public TopicId Topic => topic;
 
     public Bookmark Bookmark => bookmark;

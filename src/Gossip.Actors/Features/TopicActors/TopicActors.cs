@@ -214,10 +214,12 @@ internal sealed class TopicActors(TopicActorParts parts, ProgressRecords? record
         await done.Task.WaitAsync(stop).ConfigureAwait(false);
     }
 
+    public IEnumerable<TopicActorProgress> In(TopicId topic) =>
+        _attached.Select(actor => actor.Value).Where(actor => actor.Topic == topic);
+
     /// <inheritdoc cref="Signal.StorageMeasured.ActorPosition"/>
-    public long? LowestPositionIn(TopicId topic) => _attached.Values
-        .Where(a => a.Topic == topic
-            && a.Now.State is TopicActorState.Running or TopicActorState.Restarting)
+    public long? LowestPositionIn(TopicId topic) => In(topic)
+        .Where(a => a.Now.State is TopicActorState.Running or TopicActorState.Restarting)
         .Min(a => (long?)a.Now.Position);
 
     /// <summary>
@@ -226,7 +228,7 @@ internal sealed class TopicActors(TopicActorParts parts, ProgressRecords? record
     /// </summary>
     public async Task SaveAsync(TopicId topic)
     {
-        var actors = _attached.Values.Where(actor => actor.Topic == topic).ToList();
+        var actors = In(topic).ToList();
         if (actors.Count == 0)
         {
             return;

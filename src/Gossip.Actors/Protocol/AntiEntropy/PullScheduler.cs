@@ -43,6 +43,9 @@ internal sealed class PullScheduler(TopicState topic, GossipOptions options, Lan
     /// <summary>True for links that get no requests now, since others offer the same.</summary>
     public Predicate<Link> IsPassedOver { get; init; } = _ => false;
 
+    /// <summary>True for links whose offers must wait. Their slots are not given up.</summary>
+    public Predicate<Link> IsPaused { get; init; } = _ => false;
+
     /// <inheritdoc cref="ArchivePeers.FirstWantedFrom"/>
     public Func<Link, LogId, long> FirstWantedFrom { get; init; } = (_, _) => 1;
 
@@ -251,6 +254,7 @@ internal sealed class PullScheduler(TopicState topic, GossipOptions options, Lan
         // without end, by answering each request with one entry just in time.
         foreach (var (link, offers) in _sources
             .Where(source => !source.Value.IsIdle && !History.Delays(source.Key))
+            .Where(source => !IsPaused(source.Key))
             .OrderBy(source => source.Value.Pipeline.WasSlow))
         {
             var requested = new RequestedSlots(

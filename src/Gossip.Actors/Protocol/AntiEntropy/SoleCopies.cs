@@ -25,7 +25,8 @@ internal sealed record SoleCopies(
         }
 
         var peers = topic.Peers.Values
-            .Where(peer => asked.CountsPeersWithoutDisk ? !peer.KeepsLess : peer.CountsAsCopy)
+            .Where(peer => asked.CountsEveryPeer
+                || (asked.CountsPeersWithoutDisk ? !peer.KeepsLess : peer.CountsAsCopy))
             .Where(peer => asked.Peers.Contains(peer.Did)).ToArray();
         var found = ImmutableDictionary.CreateBuilder<LogId, IntervalSet>();
         foreach (var (log, digest) in topic.Rows)
@@ -36,7 +37,11 @@ internal sealed record SoleCopies(
                 slots = slots.Intersect(among.GetValueOrDefault(log, IntervalSet.Empty));
             }
 
-            slots = peers.Aggregate(slots, (left, peer) => left.Except(peer.ClaimOf(log).Covered));
+            for (var i = 0; i < peers.Length && !slots.IsEmpty; i++)
+            {
+                slots = slots.Except(peers[i].ClaimOf(log).Covered);
+            }
+
             if (!slots.IsEmpty)
             {
                 found.Add(log, slots);

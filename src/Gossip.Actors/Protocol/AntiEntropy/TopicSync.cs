@@ -30,6 +30,7 @@ internal sealed class TopicSync(
     public PullScheduler Pulls => field ??= new(topic, options, lanes)
     {
         IsPassedOver = IsPassedOver,
+        IsPaused = IsPaused,
         FirstWantedFrom = _archives.FirstWantedFrom,
     };
 
@@ -39,6 +40,11 @@ internal sealed class TopicSync(
 
     /// <summary>The links whose peers carry this topic.</summary>
     public IReadOnlyCollection<Link> Subscribers => _subscribers.Keys;
+
+    /// <summary>A hub takes no entries from a site while their topic is full. The site keeps them.
+    /// </summary>
+    public bool IsPaused(Link link) =>
+        topic.IsFull && options.Preset == GossipPreset.Hub && !_members.ContainsKey(link);
 
     /// <summary>
     /// Takes what peers offer, ask and answer, which of them carry the topic, and which are

@@ -289,6 +289,21 @@ internal sealed class LocalLogs(
     }
 
     /// <summary>
+    /// Writes an entry without messages if the log's last one is older than a time and all that is
+    /// left, so that retention can delete it too. The entry is an empty list of erasures. An end
+    /// would also do, but a quiet topic would then get a new log for each message.
+    /// </summary>
+    public void ReleaseLastMessage(long writtenBefore)
+    {
+        if (Content is { EndsWithMessages: true, IsIdle: true, Log: { } log }
+            && Content.Time < writtenBefore && topic.Logs.GetValueOrDefault(log)?.Held.Slots == 1)
+        {
+            var nothing = new Payload(ReadOnlyMemory<byte>.Empty);
+            Content.Enqueue(new(topic.Id, CallId.None, [nothing]) { Erases = true });
+        }
+    }
+
+    /// <summary>
     /// Answers publishes that need no entry: the policy does not allow them, or they end a log that
     /// nothing was written to. False when there are none.
     /// </summary>

@@ -35,6 +35,9 @@ internal sealed class LogWriter(TopicState topic, LocalAuthor author, bool isPol
     /// <summary>Time of the last entry in Unix milliseconds.</summary>
     public long Time { get; private set; }
 
+    /// <summary>Whether the last entry of the log has messages.</summary>
+    public bool EndsWithMessages { get; private set; }
+
     /// <summary>
     /// Returns the time for the next entry. That of a policy never runs backwards, because nodes
     /// offer a policy's entries in the order of their times.
@@ -57,7 +60,7 @@ internal sealed class LogWriter(TopicState topic, LocalAuthor author, bool isPol
             return;
         }
 
-        (Log, _dependencies) = (log, null);
+        (Log, _dependencies, EndsWithMessages) = (log, null, false);
         var held = log is null ? null : topic.Logs.GetValueOrDefault(log)?.Holdings;
         IsReady = held is null or { Last: 0 };
         if (!IsReady)
@@ -73,6 +76,7 @@ internal sealed class LogWriter(TopicState topic, LocalAuthor author, bool isPol
         Invariant.Holds(
             head.Id == topic.Logs[Log!].HeadId, $"the store's head of {Log} is not its own");
         (Time, IsReady) = (Math.Max(Time, head.Header.Time), true);
+        EndsWithMessages = head.Header is { PayloadCount: > 0, Erases: false };
     }
 
     public void Enqueue(Signal.Publish publish) => _waiting.Enqueue(publish);
@@ -125,6 +129,7 @@ internal sealed class LogWriter(TopicState topic, LocalAuthor author, bool isPol
         };
         var entry = Entry.Sign(header, list, author.Signer);
         First ??= entry.SignedHeader;
+        EndsWithMessages = entry.PayloadCount > 0;
         return (entry, publishes);
     }
 

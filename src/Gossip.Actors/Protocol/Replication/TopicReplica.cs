@@ -418,7 +418,7 @@ internal sealed class TopicReplica : IStateMachine
                 break;
             case Signal.Received(var link, _, GossipMessage.Announcement said, var bytes):
                 var before = _topic.Next.Entries.Count;
-                var entries = _memory?.DistrustsPushes(now) == true
+                var entries = _memory?.DistrustsPushes(now) == true || _sync.IsPaused(link)
                     ? []
                     : _lanes.Sort(link, said.Entries, now, outbox);
                 _ingest.Take(link, entries, said.Proofs, bytes, outbox);
@@ -464,8 +464,12 @@ internal sealed class TopicReplica : IStateMachine
             case Signal.ErasurePullDelayed(_, var link):
                 _erasures.Delay(link, now, outbox);
                 break;
-            case Signal.QuotaChecked(_, var isExceeded):
+            case Signal.QuotaChecked(_, var isExceeded) quota:
                 _policy.FollowQuota(isExceeded, outbox);
+                _topic.IsFull = quota.IsFull;
+                break;
+            case Signal.KeepPassed(_, var keep):
+                _own.ReleaseLastMessage(now.UnixMilliseconds - (long)keep.TotalMilliseconds);
                 break;
             case Signal.LimitsDeclared(_, var limits):
                 _limits.Declared = limits;

@@ -74,6 +74,9 @@ internal sealed class TopicState
     /// </summary>
     public bool IsOverQuota { get; set; }
 
+    /// <inheritdoc cref="Signal.QuotaChecked.IsFull"/>
+    public bool IsFull { get; set; }
+
     public ErasureIndex Erasures { get; }
 
     public HeaderLookups Lookups { get; } = new();

@@ -11,7 +11,7 @@ internal sealed record AppliedLimits(
     /// <summary>Set for a memory topic, which trims itself by these limits alone.</summary>
     public MemoryLimits? InMemory { get; init; }
 
-    /// <summary>The limits that spare this node's entries until a peer holds them.</summary>
+    /// <summary>The chosen limits. They drop unread messages, but never an only copy.</summary>
     public KeepBounds Sparing => IsProtected || InMemory is not null
         ? default
         : new(Chosen.Keep?.Value ?? default, Chosen.Bytes?.Value ?? 0);
@@ -26,11 +26,9 @@ internal sealed record AppliedLimits(
             : OfAllTopics.Keep,
         Extends(Chosen.Bytes?.Source, Sparing.Bytes, OfAllTopics.Bytes) ? 0 : OfAllTopics.Bytes);
 
-    /// <summary>The limits that do not wait for peers.</summary>
-    public KeepBounds Unconditional => IsProtected ? default : OfNode.And(OfPolicy);
-
-    public KeepBounds Effective =>
-        InMemory is var (keep, bytes) ? new(keep, bytes) : Sparing.And(Unconditional);
+    public KeepBounds Effective => InMemory is var (keep, bytes) ? new(keep, bytes)
+        : IsProtected ? default
+        : Sparing.And(OfNode).And(OfPolicy);
 
     public static AppliedLimits Of(
         GossipRetentionOptions retention, TopicName topic, ChosenLimits chosen,

@@ -20,6 +20,7 @@ internal sealed class LogRetention
     private long _entries;
     private int _pageEntries = FirstPageEntries;
     private PortionAge _estimate;
+    private long _position;
 
     /// <summary>For a log whose portions are all known.</summary>
     public LogRetention(Segment[] segments, IEnumerable<Portion> portions)
@@ -40,7 +41,7 @@ internal sealed class LogRetention
         _floorMost = range.FloorMost;
         _keepsWholeSegments = keepsWholeSegments;
         _unreadFrom = range.First.Seq;
-        _estimate = clock.AgeOf(range.First);
+        (_estimate, _position) = (clock.AgeOf(range.First), range.First.Position);
         _bytesAbove = segments
             .Where(segment => segment.Number > _segmentLength.NumberOf(_floorMost - 1))
             .Sum(segment => segment.Bytes);
@@ -48,7 +49,7 @@ internal sealed class LogRetention
         {
             // Only slots that no peer could serve are left. Peers need not be asked for them once
             // the entry after them is due.
-            _portions.Enqueue(new(_floorMost, 0, 0, _estimate));
+            _portions.Enqueue(new(_floorMost, 0, 0, _estimate) { Position = _position });
         }
     }
 
@@ -67,6 +68,10 @@ internal sealed class LogRetention
 
     /// <summary>The age of the next portion. It is an estimate while a page is needed.</summary>
     public PortionAge NextAge => _portions.TryPeek(out var next) ? next.Age : _estimate;
+
+    /// <summary>The position of the next portion. It is an estimate while a page is needed.
+    /// </summary>
+    public long NextPosition => _portions.TryPeek(out var next) ? next.Position : _position;
 
     /// <summary>The floor that deletes the next portion; the least, while a page is needed.
     /// </summary>
@@ -95,7 +100,8 @@ internal sealed class LogRetention
 
         foreach (var entry in page)
         {
-            _portions.Enqueue(new(entry.Seq + 1, 1, entry.Bytes, clock.AgeOf(entry)));
+            var portion = new Portion(entry.Seq + 1, 1, entry.Bytes, clock.AgeOf(entry));
+            _portions.Enqueue(portion with { Position = entry.Position });
         }
 
         _unreadFrom = page.Length < _pageEntries ? _floorMost : page[^1].Seq + 1;
@@ -108,7 +114,7 @@ internal sealed class LogRetention
         Floor = portion.Floor;
         Bytes -= portion.Bytes;
         _entries -= portion.Entries;
-        _estimate = portion.Age;
+        (_estimate, _position) = (portion.Age, portion.Position);
         return portion;
     }
 
@@ -116,6 +122,9 @@ internal sealed class LogRetention
     {
         _unreadFrom = NextBoundary;
         var age = page.Select(clock.AgeOf).Aggregate(PortionAge.Youngest);
-        _portions.Enqueue(new(_unreadFrom, page.Length, page.Sum(entry => entry.Bytes), age));
+        _portions.Enqueue(new(_unreadFrom, page.Length, page.Sum(entry => entry.Bytes), age)
+        {
+            Position = page.Max(entry => entry.Position),
+        });
     }
 }

@@ -9,6 +9,9 @@ internal readonly record struct Portion(long Floor, long Entries, long Bytes, Po
 {
     /// <summary>The work of deleting it, in entries.</summary>
     public long Cost { get; init; } = Entries;
+
+    /// <summary>The highest position of its entries, if the store dates them.</summary>
+    public long Position { get; init; } = long.MaxValue;
 }
 
 /// <summary>The age of a <see cref="Portion"/> during one sweep.</summary>

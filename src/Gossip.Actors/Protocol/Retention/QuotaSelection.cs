@@ -10,13 +10,8 @@ internal static class QuotaSelection
     /// Returns the number of entries that it selected. It stops early if a topic needs a page or
     /// has no room left in this sweep, and continues there when it is called again.
     /// </summary>
-    public static long Select(TopicRetention topic) =>
-        Select([topic], topic.BytesMax, _ => topic.Grace, _ => topic.CountedBytes, _ => false);
-
-    /// <summary>Applies the quota of a single topic, which spares unconfirmed entries.</summary>
-    public static long SelectSparing(TopicRetention topic) => Select(
-        [topic], topic.SparingBytesMax, _ => topic.Grace, _ => topic.CountedBytes,
-        topic.IsNextUnconfirmed);
+    public static long Select(TopicRetention topic, RetentionLimit limit) => Select(
+        [topic], limit.Bounds.Bytes, limit.Cause, _ => topic.Grace, _ => topic.CountedBytes);
 
     /// <summary>
     /// Applies the quota of the node. A topic can exceed a quota of its own for a while, and must
@@ -25,7 +20,8 @@ internal static class QuotaSelection
     /// </summary>
     public static long SelectShared(IReadOnlyCollection<TopicRetention> topics, long quota)
     {
-        var entries = Select(topics, quota, t => t.NodeGrace, t => t.BytesWithinQuota, _ => false);
+        const DeletionCause Cause = DeletionCause.Quota;
+        var entries = Select(topics, quota, Cause, t => t.NodeGrace, t => t.BytesWithinQuota);
         var flooded = topics.Where(topic => topic.BytesWithinQuota < topic.CountedBytes).ToArray();
         if (quota == 0 || flooded.Length == 0 || topics.Any(t => t.NeedsPages || t.HasMore))
         {
@@ -35,13 +31,12 @@ internal static class QuotaSelection
         var left = quota - topics.Except(flooded).Sum(topic => topic.CountedBytes);
         var allowed = flooded.Sum(topic => topic.BytesWithinQuota);
         return entries + Select(
-            flooded, Math.Max(left, allowed), t => t.NodeGrace, t => t.CountedBytes, _ => false);
+            flooded, Math.Max(left, allowed), Cause, t => t.NodeGrace, t => t.CountedBytes);
     }
 
     private static long Select(
-        IReadOnlyCollection<TopicRetention> topics, long quota,
-        Func<TopicRetention, TimeSpan> graceOf, Func<TopicRetention, long> bytesOf,
-        Predicate<LogRetention> isSpared)
+        IReadOnlyCollection<TopicRetention> topics, long quota, DeletionCause cause,
+        Func<TopicRetention, TimeSpan> graceOf, Func<TopicRetention, long> bytesOf)
     {
         var excess = quota > 0 ? ExcessOf(topics, quota, bytesOf) : 0;
         if (excess <= 0)
@@ -59,15 +54,14 @@ internal static class QuotaSelection
         while (excess > postponed && oldest.TryDequeue(out var next, out _))
         {
             var (topic, log) = next;
-            if (isSpared(log))
-            {
-                continue;
-            }
-
             if (log.NextAge.ForGrace <= graceOf(topic).TotalMilliseconds)
             {
                 // A new node can receive old entries last. Newer ones must not go in their place.
                 postponed += log.Bytes;
+            }
+            else if (topic.IsNextHeld(log, cause))
+            {
+                continue;
             }
             else if (topic.TrySelect(log) is { } portion)
             {

@@ -3,8 +3,8 @@ namespace Gossip.Actors.Protocol;
 /// <summary>
 /// Limits the age and size of what is stored. On a timer it measures each topic and tells its
 /// replica to raise the floors of what is too old or too much, by the topic's policy and this
-/// node's own quota. What arrives is never refused for it; but a topic of which entities need
-/// more than the quota is not replicated any more.
+/// node's own quota. A topic whose holders fill a quota refuses publishes, and one of which
+/// entities need more than the quota is not replicated any more.
 /// </summary>
 internal sealed class Retention(GossipOptions options) : IStateMachine
 {
@@ -16,6 +16,7 @@ internal sealed class Retention(GossipOptions options) : IStateMachine
     private readonly SortedSet<TopicId> _reading = [];
     private readonly ClockCheck _clock = new(options.Retention.ClockGrace);
     private readonly MemoryShares _memory = new(options.Retention.MemoryBytesMax);
+    private readonly HoldReview _holds = new(options.Retention);
     private string? _leap;
 
     /// <summary>The entries that the running sweep has selected for each kind of quota.</summary>
@@ -68,7 +69,7 @@ internal sealed class Retention(GossipOptions options) : IStateMachine
             case Signal.SweepDue:
                 Follow(now, outbox);
                 ExpireKeys(now, outbox);
-                Survey(outbox);
+                Survey(now, outbox);
                 break;
             case Signal.ClockFollowed(var leap):
                 _clock.Follow();
@@ -78,7 +79,7 @@ internal sealed class Retention(GossipOptions options) : IStateMachine
                 ShelfOf(topic)?.Fill(measured, _clock.At(now));
                 if (_surveying.Remove(topic) && _surveying.Count == 0)
                 {
-                    ContinueSweep(outbox);
+                    ContinueSweep(now, outbox);
                 }
 
                 break;
@@ -86,7 +87,7 @@ internal sealed class Retention(GossipOptions options) : IStateMachine
                 ShelfOf(topic)?.AddPages(pages);
                 if (_reading.Remove(topic) && _reading.Count == 0)
                 {
-                    ContinueSweep(outbox);
+                    ContinueSweep(now, outbox);
                 }
 
                 break;
@@ -108,7 +109,7 @@ internal sealed class Retention(GossipOptions options) : IStateMachine
         }
     }
 
-    private void Survey(Outbox outbox)
+    private void Survey(ClockReading now, Outbox outbox)
     {
         _surveying.UnionWith(
             _shelves.Where(s => IsLookedAt(s.Value)).Select(s => s.Key));
@@ -118,7 +119,12 @@ internal sealed class Retention(GossipOptions options) : IStateMachine
             outbox.Add(_shelves[topic].MeasureRequest with { FindsExpired = findsExpired });
         }
 
-        if (_surveying.Count == 0)
+        if (_surveying.Count == 0 && !_holds.Lasting.IsEmpty)
+        {
+            // The last limit was lifted, which ends the reports.
+            FinishSweep(now, outbox);
+        }
+        else if (_surveying.Count == 0)
         {
             outbox.After(options.Retention.SweepInterval, new Signal.SweepDue());
         }
@@ -128,19 +134,14 @@ internal sealed class Retention(GossipOptions options) : IStateMachine
     /// Applies the limits of each topic, then the limit of the node. A limit waits for those before
     /// it, because they may free enough.
     /// </summary>
-    private void ContinueSweep(Outbox outbox)
+    private void ContinueSweep(ClockReading now, Outbox outbox)
     {
         foreach (var retention in _shelves.Values)
         {
             retention.Expire();
-            if (!retention.NeedsPages)
+            foreach (var limit in retention.Limits.TakeWhile(_ => !retention.NeedsPages))
             {
-                _overQuota.OfTopics += QuotaSelection.Select(retention);
-            }
-
-            if (!retention.NeedsPages)
-            {
-                _overQuota.OfTopics += QuotaSelection.SelectSparing(retention);
+                _overQuota.OfTopics += QuotaSelection.Select(retention, limit);
             }
         }
 
@@ -158,21 +159,24 @@ internal sealed class Retention(GossipOptions options) : IStateMachine
 
         if (_reading.Count == 0)
         {
-            FinishSweep(outbox);
+            FinishSweep(now, outbox);
         }
     }
 
-    private void FinishSweep(Outbox outbox)
+    private void FinishSweep(ClockReading now, Outbox outbox)
     {
         Tell(LimitKind.StoredBytesPerTopic, _overQuota.OfTopics, outbox);
         Tell(LimitKind.StoredBytes, _overQuota.OfNode, outbox);
         _overQuota = default;
+        _holds.Update(_shelves.Values, now.Elapsed);
         Show(outbox);
+        var full = _holds.Lasting.Where(each => each.RefusesPublishes).ToLookup(each => each.Topic);
         var held = _shelves.Values.Sum(s => s.HeldBytes);
         var hasMore = _shelves.Values.Any(s => s.HasMore);
         foreach (var retention in _shelves.Values)
         {
-            retention.CheckQuota(held, outbox);
+            retention.CheckQuota(held, full.Contains(retention.Topic), outbox);
+            retention.CheckLastMessage(outbox);
             var hasTurn = retention.HasMore || Shared?.HasTurn(retention.Topic.Id) != false;
             if (retention.FinishSelection() is { Floors.IsEmpty: false } trim
                 && (hasTurn || trim.Steps.Length > 1))
@@ -198,6 +202,7 @@ internal sealed class Retention(GossipOptions options) : IStateMachine
         {
             Suspended = _clock.IsBelieved ? null : _leap,
             Overruns = [.. overruns.OfType<QuotaOverrun>()],
+            Held = _holds.Lasting.RemoveAll(held => !_shelves.ContainsKey(held.Topic.Id)),
         }));
     }
 

@@ -11,10 +11,13 @@ namespace Gossip.Actors.Protocol;
 /// <param name="Traits">How the seat uses the topic.</param>
 internal sealed record SeatTerms(long Occupant, SeatTraits Traits)
 {
-    /// <inheritdoc cref="AppliedLimits.Unconditional"/>
-    public KeepBounds Unconditional { get; init; }
+    /// <summary>Stands for a compaction that keeps no covered entry.</summary>
+    public static readonly KeepBounds KeepsNothing = new(TimeSpan.FromMilliseconds(1), 0);
 
-    /// <summary>All limits of the topic, also those that wait for peers.</summary>
+    /// <inheritdoc cref="AppliedLimits.Sparing"/>
+    public KeepBounds Chosen { get; init; }
+
+    /// <summary>All limits of the topic together.</summary>
     public KeepBounds Effective { get; init; }
 
     /// <summary>The quota of all topics together; 0 if there is none, or the topic is protected.
@@ -28,6 +31,13 @@ internal sealed record SeatTerms(long Occupant, SeatTraits Traits)
     public TimeSpan IdWindow { get; init; }
 
     public ImmutableArray<SeatHold> Holds { get; init; } = [];
+
+    /// <summary>The named subscriptions that the instance reads. It only has copies of the others.
+    /// </summary>
+    public ImmutableArray<string> Subscriptions { get; init; } = [];
+
+    /// <inheritdoc cref="GossipRetentionOptions.Archives"/>
+    public ImmutableArray<Did> Archives { get; init; } = [];
 
     /// <summary>The position up to which a running purge deletes; 0 if there is none.</summary>
     public long PurgesUpTo { get; init; }
@@ -81,6 +91,10 @@ internal enum HoldKind
 
     /// <summary>A topic actor has skipped messages there, whose types it did not know.</summary>
     Replay = 3,
+
+    /// <summary>A parked topic actor needs what follows the position. There are no floors.
+    /// </summary>
+    Parked = 4,
 }
 
 /// <summary>The floors up to which one kind of reader has released the logs of a topic.</summary>

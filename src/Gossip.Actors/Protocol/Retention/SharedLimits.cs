@@ -9,11 +9,18 @@ internal sealed record SharedLimits
     /// <summary>Deletes nothing.</summary>
     public static SharedLimits None { get; } = new() { NodeGrace = TimeSpan.MaxValue };
 
-    /// <summary>The limits that do not wait for peers.</summary>
-    public KeepBounds Unconditional { get; init; }
+    /// <summary>The limits that spare what consumers and peers need.</summary>
+    public KeepBounds General { get; init; }
 
-    /// <summary>The limits that spare the database's own entries until a peer holds them.</summary>
-    public KeepBounds Sparing { get; init; }
+    /// <summary>The limits that drop unread messages, because every seat has chosen one.</summary>
+    public KeepBounds Chosen { get; init; }
+
+    /// <summary>Whether a seat keeps latest values, whose terms are part of its limits.</summary>
+    public bool IsCompacted { get; init; }
+
+    /// <summary>Whether a seat has chosen a limit, which then is part of the general ones.
+    /// </summary>
+    public bool IsAnyChosen { get; init; }
 
     /// <summary>Whether there is a peer outside the database to wait for.</summary>
     public bool AwaitsCopies { get; init; }
@@ -28,7 +35,7 @@ internal sealed record SharedLimits
 
     public bool DeletesIdleLogs { get; init; }
 
-    public bool IsBounded => Sparing.IsBounded || DeletesExpired;
+    public bool IsBounded => General.IsBounded || DeletesExpired;
 
     /// <param name="own">The terms of this node's seat, whether it counts or not.</param>
     /// <param name="counted">The seats that count. All of them have terms.</param>
@@ -37,14 +44,16 @@ internal sealed record SharedLimits
         var all = counted.Select(seat => seat.Terms!).ToList();
         var awaitsCopies = all.Exists(terms => terms.Has(SeatTraits.HasOutsidePeers));
         var isAlone = counted.All(seat => seat.Application == own.Application);
-        var (sparing, sparingGrace) = FindLongest([.. all.Select(t => Cap(t, t.Effective))]);
-        var (unconditional, grace) = FindLongest([.. all.Select(t => Cap(t, t.Unconditional))]);
+        var (general, grace) = FindLongest([.. all.Select(t => Cap(t, t.Effective))]);
+        var (chosen, chosenGrace) = FindLongest([.. all.Select(terms => terms.Chosen)]);
         return new()
         {
-            Unconditional = unconditional,
-            Sparing = sparing,
+            General = general,
+            Chosen = chosen,
+            IsAnyChosen = all.Exists(terms => terms.Chosen.IsBounded),
+            IsCompacted = all.Exists(terms => terms.Find(HoldKind.Latest) is not null),
             AwaitsCopies = awaitsCopies,
-            Grace = all.Select(terms => terms.Grace).Append(sparingGrace).Append(grace).Max(),
+            Grace = all.Select(terms => terms.Grace).Append(chosenGrace).Append(grace).Max(),
             NodeGrace = counted.Max(FindNodeGrace),
             DeletesExpired = all.TrueForAll(
                 terms => terms.Has(SeatTraits.DeletesExpired) && !terms.Has(SeatTraits.Replays)),
@@ -60,12 +69,27 @@ internal sealed record SharedLimits
         TimeSpan FindNodeGrace(TopicSeat seat)
         {
             var terms = seat.Terms!;
-            var keep = (awaitsCopies ? terms.Unconditional : terms.Effective).Keep;
+            var keep = terms.Effective.Keep;
             return seat.Application == own.Application && terms.NodeBytes > 0
                     && terms.NodeBytes <= own.Terms!.NodeBytes ? terms.Grace
                 : keep > TimeSpan.Zero ? keep
                 : TimeSpan.MaxValue;
         }
+    }
+
+    /// <inheritdoc cref="TopicRetention.Limits"/>
+    public RetentionLimit[] ToLimits()
+    {
+        var ofAge = !IsCompacted ? DeletionCause.Age
+            : General.Keep == SeatTerms.KeepsNothing.Keep ? DeletionCause.Compaction
+            : DeletionCause.Quota;
+        var bytes = General.Bytes == Chosen.Bytes ? 0 : General.Bytes;
+        return
+        [
+            new(DeletionCause.Chosen, Chosen),
+            new(ofAge, new(General.Keep == Chosen.Keep ? default : General.Keep, 0)),
+            new(DeletionCause.Quota, new(default, bytes)),
+        ];
     }
 
     /// <summary>

@@ -29,6 +29,10 @@ internal sealed class TopicRetention(
     private long _room;
     private CompactionTerms? _compaction;
     private ImmutableDictionary<LogId, long> _expiredBelow = [];
+    private List<Hold> _holds = [];
+
+    /// <summary>Whether this sweep can delete all of a log but its last entry.</summary>
+    private bool _deletesSingleEntries;
     private AppliedLimits _limits = AppliedLimits.Of(retention, topic.Name, ChosenLimits.None);
 
     /// <summary>This node; null until the topic's replica has told its limits.</summary>
@@ -79,8 +83,9 @@ internal sealed class TopicRetention(
         Bytes - (_isFirstCopy && !IsProtected ? UndeletableBytes : LastEntryBytes);
 
     /// <summary>The counted bytes, up to the quota that was set for this single topic.</summary>
-    public long BytesWithinQuota =>
-        SparingBytesMax > 0 ? Math.Min(CountedBytes, SparingBytesMax) : CountedBytes;
+    public long BytesWithinQuota => (_shared?.General ?? _limits.Sparing).Bytes is > 0 and var quota
+        ? Math.Min(CountedBytes, quota)
+        : CountedBytes;
 
     public IEnumerable<LogRetention> DeletableLogs => _logs.Where(log => log.HasMore);
 
@@ -96,15 +101,14 @@ internal sealed class TopicRetention(
     public Effect.ReadDates PageRequest => new(topic.Id, [.. _unread.Select(log => log.NextPage)]);
 
     /// <summary>Null while the topic can be kept within its quota.</summary>
-    public QuotaOverrun? Overrun => IsProtected
-        ? null
-        : QuotaOverrun.Of(topic.Name, UndeletableBytes, BytesMax) ?? SparingOverrun;
+    public QuotaOverrun? Overrun => Limits.Where(_ => !IsProtected).Select(FindOverrun)
+        .FirstOrDefault(overrun => overrun is not null);
 
-    /// <summary>The quota that does not wait for peers; 0 for none.</summary>
-    public long BytesMax => Unconditional.Bytes;
-
-    /// <summary>The quota that spares unconfirmed entries; 0 for none.</summary>
-    public long SparingBytesMax => Sparing.Bytes;
+    /// <summary>
+    /// The limits of the last measurement. Those that drop unread messages come first, because they
+    /// may free enough.
+    /// </summary>
+    public ImmutableArray<RetentionLimit> Limits { get; private set; } = [];
 
     /// <summary>The topic's quotas spare entries this long, for peers that were briefly away.
     /// </summary>
@@ -115,33 +119,16 @@ internal sealed class TopicRetention(
 
     /// <summary>The bytes that this quota cannot free, also because another seat keeps them.
     /// </summary>
-    public long BytesBeyondNodeQuota =>
-        NodeGrace > retention.Grace && _shared != SharedLimits.None ? Bytes : UndeletableBytes;
-
-    private KeepBounds Sparing => _shared?.Sparing ?? _limits.Sparing;
+    public long BytesBeyondNodeQuota => NodeGrace > retention.Grace && _shared != SharedLimits.None
+        ? Bytes
+        : UndeletableBytes + FindHeld(DeletionCause.Quota, NodeGrace).Sum(log => log.Bytes);
 
     /// <summary>Whether a setting allows it more than <c>retention.topic-bytes-max</c>.</summary>
     public bool HasHigherQuota => !IsProtected && _limits.OfNode.Bytes != retention.TopicBytesMax;
 
-    private QuotaOverrun? SparingOverrun =>
-        SparingBytesMax > 0
-        && QuotaOverrun.Of(topic.Name, UndeletableBytes + UnconfirmedBytes, SparingBytesMax)
-            is { } overrun
-            ? overrun with { SparesOwnEntries = true }
-            : null;
-
-    private long UnconfirmedBytes =>
-        DeletableLogs.Where(IsNextUnconfirmed).Sum(log => log.Bytes - log.UndeletableBytes);
-
     private bool DeletesIdleLogs => retention.DeleteIdleLogs && topic.Name.IsPublic;
 
     private bool IsLimitedByQuota => !IsProtected && !topic.Name.IsPublic;
-
-    /// <summary>Until the replica has reported, a setting may extend the limits of the node.
-    /// </summary>
-    private KeepBounds Unconditional => _shared is not null ? _shared.Unconditional
-        : _author is null && retention.Topics.Count > 0 ? default
-        : _limits.Unconditional.And(new(_compaction?.Keep ?? default, _compaction?.KeepBytes ?? 0));
 
     /// <summary>Sets the limits of the topic's policy; zero means no limit.</summary>
     public void Follow(TimeSpan keep, long bytes) =>
@@ -157,18 +144,32 @@ internal sealed class TopicRetention(
         }
     }
 
-    /// <summary>Whether the next portion of a log is this node's, and no peer has held it.
+    /// <summary>Whether somebody needs the next portion of a log.</summary>
+    public bool IsNextHeld(LogRetention log, DeletionCause cause) =>
+        _holds.Exists(hold => hold.CoversNextOf(log, cause));
+
+    /// <summary>Lists the logs from which a quota cannot delete, although their grace is over.
     /// </summary>
-    public bool IsNextUnconfirmed(LogRetention log) =>
-        (_shared is null
-            ? log.Log.Author == _author || _formerKeys.Contains(log.Log.Author)
-            : _shared.AwaitsCopies && others!.IsSeat(log.Log.Author))
-        && log.NextFloor > Unconfirmed.FirstOf(log.Log);
+    public List<HeldLog> FindHeld(DeletionCause cause, TimeSpan grace) =>
+    [
+        .. from log in DeletableLogs
+           where log.NextAge.ForGrace > grace.TotalMilliseconds && IsNextHeld(log, cause)
+           select new HeldLog(
+               log.Bytes - log.UndeletableBytes, _holds.FindAll(h => h.CoversNextOf(log, cause))),
+    ];
+
+    /// <summary>Lists who keeps entries that are older than a limit.</summary>
+    public IEnumerable<HeldEntries> FindTooOld() =>
+        from limit in Limits
+        where limit.Cause != DeletionCause.Compaction
+        from hold in _holds
+        where hold.Holder is not null && DeletableLogs.Any(
+            log => IsNextOlder(log, limit.Bounds.Keep) && hold.CoversNextOf(log, limit.Cause))
+        select new HeldEntries(topic, hold.Holder!, RefusesPublishes: false);
 
     /// <summary>Begins a selection with what the store holds now.</summary>
     public void Fill(Signal.StorageMeasured measured, SweepClock clock)
     {
-        measured = Unsent is null ? measured : measured.Keeping(Unsent.FirstOf);
         _clock = clock with { ActorPosition = measured.ActorPosition };
         _room = DeletionSteps.EntriesMax;
         (_shared, var isHeld) = others?.FindMeasured(topic.Id) ?? default;
@@ -177,6 +178,16 @@ internal sealed class TopicRetention(
         _expiredBelow =
             clock.IsBelieved && _shared?.DeletesExpired != false ? measured.ExpiredBelow : [];
         IsCompacted = _compaction is not null;
+        Limits = [.. ListLimits().Where(limit => limit.Bounds.IsBounded)];
+        var chosen = _shared?.IsAnyChosen == true ? DeletionCause.All : DeletionCause.Chosen;
+        _holds = [.. measured.Holds, new(null, chosen) { FirstOf = FindUnconfirmed }];
+        if (Unsent is not null)
+        {
+            var owner = new Hold(new(HolderKind.Owner), DeletionCause.All);
+            _holds.Add(owner with { FirstOf = Unsent.FirstOf, RefusesPublishes = false });
+        }
+
+        _deletesSingleEntries = measured is { Ranges: not null, KeepsWholeSegments: false };
         _logs.Clear();
         _steps.Drain();
         HeldBytes = measured.HeldBytes;
@@ -197,8 +208,9 @@ internal sealed class TopicRetention(
 
     /// <summary>Tells the topic whether bytes that must stay exceed a quota of this node.</summary>
     /// <param name="heldByAll">The sum of <see cref="HeldBytes"/> over all topics.</param>
+    /// <param name="isFull">Whether the topic refuses publishes because of its holders.</param>
     /// <param name="outbox">Takes the result.</param>
-    public void CheckQuota(long heldByAll, Outbox outbox)
+    public void CheckQuota(long heldByAll, bool isFull, Outbox outbox)
     {
         var (own, shared) = (_limits.OfNode.Bytes, retention.BytesMax);
         if (IsLimitedByQuota && (own > 0 || shared > 0))
@@ -206,14 +218,29 @@ internal sealed class TopicRetention(
             outbox.Tell(new Signal.QuotaChecked(
                 topic.Id,
                 (own > 0 && HeldBytes > own)
-                || (shared > 0 && HeldBytes > 0 && heldByAll > shared)));
+                || (shared > 0 && HeldBytes > 0 && heldByAll > shared))
+            {
+                IsFull = isFull,
+            });
+        }
+    }
+
+    /// <summary>Lets the topic release the last message of this node's log, once it is too old.
+    /// </summary>
+    public void CheckLastMessage(Outbox outbox)
+    {
+        var keep = Limits.Aggregate(default(KeepBounds), (all, one) => all.And(one.Bounds)).Keep;
+        if (keep > TimeSpan.Zero && _deletesSingleEntries && !IsProtected && !IsCompacted
+            && _shared?.IsCompacted != true)
+        {
+            outbox.Tell(new Signal.KeepPassed(topic.Id, keep));
         }
     }
 
     /// <summary>Selects what is too old. Call it again when requested pages have arrived.</summary>
     public void Expire()
     {
-        var (keep, sparingKeep) = (Unconditional.Keep, Sparing.Keep);
+        var keepsNothing = _shared is null && _compaction?.KeepsNothing == true;
         foreach (var log in DeletableLogs)
         {
             var canSelect = true;
@@ -223,10 +250,11 @@ internal sealed class TopicRetention(
             }
         }
 
-        bool IsNextDue(LogRetention log) => (_shared is null && _compaction?.KeepsNothing == true)
-            || IsNextOlder(log, keep)
-            || (IsNextOlder(log, sparingKeep) && !IsNextUnconfirmed(log))
-            || log.NextFloor <= _expiredBelow.GetValueOrDefault(log.Log);
+        bool IsNextDue(LogRetention log) =>
+            Limits.Any(one => IsNextOlder(log, one.Bounds.Keep) && !IsNextHeld(log, one.Cause))
+            || (keepsNothing && !IsNextHeld(log, DeletionCause.Compaction))
+            || (log.NextFloor <= _expiredBelow.GetValueOrDefault(log.Log)
+                && !IsNextHeld(log, DeletionCause.Expiry));
     }
 
     /// <summary>
@@ -300,7 +328,7 @@ internal sealed class TopicRetention(
         }
 
         _logs.Clear();
-        HasMore = false;
+        (HasMore, _deletesSingleEntries) = (false, false);
         return new(topic.Id, floors) { Steps = _steps.Drain() };
     }
 
@@ -315,6 +343,30 @@ internal sealed class TopicRetention(
             orderby (segment.Newest - (age?.ForOrder ?? 0), segment.Log) descending
             select segment.Log).Skip(RecentLogsKept),
     ];
+
+    /// <summary>Until the replica has reported, a setting may extend the limits of the node.
+    /// </summary>
+    private RetentionLimit[] ListLimits() => _shared?.ToLimits()
+        ?? (_author is null && retention.Topics.Count > 0 ? [] :
+        [
+            new(DeletionCause.Policy, IsProtected ? default : _limits.OfPolicy),
+            new(DeletionCause.Chosen, _limits.Sparing),
+            new(DeletionCause.Age, _limits.OfNode with { Bytes = 0 }),
+            new(DeletionCause.Quota, new KeepBounds(default, _limits.OfNode.Bytes)
+                .And(new(_compaction?.Keep ?? default, _compaction?.KeepBytes ?? 0))),
+        ]);
+
+    /// <summary>Returns the first slot that no peer has held, if the log is this node's.</summary>
+    private long? FindUnconfirmed(LogId log) => (_shared is null
+            ? log.Author == _author || _formerKeys.Contains(log.Author)
+            : _shared.AwaitsCopies && others!.IsSeat(log.Author))
+        ? Unconfirmed.FirstOf(log)
+        : null;
+
+    private QuotaOverrun? FindOverrun(RetentionLimit limit) => limit.Bounds.Bytes == 0 ? null
+        : QuotaOverrun.Of(
+            topic.Name, UndeletableBytes + FindHeld(limit.Cause, Grace).Sum(log => log.Bytes),
+            limit.Bounds.Bytes);
 
     private LogRetention CreateLog(Segment[] segments, Signal.StorageMeasured measured)
     {
@@ -346,3 +398,7 @@ internal sealed class TopicRetention(
             : portion;
     }
 }
+
+/// <summary>An age limit, a quota or both, and what they count as for a <see cref="Hold"/>.
+/// </summary>
+internal readonly record struct RetentionLimit(DeletionCause Cause, KeepBounds Bounds);

@@ -56,7 +56,7 @@ internal sealed class TopicTerms
         from hold in seat.Terms?.Holds ?? []
         where hold.Kind switch
         {
-            HoldKind.Actors => false,
+            HoldKind.Actors or HoldKind.Parked => false,
 
             // A node that returns begins with the snapshot on which this one relies.
             HoldKind.Latest => seat.IsRunning || Own?.Terms?.Find(HoldKind.Latest) is null,
@@ -74,6 +74,10 @@ internal sealed class TopicTerms
     /// <summary>Whether another application may compute a state from the topic's history.</summary>
     public bool MayBeReplayedByOthers => Others.Any(
         seat => seat.Terms?.Has(SeatTraits.Replays) ?? seat.Application != _view.Own.Application);
+
+    /// <summary>The application of each seat that has the topic.</summary>
+    public Dictionary<long, string> ListApplications() =>
+        _applications.SelectMany(seats => seats).ToDictionary(s => s.Id, s => s.Application);
 
     /// <summary>Returns the traits that any seat of an application has ever recorded.</summary>
     public SeatTraits LastingTraitsOf(string application) => Lasting & _applications[application]

@@ -79,6 +79,11 @@ internal sealed class RetentionActor(
                     .ConfigureAwait(false);
             }
 
+            if (holds.Holders is { } holders)
+            {
+                measured = await holders.ApplyAsync(measured, Node.Stopping).ConfigureAwait(false);
+            }
+
             if (measure.FindsExpired)
             {
                 measured = await _expired

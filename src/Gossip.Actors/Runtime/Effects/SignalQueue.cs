@@ -127,6 +127,7 @@ internal sealed class SignalQueue(int max, EventStream events) : IMessageQueue
         Signal.ErasuresChanged(var topic, _) => (nameof(Signal.ErasuresChanged), topic),
         Signal.HeldByCustodian(var topic, _) => (nameof(Signal.HeldByCustodian), topic),
         Signal.HeldByPeers(var topic, _) => (nameof(Signal.HeldByPeers), topic),
+        Signal.KeepPassed(var topic, _) => (nameof(Signal.KeepPassed), topic),
         Signal.LimitsDeclared(var topic, _) => (nameof(Signal.LimitsDeclared), topic),
         Signal.FastestPeersChanged(var topic, _) => (nameof(Signal.FastestPeersChanged), topic),
         Signal.MemoryUsed(var topic, _) => (nameof(Signal.MemoryUsed), topic.Id),

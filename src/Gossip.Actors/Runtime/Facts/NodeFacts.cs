@@ -95,6 +95,13 @@ internal sealed class NodeFacts
     public Channel<Effect.RepublishReturned> ReturnedEntries { get; } =
         Channel.CreateBounded<Effect.RepublishReturned>(16);
 
+    /// <inheritdoc cref="StatusView.Stored.Held"/>
+    public ImmutableArray<HeldEntries> Held { get; private set; } = [];
+
+    /// <summary>For each topic that refuses publishes, a holder whose entries fill it.</summary>
+    public IReadOnlyDictionary<TopicName, HeldEntries> FullTopics { get; private set; } =
+        ImmutableDictionary<TopicName, HeldEntries>.Empty;
+
     /// <summary>Whether any topic has a message.</summary>
     public bool HasDeliveredAny => _deliveries.Any(topic => topic.Value.Position > 0);
 
@@ -188,6 +195,11 @@ internal sealed class NodeFacts
                 break;
             case StatusView.Topic holdings:
                 _holdings[holdings.Id] = holdings;
+                break;
+            case StatusView.Stored stored:
+                FullTopics = stored.Held.Where(held => held.RefusesPublishes)
+                    .DistinctBy(held => held.Topic.Name).ToDictionary(held => held.Topic.Name);
+                Held = stored.Held;
                 break;
             case StatusView.Policy(var topic, var policy):
                 Policies.Set(topic, policy);

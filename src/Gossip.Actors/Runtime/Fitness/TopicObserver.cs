@@ -68,6 +68,13 @@ internal sealed class TopicObserver(
         var (id, name) = tracked.Topic;
         var policy = name.IsPublic ? null : facts.Policies.Of(id);
         var copies = facts.HoldingsOf(id)?.Copies ?? [];
+        if (node.Options.Preset == GossipPreset.Hub && facts.FullTopics.ContainsKey(name))
+        {
+            // The hub leaves these entries at the site on purpose, so it is not behind.
+            var members = facts.Connected.Where(peer => peer.IsMember).Select(peer => peer.Did);
+            copies = ImmutableArray.CreateRange(
+                copies, one => members.Contains(one.Did) ? one : one with { LacksSince = null });
+        }
 
         // After the copies, so that it is at least as new as they are.
         var delivery = facts.DeliveryOf(id);

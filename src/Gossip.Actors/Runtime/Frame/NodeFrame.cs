@@ -41,6 +41,7 @@ internal sealed class NodeFrame
 
         Problems.AddSource(Outputs.ReaderWatch.FindProblems);
         Problems.AddSource(node.StoreWaits.FindProblems);
+        Problems.AddSource(() => Outputs.Disk?.FindProblems() ?? []);
         foreach (var reserve in DescriptorReserve.All)
         {
             Problems.AddSource(new DescriptorShortage(reserve, node.Time).FindProblems);

@@ -33,6 +33,10 @@ internal sealed class RetentionHolds
     /// <summary>Null unless the store is shared. It is set while the node is built.</summary>
     public SharedHolds? Shared { get; set; }
 
+    /// <summary>The consumers and peers that need entries. It is set while the node is built.
+    /// </summary>
+    public HolderList? Holders { get; set; }
+
     /// <summary>Whether a subscription is the hold of an entity class.</summary>
     public static bool IsHold(string name) => name.StartsWith(Prefix, StringComparison.Ordinal);
 
@@ -74,6 +78,7 @@ internal sealed class RetentionHolds
     public void Forget(TopicId topic)
     {
         _blocking.TryRemove(topic, out _);
+        Holders?.Forget(topic);
         foreach (var hold in _known.Keys.Concat(_released.Keys).Where(key => key.Item1 == topic))
         {
             _known.TryRemove(hold, out _);

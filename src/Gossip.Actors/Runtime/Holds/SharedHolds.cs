@@ -159,7 +159,7 @@ internal sealed class SharedHolds(
     }
 
     /// <summary>Returns the terms as they were last read; null if they never were.</summary>
-    private TopicTerms? Find(TopicId topic) => _terms.GetValueOrDefault(topic);
+    public TopicTerms? Find(TopicId topic) => _terms.GetValueOrDefault(topic);
 
     private sealed record Measurement(SharedLimits Limits, bool IsHeld, long Jumps);
 }

@@ -72,6 +72,7 @@ internal sealed class NodeCore
             Latest, Groups.Directory);
 
         // What covers all features. The handover and the sessions end before the groups' steps.
+        HolderParts.AddTo(frame, Groups, TopicActors, Fleet.Roster);
         Status = new(
             frame, resources.Listener, resources.DialingTransport, () => akka.IsMember, Messaging,
             Conditions, Administration.KeyRotation, damaged, TopicActors, Latest, Trust,

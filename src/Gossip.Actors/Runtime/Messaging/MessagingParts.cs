@@ -23,7 +23,12 @@ internal sealed class MessagingParts
             node.Options.Sizes.PublishesMax, node);
         Budget = new(node.Time, name => topics.Find(name) is { } topic
             ? Publisher.WaitForAnswerAsync(topic.Id)
-            : Task.CompletedTask);
+            : Task.CompletedTask)
+        {
+            FindFullError = name => facts.FullTopics.TryGetValue(name, out var held)
+                ? HoldProblems.RefusalOf(held, topics)
+                : null,
+        };
         frame.Problems.AddSource(Budget.FindProblems);
         PeerWait = new(node, storage, outputs.ReplicationAcks, frame.Calls, explainMissingAcks);
         var writer = new BatchWriter(types, node.Options.Sizes, node.Clock);

@@ -94,7 +94,13 @@ internal sealed class PeerAdministration(
         }
 
         var named = Peers.Where(p => p.Address == peer || p.Did == peer).ToArray();
-        if (named.Length == 0 || peer.Length == 0)
+
+        // The list leaves out those that have long been away. After a restart, only the history
+        // knows which node had an address.
+        var keys = named.Select(p => p.Did).OfType<string>().Select(Did.Parse).ToList();
+        keys.AddRange(peerHistory.At(0).Select(p => p.Did).Concat(facts.Members.Remembered)
+            .Where(did => $"{did}" == peer));
+        if (named.Length + keys.Count == 0 || peer.Length == 0)
         {
             throw new GossipException(
                 "peer-unknown",
@@ -113,9 +119,7 @@ internal sealed class PeerAdministration(
             .Where(key => named.Any(p => p.Address == key.Address) && !IsConnected(key.Address))
             .ToList().ForEach(key => _discovered.TryRemove(key, out _));
 
-        // After a restart, only the history knows which node had an address.
-        named.Select(p => p.Did).OfType<string>().Select(Did.Parse).ToList()
-            .ForEach(peerHistory.MarkRemoved);
+        keys.ForEach(peerHistory.MarkRemoved);
         router.Tell(new Signal.RemovalAsked(peer));
         removeMember(peer);
     }

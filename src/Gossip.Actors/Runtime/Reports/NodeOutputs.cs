@@ -18,6 +18,7 @@ internal sealed class NodeOutputs
         Foreign = new(node.Self.Did, node.Now.UnixMilliseconds);
         (Readers, ReplicationAcks, Faults) = (new(time), new(options, time), new(time));
         ReplayHolds = new(time) { Logger = node.Logger };
+        Disk = options.DataDirectory is { } directory ? new(directory, time) : null;
         PeerProblems = new(options.Times, time);
         ReaderWatch = new(Watermarks, time);
         History = new(options.Sizes.TracesMax);
@@ -58,6 +59,9 @@ internal sealed class NodeOutputs
     public RetentionHolds Holds { get; } = new();
 
     public ReplayHolds ReplayHolds { get; }
+
+    /// <summary>Null without a data directory.</summary>
+    public DiskSpace? Disk { get; }
 
     public RunningPurges Purges { get; } = new();
 

@@ -37,6 +37,8 @@ internal sealed class GossipMeter : IDisposable
     private static readonly double[] LagSeconds =
         [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 60, 600, 3600, 86_400];
 
+    private static readonly IEnumerable<Measurement<long>> NoSeries = [];
+
     public GossipMeter(
         GossipNode node, IEnumerable<string> counters, NodeOutputs outputs, IEntryStore store,
         TimeProvider time)
@@ -95,6 +97,10 @@ internal sealed class GossipMeter : IDisposable
         Gauge("limit.max", "The value of a limit; 0 means unlimited.", l => l.Max);
         Gauge("quotas.exceeded", "Quotas that retention cannot keep.",
             _ => outputs.Status.Latest<StatusView.Stored>()?.Overruns.Length ?? 0);
+        _meter.CreateObservableGauge(
+            "gossip.disk.free.bytes",
+            () => outputs.Disk?.FreeBytes is { } free ? [new Measurement<long>(free)] : NoSeries,
+            null, "Free space on the disk of the data directory.");
     }
 
     public SeriesLimit Series { get; }

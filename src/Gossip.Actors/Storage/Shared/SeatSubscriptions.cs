@@ -13,6 +13,7 @@ namespace Gossip.Actors.Storage;
 /// </remarks>
 internal static class SeatSubscriptions
 {
+    private const long NoSeat = -1;
     private const string ResetPrefix = "\treset/";
     private const string HandledPrefix = "\thandled/";
 
@@ -67,6 +68,25 @@ internal static class SeatSubscriptions
                 $"{Select} WHERE topic = {SqlQueries.TopicNumber} AND seat <> ?2",
                 topic.Hash.ToArray(), ((ISharedSession)session).Seat.Id)
             .Select(row => (row.GetInt64(3), row.GetInt64(4), TopicMarks.Of(row))),
+    ];
+
+    /// <summary>
+    /// Reads the positions of a topic's subscriptions in each seat, and those from which a new seat
+    /// of each application would continue. The latter have no seat.
+    /// </summary>
+    /// <param name="session">The session.</param>
+    /// <param name="topic">The topic.</param>
+    /// <param name="applications">The application of each seat that has the topic.</param>
+    public static List<(string Application, long? Seat, ConsumerOffset Place)> ReadPlaces(
+        SqlSession session, TopicId topic, Dictionary<long, string> applications) =>
+    [
+        .. from all in Group(
+               session, $"{Select} WHERE topic = {SqlQueries.TopicNumber}", topic.Hash.ToArray())
+           from copies in all.Where(copy => applications.ContainsKey(copy.Seat))
+               .GroupBy(copy => applications[copy.Seat], StringComparer.Ordinal)
+           from copy in copies.Append(Choose(NoSeat, copies) with { Seat = NoSeat })
+           where copy.Place is not null
+           select (copies.Key, copy.Seat == NoSeat ? (long?)null : copy.Seat, copy.Place!),
     ];
 
     /// <summary>Whether another seat has a topic, but no row of this name in it.</summary>

@@ -4,8 +4,8 @@ using Gossip.Actors.Protocol;
 namespace Gossip.Actors.Storage;
 
 /// <summary>
-/// The stored form of <see cref="SeatTerms"/>: a version, and then numbers of variable length.
-/// Equal terms have equal bytes.
+/// The stored form of <see cref="SeatTerms"/>: a version, and then numbers and texts of variable
+/// length. Equal terms have equal bytes.
 /// </summary>
 internal static class SeatTermsFormat
 {
@@ -17,8 +17,8 @@ internal static class SeatTermsFormat
         using var writer = new BinaryWriter(bytes);
         writer.Write(Version);
         Write(
-            terms.Occupant, (long)terms.Traits, terms.Unconditional.Keep.Ticks,
-            terms.Unconditional.Bytes, terms.Effective.Keep.Ticks, terms.Effective.Bytes,
+            terms.Occupant, (long)terms.Traits, terms.Chosen.Keep.Ticks,
+            terms.Chosen.Bytes, terms.Effective.Keep.Ticks, terms.Effective.Bytes,
             terms.NodeBytes, terms.Grace.Ticks, terms.IdWindow.Ticks, terms.PurgesUpTo,
             terms.Holds.Length);
         foreach (var hold in terms.Holds)
@@ -30,6 +30,10 @@ internal static class SeatTermsFormat
             }
         }
 
+        Write(terms.Subscriptions.Length);
+        terms.Subscriptions.ToList().ForEach(writer.Write);
+        Write(terms.Archives.Length);
+        terms.Archives.ToList().ForEach(archive => writer.Write($"{archive}"));
         return bytes.ToArray();
 
         void Write(params long[] numbers) => Array.ForEach(numbers, writer.Write7BitEncodedInt64);
@@ -44,16 +48,18 @@ internal static class SeatTermsFormat
         {
             return reader.ReadByte() != Version ? null : new(Read(), (SeatTraits)Read())
             {
-                Unconditional = new(new(Read()), Read()),
+                Chosen = new(new(Read()), Read()),
                 Effective = new(new(Read()), Read()),
                 NodeBytes = Read(),
                 Grace = new(Read()),
                 IdWindow = new(Read()),
                 PurgesUpTo = Read(),
                 Holds = [.. ReadList(ReadHold)],
+                Subscriptions = [.. ReadList(reader.ReadString)],
+                Archives = [.. ReadList(reader.ReadString).Select(Did.Parse)],
             };
         }
-        catch (Exception e) when (e is EndOfStreamException or FormatException or ArgumentException)
+        catch (Exception e) when (e is IOException or FormatException or ArgumentException)
         {
             return null;
         }

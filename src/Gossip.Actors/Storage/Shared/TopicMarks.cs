@@ -26,7 +26,7 @@ internal static class TopicMarks
     private static readonly string[] Prefixes =
     [
         "entities/", "\tentities", "\twithdrawn/", "\tforwarded", "\tsent", "\tlatest/snapshot/",
-        OriginPrefix,
+        "\tholder/", OriginPrefix,
     ];
 
     public static bool IsShared(string name) =>

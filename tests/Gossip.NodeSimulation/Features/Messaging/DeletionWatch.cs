@@ -85,7 +85,8 @@ internal sealed class DeletionWatch(RetentionFeature retention)
     /// </summary>
     private async Task CheckQuotaAsync(Instance instance, List<Held> deleted, List<Held> kept)
     {
-        var isOld = deleted.ToLookup(entry => AgeOf(entry.Markers[0]) >= retention.AgeMax);
+        // An entry without messages follows the last one of a log when that has become too old.
+        var isOld = deleted.ToLookup(e => e.Markers.All(one => AgeOf(one) >= retention.AgeMax));
         World.Ledger.Count(ForAge, isOld[true].Any());
         World.Ledger.Count(ForQuota, isOld[false].Any());
         if (!isOld[false].Any() || (retention.AgeMax is not null && HadWrongClock))

@@ -19,7 +19,7 @@ public sealed class TopicTermsTests
     {
         var limits = Combine(Keeping(Day), (Held(2), Keeping(default, 500))).Limits;
 
-        Assert.Equal((new KeepBounds(default, 500), Day), (limits.Unconditional, limits.Grace));
+        Assert.Equal((new KeepBounds(default, 500), Day), (limits.General, limits.Grace));
     }
 
     [Fact]
@@ -31,9 +31,9 @@ public sealed class TopicTermsTests
         var aged = Combine(quota, (Held(2), Keeping(Day))).Limits;
         var equal = Combine(quota, (Held(2), quota)).Limits;
 
-        Assert.Equal((TimeSpan.Zero, 0), (sibling.NodeGrace, sibling.Unconditional.Bytes));
+        Assert.Equal((TimeSpan.Zero, 0), (sibling.NodeGrace, sibling.General.Bytes));
         Assert.Equal(Day, aged.NodeGrace);
-        Assert.Equal((TimeSpan.MaxValue, 900), (equal.NodeGrace, equal.Unconditional.Bytes));
+        Assert.Equal((TimeSpan.MaxValue, 900), (equal.NodeGrace, equal.General.Bytes));
     }
 
     /// <summary>Retention would otherwise wait forever for a peer outside the database.</summary>
@@ -130,11 +130,17 @@ public sealed class TopicTermsTests
     {
         var floors = new SeatHold(HoldKind.Replay).Floors.Add(new(ulong.MaxValue, 3), 9);
         var terms = Keeping(Day, 5) with { Occupant = -4, Holds = [new(HoldKind.Replay, floors)] };
+        terms = terms with { Chosen = new(Day, 7), Subscriptions = ["ledger", "über"] };
+        terms = terms with { Archives = [Own.Did] };
         var bytes = SeatTermsFormat.Encode(terms);
 
         var read = SeatTermsFormat.Decode(bytes)!;
 
-        Assert.Equal(terms with { Holds = [] }, read with { Holds = [] });
+        Assert.Equal(
+            terms with { Holds = [], Subscriptions = [], Archives = [] },
+            read with { Holds = [], Subscriptions = [], Archives = [] });
+        Assert.Equal(Own.Did, Assert.Single(read.Archives));
+        Assert.Equal(terms.Subscriptions.AsEnumerable(), read.Subscriptions);
         Assert.Equal(floors, Assert.Single(read.Holds).Floors);
         Assert.Null(SeatTermsFormat.Decode(bytes[..^1]));
         Assert.Null(SeatTermsFormat.Decode([2, .. bytes[1..]]));
@@ -143,7 +149,6 @@ public sealed class TopicTermsTests
     private static SeatTerms Keeping(TimeSpan keep, long bytes = 0) =>
         new(0, SeatTraits.HasOwnLimit)
         {
-            Unconditional = new(keep, bytes),
             Effective = new(keep, bytes),
         };
 

@@ -15,7 +15,28 @@ internal sealed class SubscriptionReaders(TimeProvider time)
     /// </summary>
     private static readonly TimeSpan LeaveTime = TimeSpan.FromSeconds(4);
 
+    /// <summary>A client that reads for a moment and then disconnects is still in use.</summary>
+    private static readonly TimeSpan UseTime = TimeSpan.FromHours(1);
+
     private readonly ConcurrentDictionary<(TopicId Topic, string Name), Lease> _leases = new();
+    private readonly ConcurrentDictionary<TopicId, ConcurrentDictionary<string, long>> _usedAt = [];
+
+    public void NoteUse((TopicId Topic, string Name) subscription) =>
+        _usedAt.GetOrAdd(subscription.Topic, _ => new())[subscription.Name] = time.GetTimestamp();
+
+    /// <summary>Lists the subscriptions of a topic that have a reader, or had one lately.</summary>
+    public ICollection<string> ListUsed(TopicId topic)
+    {
+        if (!_usedAt.TryGetValue(topic, out var used))
+        {
+            return [];
+        }
+
+        used.Where(use => time.GetElapsedTime(use.Value) > UseTime)
+            .Where(use => !_leases.ContainsKey((topic, use.Key)))
+            .ToList().ForEach(use => used.TryRemove(use));
+        return used.Keys;
+    }
 
     public ReaderProgress? ProgressOf((TopicId, string) subscription) =>
         _leases.GetValueOrDefault(subscription)?.Progress;
@@ -32,15 +53,20 @@ internal sealed class SubscriptionReaders(TimeProvider time)
     {
         while (true)
         {
-            var lease = new Lease(
-                new(reader, time.GetUtcNow()), progress,
-                l => _leases.TryRemove(new(subscription, l)));
+            var lease = new Lease(new(reader, time.GetUtcNow()), progress, End);
             if (_leases.TryAdd(subscription, lease))
             {
+                NoteUse(subscription);
                 return lease;
             }
 
             await WaitUntilFreeAsync(subscription, stop).ConfigureAwait(false);
+        }
+
+        void End(Lease ended)
+        {
+            NoteUse(subscription);
+            _leases.TryRemove(new(subscription, ended));
         }
     }
 

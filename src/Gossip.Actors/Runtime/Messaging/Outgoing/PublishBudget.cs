@@ -5,7 +5,7 @@ namespace Gossip.Actors.Runtime;
 
 /// <summary>
 /// Limits the memory of the publishes that have not ended. It refuses a call at once, because one
-/// that waited would keep its messages. Thread-safe.
+/// that waited would keep its messages. It also refuses calls for a full topic. Thread-safe.
 /// </summary>
 /// <param name="time">The node's clock.</param>
 /// <param name="waitForCommit">Completes when the running commit of a topic has ended.</param>
@@ -37,10 +37,13 @@ internal sealed class PublishBudget(TimeProvider time, Func<TopicName, Task> wai
     public long BytesMax { get; set; } =
         GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / HeapDivisor;
 
+    /// <summary>Returns the error for a topic that is full; otherwise null.</summary>
+    public Func<TopicName, GossipException?> FindFullError { get; init; } = _ => null;
+
     public long Bytes => Volatile.Read(ref _bytes);
 
     /// <summary>Counts a call until the result is disposed of.</summary>
-    /// <exception cref="GossipException">publishes-full.</exception>
+    /// <exception cref="GossipException">publishes-full, topic-full.</exception>
     public Reservation Reserve(TopicName topic, OutgoingBatch batch, CancellationToken stop)
     {
         var bytes = 0L;
@@ -60,7 +63,7 @@ internal sealed class PublishBudget(TimeProvider time, Func<TopicName, Task> wai
     /// Counts a call that may wait before its messages are serialized. The publish that follows
     /// must be <see cref="PublishOptions.IsPaced"/>, so that it is not refused after all.
     /// </summary>
-    /// <exception cref="GossipException">publishes-full.</exception>
+    /// <exception cref="GossipException">publishes-full, topic-full.</exception>
     public Reservation ReserveAhead(TopicName topic, Func<long> measure, CancellationToken stop)
     {
         var bytes = Volatile.Read(ref _refusableCalls) < UnmeasuredCallsMax ? 0 : measure();
@@ -89,7 +92,16 @@ internal sealed class PublishBudget(TimeProvider time, Func<TopicName, Task> wai
         TopicName topic, long bytes, PublishOptions options, CancellationToken stop)
     {
         // The backplanes and the node's own topics have no caller that could try again.
-        var isRefusable = !options.IsPaced && !topic.IsInternal && !topic.IsOfBackplane;
+        var isOwn = topic.IsInternal || topic.IsOfBackplane;
+        var isRefusable = !options.IsPaced && !isOwn;
+
+        // A handler that could not publish would never release the entries that fill the topic.
+        if ((isRefusable || (options.IsRelayed && !isOwn)) && FindFullError(topic) is { } full
+            && HandlerMessageIds.Current is null)
+        {
+            throw full;
+        }
+
         HandlerMessageIds? handler = null;
         if (isRefusable && Bytes >= BytesMax && Volatile.Read(ref _refusableCalls) > 0)
         {
