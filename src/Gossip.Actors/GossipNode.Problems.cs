@@ -7,6 +7,8 @@ public sealed partial class GossipNode
 {
     internal NodeJobs Jobs => _node.Frame.Jobs;
 
+    internal OutageLog Outage => _node.Context.Outage;
+
     internal NodeProblems Problems => _node.Frame.Problems;
 
     internal NodeReadiness Readiness => _node.Status.Readiness;

@@ -10,9 +10,12 @@ namespace Gossip.Actors.Packages;
 /// </summary>
 internal static class NodeSeats
 {
-    /// <summary>Whether the node has lately been unable to reach its shared database.</summary>
-    public static bool IsCutOff(GossipNode node) =>
-        node.SeatView?.IsCutOff(node.NodeClock.Now.Elapsed) == true;
+    /// <summary>
+    /// Whether the node has lately been unable to use its shared database, even if only in part. A
+    /// server without free connections still serves some instances, while others have lost theirs.
+    /// </summary>
+    public static bool IsCutOff(GossipNode node) => node.SeatView is { } view
+        && (view.IsCutOff(node.NodeClock.Now.Elapsed) || node.Outage.IsActive);
 
     /// <summary>Lists the connected instances that have lately been unable to reach it.</summary>
     public static IEnumerable<string> ListCutOffPeers(GossipNode node) =>
