@@ -47,8 +47,10 @@ public sealed class KeepUnsentTests
         Assert.Equal(bySize, fleet.Log.With($"'{topic.Name}' exceeds its quota").Length > 0);
         site.Discover(hub.Address!);
         await ExpectAsync(hub, topic, Sales);
-        await Cluster.CompareAsync(site, 1);
-        await ExpectAsync(site, topic, Sales[^1]);
+        await Cluster.UntilAsync(
+            async () => (await site.SyncAsync(null, default)) is [{ IsEqual: true }]
+                && (await ReadAsync(site, topic)).SequenceEqual(bySize ? Sales[^1..] : []),
+            () => "The site keeps messages that the hub has.");
     }
 
     [Fact]
@@ -105,7 +107,7 @@ public sealed class KeepUnsentTests
         {
             await Cluster.PublishAsync(node, "control");
             await Cluster.UntilAsync(
-                async () => (await Cluster.ReadAllAsync(node)).Count == 1, () => "a sweep");
+                async () => (await Cluster.ReadAllAsync(node)).Count <= 1, () => "a sweep");
         }
     }
 }

@@ -243,18 +243,23 @@ public sealed class ConsumerGroupTests
         {
             Retention = new()
             {
-                Keep = TimeSpan.FromHours(1),
+                Topics = [new("news") { Keep = TimeSpan.FromHours(1) }],
                 SweepInterval = TimeSpan.FromSeconds(1),
             },
         });
+        var copy = await cluster.StartAsync("copy", null, node);
         await node.Groups.ResetAsync("news", "invoicing", StartAt.Beginning);
         foreach (var number in GroupRig.Numbers(1, 1030))
         {
-            clock.Skip(TimeSpan.FromHours(number == GroupRig.Numbers(1024, 1).Single() ? 2 : 0));
+            clock.Skip(TimeSpan.FromMinutes(number == GroupRig.Numbers(1024, 1).Single() ? 40 : 0));
             await node.PublishAsync("news", number);
         }
 
+        await Cluster.ConvergeAsync(1030, copy, node);
+        clock.Skip(TimeSpan.FromMinutes(40));
         await _rig.UntilAsync(node, status => status.Lag == 7);
+        await cluster.StopAsync(copy);
+        await GroupRig.UntilAsync(() => node.Status().PeersConnected == 0, () => "connected");
         await _rig.JoinAsync(
             node, "a", GroupRig.Options with { WorkerTimeout = TimeSpan.FromSeconds(0.2) });
         await _rig.UntilAsync(node, status => status is { LostEntries: 1023, Lag: 0 });

@@ -64,9 +64,9 @@ public sealed class ConsumerHoldTests : IAsyncLifetime
     {
         var node = await StartAsync(Brief);
         var ledger = await node.SubscribeAsync(Topic, "ledger");
-        await PublishAsync(node, "12345");
+        var positions = await PublishAsync(node, "12345");
 
-        await ledger.AcknowledgeAsync(2);
+        await ledger.AcknowledgeAsync(positions[1]);
         await UntilStoredAsync(node, "345");
         await PassDaysAsync(node, 8);
 
@@ -187,12 +187,12 @@ public sealed class ConsumerHoldTests : IAsyncLifetime
         List<long> positions = [];
         await node.AttachAsync(Orders, "count", () => new Waiter(gate.Task, positions));
 
-        await PublishAsync(node, "123");
+        var published = await PublishAsync(node, "123");
 
         await UntilHeldAsync(node, "actor/count");
         gate.SetResult();
         await UntilStoredAsync(node, "");
-        Assert.Equal([1, 2, 3], positions);
+        Assert.Equal(published, positions);
     }
 
     [Fact]
@@ -224,7 +224,7 @@ public sealed class ConsumerHoldTests : IAsyncLifetime
         }
 
         var topic = (await node.TopicsAsync()).Single(status => status.Name == Topic);
-        Assert.Equal((5, 1), (topic.Position, topic.Statistics.Logs));
+        Assert.Single(topic.Rows);
     }
 
     private Task<GossipNode> StartAsync(

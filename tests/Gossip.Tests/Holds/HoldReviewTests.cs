@@ -33,16 +33,13 @@ public sealed class HoldReviewTests
         var unsent = Billing with { RefusesPublishes = false };
         var retention = Start(new() { BytesMax = 100, Grace = TimeSpan.Zero }, "a", "b", "c", "d");
 
-        Assert.Equal(
-            ["a full", "b full", "d"],
-            Sweep(
-                retention, 1, ("a", 60, Billing), ("b", 55, Billing), ("c", 10, Billing),
-                ("d", 500, unsent)).Order());
-        Assert.Equal(
-            ["a", "d"],
-            Sweep(
-                retention, 1, ("a", 60, Billing), ("b", 5, Billing), ("c", 10, Billing),
-                ("d", 500, unsent)).Order());
+        Assert.Equal(["a", "b", "d"], SweepWith(bytesOfB: 55));
+        Assert.Equal(["a full", "b full", "d"], SweepWith(bytesOfB: 55));
+        Assert.Equal(["a", "d"], SweepWith(bytesOfB: 5));
+
+        IEnumerable<string> SweepWith(long bytesOfB) => Sweep(
+            retention, 10, ("a", 60, Billing), ("b", bytesOfB, Billing), ("c", 10, Billing),
+            ("d", 500, unsent)).Order();
     }
 
     [Fact]

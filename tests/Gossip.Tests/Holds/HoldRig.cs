@@ -21,24 +21,31 @@ internal static class HoldRig
     /// <summary>Four of the messages below fit.</summary>
     public static readonly GossipRetentionOptions Small = Eager with { TopicBytesMax = 5600 };
 
-    /// <summary>Publishes messages of a kilobyte, each of which begins with one digit.</summary>
-    public static async Task PublishAsync(GossipNode node, string digits, string topic = Orders)
+    /// <summary>Publishes messages of a kilobyte, each of which repeats one digit.</summary>
+    /// <returns>Their positions.</returns>
+    public static async Task<List<long>> PublishAsync(
+        GossipNode node, string digits, string topic = Orders)
     {
+        List<long> positions = [];
         foreach (var digit in digits)
         {
-            await node.PublishAsync(topic, new string(digit, 1000));
+            var receipt = await node.PublishAsync(topic, new string(digit, 1000));
+            positions.Add(receipt.Position.Position);
         }
+
+        return positions;
     }
 
-    /// <summary>Publishes until the topic is full, and returns the refusal.</summary>
+    /// <summary>Publishes more than fits, and returns the refusal of the next publish.</summary>
     public static async Task<GossipException> FillAsync(GossipNode node, string topic = Orders)
     {
-        GossipException? refusal = null;
+        await PublishAsync(node, "999999999", topic);
         await Cluster.UntilAsync(
-            async () => (refusal = await Record.ExceptionAsync(() => PublishAsync(node, "9", topic))
-                as GossipException) is not null,
-            () => $"'{topic}' refuses nothing.");
-        Assert.Equal("topic-full", refusal!.Code);
+            async () => node.Problems.Read().Any(problem => problem.Code == "topic-full"),
+            () => $"'{topic}' is not full.");
+        var refusal =
+            await Assert.ThrowsAsync<GossipException>(() => PublishAsync(node, "0", topic));
+        Assert.Equal("topic-full", refusal.Code);
         return refusal;
     }
 

@@ -71,6 +71,7 @@ public sealed class PeerHoldTests : IAsyncLifetime
         shop = await StartAsync("shop", Brief);
 
         await UntilHeldAsync(shop, "peers");
+        await Cluster.UntilAsync(async () => (await ReadAsync(shop))[0] != '1', () => "1 stays.");
         Assert.Matches("^2?3?45$", await ReadAsync(shop));
     }
 

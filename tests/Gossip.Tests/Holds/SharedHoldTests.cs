@@ -63,11 +63,11 @@ public sealed class SharedHoldTests(PostgresServer server)
         var behind = await slow.SubscribeAsync(Topic, "ledger");
         var ahead = await fast.SubscribeAsync(Topic, "ledger");
         await StartAsync("audit", Brief);
-        await PublishAsync(fast, "12345");
+        var positions = await PublishAsync(fast, "12345");
         await UntilStoredAsync(slow, "12345");
 
-        await ahead.AcknowledgeAsync(4);
-        await behind.AcknowledgeAsync(2);
+        await ahead.AcknowledgeAsync(positions[3]);
+        await behind.AcknowledgeAsync(positions[1]);
 
         await UntilStoredAsync(fast, "345");
         await slow.DisposeAsync();

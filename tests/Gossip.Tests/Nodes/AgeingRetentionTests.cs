@@ -88,14 +88,15 @@ public sealed class AgeingRetentionTests : IAsyncLifetime
         site = await StartAsync("site", new(), hub);
         await Cluster.ConvergeAsync(6, hub, site);
         Skip("hub", days: 20);
-        await ExpectAsync(hub, "hsss");
+        await ExpectAsync(hub, "sss");
+        await Cluster.CompareAsync(hub, peers: 1);
 
         // The next hub happens to get everything from the site.
         await Nodes.StopAsync(hub);
         hub = await ReplaceAsync(site, "next", Month);
-        await ExpectAsync(hub, "hsss");
+        await ExpectAsync(hub, "sss");
         Skip("next", days: 31);
-        await ExpectAsync(hub, "hs");
+        await ExpectAsync(hub, "s");
     }
 
     [Theory]

@@ -40,6 +40,7 @@ public sealed class ArchiveRecipeTests(PostgresServer server)
             {
                 // Otherwise the days that a test skips would look like a wrong clock.
                 ClockGrace = TimeSpan.FromDays(365),
+                Grace = TimeSpan.Zero,
                 SweepInterval = TimeSpan.FromMilliseconds(100),
             },
             Times = options.Times with { CatchUpTimeout = _catchUpTimeout },
@@ -123,23 +124,20 @@ public sealed class ArchiveRecipeTests(PostgresServer server)
     }
 
     [StoreFact]
-    public async Task An_archive_that_is_offline_for_too_long_reports_a_gap_and_continues()
+    public async Task An_archive_that_is_offline_for_longer_than_the_others_keep_misses_nothing()
     {
         await WriteHistoryAsync();
         await Nodes.StopAsync(_archive);
         await PublishAsync(_shop, "mm");
-        await PassMoreThanIsKeptAsync(then: "ll");
+        _clock.Skip(TimeSpan.FromDays(8));
+        await PublishAsync(_shop, "ll");
+        await Holds.HoldRig.UntilHeldAsync(_shop, $"archive/{_archive.Did}");
 
         await StartArchiveAsync(_shop);
 
-        await ExpectAsync(_archive, History + "ll");
-        await Cluster.UntilAsync(
-            async () => _archive.Status().Counters["slots-lost"] == 2
-                && !(await Cluster.StatusAsync(_archive)).Lost.IsEmpty,
-            () => "The gap was not reported.");
-        var lost = Assert.Single((await Cluster.StatusAsync(_archive)).Lost);
-        Assert.Equal(IntervalSet.Of(new SeqRange(9, 10)), lost.Slots);
-        Assert.Empty(await _archive.CheckAsync());
+        await ExpectAsync(_archive, History + "mmll");
+        await ExpectAsync(_shop, "ll");
+        Assert.Empty((await Cluster.StatusAsync(_archive)).Lost);
     }
 
     private static async Task PublishAsync(GossipNode node, string letters)
@@ -174,8 +172,10 @@ public sealed class ArchiveRecipeTests(PostgresServer server)
 
     private async Task PassMoreThanIsKeptAsync(string then)
     {
-        _clock.Skip(TimeSpan.FromDays(8));
+        _clock.Skip(TimeSpan.FromDays(4));
         await PublishAsync(_shop, then);
+        await Cluster.CompareAsync(_shop, peers: 1);
+        _clock.Skip(TimeSpan.FromDays(4));
         await ExpectAsync(_shop, then);
     }
 

@@ -45,12 +45,13 @@ public abstract class RetentionSuite
             if (i == 2048)
             {
                 await ConvergeAsync(i - 1, archive);
-                clock.Skip(TimeSpan.FromHours(2));
+                clock.Skip(TimeSpan.FromMinutes(40));
             }
 
             await Cluster.PublishAsync(author, $"{i}");
         }
 
+        clock.Skip(TimeSpan.FromMinutes(40));
         await Cluster.UntilAsync(
             async () => await FloorAsync(author) == 2048,
             () => "the author keeps more than its quota");

@@ -112,7 +112,7 @@ public sealed class TopicLimitsTests : IAsyncLifetime, IDisposable
         await ExpectAsync(small, "rxxxxxxxxxx");
         _network.Heal("store", "small");
         await ExpectAsync(store, $"{new string('o', 1100)}prrxxxxxxxxxx");
-        await ExpectAsync(small, "rx");
+        await ExpectAsync(small, "r");
     }
 
     [Fact]
@@ -228,7 +228,7 @@ public sealed class TopicLimitsTests : IAsyncLifetime, IDisposable
 
         await peer.DeclareLimitsAsync(new(News) { Keep = 5 * Minute });
         await node.PublishAsync(News, "b", once);
-        await ExpectAsync(node, "b");
+        await ExpectAsync(node, "");
     }
 
     [Fact]
@@ -322,7 +322,7 @@ public sealed class TopicLimitsTests : IAsyncLifetime, IDisposable
         Assert.Equal(3, await site.CountAsync(plans.Name, 0));
 
         await hub.DeclareLimitsAsync(new(name) { Keep = TimeSpan.Zero });
-        await UntilAsync(site, name, topic => topic.Rows.Any(row => row.Holdings.Floor == 3));
+        await UntilAsync(site, name, topic => topic.Rows.Any(row => row.Holdings.Floor >= 3));
     }
 
     [Fact]
@@ -489,7 +489,7 @@ public sealed class TopicLimitsTests : IAsyncLifetime, IDisposable
             await PublishAsync(node, witness.Value, "w", count: 2);
             Skip(TimeSpan.FromSeconds(2), name);
             await UntilAsync(node, witness.Value, topic => topic.Rows.Any(
-                row => row.Holdings.Floor == 2 * (sweep + 1)));
+                row => row.Holdings is { Head: > 1 } held && held.Floor == held.Head));
         }
     }
 

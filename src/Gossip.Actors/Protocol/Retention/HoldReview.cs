@@ -8,6 +8,10 @@ namespace Gossip.Actors.Protocol;
 /// </summary>
 internal sealed class HoldReview(GossipRetentionOptions retention)
 {
+    /// <summary>Even without a grace, a brief lag of a consumer or a peer refuses nothing.
+    /// </summary>
+    private static readonly TimeSpan RefusalDelayMin = TimeSpan.FromSeconds(10);
+
     private Dictionary<HeldEntries, TimeSpan> _since = [];
 
     /// <summary>
@@ -25,7 +29,9 @@ internal sealed class HoldReview(GossipRetentionOptions retention)
             .Distinct().ToDictionary(held => held, held => _since.GetValueOrDefault(held, now));
         Lasting =
         [
-            .. _since.Where(held => now - held.Value >= retention.Grace).Select(held => held.Key)
+            .. _since.Where(held => now - held.Value >= retention.Grace)
+                .Where(held => !held.Key.RefusesPublishes || now - held.Value >= RefusalDelayMin)
+                .Select(held => held.Key)
                 .OrderByDescending(held => held.RefusesPublishes)
                 .DistinctBy(held => (held.Topic, held.Holder)),
         ];

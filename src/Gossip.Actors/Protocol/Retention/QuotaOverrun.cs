@@ -11,10 +11,10 @@ internal sealed record QuotaOverrun(TopicName? Topic, long Bytes, long BytesMax)
             ? $"Topic '{topic}' exceeds its quota of {BytesMax} bytes"
             : $"The node exceeds retention.bytes-max of {BytesMax} bytes")
         + $", because retention cannot delete {Bytes} bytes. It keeps the last entry of each log, "
-        + "undelivered entries, "
+        + "undelivered entries, this node's entries that no peer has confirmed, "
         + (Topic is null ? "protected topics, " : "")
-        + "and entries that a consumer, an entity or a peer still needs. Raise the quota, publish "
-        + "smaller messages, or run 'gossip topics purge'.";
+        + "and entries that a consumer, an entity, a site or an archive needs. Raise the quota, "
+        + "publish smaller messages, or run 'gossip topics purge'.";
 
     /// <summary>Returns null if the bytes fit, or if the quota is 0, which means none.</summary>
     public static QuotaOverrun? Of(TopicName? topic, long bytes, long bytesMax) =>

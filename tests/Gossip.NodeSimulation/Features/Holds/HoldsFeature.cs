@@ -58,6 +58,9 @@ internal sealed class HoldsFeature : Feature
         Retention = options.Retention with
         {
             Keep = Keep,
+
+            // Seats always come with that feature, which expects all of its messages to stay.
+            Topics = [new("one-store*") { Keep = TimeSpan.Zero, BytesMax = 0 }],
             TopicBytesMax = Quota,
             SweepInterval = RetentionFeature.SweepInterval,
             Grace = RetentionFeature.Grace,
@@ -139,7 +142,10 @@ internal sealed class HoldsFeature : Feature
             await using var worker = await instance.Node.Groups.JoinAsync<string>(
                 Topic, Group, (message, _) => HandleAsync(instance, message.Value), new(),
                 instance.Stopping);
-            while (await instance.Node.Groups.FindAsync(Topic, Group, instance.Stopping) is null)
+
+            // The group is created when its first worker begins, a few seconds after it has joined.
+            while ((await instance.Node.Groups.FindAsync(Topic, Group, instance.Stopping))?.Workers
+                .Any(other => other.Buckets > 0) != true)
             {
                 await instance.DelayAsync(1.Seconds());
             }

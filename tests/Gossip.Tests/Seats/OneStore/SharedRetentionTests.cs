@@ -484,20 +484,24 @@ public sealed class SharedRetentionTests(PostgresServer server)
         }
     }
 
-    private async Task<long> CountStoredAsync(string topic = Topic) =>
+    /// <summary>Counts messages, because an author can add entries that have none.</summary>
+    private Task<long> CountStoredAsync(string topic = Topic) =>
+        AggregateAsync("coalesce(sum(e.payload_count), 0)::bigint", topic);
+
+    private async Task<long> AggregateAsync(string value, string topic) =>
         (long)(await _shop.QueryAsync(
-            "SELECT count(*) FROM gossip_seats.entries e JOIN gossip_seats.topics t "
+            $"SELECT {value} FROM gossip_seats.entries e JOIN gossip_seats.topics t "
             + $"ON t.number = e.topic WHERE t.name = '{topic}'"))!;
 
     private Task UntilStoredAsync(long entries, string topic = Topic)
     {
         var found = 0L;
         return Cluster.UntilAsync(
-            async () => (found = await CountStoredAsync(topic)) == entries,
+            async () => (found = await AggregateAsync("count(*)", topic)) == entries,
             () => $"Topic '{topic}' has {found} entries instead of {entries}.");
     }
 
-    /// <summary>Counts entries once a gate has opened, and reports when it has six.</summary>
+    /// <summary>Counts messages once a gate has opened, and reports at the number -1.</summary>
     private sealed class Counter : TopicActor
     {
         private readonly Task _gate;
@@ -513,8 +517,8 @@ public sealed class SharedRetentionTests(PostgresServer server)
         protected override async Task OnEntryAsync(DeliveredEntry entry, CancellationToken stop)
         {
             await _gate.WaitAsync(stop);
-            _count++;
-            if (entry.Position == 6)
+            _count += entry.Payloads.Length;
+            if (entry.Payloads.Any(payload => payload.Data.Span.IndexOf("-1"u8) >= 0))
             {
                 _last?.TrySetResult(_count);
             }
