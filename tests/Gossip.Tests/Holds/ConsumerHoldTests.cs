@@ -88,7 +88,7 @@ public sealed class ConsumerHoldTests : IAsyncLifetime
         Assert.EndsWith("gossip subscription remove orders ledger", refusal.Message);
         await UntilHeldAsync(node, "subscription/ledger", "topic-full");
         await using var worker = await node.Groups.JoinAsync<string>(
-            "carts", "checkout", (cart, _) => node.PublishAsync(Orders, cart.Value));
+            "carts", "checkout", (cart, stop) => node.PublishAsync(Orders, cart.Value, null, stop));
         await PublishAsync(node, "7", "carts");
         await node.Groups.WaitUntilIdleAsync("carts", "checkout");
         var stored = await ReadAsync(node);

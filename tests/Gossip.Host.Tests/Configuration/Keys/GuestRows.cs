@@ -42,6 +42,7 @@ internal static class GuestRows
         var retention = new TopicRetention(s.Options.Retention, Found().Topic, default);
         var segment = new Segment(Bench.Digest.Log, 0, 9, 10, 1) { CanGo = true };
         retention.Fill(new(retention.Topic.Id, [segment]), default);
-        return $"{retention.DeletableLogs.Count()} logs can shrink";
+        var free = retention.DeletableLogs.Count(l => !retention.IsNextHeld(l, DeletionCause.Age));
+        return $"{free} logs can shrink";
     }
 }

@@ -86,7 +86,7 @@ internal static class RetentionRows
         ];
         topic.Fill(new(News.Id, [.. segments]), new(new(TimeSpan.Zero, Now), 0, false));
         topic.Fill(new(News.Id, [.. segments]), new(new(TimeSpan.FromDays(1), Now), 0, false));
-        return $"{QuotaSelection.Select(topic)} of 10 logs go";
+        return $"{QuotaSelection.Select(topic, topic.Limits.Single())} of 10 logs go";
     }
 
     private static Effect[] Start(GossipOptions options)
