@@ -33,6 +33,7 @@ internal static partial class MetricSurface
     [
         .. (await ListNodeAsync()).Union(await ListSitesAsync()),
         .. await ListProblemsAsync(),
+        .. await ListDiskAsync(),
         .. await ListMqttAsync(),
     ];
 
@@ -48,6 +49,18 @@ internal static partial class MetricSurface
         return (await ReadAsync(hub.Node, hub.Api))
             .Where(item => item.Contains("site", StringComparison.Ordinal))
             .Where(item => !item.Contains($"{hub.Node.Did}", StringComparison.Ordinal));
+    }
+
+    /// <summary>Only a node with a data directory has this series.</summary>
+    private static async Task<IEnumerable<string>> ListDiskAsync()
+    {
+        await using var cluster = new Cluster(onDisk: true);
+        var node = await cluster.StartAsync("node", null);
+        await using var api = await ApiServer.StartAsync(
+            node, new(Options, "127.0.0.1:0"), NullLoggerFactory.Instance, TimeProvider.System,
+            CancellationToken.None);
+        return (await ReadAsync(node, api))
+            .Where(item => item.Contains("gossip_disk_", StringComparison.Ordinal));
     }
 
     /// <summary>The metric of problems has labels only while there is a problem.</summary>

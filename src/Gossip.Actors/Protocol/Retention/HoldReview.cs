@@ -66,18 +66,18 @@ internal sealed class HoldReview(GossipRetentionOptions retention)
         return FindLargest(logs => logs.Sum(log => log.Bytes), isFull: false)
             .Concat(FindLargest(CountRefusing, isFull: true));
 
-        IEnumerable<HeldEntries> FindLargest(Func<List<HeldLog>, long> count, bool isFull)
+        List<HeldEntries> FindLargest(Func<List<HeldLog>, long> count, bool isFull)
         {
+            List<HeldEntries> found = [];
             var left = held.Sum(each => count(each.Logs));
             var largest = left > quota ? held.OrderByDescending(e => count(e.Logs)).ToList() : [];
             foreach (var (topic, logs) in largest.TakeWhile(_ => left > quota / 2))
             {
                 left -= count(logs);
-                foreach (var entries in Describe(topic, logs, isFull))
-                {
-                    yield return entries;
-                }
+                found.AddRange(Describe(topic, logs, isFull));
             }
+
+            return found;
         }
     }
 
