@@ -49,7 +49,13 @@ public sealed class SleepingClientTests
     {
         await using var brokers = await Brokers.StartAsync(2, Small, Quick);
         await SleepAsync(brokers, "s");
+        var absent = brokers.Cluster[1].Node.Did;
         await brokers.CrashAsync(1);
+        await Brokers.UntilAsync(
+            () => Task.FromResult(brokers.Cluster[0].Node.Status().PeersConnected == 0));
+
+        // Otherwise, retention keeps the command until that node has it.
+        brokers.Cluster[0].Node.RemovePeer($"{absent}");
         var command = RawClient.Publish("s", "open");
         command.ResponseTopic = "answers";
         var publisher = await brokers.ConnectAsync(0, "p");
