@@ -408,7 +408,7 @@ public sealed partial class GossipNode : IAsyncDisposable
     /// <inheritdoc cref="CarriedTopics.MakeReadable"/>
     internal string MakeReadable(string text) => _node.Topics.MakeReadable(text);
 
-    private TopicId IdOf(TopicName topic) => _node.Topics.IdOf(topic);
+    internal TopicId IdOf(TopicName topic) => _node.Topics.IdOf(topic);
 
     private async Task<bool> JoinForUseAsync(TopicRef topic, CancellationToken stop) =>
         _node.Topics.IsOnlyLabel(topic.Name)

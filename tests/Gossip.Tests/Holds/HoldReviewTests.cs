@@ -1,7 +1,6 @@
 using Gossip.Actors;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Runtime;
-using Gossip.Tests.Protocol;
 using Microsoft.Extensions.Time.Testing;
 
 namespace Gossip.Tests.Holds;

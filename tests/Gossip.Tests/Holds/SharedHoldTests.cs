@@ -108,6 +108,53 @@ public sealed class SharedHoldTests(PostgresServer server)
     }
 
     [StoreFact]
+    public async Task A_deletion_that_was_planned_before_an_actor_parked_deletes_nothing()
+    {
+        var never = Brief with { SweepInterval = TimeSpan.FromHours(1) };
+        var shop = await StartAsync("shop", never with { Keep = TimeSpan.FromDays(1) });
+        var audit = await StartAsync("audit", Brief);
+        await audit.AttachAsync(
+            Orders, "broken", () => new Broken(), new() { OnFailure = FailurePolicy.StayParked });
+        var (topic, holds) = (shop.IdOf(Topic), shop.Holds.Shared!);
+        await UntilTermsAsync(shop, terms => terms.Limits.IsBounded && terms.ActorHolds.Any());
+        await holds.ApplyAsync(new(topic, []), holds.ClockJumps, default);
+
+        await PublishAsync(shop, "123");
+        var page = await Instances.StoreOf(shop).ReadDeliveredAsync(topic, 0, 3, 9999, default);
+        var last = page[^1].Entry.Dot;
+        await UntilTermsAsync(
+            shop, terms => terms.ActorHolds.All(hold => hold.FloorOf(last.Log) > last.Seq));
+
+        Assert.Empty(await holds.ClipAsync(topic, [last], default));
+    }
+
+    [StoreFact]
+    public async Task A_resumed_actor_holds_its_messages_until_it_has_caught_up()
+    {
+        var (audit, shop) = (await StartAsync("audit", Brief), await StartAsync("shop", Brief));
+        var (entered, repaired) = (new TaskCompletionSource(), new TaskCompletionSource());
+        var isBroken = true;
+        await audit.AttachAsync(
+            Orders, "slow", () => isBroken ? new Broken() : (TopicActor)new Slow(entered, repaired),
+            new() { OnFailure = FailurePolicy.StayParked });
+        await UntilTermsAsync(shop, terms => terms.ActorHolds.Any());
+        await PublishAsync(shop, "123");
+        await UntilHeldAsync(shop, "actor/audit");
+
+        isBroken = false;
+        await audit.ResumeActorAsync(Topic, "slow", skip: false);
+        await entered.Task;
+
+        // The instance stores its holds together with the names of its subscriptions.
+        await audit.SubscribeAsync(Topic, "marker");
+        var terms = await UntilTermsAsync(
+            shop, all => all.Seats.Any(seat => seat.Terms?.Subscriptions.Any() == true));
+        Assert.Equal(0, Assert.Single(terms.RestingHolds).End);
+        repaired.SetResult();
+        await UntilTermsAsync(shop, all => !all.RestingHolds.Any());
+    }
+
+    [StoreFact]
     public async Task The_archive_of_one_service_holds_messages_against_the_others()
     {
         var archive = Did.Parse(FleetNodes.NewDid());
@@ -117,6 +164,17 @@ public sealed class SharedHoldTests(PostgresServer server)
         await PublishAsync(shop, "123");
 
         await UntilHeldAsync(shop, $"archive/{archive}");
+    }
+
+    private static async Task<TopicTerms> UntilTermsAsync(
+        GossipNode node, Func<TopicTerms, bool> isReached)
+    {
+        TopicTerms? terms = null;
+        await Cluster.UntilAsync(
+            async () => isReached(
+                terms = await node.Holds.Shared!.ReadAsync(node.IdOf(Topic), default)),
+            () => "The seats have not stored the expected terms.");
+        return terms!;
     }
 
     private Task<GossipNode> StartAsync(string application, GossipRetentionOptions retention) =>
@@ -131,5 +189,14 @@ public sealed class SharedHoldTests(PostgresServer server)
     {
         protected override Task OnEntryAsync(DeliveredEntry entry, CancellationToken stop) =>
             throw new InvalidOperationException("It fails on purpose.");
+    }
+
+    private sealed class Slow(TaskCompletionSource entered, TaskCompletionSource end) : TopicActor
+    {
+        protected override Task OnEntryAsync(DeliveredEntry entry, CancellationToken stop)
+        {
+            entered.TrySetResult();
+            return end.Task.WaitAsync(stop);
+        }
     }
 }

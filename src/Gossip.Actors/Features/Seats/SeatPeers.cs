@@ -16,6 +16,9 @@ internal sealed class SeatPeers(
     private HashSet<(long Seat, long Occupant)> _forgotten = [];
     private HashSet<SeatClaim> _named = [];
 
+    /// <summary>When the database last failed, which also keeps its links from opening.</summary>
+    private TimeSpan _outageAt;
+
     private string OwnAddress =>
         node.Self.ListenAddress is { Length: > 0 } address ? address : "not listening";
 
@@ -24,6 +27,8 @@ internal sealed class SeatPeers(
 
     public async Task FollowAsync(SeatView view)
     {
+        _outageAt = node.Outage.IsActive ? view.AsOf : _outageAt;
+
         // A dead peer takes a second to close, after which the view may be wrong about the next.
         await Task.WhenAll(
                 connections.CloseSupersededAsync(view.List),
@@ -38,7 +43,8 @@ internal sealed class SeatPeers(
     public IEnumerable<NodeProblem> FindProblems(SeatView view) =>
         from seat in view.Occupied
         where view.Unreached.ContainsKey(seat.Claim)
-        where view.AsOf - view.Unreached[seat.Claim].Since > node.Options.Times.PartitionThreshold
+        let since = new[] { view.Unreached[seat.Claim].Since, _outageAt }.Max()
+        where view.AsOf - since > node.Options.Times.PartitionThreshold
         select new NodeProblem(
             NodeProblemCodes.SeatUnreachable,
             $"The instance in seat {seat.Id} ({seat.Address}) uses the "

@@ -57,9 +57,12 @@ internal sealed class SeatReleases(
                 : stored);
         }
 
-        // The hold above leaves it out, because that one has no limit in time.
-        if (actors.In(topic.Id).Select(actor => actor.Now)
-            .Where(now => now.State == TopicActorState.Parked).Min(now => (long?)now.Position)
+        // The hold above leaves out a parked actor, because that hold has no limit in time. After
+        // the actor is resumed, it needs this one until it has caught up with the others.
+        var released = found.Count > 0 ? found[0].End : 0;
+        if (actors.In(topic.Id).Min(actor => actor.Now is { State: TopicActorState.Parked } now
+                ? now.Position
+                : actor.Position is var at && at < released ? at : (long?)null)
             is { } parked)
         {
             found.Add(new(HoldKind.Parked) { End = parked });

@@ -71,6 +71,16 @@ internal sealed class TopicTerms
     public IEnumerable<SeatHold> ActorHolds => Seats.Where(seat => seat.IsRunning)
         .Select(seat => seat.Terms?.Find(HoldKind.Actors)).OfType<SeatHold>();
 
+    /// <summary>
+    /// The holds of topic actors that are parked or not running. Retention plans around them, so a
+    /// plan is void when there is a new one.
+    /// </summary>
+    public IEnumerable<(long Seat, HoldKind Kind, long End)> RestingHolds =>
+        from seat in Seats
+        from hold in seat.Terms?.Holds ?? []
+        where hold.Kind == HoldKind.Parked || (hold.Kind == HoldKind.Actors && !seat.IsRunning)
+        select (seat.Id, hold.Kind, hold.End);
+
     /// <summary>Whether another application may compute a state from the topic's history.</summary>
     public bool MayBeReplayedByOthers => Others.Any(
         seat => seat.Terms?.Has(SeatTraits.Replays) ?? seat.Application != _view.Own.Application);

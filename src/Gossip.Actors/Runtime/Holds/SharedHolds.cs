@@ -115,13 +115,13 @@ internal sealed class SharedHolds(
             ? measured
             : measured.Keeping(log => holds.Min(hold => hold.FloorOf(log)));
         var isHeld = held.Ranges?.Any(log => log.Value != measured.Ranges![log.Key]) == true;
-        _measurements[measured.Topic] = new(terms.Limits, isHeld, jumps);
+        _measurements[measured.Topic] = new(terms, isHeld, jumps);
         return held;
     }
 
     /// <summary>
     /// Lowers floors to what every seat has released. Returns none if the limits or a clock have
-    /// changed since the measurement.
+    /// changed since the measurement, or if a topic actor has come to rest.
     /// </summary>
     public async Task<ImmutableArray<Dot>> ClipAsync(
         TopicId topic, ImmutableArray<Dot> floors, CancellationToken stop)
@@ -140,7 +140,9 @@ internal sealed class SharedHolds(
 
         if (facts.Seats!.IsCutOff(node.Now.Elapsed)
             || _measurements.GetValueOrDefault(topic) is not { } measured
-            || (measured.Limits, measured.Jumps) != (terms.Limits, store.Clock.Jumps))
+            || (measured.Limits, measured.Jumps) != (terms.Limits, store.Clock.Jumps)
+            || terms.RestingHolds.Any(hold => !measured.Terms.RestingHolds.Any(known =>
+                (known.Seat, known.Kind) == (hold.Seat, hold.Kind) && known.End <= hold.End)))
         {
             return [];
         }
@@ -161,5 +163,8 @@ internal sealed class SharedHolds(
     /// <summary>Returns the terms as they were last read; null if they never were.</summary>
     public TopicTerms? Find(TopicId topic) => _terms.GetValueOrDefault(topic);
 
-    private sealed record Measurement(SharedLimits Limits, bool IsHeld, long Jumps);
+    private sealed record Measurement(TopicTerms Terms, bool IsHeld, long Jumps)
+    {
+        public SharedLimits Limits { get; } = Terms.Limits;
+    }
 }
