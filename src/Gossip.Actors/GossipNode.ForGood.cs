@@ -97,78 +97,6 @@ public sealed partial class GossipNode
         _node.Messaging.Publisher.PublishAsync(IdOf(topic), [], new(), stop);
 
     /// <summary>
-    /// Erases the payloads of an entry, here and at every node that receives the erasure. Allowed
-    /// for the entry's author and the topic's owner. The entry itself stays. Does nothing if it is
-    /// already erased.
-    /// </summary>
-    /// <exception cref="GossipException">
-    /// entry-unknown, erase-refused, topic-unknown, write-refused, store-…, stopped.
-    /// </exception>
-    [OverloadResolutionPriority(1)] // Otherwise default would be ambiguous as an argument.
-    public Task EraseAsync(EntryId id, CancellationToken stop = default) =>
-        EraseAsync(id, force: false, stop);
-
-    /// <inheritdoc cref="EraseAsync(EntryId, CancellationToken)"/>
-    /// <param name="id">The entry.</param>
-    /// <param name="force">
-    /// Erases messages with the header <c>gossip-key</c>, unless this node keeps latest values for
-    /// the topic. If another node does, their keys can return to older values there.
-    /// </param>
-    /// <param name="stop">Cancels the wait.</param>
-    public async Task EraseAsync(EntryId id, bool force, CancellationToken stop = default)
-    {
-        var entry = await FindAsync(id, stop).ConfigureAwait(false)
-            ?? throw new GossipException(
-                "entry-unknown",
-                $"This node does not have entry {id}. Use a node that has it, or wait until it "
-                + "arrives.");
-        if (entry.IsErased)
-        {
-            return;
-        }
-
-        if (!EntryValidator.IsErasable(entry.Header))
-        {
-            throw new GossipException(
-                "erase-refused",
-                $"{entry.Dot} cannot be erased because it contains no published messages. It "
-                + "records a policy, an erasure or the end of a log, and other entries depend on "
-                + "it.");
-        }
-
-        var topic = entry.SignedHeader.Topic;
-        if (!_node.Topics.Has(topic))
-        {
-            throw new GossipException(
-                "topic-unknown",
-                $"This node has left the topic of {id}. Join the topic, and then erase the entry.");
-        }
-
-        ThrowIfLatestValue(entry, force);
-        var policy = _node.Outputs.Facts.Policies.Of(topic);
-        if (await _node.StoreAccess
-            .AskAsync(store => _node.Outputs.Holds.IsNeededAsync(entry, policy, store, stop))
-            .ConfigureAwait(false))
-        {
-            throw new GossipException(
-                "erase-refused",
-                $"{entry.Dot} contains part of an entity checkpoint. Erase it after a later "
-                + "checkpoint has settled.");
-        }
-
-        var signed = Seats?.Deletion is { } seats
-            ? await _node.StoreAccess.AskAsync(_ => seats.SignErasureAsync(entry, stop))
-                .ConfigureAwait(false)
-            : null;
-        await _node.Messaging.Publisher
-            .AskAsync(
-                topic,
-                call => new Signal.Erase(topic, call, entry.Dot, entry.Id) { Signed = signed },
-                stop)
-            .ConfigureAwait(false);
-    }
-
-    /// <summary>
     /// Skips the missing entries of a log up to a slot, so that this node delivers what waits for
     /// them. Use it when all their copies are destroyed. An entry that arrives after all is
     /// delivered late. Does nothing if the slot is already skipped.
@@ -206,36 +134,6 @@ public sealed partial class GossipNode
     /// </exception>
     public Task<KeyRotation> RotateKeyAsync(CancellationToken stop = default) =>
         _node.Administration.KeyRotation.RunAsync(stop).AbandonOn(stop);
-
-    /// <summary>
-    /// Erasing a write brings the value before it back. A node that has not opted in cannot tell a
-    /// write from a message that only copies the headers of one, so there the caller decides.
-    /// </summary>
-    private void ThrowIfLatestValue(Entry entry, bool force)
-    {
-        var topic = entry.SignedHeader.Topic;
-        var keyed = entry.Payloads.Where(p => p.HeaderOf(LatestHeaders.Key) is not null).ToList();
-        if (entry.Payloads.Any(SnapshotPart.IsPart)
-            || (keyed.Count > 0 && Latest.Find(topic) is not null))
-        {
-            throw new GossipException(
-                "erase-refused",
-                $"{entry.Dot} contains keys or a snapshot of a latest-value topic. To remove a "
-                + "value, delete its key and force a snapshot.");
-        }
-
-        var name = _node.Topics.NameOf(topic);
-        if (!force && !keyed.TrueForAll(
-            p => p.IsRepublishedIn(topic) || DeadLetterFormat.IsLetterIn(name, p)))
-        {
-            throw new GossipException(
-                "erase-refused",
-                $"{entry.Dot} has the header {LatestHeaders.Key}, so erasing it could bring older "
-                + $"values back where latest values are enabled for '{name}'. To remove a value, "
-                + "delete its key and force a snapshot. If no node has enabled them for this "
-                + "topic, erase the entry with --force, ?force=true or force: true.");
-        }
-    }
 
     /// <summary>Finds a topic by its name or its reference, without joining it.</summary>
     private TopicRef JoinedTopic(string topic)

@@ -19,6 +19,7 @@ internal sealed class NodeServices
             core.Removal.Checks);
         Groups = new(node, frame.Node, frame.Storage, frame.Topics, core.Groups);
         Delayed = new(node, frame, core.Gates, topics, core.Messaging);
+        Erasing = new(core, Delayed);
         Requests = new(node, frame, core.Fleet.Roster, topics, core.Messaging.Publisher);
         Checkpoints = new(node);
         frame.StartJobAt(StartStage.Intake, Checkpoints.Job);
@@ -43,6 +44,8 @@ internal sealed class NodeServices
     public ConsumerGroups Groups { get; }
 
     public DelayedMessages Delayed { get; }
+
+    public Erasing Erasing { get; }
 
     public RequestService Requests { get; }
 

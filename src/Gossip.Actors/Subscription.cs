@@ -28,6 +28,7 @@ public sealed class Subscription : IDurableSubscription
     private volatile HandledSlots _handled = HandledSlots.None;
     private long _position;
     private volatile int _payloads;
+    private volatile int _erasedPayloads;
     private SubscriptionReaders.Lease? _lease;
     private CancellationToken _reading;
 
@@ -50,9 +51,10 @@ public sealed class Subscription : IDurableSubscription
 
     /// <summary>
     /// How many payloads of the entry at the next position are acknowledged too. <see
-    /// cref="ReadAsync"/> returns that entry whole, and the reader skips these payloads.
+    /// cref="ReadAsync"/> returns that entry whole, and the reader skips these payloads. If
+    /// some of its messages are erased, the reader may get others again.
     /// </summary>
-    public int AcknowledgedPayloads => _payloads;
+    public int AcknowledgedPayloads => Math.Max(0, _payloads - _erasedPayloads);
 
     private MessageOffset Offset => new(Position, _payloads);
 
@@ -79,6 +81,7 @@ public sealed class Subscription : IDurableSubscription
         {
             if (!_handled.Covers(entry))
             {
+                _erasedPayloads = Erasure.Of(entry.Entry)?.Indexes.Count ?? 0;
                 yield return entry;
             }
         }

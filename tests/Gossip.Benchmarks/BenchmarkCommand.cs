@@ -38,6 +38,7 @@ internal static class BenchmarkCommand
         ["micro"] = () => new Micro(),
         ["typed-reading"] = () => new TypedReading(),
         ["batch"] = () => new IdentifiedBatches(),
+        ["erase-key"] = () => new KeyErasures(),
         ["reconcile"] = () => new Reconcile(),
         ["verify"] = () => new Verify(),
         ["latest"] = () => new LatestRates(),

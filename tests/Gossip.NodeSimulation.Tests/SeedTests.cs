@@ -81,7 +81,9 @@ public sealed class SeedTests(SharedWorker worker)
     [Row("G57")]
     [InlineData(1, "holds")]
     [InlineData(2, "holds", "seats")]
-    public void Retention_spares_what_consumers_need_and_nothing_else(
+    [InlineData(1, "erasing")]
+    [InlineData(2, "erasing", "seats")]
+    public void Retention_and_erasure_remove_only_what_they_should(
         long seed, params string[] features)
     {
         using var output = new StringWriter();
@@ -98,7 +100,7 @@ public sealed class SeedTests(SharedWorker worker)
         var used = Seeds.Select(StoryGenerator.Unrestricted.Generate)
             .Concat(SeatSeeds.Select(new StoryGenerator(["seats"], []).Generate))
             .Append(StoryGenerator.Optional.Generate(2))
-            .Append(new StoryGenerator(["holds"], []).Generate(1))
+            .Append(new StoryGenerator(["holds", "erasing"], []).Generate(1))
             .SelectMany(story => story.Steps.Select(step => step.Feature ?? step.Command.Name)
                 .Concat(story.Features.Select(feature => feature.Name)));
         var all = Feature.CreateAll().Select(feature => feature.Name)

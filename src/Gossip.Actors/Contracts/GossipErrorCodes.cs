@@ -53,6 +53,7 @@ public static class GossipErrorCodes
     public const string EntryAmbiguous = "entry-ambiguous";
     public const string EntryInvalid = "entry-invalid";
     public const string EntryUnknown = "entry-unknown";
+    public const string EraseIncomplete = "erase-incomplete";
     public const string EraseRefused = "erase-refused";
     public const string FailingMessageRefused = "failing-message-refused";
     public const string FailingMessageUnknown = "failing-message-unknown";

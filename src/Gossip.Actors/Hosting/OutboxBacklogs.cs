@@ -24,6 +24,10 @@ internal static class OutboxBacklogs
                     .ConfigureAwait(false);
                 return [.. found.SelectMany(timers => timers)];
             };
+            node.Erasing.EraseRows = async (topic, key, stop) => (await Task
+                .WhenAll(services.GetServices<IOutboxBacklog>()
+                    .Select(outbox => outbox.EraseAsync(topic, key, stop)))
+                .ConfigureAwait(false)).Sum();
         }
     }
 

@@ -17,7 +17,10 @@ internal static class GossipStoreFile
 
     /// <summary>Tables whose rows peers bring back, or that are counted anew.</summary>
     private static readonly string[] Replaceable =
-        ["entries", "extents", "segments", "late", "meta", "tail", "entry_ages", "clock_leaps"];
+    [
+        "entries", "extents", "segments", "late", "meta", "tail", "entry_ages", "clock_leaps",
+        "partition_keys", "partition_key_progress",
+    ];
 
     /// <summary>What each topic holds; the node may run meanwhile.</summary>
     public static ImmutableArray<(TopicName Topic, StoreStatistics Statistics)> Count(

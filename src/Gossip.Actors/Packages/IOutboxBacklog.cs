@@ -13,4 +13,9 @@ internal interface IOutboxBacklog
     /// <summary>Lists the timers of a topic, or only the one with a name.</summary>
     Task<OutboxTimer[]> ListTimersAsync(TopicName topic, string? name, CancellationToken stop) =>
         Task.FromResult<OutboxTimer[]>([]);
+
+    /// <summary>Ends when the outbox has no message with a key that it had at the call.</summary>
+    /// <returns>The number of unpublished messages that it has deleted.</returns>
+    Task<int> EraseAsync(TopicName topic, string partitionKey, CancellationToken stop) =>
+        Task.FromResult(0);
 }

@@ -103,6 +103,9 @@ internal abstract record Signal : Akka.Event.IDeadLetterSuppression
         /// <summary>The erasure as the entry's author has signed it; null if this node signs.
         /// </summary>
         internal Erasure? Signed { get; init; }
+
+        /// <summary>The messages to erase; null for all.</summary>
+        internal ErasedPart? Part { get; init; }
     }
 
     /// <summary>Gives up the missing entries of a log, up to this slot.</summary>

@@ -54,7 +54,7 @@ internal sealed class DeliveredCache
                 _topics.Remove(topic);
             }
 
-            if (!commit.Erased.IsEmpty || !commit.Restored.IsEmpty)
+            if (commit is not { Erased: [], PartlyErased: [], Restored: [] })
             {
                 Drop(topic);
             }

@@ -6,7 +6,7 @@ namespace Gossip.Actors.Storage;
 /// <summary>An entry at its place in this node's order of delivery.</summary>
 public sealed record DeliveredEntry(long Position, Entry Entry)
 {
-    /// <summary>The payloads, decoded at each call.</summary>
+    /// <inheritdoc cref="Entry.Payloads"/>
     public ImmutableArray<Payload> Payloads => Entry.Payloads;
 
     /// <summary>Whether the payloads were erased; then there are none.</summary>

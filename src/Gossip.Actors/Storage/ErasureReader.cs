@@ -20,6 +20,20 @@ internal static class ErasureReader
         store.ReadErasuresAsync(
             topic, first.Log, new(first.Seq, Dot.SeqMax), WireLimits.ErasuresPerRequest, stop);
 
+    /// <summary>Reads all erasures of a topic.</summary>
+    public static async IAsyncEnumerable<Erasure> ReadAllAsync(
+        IEntryStore store, TopicId topic, [EnumeratorCancellation] CancellationToken stop)
+    {
+        foreach (var log in await store.ErasedLogsAsync(topic, stop).ConfigureAwait(false))
+        {
+            await foreach (var erasure in
+                ReadAllAsync(store, topic, log, new(1, Dot.SeqMax), stop).ConfigureAwait(false))
+            {
+                yield return erasure;
+            }
+        }
+    }
+
     /// <summary>Reads all erasures in these slots.</summary>
     public static async IAsyncEnumerable<Erasure> ReadAllAsync(
         IEntryStore store,

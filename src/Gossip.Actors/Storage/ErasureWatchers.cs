@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Threading;
 
 namespace Gossip.Actors.Storage;
 
@@ -9,7 +10,11 @@ namespace Gossip.Actors.Storage;
 /// </summary>
 internal sealed class ErasureWatchers
 {
+    private readonly Pulse _erased = new();
     private ImmutableList<Watcher> _watchers = [];
+
+    /// <summary>Completes at the next erasure in any topic.</summary>
+    public Task Next => _erased.Next;
 
     /// <param name="topic">The topic to watch.</param>
     /// <param name="wake">Called when a notice is waiting, once until it is taken.</param>
@@ -26,6 +31,8 @@ internal sealed class ErasureWatchers
         {
             watcher.Add(erased.Dot);
         }
+
+        _erased.Beat();
     }
 
     /// <summary>The notices that one reader has not taken yet.</summary>

@@ -49,7 +49,7 @@ internal sealed record IdentifiedMessage(
         Dictionary<Dot, long>? positions = null;
         foreach (var entry in commit.Entries)
         {
-            var payloads = MayBeIn(entry) ? entry.Payloads : [];
+            var payloads = MayBeIn(entry) ? entry.PayloadsInPlace : [];
             long? position = null;
             for (var i = 0; i < payloads.Length; i++)
             {

@@ -65,7 +65,7 @@ internal sealed record StoreFeatures
             (MessageIds, "deduplication by message id"),
             (RecoveredKeys, "recovery of publish keys after a restore"),
             (Groups, "stored progress of consumer groups"),
-            (TopicRemoval, "leaving and purging topics"),
+            (TopicRemoval, "leaving and purging topics, erasing a part of an entry"),
             (EntryAges, "retention of single entries"),
         ];
         return [.. all.Where(row => row.Feature is null).Select(row => row.Name)];

@@ -61,9 +61,11 @@ internal static class PayloadCodec
         return payloads.DrainToImmutable();
     }
 
-    /// <summary>Decodes the payloads that a reader gets of an entry.</summary>
+    /// <inheritdoc cref="Entry.PayloadsInPlace"/>
     public static ImmutableArray<Payload> Decode(Entry entry, RepeatedHeaders? headers) =>
-        entry.PayloadCount is > 0 and var count ? Decode(entry.PayloadList, count, headers) : [];
+        entry.PayloadCount is not (> 0 and var count) ? []
+        : entry.IsPartlyErased ? PartlyErased.PayloadsOf(entry)
+        : Decode(entry.PayloadList, count, headers);
 
     /// <exception cref="FormatException">The bytes are no payload list.</exception>
     public static int Count(ReadOnlyMemory<byte> bytes) => Read(bytes, null, null);

@@ -17,6 +17,7 @@ namespace Gossip.AspNetCore.Contracts;
 [JsonSerializable(typeof(SkippedShape))]
 [JsonSerializable(typeof(RotationShape))]
 [JsonSerializable(typeof(ErasedShape))]
+[JsonSerializable(typeof(Actors.KeyErasure))]
 [JsonSerializable(typeof(ClosuresShape))]
 [JsonSerializable(typeof(ReceiptsShape))]
 [JsonSerializable(typeof(AcksMissingShape))]

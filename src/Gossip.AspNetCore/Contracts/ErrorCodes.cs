@@ -36,7 +36,8 @@ internal static class ErrorCodes
                 + "latest-full latest-incomplete latest-topic-conflict "
                 + "force-required no-store removal-refused topic-in-memory topic-in-use "
                 + "entity-newer entity-topic entity-unreadable group-joined groups-too-many "
-                + "erase-refused key-conflict key-given log-full peer-alive peer-self "
+                + "erase-incomplete erase-refused key-conflict key-given log-full "
+                + "peer-alive peer-self "
                 + "position-ahead skip-refused store-named subscription-taken topic-exists "
                 + "topic-public topic-ambiguous topics-too-many trust-not-carried trust-off"),
             (StatusCodes.Status410Gone, "entity-deleted"),

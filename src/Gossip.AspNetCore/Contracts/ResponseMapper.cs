@@ -35,10 +35,14 @@ internal static class ResponseMapper
         receipt.Schedule?.MessageId, receipt.Schedule?.DueAt.ToUnixTimeMilliseconds());
 
     public static EntryShape Shape(DeliveredEntry delivered) =>
-        Shape(delivered, delivered.Payloads);
+        Shape(delivered, delivered.Entry.PayloadsInPlace, includes: null);
 
-    public static EntryShape Shape(DeliveredEntry delivered, ImmutableArray<Payload> payloads) =>
-        Shape(delivered.Entry, delivered.Position, payloads) with
+    /// <param name="delivered">The entry.</param>
+    /// <param name="payloads">Its payloads in their places.</param>
+    /// <param name="includes">Selects payloads by index; null for all that are not erased.</param>
+    public static EntryShape Shape(
+        DeliveredEntry delivered, ImmutableArray<Payload> payloads, Func<int, bool>? includes) =>
+        Shape(delivered.Entry, delivered.Position, payloads, includes) with
         {
             Late = delivered.IsLate || HasCopy(delivered.Entry, payloads) ? true : null,
             Missed = delivered.Missed,
@@ -48,20 +52,25 @@ internal static class ResponseMapper
         payloads.Any(payload => WithdrawnCopy.IsCopy(payload, entry.SignedHeader.Topic));
 
     public static EntryShape Shape(Entry entry, long? position) =>
-        Shape(entry, position, entry.Payloads);
+        Shape(entry, position, entry.PayloadsInPlace, includes: null);
 
-    private static EntryShape Shape(Entry entry, long? position, ImmutableArray<Payload> payloads)
+    private static EntryShape Shape(
+        Entry entry, long? position, ImmutableArray<Payload> payloads, Func<int, bool>? includes)
     {
+        var showsIndex = includes is not null || entry.IsPartlyErased;
+        includes ??= index => !payloads[index].IsErased;
+        int[] shown = [.. Enumerable.Range(0, payloads.Length).Where(includes)];
         string?[] shared =
             [.. payloads.Select(p => IdempotencyKeys.SharedBy(entry.SignedHeader.Topic, p))];
         return new(
             position, $"{entry.Id}", $"{entry.Header.Log.Author}", Name(entry.Header.Log),
-            entry.Header.Seq, entry.Header.Time, [.. payloads.Select(Shape)],
+            entry.Header.Seq, entry.Header.Time,
+            [.. shown.Select(i => Shape(payloads[i]) with { Index = showsIndex ? i : null })],
             entry.IsErased ? true : null)
         {
             IdempotencyKeys = shared.All(key => key is null)
                 ? null
-                : [.. shared.Select((key, index) => key ?? MessageOrigin.IdOf(entry.Id, index))],
+                : [.. shown.Select(index => shared[index] ?? MessageOrigin.IdOf(entry.Id, index))],
         };
     }
 

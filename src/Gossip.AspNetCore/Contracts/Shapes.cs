@@ -18,7 +18,7 @@ internal sealed record PayloadShape(
     [property: JsonIgnore(Condition = WhenWritingNull)] string? Base64,
     [property: JsonIgnore(Condition = WhenWritingNull)] SortedDictionary<string, string>? Headers)
 {
-    /// <summary>The place in the entry, on a page whose filter may have left others out.</summary>
+    /// <summary>The place in the entry, if others may be filtered out or erased.</summary>
     [JsonIgnore(Condition = WhenWritingNull)]
     public int? Index { get; init; }
 }

@@ -1,4 +1,5 @@
 using System.Data.Common;
+using Gossip.Actors;
 using Gossip.Actors.Packages;
 using Gossip.Actors.Protocol;
 using Microsoft.EntityFrameworkCore;
@@ -49,16 +50,9 @@ internal sealed class DueRows(DbOutbox outbox) : IOutboxBacklog
             return [];
         }
 
-        // The caller's tenant or transaction must not decide what the query sees.
-        Task<OutboxTimer[]> reading;
-        using (ExecutionContext.SuppressFlow())
-        {
-            reading = Task.Run(() => outbox.UseContextAsync(ReadAsync), stop);
-        }
-
         try
         {
-            return await reading.ConfigureAwait(false);
+            return await UseContextAsync(ReadAsync, stop).ConfigureAwait(false);
         }
         catch (Exception e) when (name is not null && e is not OperationCanceledException)
         {
@@ -68,13 +62,8 @@ internal sealed class DueRows(DbOutbox outbox) : IOutboxBacklog
 
         async Task<OutboxTimer[]> ReadAsync(DbContext db)
         {
-            // A public topic has one spelling, but an owned one has several.
-            var spellings = topic.IsPublic
-                ? [topic.Value]
-                : await db.Rows<OutboxMessage>().Select(row => row.Topic).Distinct()
-                    .ToListAsync(stop).ConfigureAwait(false);
             List<OutboxTimer> timers = [];
-            foreach (var text in spellings.Where(t => OutboxTimers.NameOf(outbox.Node, t) == topic))
+            foreach (var text in await ListSpellingsAsync(db, topic, stop).ConfigureAwait(false))
             {
                 timers.AddRange(await new DelayedRows(outbox, text).ListAsync(db, name, stop)
                     .ConfigureAwait(false));
@@ -82,5 +71,42 @@ internal sealed class DueRows(DbOutbox outbox) : IOutboxBacklog
 
             return [.. timers];
         }
+    }
+
+    public async Task<int> EraseAsync(TopicName topic, string partitionKey, CancellationToken stop)
+    {
+        if (outbox.Monitor.Refusal is { } refusal)
+        {
+            throw new GossipException(
+                GossipErrorCodes.EraseRefused,
+                $"Nothing was erased, because the outbox {refusal.Message}");
+        }
+
+        return await UseContextAsync(
+            async db => await new KeyedRows(
+                    outbox, await ListSpellingsAsync(db, topic, stop).ConfigureAwait(false),
+                    partitionKey)
+                .EraseAsync(db, stop).ConfigureAwait(false),
+            stop).ConfigureAwait(false);
+    }
+
+    /// <summary>The caller's tenant or transaction must not decide what a query sees.</summary>
+    private Task<T> UseContextAsync<T>(Func<DbContext, Task<T>> use, CancellationToken stop)
+    {
+        using (ExecutionContext.SuppressFlow())
+        {
+            return Task.Run(() => outbox.UseContextAsync(use), stop);
+        }
+    }
+
+    /// <summary>A public topic has one spelling, but an owned one has several.</summary>
+    private async Task<List<string>> ListSpellingsAsync(
+        DbContext db, TopicName topic, CancellationToken stop)
+    {
+        var all = topic.IsPublic
+            ? [topic.Value]
+            : await db.Rows<OutboxMessage>().Select(row => row.Topic).Distinct()
+                .ToListAsync(stop).ConfigureAwait(false);
+        return all.FindAll(text => OutboxTimers.NameOf(outbox.Node, text) == topic);
     }
 }

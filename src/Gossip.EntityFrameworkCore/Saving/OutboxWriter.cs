@@ -147,6 +147,6 @@ internal static class OutboxWriter
     }
 
     /// <summary>Unlike a key, a hash has a fixed size and does not depend on a collation.</summary>
-    private static long HashOf(string key) =>
+    public static long HashOf(string key) =>
         BinaryPrimitives.ReadInt64BigEndian(SHA256.HashData(Encoding.UTF8.GetBytes(key)));
 }

@@ -264,7 +264,9 @@ internal sealed class SharedRelay(ListenerContext context, string topic)
 
         var payloads =
             await stored.ReadEntryAsync(context.Node, MessagesTopic, default).ConfigureAwait(false);
-        return payloads.ElementAtOrDefault(stored.Index)?.Data;
+        return payloads.ElementAtOrDefault(stored.Index) is { IsErased: false } payload
+            ? payload.Data
+            : (ReadOnlyMemory<byte>?)null;
     }
 
     private async Task<string> AskAsync(

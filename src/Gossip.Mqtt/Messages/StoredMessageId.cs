@@ -25,7 +25,7 @@ internal readonly record struct StoredMessageId(EntryId Entry, int Index)
     {
         var found = await NodeStore.FindEntryAsync(node, Entry, stop).ConfigureAwait(false);
         return found is not null && found.Header.Topic == NodeStore.FindTopic(node, topic)
-            ? found.Payloads
+            ? found.PayloadsInPlace
             : [];
     }
 }

@@ -257,8 +257,8 @@ internal sealed class ExchangeStore(
                 .ReadEntryAsync(context.Node, topic.Values.Topic, stop).ConfigureAwait(false);
         }
 
-        return id.Index < payloads.Length
-            ? Publication.Of(payloads[id.Index], delivery.ExpiresAt)
+        return payloads.ElementAtOrDefault(id.Index) is { IsErased: false } payload
+            ? Publication.Of(payload, delivery.ExpiresAt)
             : null;
     }
 }

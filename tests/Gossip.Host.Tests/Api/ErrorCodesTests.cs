@@ -30,6 +30,7 @@ public sealed partial class ErrorCodesTests
     [InlineData("entry-ambiguous", 400, ExitCode.Usage)]
     [InlineData("entry-invalid", 400, ExitCode.Usage)]
     [InlineData("entry-unknown", 404, ExitCode.Refused)]
+    [InlineData("erase-incomplete", 409, ExitCode.Refused)]
     [InlineData("erase-refused", 409, ExitCode.Refused)]
     [InlineData("skip-refused", 409, ExitCode.Refused)]
     [InlineData("key-exposed", 500, ExitCode.Refused)]

@@ -103,6 +103,7 @@ public sealed class ScopeTests
         "POST /topics/{name}/counters/{key}: Publish",
         "POST /topics/{name}/end: Admin",
         "POST /topics/{name}/entries: Publish",
+        "POST /topics/{name}/erase: Admin",
         "POST /topics/{name}/groups/{group}/acknowledge: Read",
         "POST /topics/{name}/groups/{group}/dead-letters/{message}/discard: Admin",
         "POST /topics/{name}/groups/{group}/dead-letters/{message}/retry: Admin",

@@ -70,7 +70,8 @@ internal static class Operations
             "Publishes withdrawn messages again."),
         new($"POST {Topic}/withdrawn/discard", "discardWithdrawn", "Discards withdrawn messages."),
         new("GET /entries/{id}", "getEntry", "Reads one entry."),
-        new("POST /entries/{id}/erase", "eraseEntry", "Erases an entry's messages on all nodes."),
+        new("POST /entries/{id}/erase", "eraseEntry", "Erases a message or an entry on all nodes."),
+        new($"POST {Topic}/erase", "eraseKey", "Erases the messages with a key on all nodes."),
     ];
 
     private static Operation[] Topics =>

@@ -157,9 +157,10 @@ internal sealed record StoryGenerator(IReadOnlyList<string> Features, IReadOnlyL
         }
 
         var hasSites = dice.Chance(0.15) && given is [];
-        var count = dice.Pick(2, 3, 4, 5, 6, all.Count(one => one is not HoldsFeature));
+        all.RemoveAll(one => one is HoldsFeature or ErasingFeature);
+        var count = dice.Pick(2, 3, 4, 5, 6, all.Count);
         var loads = all.Where(one => one is { IsForSites: false }
-            and not (DeploymentFeature or ServicesFeature or HandlersFeature or HoldsFeature));
+            and not (DeploymentFeature or ServicesFeature or HandlersFeature));
         var chosen = dice.PickSeveral(loads, count);
         var deployment = given is [var only] ? only.Name : hasSites ? "" : dice.Pick(Deployments);
         var hasSeats = deployment == SeatsFeature.FeatureName;

@@ -122,8 +122,9 @@ internal sealed class FleetScenario : Scenario
         Await(cluster, 120, "a site keeps what the hub has", () =>
             fleet.Sites.All(site => site.Node.Delivered(site.Topic).Count == 1));
 
-        bool HasAll(SimulatedNode hub) =>
-            fleet.Sites.All(site => hub.Delivered(site.Topic).Count == SalesPerSite);
+        // A site also writes an empty entry, so that its last sale can be deleted.
+        bool HasAll(SimulatedNode hub) => fleet.Sites.All(
+            site => hub.Delivered(site.Topic).Sum(entry => entry.PayloadCount) == SalesPerSite);
     }
 
     private static void RemoveSite(Cluster cluster, Layout fleet)

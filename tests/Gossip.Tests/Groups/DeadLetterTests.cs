@@ -280,8 +280,19 @@ public sealed class DeadLetterTests
     {
         await using var cluster = new Cluster();
         var node = await cluster.StartAsync("a", null);
-        var receipts = await FailAsync(node, "x1", "x2");
+        var away = await cluster.StartAsync("away", null, node);
+        var key = new PublishOptions { PartitionKey = "k" };
+        PublishReceipt[] receipts =
+        [
+            await node.PublishAsync("news", "x1", key), await node.PublishAsync("news", "x2", key),
+        ];
+        await _rig.JoinAsync(away, "away", OneAttempt);
+        await _rig.UntilAsync(node, status => status is { DeadLetters: 2, Lag: 0 });
+
+        // The node that has written the dead letter would erase it with its message.
+        await cluster.StopAsync(away);
         _isBroken = false;
+        await _rig.JoinAsync(node, "a", OneAttempt);
         await node.EraseAsync(EntryOf(receipts[0].Id));
         await AssertUnavailableAsync();
 

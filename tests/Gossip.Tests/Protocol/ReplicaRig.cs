@@ -85,6 +85,8 @@ internal sealed class ReplicaRig
     /// <summary>The entries whose restored payloads it warned about.</summary>
     public List<EntryId> Restored { get; } = [];
 
+    public List<TopicCommit> Commits { get; } = [];
+
     /// <summary>Everything that this node wrote.</summary>
     public List<Entry> Written { get; } = [];
 
@@ -338,6 +340,7 @@ internal sealed class ReplicaRig
     private void Commit(TopicCommit commit)
     {
         Written.AddRange(commit.Entries.Where(e => e.Header.Log.Author.Equals(_keys.Self)));
+        Commits.Add(commit);
         PolicyEntries.AddRange(commit.Policies);
         Done(_store.CommitAsync(commit, _generation, default));
     }

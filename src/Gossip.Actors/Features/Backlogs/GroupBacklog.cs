@@ -36,7 +36,7 @@ internal sealed class GroupBacklog(IEntryStore store, NodeFacts facts, GroupId g
         IntervalSet.Of(log.Ranges.Select(range => range.Entries));
 
     private int CountWaiting(Entry entry, LogFrontier waiting) =>
-        entry.Payloads.Index().Count(message => Buckets.Has(
+        entry.PayloadsInPlace.Index().Count(message => !message.Item.IsErased && Buckets.Has(
             waiting.BucketsAt(new(entry.Header.Seq, message.Index)),
             Buckets.Of(entry.Id, message.Index, message.Item, _isKeyless)));
 

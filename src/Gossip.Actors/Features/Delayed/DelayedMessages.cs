@@ -13,6 +13,9 @@ namespace Gossip.Actors.Delayed;
 /// </summary>
 internal sealed partial class DelayedMessages : IScheduleStore
 {
+    /// <summary>So many fit into one entry, however long their names are.</summary>
+    private const int CancellationsPerWrite = 512;
+
     private readonly GossipNode _node;
     private readonly MessageIdIndex _published;
     private readonly OutgoingPipeline _outgoing;
@@ -132,6 +135,39 @@ internal sealed partial class DelayedMessages : IScheduleStore
                 [LatestWrite.Delete(id) with { Version = version }])
             .ConfigureAwait(false);
         return until > _node.Time.GetUtcNow();
+    }
+
+    /// <summary>
+    /// Cancels the messages with a partition key, and replaces the snapshots that contain any.
+    /// </summary>
+    /// <returns>The number of messages that were waiting.</returns>
+    public async Task<int> CancelKeyAsync(TopicRef topic, string key, CancellationToken stop)
+    {
+        if (await ReadAsync(topic, stop).ConfigureAwait(false) is not { } view)
+        {
+            return 0;
+        }
+
+        var waiting = Array.FindAll(view.ListWinners(), HasKey);
+        var schedules = CompanionTopics.SchedulesOf(topic.Id);
+        foreach (var some in waiting.Chunk(CancellationsPerWrite))
+        {
+            _parts.Permissions.ThrowUnlessWriter(topic, _node.Did);
+            var hashes = Array.ConvertAll(some, w => IdentifiedMessage.HashOf(topic.Id, w.Key));
+            var deletions = Array.ConvertAll(
+                some, each => LatestWrite.Delete(each.Key) with { Version = each.Version + 1 });
+            using var held = await _parts.Locks.AcquireAsync(hashes, stop).ConfigureAwait(false);
+            await WriteAsync(schedules, deletions).ConfigureAwait(false);
+        }
+
+        if (view.HasInSnapshot(HasKey) && FindOpen(topic) is { } open)
+        {
+            await open.SnapshotAsync(acceptGap: false, stop).ConfigureAwait(false);
+        }
+
+        return waiting.Length;
+
+        bool HasKey(KeyedWrite write) => write.Content.HeaderOf(Schedule.KeyHeader) == key;
     }
 
     /// <summary>Says whether a cancellation would now find a message that waits.</summary>

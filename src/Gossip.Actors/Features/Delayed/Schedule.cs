@@ -6,6 +6,9 @@ namespace Gossip.Actors.Delayed;
 /// <summary>A delayed message, as it is stored in a latest-value topic.</summary>
 internal sealed class Schedule(LatestValue<ReadOnlyMemory<byte>> stored)
 {
+    /// <summary>Holds the partition key of the message.</summary>
+    public const string KeyHeader = MessagePrefix + Buckets.KeyHeader;
+
     /// <summary>Keeps the message's own expiry, key and id from acting on its schedule.</summary>
     private const string MessagePrefix = "message:";
 

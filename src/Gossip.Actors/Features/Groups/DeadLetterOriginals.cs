@@ -12,7 +12,6 @@ internal sealed class DeadLetterOriginals(
     DeliveryWatermarks watermarks, Publisher publisher, GroupCatchUp catchUp,
     WorkerHoldings workers)
 {
-    private const int ErasuresPerRead = 1024;
     private const int LettersPerRead = 64;
 
     /// <summary>Each entry is read once, however many of its messages have failed.</summary>
@@ -21,7 +20,7 @@ internal sealed class DeadLetterOriginals(
     /// <summary>The last page of dead letters, which are asked for in their order.</summary>
     private (DeliveredEntry[] Page, long Removals) _letters = ([], 0);
 
-    private HashSet<EntryId>? _erased;
+    private ILookup<EntryId, Erasure>? _erased;
     private long _removals;
 
     /// <summary>
@@ -116,10 +115,13 @@ internal sealed class DeadLetterOriginals(
             }
 
             var copies = await reader.CopiesOfAsync(group.Topic, entry, stop).ConfigureAwait(false);
-            _originals[id.Entry] = original = new(entry.Dot, entry.PayloadCount, copies, removals);
+            _originals[id.Entry] = original =
+                new(entry.Dot, entry.PayloadCount, copies, removals, Erasure.Of(entry));
         }
 
-        return id.Index < original.Messages ? original : null;
+        return id.Index < original.Messages && original.Erasure?.Covers(id.Index) != true
+            ? original
+            : null;
     }
 
     private async Task<DeliveredEntry?> LetterOfAsync(FailedMessage failed, CancellationToken stop)
@@ -175,7 +177,7 @@ internal sealed class DeadLetterOriginals(
             (_erased, _removals) = (await ReadErasedAsync(stop).ConfigureAwait(false), removals);
         }
 
-        return needsCopy && !_erased.Contains(id.Entry);
+        return needsCopy && !_erased[id.Entry].Any(erasure => erasure.Covers(id.Index));
     }
 
     /// <summary>
@@ -188,26 +190,11 @@ internal sealed class DeadLetterOriginals(
             .ConfigureAwait(false) is { Forgotten: > 0 };
 
     /// <summary>An erasure outlasts retention, but only its slot finds it, not its id.</summary>
-    private Task<HashSet<EntryId>> ReadErasedAsync(CancellationToken stop) =>
-        storage.AskAsync(async store =>
-        {
-            var (topic, erased) = (group.Topic, new HashSet<EntryId>());
-            foreach (var log in await store.ErasedLogsAsync(topic, stop).ConfigureAwait(false))
-            {
-                var next = 1L;
-                while (next <= Dot.SeqMax && await store
-                    .ReadErasuresAsync(topic, log, new(next, Dot.SeqMax), ErasuresPerRead, stop)
-                    .ConfigureAwait(false) is [.., var last] erasures)
-                {
-                    erased.UnionWith(erasures.Select(erasure => erasure.Entry));
-                    next = last.Dot.Seq + 1;
-                }
-            }
-
-            return erased;
-        });
+    private Task<ILookup<EntryId, Erasure>> ReadErasedAsync(CancellationToken stop) =>
+        storage.AskAsync(store => ErasureReader.ReadAllAsync(store, group.Topic, stop)
+            .ToLookupAsync(erasure => erasure.Entry, cancellationToken: stop).AsTask());
 
     /// <summary>An entry without its payloads, as of a count of the topic's removals.</summary>
     private sealed record Original(
-        Dot Dot, int Messages, ILookup<int, MessageCopy>? Copies, long Removals);
+        Dot Dot, int Messages, ILookup<int, MessageCopy>? Copies, long Removals, Erasure? Erasure);
 }

@@ -33,10 +33,11 @@ internal sealed class FailingMessages(StoreAccess storage, GroupTopicReader read
                 var read = await storage
                     .AskAsync(store => store.ReadAsync(topic, log, new(seq, seq), 1, 1, stop))
                     .ConfigureAwait(false);
-                last = read is [var found] ? (found, found.Payloads) : (null, []);
+                last = read is [var found] ? (found, found.PayloadsInPlace) : (null, []);
             }
 
-            if (last.Entry is { } entry && last.Payloads.ElementAtOrDefault(index) is { } payload)
+            if (last.Entry is { } entry
+                && last.Payloads.ElementAtOrDefault(index) is { IsErased: false } payload)
             {
                 var hasTimes = !state.Records.All[bucket].IsAbridged;
                 yield return new($"{new MessageReference(entry.Id, index)}", failed.Count)

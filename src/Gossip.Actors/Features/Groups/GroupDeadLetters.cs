@@ -113,7 +113,7 @@ internal sealed class GroupDeadLetters(
         try
         {
             await JoinAsync(group).ConfigureAwait(false);
-            if (await reader.IsRemovedAsync(group.Topic, delivery.Entry, default)
+            if (await reader.IsRemovedAsync(group.Topic, delivery.Entry, delivery.Index, default)
                 .ConfigureAwait(false))
             {
                 return DeliveryOutcome.Removed;

@@ -84,7 +84,7 @@ internal sealed class GroupStartFinder(
                 is { Entries.IsEmpty: false } page)
         {
             var entries = page.Entries.Where(e => later.Contains(e.Log, e.SlotOf(0))).ToList();
-            count += entries.Sum(entry => entry.Payloads.Length);
+            count += entries.Sum(entry => entry.Payloads.Count(payload => !payload.IsErased));
             later = later.Except(MessageFrontier.Of(
                 entries.Select(entry => MessageRange.Of(entry.Log, entry.SlotOf(0), 1))));
             after = page.Through;

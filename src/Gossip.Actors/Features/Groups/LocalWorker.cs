@@ -267,7 +267,8 @@ internal sealed class LocalWorker(
         try
         {
             while (count < fetched.Length && !await groups.Reader
-                .IsRemovedAsync(id.Topic, fetched[count].Entry, default).ConfigureAwait(false))
+                .IsRemovedAsync(id.Topic, fetched[count].Entry, fetched[count].Index, default)
+                .ConfigureAwait(false))
             {
                 count++;
             }

@@ -129,6 +129,17 @@ internal sealed class LatestCompactor(
                 .ConfigureAwait(false);
         }
 
+        if (CompanionTopics.SourceOfSchedules(topic.Name) is not null)
+        {
+            // Compaction keeps the last entry of a log, which must not have erased messages.
+            await parts.Publisher
+                .AskAsync(
+                    topic.Id,
+                    call => new Signal.Publish(topic.Id, call, [new(default)]) { Erases = true },
+                    stop)
+                .ConfigureAwait(false);
+        }
+
         Interlocked.Increment(ref _written);
         _node.Logger.LatestSnapshotWritten(topic.Name, draft.Writes.Count, bytes);
         await follower.CatchUpAsync(stop).ConfigureAwait(false);

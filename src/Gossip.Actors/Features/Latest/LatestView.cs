@@ -36,6 +36,14 @@ internal sealed class LatestView(
         }
     }
 
+    public bool HasInSnapshot(Func<KeyedWrite, bool> selects)
+    {
+        lock (reader.Gate)
+        {
+            return reader.State.Counting.Any(snapshot => snapshot.Writes.Any(selects));
+        }
+    }
+
     /// <summary>Tells watchers of the values that have expired.</summary>
     public void Expire()
     {

@@ -33,14 +33,13 @@ internal sealed class SeatDeletion(
     }
 
     /// <summary>
-    /// Signs the erasure of an entry with the key of the seat that has written it. Returns null if
-    /// no other seat of this database has.
+    /// Opens the key of another seat of this database, to erase what it has written. Returns null
+    /// for any other author.
     /// </summary>
     /// <exception cref="GossipException">erase-refused.</exception>
     /// <exception cref="StoreException">The database cannot be read.</exception>
-    public async Task<Erasure?> SignErasureAsync(Entry entry, CancellationToken stop)
+    public async Task<P256Signer?> OpenKeyAsync(Did author, CancellationToken stop)
     {
-        var author = entry.Header.Log.Author;
         if (author == lease.Own.Did)
         {
             return null;
@@ -51,10 +50,7 @@ internal sealed class SeatDeletion(
             : null;
         pem ??= await store.AskAsync(session => FormerSeats.FindKey(session, Network, author), stop)
             .ConfigureAwait(false);
-        using var key = pem is null ? null : Open(pem, entry.Dot);
-        return key is null
-            ? null
-            : new(entry.Dot, entry.Id, author, key.Sign(Erasure.StatementOf(entry.Id)));
+        return pem is null ? null : Open(pem);
     }
 
     /// <summary>The seat of this instance stays, so an application never loses its last one.
@@ -68,7 +64,7 @@ internal sealed class SeatDeletion(
            select seat,
     ];
 
-    private P256Signer Open(string pem, Dot erased)
+    private P256Signer Open(string pem)
     {
         try
         {
@@ -78,8 +74,8 @@ internal sealed class SeatDeletion(
         {
             throw new GossipException(
                 "erase-refused",
-                $"{erased} was written by another seat, whose key this instance cannot open. Erase "
-                + $"it on an instance that has the passphrase of that seat. {e.Message}",
+                "It was written by another seat, whose key this instance cannot open. Erase it "
+                + $"on an instance that has the passphrase of that seat. {e.Message}",
                 e);
         }
     }

@@ -37,7 +37,7 @@ internal sealed class TopicActorOutput(
         if (isLate || !(IsStored || (topic.IsInMemory && isReplay)))
         {
             // Only a single message has copies. Several are named by their entry.
-            var inputs = _inputs ??= entry.Payloads;
+            var inputs = _inputs ??= entry.Entry.PayloadsInPlace;
             var input = index is not null || inputs.Length == 1 ? inputs[index ?? 0] : new(default);
             var cause = new ConsumedMessage(context.Topic, entry.Entry, index ?? 0, input);
             _items.Add((topic, new(cause, payload), isLate));

@@ -111,9 +111,9 @@ internal sealed class TopicWithdrawals(
         var kept = new List<Entry>();
         foreach (var entry in returned.DistinctBy(entry => entry.Id))
         {
-            if (!await _entries.IsErasedAsync(entry, stop).ConfigureAwait(false))
+            if (await _entries.FindRestAsync(entry, stop).ConfigureAwait(false) is { } rest)
             {
-                kept.Add(entry);
+                kept.Add(rest);
             }
         }
 

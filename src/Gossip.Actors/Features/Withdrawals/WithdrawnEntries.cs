@@ -65,11 +65,17 @@ internal sealed class WithdrawnEntries(
         return found;
     }
 
-    /// <summary>Whether this node knows of an erasure, which a holder may have missed.</summary>
-    public async Task<bool> IsErasedAsync(Entry entry, CancellationToken stop) =>
-        (await store.LookUpErasuresAsync(topic.Id, [entry.Dot], stop).ConfigureAwait(false))
-        .Any(slot => slot.Recorded?.Entry == entry.Id
-            || (slot.Held == entry.Id && !slot.HasPayloads));
+    /// <summary>Applies the erasure that this node knows, which a holder may have missed.</summary>
+    /// <returns>Null if nothing is left.</returns>
+    public async Task<Entry?> FindRestAsync(Entry entry, CancellationToken stop)
+    {
+        var slots = await store.LookUpErasuresAsync(topic.Id, [entry.Dot], stop)
+            .ConfigureAwait(false);
+        return slots.Any(slot => slot.Held == entry.Id && !slot.HasPayloads) ? null
+            : slots is not [{ Recorded: { } erasure }] || erasure.Entry != entry.Id ? entry
+            : erasure.IsPartial ? erasure.ApplyTo(entry)
+            : null;
+    }
 
     /// <summary>Publishes the copies in their order, with as few commits as possible.</summary>
     /// <exception cref="GossipException">payload-too-large, or an error of a publish.</exception>
@@ -129,8 +135,9 @@ internal sealed class WithdrawnEntries(
                 .ConfigureAwait(false);
 
             // What was deleted or erased must not come back.
-            var payloads = stored.IsEmpty ? [] : stored[0].Payloads;
+            var payloads = stored.IsEmpty ? [] : stored[0].PayloadsInPlace;
             copies.AddRange(inEntry.Where(message => payloads.IsEmpty
+                || payloads[message.Receipt.Index].IsErased
                 || WithdrawnCopy.IsCopy(payloads[message.Receipt.Index], topic.Id)));
         }
 

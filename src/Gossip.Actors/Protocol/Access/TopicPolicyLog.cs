@@ -77,8 +77,10 @@ internal sealed class TopicPolicyLog
     /// <summary>
     /// Whether the erasure is permitted: to the entry's author, to a key that replaced the
     /// author's, and to the topic's owner. Former keys count too, because erasures have no order.
+    /// The owner cannot erase a part, because the statement vouches for the other messages.
     /// </summary>
-    public bool Allows(Erasure erasure) => MayErase(erasure.Dot.Log, erasure.By);
+    public bool Allows(Erasure erasure) => MayErase(erasure.Dot.Log, erasure.By)
+        && erasure.Parts.All(part => IsAuthor(erasure.Dot.Log, part.By!));
 
     /// <inheritdoc cref="Allows"/>
     public bool MayErase(LogId log, Did by)
@@ -100,7 +102,7 @@ internal sealed class TopicPolicyLog
     /// was erased then may exist in no other form.
     /// </summary>
     public bool OnceAllowed(Erasure erasure) => Allows(erasure)
-        || (!Permissions.RulingOn(erasure.Dot.Log).IsPolicyLog
+        || (!erasure.IsPartial && !Permissions.RulingOn(erasure.Dot.Log).IsPolicyLog
             && Permissions.OnceOwned(erasure.By));
 
     /// <summary>Computes the permissions anew if entries were added; true when it did.</summary>

@@ -159,12 +159,26 @@ public sealed record Entry(SignedHeader SignedHeader, ReadOnlyMemory<byte> Paylo
     /// </summary>
     public bool IsErased => Erasure.IsForm(PayloadList.Span);
 
-    /// <summary>The payloads for readers; decoded at each call.</summary>
+    /// <summary>The payloads for readers, without erased ones; decoded at each call.</summary>
     public ImmutableArray<Payload> Payloads =>
-        PayloadCount == 0 ? [] : Wire.PayloadCodec.Decode(PayloadList, PayloadCount);
+        IsPartlyErased ? PayloadsInPlace.RemoveAll(payload => payload.IsErased) : PayloadsInPlace;
 
-    /// <summary>Number of payloads that a reader gets.</summary>
+    /// <summary>
+    /// The number of messages. One that was erased by itself still counts, because the others keep
+    /// their indexes.
+    /// </summary>
     public int PayloadCount => IsErased || Header.Erases ? 0 : Header.PayloadCount;
+
+    /// <summary>Whether its author has erased some of its messages.</summary>
+    internal bool IsPartlyErased => Erasure.BeginsWithParts(PayloadList.Span);
+
+    /// <summary>The payloads by their indexes, with <see cref="Payload.Erased"/> in the gaps.
+    /// </summary>
+    internal ImmutableArray<Payload> PayloadsInPlace => Wire.PayloadCodec.Decode(this, null);
+
+    /// <summary>Whether a message is erased, by itself or with all others.</summary>
+    internal bool HasErased(int index) =>
+        IsErased || (IsPartlyErased && Erasure.Of(this)!.Covers(index));
 
     /// <summary>Encodes and signs an entry, as its author.</summary>
     internal static Entry Sign(Header header, ReadOnlyMemory<byte> payloadList, ISigner signer)

@@ -14,7 +14,9 @@ internal sealed class EntryValidator(string network, TopicId topic, ISigner sign
 
     private readonly long _seqMax = SystemTopic.SeqMax(topic);
 
-    public (RefusalCode Code, string Detail)? RefusalOf(Entry entry)
+    /// <param name="entry">An entry, or a tombstone.</param>
+    /// <param name="isTombstone">Whether it must have an erasure, and no messages after it.</param>
+    public (RefusalCode Code, string Detail)? RefusalOf(Entry entry, bool isTombstone = false)
     {
         var header = entry.Header;
         if (RefusalOf(entry.SignedHeader) is { } refusal)
@@ -30,8 +32,11 @@ internal sealed class EntryValidator(string network, TopicId topic, ISigner sign
                 $"{entry.Dot}: the entry is too large ({entry.Size} bytes)");
         }
 
-        var isSound = entry.IsErased
-            ? IsErasable(header) && Erasure.Of(entry) is not null
+        var isSound = isTombstone || entry.IsErased || entry.IsPartlyErased
+            ? Erasure.Of(entry) is { } erasure && erasure.Fits(header)
+                && (erasure.IsPartial && !isTombstone
+                    ? PartlyErased.IsSound(entry, erasure)
+                    : erasure.FormLength == entry.PayloadList.Length)
             : header.PayloadBytes == entry.PayloadList.Length
                 && header.PayloadHash == Hash.OfBytes(entry.PayloadList.Span)
                 && CountMatches(entry);
@@ -96,8 +101,10 @@ internal sealed class EntryValidator(string network, TopicId topic, ISigner sign
         return signed;
     }
 
-    public bool IsSigned(Erasure erasure) => signer.Verify(
-        erasure.By, Erasure.StatementOf(erasure.Entry), erasure.Signature.Span);
+    public bool IsSigned(Erasure erasure) => erasure.IsPartial
+        ? erasure.Parts is [_, ..] parts && parts.All(
+            part => signer.Verify(part.By!, part.StatementOf(erasure.Entry), part.Signature.Span))
+        : signer.Verify(erasure.By, Erasure.StatementOf(erasure.Entry), erasure.Signature.Span);
 
     /// <summary>
     /// Whether it carries users' payloads. Policy entries and erasures cannot be erased, because

@@ -40,10 +40,15 @@ public sealed record Payload(
     /// <summary>The second header of the W3C Trace Context.</summary>
     internal const string TraceState = "tracestate";
 
+    /// <summary>Takes the place of an erased message in an entry that still has others.</summary>
+    internal static readonly Payload Erased = new(ReadOnlyMemory<byte>.Empty);
+
     public Payload(ReadOnlyMemory<byte> data)
         : this(data, [])
     {
     }
+
+    internal bool IsErased => ReferenceEquals(this, Erased);
 
     /// <summary>Returns the first value of a header; null if there is none.</summary>
     internal string? HeaderOf(string name)

@@ -120,7 +120,7 @@ internal static class PublishKeyMarks
     public static IEnumerable<RecoveredPublishKey> KeysIn(Entry entry)
     {
         var marks = entry.Header.KeyMarks.Memory;
-        var payloads = marks.IsEmpty ? [] : entry.Payloads;
+        var payloads = marks.IsEmpty || entry.IsPartlyErased ? [] : entry.Payloads;
         for (; marks.Length >= MarkBytes; marks = marks[MarkBytes..])
         {
             int first = BinaryPrimitives.ReadUInt16BigEndian(marks.Span[FirstAt..]);

@@ -45,7 +45,7 @@ internal sealed class ErasedHeaderSearch(
         {
             if (topic.Erasures.WaitingFor(header) is { } erasure
                 && new Entry(header, erasure.ToForm()) is var tombstone
-                && rules.RefusalOf(tombstone) is null && rules.IsSigned(header))
+                && rules.RefusalOf(tombstone, isTombstone: true) is null && rules.IsSigned(header))
             {
                 topic.Erasures.Take(link, tombstone);
             }

@@ -67,13 +67,13 @@ internal sealed class ErasureCommit(
             var erasure = Decide(slot, entry, tombstones, rules);
             if (erasure is not null && entry is not null)
             {
-                pending.Entries[at] = entry with { PayloadList = erasure.ToForm() };
+                pending.Entries[at] = erasure.ApplyTo(entry);
             }
             else if (erasure is null && _recorded.Count == recorded
                 && slot is { Recorded: { } undone, HasPayloads: false } && undone.Entry == slot.Held
                 && pending.Recovered.TryGetValue(undone.Entry, out var whole))
             {
-                _restored.Add((whole, undone));
+                _restored.Add((topic.Erasures.Apply(whole), undone));
             }
         }
 
@@ -91,7 +91,8 @@ internal sealed class ErasureCommit(
         return commit with
         {
             Entries = [.. pending.Entries],
-            Erased = [.. _erased],
+            Erased = [.. _erased.Where(erasure => !erasure.IsPartial)],
+            PartlyErased = [.. _erased.Where(erasure => erasure.IsPartial)],
             Restored = [.. Restored],
             Tombstones = [.. _recorded.Select(change => change.Tombstone)],
             ErasuresDropped = [.. evicted.Select(statement => statement.Erasure)],
@@ -126,13 +127,13 @@ internal sealed class ErasureCommit(
         ErasureSlot slot, Entry? arriving, IEnumerable<Entry> offered, EntryValidator rules)
     {
         var (held, header) = (arriving?.Id ?? slot.Held, arriving?.SignedHeader ?? slot.Header);
-        var isErasable = header is null || EntryValidator.IsErasable(header.Header);
         var statements = recent.At(slot.Dot);
         List<(Erasure Erasure, SignedHeader? Header)> candidates =
         [
             .. offered.Select(tombstone => (Erasure.Of(tombstone)!, tombstone.SignedHeader)),
             .. statements.Select(statement => statement.Erasure)
-                .Where(e => e.Entry == held && isErasable && topic.Policy.Allows(e))
+                .Where(e => e.Entry == held && (header is null || e.Fits(header.Header)))
+                .Where(topic.Policy.Allows)
                 .Select(erasure => (erasure, header)),
         ];
         if (arriving is not null && Erasure.Of(arriving) is { } form)
@@ -140,6 +141,10 @@ internal sealed class ErasureCommit(
             candidates.Add((form, header));
         }
 
+        // An entry without messages must keep the tombstone by which it may get them back.
+        var isEmpty = arriving?.IsErased ?? !slot.HasPayloads;
+        candidates.RemoveAll(c => c.Erasure.IsPartial && c.Erasure.Entry == held && isEmpty);
+        MergeParts(candidates, slot.Recorded);
         candidates.Sort((one, other) => Compare(one.Erasure, other.Erasure));
         var (best, proof) = candidates
             .TakeWhile(c => slot.Recorded is null || Compare(c.Erasure, slot.Recorded) < 0)
@@ -151,7 +156,7 @@ internal sealed class ErasureCommit(
         }
 
         var recorded = proof is null ? slot.Recorded : best;
-        var before = slot.Recorded is { } old && topic.Policy.Allows(old) ? old.Entry : default;
+        var before = slot.Recorded is { } old && topic.Policy.Allows(old) ? old.Extent : 0;
         var counted = recorded is not null && topic.Policy.Allows(recorded) ? recorded : null;
         foreach (var statement in statements)
         {
@@ -162,13 +167,17 @@ internal sealed class ErasureCommit(
             ? counted
             : candidates.Select(c => c.Erasure)
                 .FirstOrDefault(e => e.Entry == held && topic.Policy.Allows(e));
-        if (applied is not null && slot.Held is not null && (slot.HasPayloads || proof is not null))
+
+        // An entry still has payloads after a partial erasure, so that is applied only when new.
+        var erases = slot.HasPayloads && applied is not null && (!applied.IsPartial
+            || proof is not null || pending.Erasures.Exists(added => added.Dot == slot.Dot));
+        if (applied is not null && slot.Held is not null && (erases || proof is not null))
         {
             _erased.Add(applied);
         }
 
-        if ((applied is not null && slot.HasPayloads ? applied
-            : counted?.Entry != before ? counted
+        if ((erases ? applied
+            : counted?.Extent != before ? counted
             : null) is { } news)
         {
             pending.Erased.Add(news);
@@ -177,17 +186,36 @@ internal sealed class ErasureCommit(
         return applied;
     }
 
+    /// <summary>Replaces each partial erasure with the sum of all that concern its entry.</summary>
+    private static void MergeParts(
+        List<(Erasure Erasure, SignedHeader? Header)> candidates, Erasure? recorded)
+    {
+        var sums = candidates.Select(candidate => candidate.Erasure).Prepend(recorded)
+            .OfType<Erasure>().Where(erasure => erasure.IsPartial)
+            .GroupBy(erasure => erasure.Entry)
+            .ToDictionary(entry => entry.Key, entry => entry.Aggregate((sum, e) => sum.With(e)));
+        for (var i = 0; i < candidates.Count; i++)
+        {
+            if (candidates[i] is ({ IsPartial: true } erasure, var header))
+            {
+                candidates[i] = (sums[erasure.Entry], header);
+            }
+        }
+    }
+
     /// <summary>
     /// Orders the erasures of one slot, so that all nodes keep the same one: a permitted one comes
-    /// first, then the lower entry id (two ids are a fork), then one that no revocation can void,
-    /// then the lower form.
+    /// first, then the lower entry id (two ids are a fork), then the one that erases more, then one
+    /// that no revocation can void, then the lower form.
     /// </summary>
     private int Compare(Erasure one, Erasure other) =>
         RankOf(one).CompareTo(RankOf(other)) is not 0 and var order ? order
+        : one.IsPartial ? other.Indexes.Count - one.Indexes.Count
         : Erasure.IsLower(one, other) ? -1
         : Erasure.IsLower(other, one) ? 1
         : 0;
 
-    private (bool, EntryId, bool) RankOf(Erasure erasure) =>
-        (!topic.Policy.Allows(erasure), erasure.Entry, !topic.Policy.IsFinal(erasure));
+    private (bool, EntryId, bool, bool) RankOf(Erasure erasure) => (
+        !topic.Policy.Allows(erasure), erasure.Entry, erasure.IsPartial,
+        !topic.Policy.IsFinal(erasure));
 }

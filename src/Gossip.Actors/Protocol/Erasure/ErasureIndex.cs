@@ -106,11 +106,9 @@ internal sealed class ErasureIndex
     public Entry Apply(Entry entry)
     {
         var statements = _recent.At(entry.Dot);
-        return statements.Count > 0 && !entry.IsErased && EntryValidator.IsErasable(entry.Header)
-            && statements.Select(statement => statement.Erasure)
-                .FirstOrDefault(e => e.Entry == entry.Id && _topic.Policy.Allows(e)) is { } erasure
-                ? entry with { PayloadList = erasure.ToForm() }
-                : entry;
+        return statements.Count == 0 ? entry : statements.Select(statement => statement.Erasure)
+            .Where(e => e.Entry == entry.Id && e.Fits(entry.Header) && _topic.Policy.Allows(e))
+            .Aggregate(entry, (left, erasure) => left.IsErased ? left : erasure.ApplyTo(left));
     }
 
     /// <summary>The part of a commit that concerns erasures; null if it has none.</summary>
@@ -118,7 +116,8 @@ internal sealed class ErasureIndex
     {
         foreach (var entry in next.Entries)
         {
-            if (entry.IsErased || Tallies.MayCover(entry.Dot) || _recent.At(entry.Dot).Count > 0)
+            if (entry.IsErased || entry.IsPartlyErased || Tallies.MayCover(entry.Dot)
+                || _recent.At(entry.Dot).Count > 0)
             {
                 next.ErasureSlots.Add(entry.Dot);
             }

@@ -15,7 +15,7 @@ internal sealed class ErasurePull(
     private const int TriesMax = 4;
 
     private readonly Queue<LogId> _differing = [];
-    private HashSet<EntryId> _known = [];
+    private HashSet<UInt128> _known = [];
     private GossipMessage.ErasureRequest? _asked;
     private PendingCommit? _awaited;
     private long _loading;
@@ -56,7 +56,7 @@ internal sealed class ErasurePull(
             ranges[^1] = ranges[^1] with { Last = Dot.SeqMax };
         }
 
-        _known = [.. loaded.Erasures.Where(topic.Erasures.Counts).Select(erasure => erasure.Entry)];
+        _known = [.. loaded.Erasures.Where(topic.Erasures.Counts).Select(known => known.Extent)];
         Ask(new(topic.Id, loaded.Request, log, first, [.. ranges]), now, outbox);
     }
 
@@ -129,10 +129,11 @@ internal sealed class ErasurePull(
 
     private void TakeTombstones(ImmutableArray<Entry> tombstones, Outbox outbox)
     {
-        foreach (var tombstone in tombstones.Where(tombstone => _known.Add(tombstone.Id)))
+        foreach (var tombstone in tombstones)
         {
             // The peer may not know yet of a revocation or a fork that this node knows.
-            if (Erasure.Of(tombstone) is { } erasure && !topic.Erasures.Counts(erasure))
+            if (Erasure.Of(tombstone) is { } erasure
+                && !(_known.Add(erasure.Extent) && topic.Erasures.Counts(erasure)))
             {
                 continue;
             }
@@ -150,9 +151,9 @@ internal sealed class ErasurePull(
     }
 
     private (RefusalCode Code, string Detail)? ObjectionTo(Entry tombstone) =>
-        !tombstone.IsErased
+        Erasure.Of(tombstone) is null
             ? (RefusalCode.MessageUnexpected, $"{tombstone.Dot}: the tombstone is not erased")
-            : rules.RefusalOf(tombstone) ?? (rules.IsSigned(tombstone)
+            : rules.RefusalOf(tombstone, isTombstone: true) ?? (rules.IsSigned(tombstone)
                 ? null
                 : (RefusalCode.SignatureWrong, $"{tombstone.Dot}: the tombstone is not signed"));
 

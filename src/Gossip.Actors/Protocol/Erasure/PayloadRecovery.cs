@@ -141,7 +141,8 @@ internal sealed class PayloadRecovery(
     private bool Recover(Entry entry)
     {
         if (entry.IsErased || !IsRecoverable(entry.Dot) || rules.RefusalOf(entry) is not null
-            || !rules.IsSigned(entry))
+            || !rules.IsSigned(entry)
+            || (Erasure.Of(entry) is { } partial && !topic.Policy.Allows(partial)))
         {
             return false;
         }

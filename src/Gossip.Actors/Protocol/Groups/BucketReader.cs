@@ -156,7 +156,7 @@ internal sealed class BucketReader(GroupId group, long firstRequest, EntryCache 
             for (var index = 0; index < entry.Payloads.Length; index++)
             {
                 if (byNumber[entry.BucketOf(index)] is not { } bucket
-                    || !entry.Payloads[index].IsFor(group)
+                    || entry.Payloads[index].IsErased || !entry.Payloads[index].IsFor(group)
                     || SnapshotPart.IsPart(entry.Payloads[index]))
                 {
                     continue;

@@ -24,6 +24,10 @@ internal sealed class DeliveryRules(
     public Verdict Decide(QueuedMessage item, bool isFirst, MessageFrontier progress)
     {
         var entry = item.Entry.Content!;
+        if (entry.Payloads[item.Index].IsErased)
+        {
+            return Verdict.Pass;
+        }
 
         // Progress is shared, so passing over a message would take it from the other worker too.
         if (filter?.Matches(entry.Payloads[item.Index]) == false)

@@ -33,7 +33,7 @@ internal sealed class GroupEntry
         bool isKeyless = false)
     {
         (Position, Log, Entry) = (position, log, entry);
-        Payloads = payloads ?? entry.Payloads;
+        Payloads = payloads ?? entry.PayloadsInPlace;
         _places = new (byte, ulong)[Payloads.Length];
         for (var i = 0; i < _places.Length; i++)
         {
@@ -59,6 +59,9 @@ internal sealed class GroupEntry
     /// For the reader of the store only: its count of removals when it last saw the entry there.
     /// </summary>
     public long Removals { get; set; }
+
+    /// <summary>For that reader too: the messages that were then erased there.</summary>
+    public ImmutableSortedSet<int>? Erased { get; set; }
 
     /// <summary>The copies of each message, by its index; null if none has any.</summary>
     public ILookup<int, MessageCopy>? Copies { get; init; }

@@ -91,6 +91,12 @@ public readonly record struct EntryId(Hash Hash) : IComparable<EntryId>
     public static EntryId Of(ReadOnlySpan<byte> headerBytes) =>
         new(Hash.Of("gossip/entry/1", headerBytes));
 
+    /// <exception cref="FormatException">It is not 64 lowercase hexadecimal digits.</exception>
+    public static EntryId Parse(string text) => TryParse(text, out var id)
+        ? id
+        : throw new FormatException(
+            $"'{text}' is not the id of an entry, which has 64 lowercase hexadecimal digits.");
+
     public static bool TryParse(string text, out EntryId id)
     {
         id = default;

@@ -73,7 +73,7 @@ internal sealed class LatestState
         _slots.Add(entry.Dot);
         var log = entry.Dot.Seq > Cover.Get(entry.Dot.Log) ? UncoveredOf(entry.Dot.Log) : null;
         log?.AddEntry(entry.Dot.Seq, entry.Size);
-        var payloads = entry.Payloads;
+        var payloads = entry.PayloadsInPlace;
         var malformed = 0;
         var begunSnapshots = 0;
         for (var index = 0; index < payloads.Length; index++)

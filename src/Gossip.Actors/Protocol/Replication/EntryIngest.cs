@@ -166,7 +166,7 @@ internal sealed class EntryIngest(
         }
 
         var (header, id) = (entry.Header, entry.Id);
-        if (topic.Name.IsInMemory && (header.Erases || entry.IsErased))
+        if (topic.Name.IsInMemory && (header.Erases || Erasure.Of(entry) is not null))
         {
             outbox.Refuse(
                 RefusalCode.HeaderMalformed, $"{header.Dot}: a memory topic has no erasures");

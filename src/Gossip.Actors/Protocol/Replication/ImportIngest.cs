@@ -28,7 +28,7 @@ internal sealed class ImportIngest(TopicState topic, EntryIngest ingest, EntryVa
 
     private bool Counts(Entry tombstone) =>
         Erasure.Of(tombstone) is { } erasure && topic.Erasures.Counts(erasure)
-        && rules.RefusalOf(tombstone) is null && rules.IsSigned(tombstone);
+        && rules.RefusalOf(tombstone, isTombstone: true) is null && rules.IsSigned(tombstone);
 
     private void KeepAges(
         ImmutableArray<(Entry Entry, EntryAge Age)> read, Entry[] admitted, ClockReading now)

@@ -275,7 +275,8 @@ internal sealed class LocalLogs(
             return;
         }
 
-        var erasure = asked.Signed ?? Erasure.Sign(dot, entry, author);
+        var erasure = asked.Signed
+            ?? Erasure.Sign(dot, entry, asked.Part, author.Did, author.Signer);
         if (topic.Policy.Allows(erasure))
         {
             Content.Enqueue(new(topic.Id, call, [new Payload(erasure.Encode())]) { Erases = true });
@@ -284,8 +285,9 @@ internal sealed class LocalLogs(
 
         outbox.Add(new Effect.Decline(
             call, "erase-refused",
-            $"{dot} was written by {dot.Log.Author}. Only the author of an entry or the topic's "
-            + "owner can erase it."));
+            $"The author is {dot.Log.Author}. " + (erasure.IsPartial
+                ? "Only the author can erase a message that shares its entry with others."
+                : "Only the author of an entry or the topic's owner can erase it.")));
     }
 
     /// <summary>

@@ -144,6 +144,10 @@ public sealed record TopicCommit
     /// </summary>
     public ImmutableArray<Erasure> Erased { get; init; } = [];
 
+    /// <summary>Erasures of some messages of held entries, which only built-in stores apply.
+    /// </summary>
+    internal ImmutableArray<Erasure> PartlyErased { get; init; } = [];
+
     /// <summary>
     /// Held entries that get their payloads back and lose their tombstones, because their erasure
     /// no longer counts. Topic actors then start again, as after a closure.
@@ -198,7 +202,7 @@ public sealed record TopicCommit
     internal bool IsRevision => this is not
     {
         Revised: [], Policies: [], Erasures: [], ErasuresDropped: [], Tombstones: [], Erased: [],
-        Restored: [], DeletedHeads: [], RecoveredKeys: [], LastMissed: null,
+        PartlyErased: [], Restored: [], DeletedHeads: [], RecoveredKeys: [], LastMissed: null,
     }
         || Placements.Any(placed => placed.IsLate);
 

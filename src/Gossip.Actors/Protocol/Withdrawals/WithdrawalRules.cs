@@ -14,8 +14,8 @@ internal static class WithdrawalRules
         Entry entry, TopicName topic) =>
         entry is { PayloadCount: 0 } or { Header: { IsPolicy: true } or { Erases: true } }
             ? []
-            : from item in entry.Payloads.Index()
-              where !SnapshotPart.IsPart(item.Item)
+            : from item in entry.PayloadsInPlace.Index()
+              where !item.Item.IsErased && !SnapshotPart.IsPart(item.Item)
                   && (topic.IsPublic || item.Item.HeaderOf(Payload.CheckpointHeader) is null)
               select (new MessageReference(entry.Id, item.Index), item.Item);
 

@@ -111,7 +111,7 @@ internal sealed class MemoryLog(LogId log, SegmentLength segmentLength)
             return null;
         }
 
-        return ReplacePayloads(entry, erasure.ToForm());
+        return ReplacePayloads(entry, erasure.ApplyTo(entry).PayloadList);
     }
 
     /// <summary>Gives an erased entry its payloads back. Returns as Erase does.</summary>

@@ -275,7 +275,7 @@ internal sealed class MemoryTopic(TopicId id, TopicName name, SegmentLength segm
     private void ChangePayloads(TopicCommit commit)
     {
         TakenBack += commit.Restored.IsEmpty ? 0 : 1;
-        foreach (var change in commit.Erased
+        foreach (var change in commit.Erased.Concat(commit.PartlyErased)
             .Select(erasure => _logs.GetValueOrDefault(erasure.Dot.Log)?.Erase(erasure))
             .Concat(commit.Restored.Select(entry => _logs[entry.Dot.Log].Restore(entry))))
         {

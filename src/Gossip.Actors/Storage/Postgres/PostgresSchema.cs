@@ -167,11 +167,21 @@ internal static class PostgresSchema
             low bigint NOT NULL, high bigint NOT NULL);
         """;
 
+    /// <summary>See the migration of this name in <see cref="SqliteSchema"/>.</summary>
+    private const string PartitionKeys = """
+        CREATE TABLE partition_keys(
+            topic bigint NOT NULL, run bigint NOT NULL, hash bigint NOT NULL,
+            position bigint NOT NULL, PRIMARY KEY(topic, run, hash, position));
+        CREATE TABLE partition_key_progress(
+            topic bigint PRIMARY KEY, position bigint NOT NULL, added bigint NOT NULL,
+            forgotten bigint NOT NULL);
+        """;
+
     private static readonly string[] Migrations =
     [
         First, KeyContents, AcknowledgedPayloads, PositionGaps, Tombstones, DeletedHeads,
         UnconfirmedKeys, ConsumerGroups, SegmentTimes, MessageIds, GroupAttempts,
-        ImpliedSlots, EntryAges,
+        ImpliedSlots, EntryAges, PartitionKeys,
     ];
 
     /// <summary>The version that this release writes.</summary>

@@ -20,7 +20,7 @@ internal static class SharedSchema
 
     /// <summary>The version of <see cref="PostgresSchema"/> from which these tables derive.
     /// </summary>
-    private const int BaseVersion = 13;
+    private const int BaseVersion = 14;
 
     /// <summary>
     /// Restoring a backup from before the upgrade replaces the list of seats, and can leave these

@@ -78,6 +78,10 @@ internal sealed class SharedRevisions(SqlSession session, SqlTopicCache topics, 
 
         var before = FollowedTopics.ReadVersion(session, topic.Number);
         SkipMissed(topic, commit, known);
+
+        // Another node may have stored an entry since its slot was looked up.
+        var recorded = commit.Tombstones.Select(Erasure.Of).OfType<Erasure>()
+            .ToLookup(erasure => erasure.IsPartial);
         commits.Apply(commit with
         {
             Logs = commit.Logs.RemoveAll(log => !commit.Revised.Contains(log.Log)),
@@ -87,10 +91,8 @@ internal sealed class SharedRevisions(SqlSession session, SqlTopicCache topics, 
             Ages = null,
             LastMissed = null,
             OwnIncarnation = null,
-
-            // Another node may have stored the entry since its slot was looked up.
-            Erased =
-                [.. commit.Erased.Union(commit.Tombstones.Select(Erasure.Of).OfType<Erasure>())],
+            Erased = [.. commit.Erased.Union(recorded[false])],
+            PartlyErased = [.. commit.PartlyErased.Union(recorded[true])],
         });
         if (Shared.Append([append]) is not [{ } result])
         {

@@ -204,9 +204,10 @@ internal sealed class SqlCommit(SqlSession session, SqlTopicCache topics)
         {
             session.Run(
                 "UPDATE topics SET taken_back = taken_back + 1 WHERE number = ?1", topic.Number);
+            SqlKeyIndex.Clear(session, topic.Number);
         }
 
-        foreach (var erasure in commit.Erased)
+        foreach (var erasure in commit.Erased.Concat(commit.PartlyErased))
         {
             if (topic.Logs.Find(erasure.Dot.Log) is { } log
                 && SqlErasures.Apply(session, log, erasure))

@@ -27,20 +27,49 @@ internal static class SqlDamage
         })
         .FirstOrDefault(damage);
 
-    /// <summary>Size and count must be equal too, so that nothing erased comes back.</summary>
-    public static void Restore(SqlSession session, SqlTopicCache topics, Entry entry)
+    /// <summary>Nothing that was erased comes back.</summary>
+    public static void Restore(SqlSession session, SqlTopicCache topics, Entry copy)
     {
-        var signed = entry.SignedHeader;
-        if (topics.Get(signed.Topic, signed.Topic).Logs.Find(entry.Header.Log) is { } log)
+        var (signed, seq) = (copy.SignedHeader, copy.Header.Seq);
+        if (topics.Get(signed.Topic, signed.Topic).Logs.Find(copy.Header.Log) is not { } log)
+        {
+            return;
+        }
+
+        var recorded =
+            SqlTombstones.ReadErasures(session, signed.Topic, copy.Dot.Log, new(seq, seq), 1);
+        var entry = recorded is [{ IsPartial: true } part] && part.Entry == copy.Id
+            ? part.ApplyTo(copy)
+            : copy;
+        const string Row =
+            "log = ?1 AND seq = ?2 AND (id = ?3 OR header = ?4) AND payload_count = ?5";
+        object?[] key =
+            [log.Number, seq, entry.Id.Hash.ToArray(), signed.HeaderBytes, entry.PayloadCount];
+
+        // Each node has its own form of a partly erased entry, so only its size may differ.
+        if (session.Scalar($"SELECT size FROM entries WHERE {Row}", key) is not long size
+            || (size != entry.Size && !entry.IsPartlyErased))
+        {
+            return;
+        }
+
+        session.Transact(() =>
         {
             session.Run(
-                "UPDATE entries SET id = ?3, header = ?4, signature = ?5, payloads = ?6, "
-                + "checksum = ?7 WHERE log = ?1 AND seq = ?2 AND (id = ?3 OR header = ?4) "
-                + "AND size = ?8 AND payload_count = ?9",
-                log.Number, entry.Header.Seq, entry.Id.Hash.ToArray(), signed.HeaderBytes,
-                signed.Signature, entry.PayloadList, SqlRowMapper.Checksum(entry), entry.Size,
-                entry.PayloadCount);
-        }
+                "UPDATE entries SET id = ?3, header = ?4, signature = ?6, payloads = ?7, "
+                + $"checksum = ?8, size = ?9 WHERE {Row}",
+                [
+                    .. key, signed.Signature, entry.PayloadList, SqlRowMapper.Checksum(entry),
+                    entry.Size,
+                ]);
+            if (entry.IsPartlyErased)
+            {
+                SqlErasures.Shrink(session, log, seq, payloads: 0, size - entry.Size);
+                session.Run(
+                    "UPDATE logs SET bytes = bytes - ?2 WHERE number = ?1",
+                    log.Number, log.IsDisputed(seq) ? 0 : size - entry.Size);
+            }
+        });
     }
 }
 

@@ -29,12 +29,11 @@ internal static class SqlErasures
         .Rows($"SELECT {Columns} FROM erasures WHERE topic = ?1 ORDER BY number", topic)
         .Select(Read);
 
-    /// <summary>Erases an entry's payloads; false when there is nothing to erase.</summary>
+    /// <summary>Erases payloads of an entry; false when there is nothing to erase.</summary>
     public static bool Apply(SqlSession session, SqlLog log, Erasure erasure)
     {
-        var form = erasure.ToForm();
-        var held = session
-            .Rows(Find, log.Number, erasure.Dot.Seq, erasure.Entry.Hash.ToArray(), form)
+        var (form, seq) = (erasure.ToForm(), erasure.Dot.Seq);
+        var held = session.Rows(Find, log.Number, seq, erasure.Entry.Hash.ToArray(), form)
             .Select(row => (row.GetInt64(0), Payloads: row.GetInt32(1), Bytes: row.GetInt64(2)))
             .ToArray();
         if (held is not [var (number, payloads, bytes)])
@@ -42,18 +41,24 @@ internal static class SqlErasures
             return false;
         }
 
-        var less = bytes - form.Length;
-        session.Run(
-            "UPDATE entries SET payloads = ?2, payload_count = 0, size = size - ?3, "
-            + "checksum = (checksum & 4294967295) + ?4 WHERE number = ?1",
-            number, form, less, SqlRowMapper.Crc(form) << 32);
-        session.Files?.Erase(log.Number, erasure.Dot.Seq);
-        SqlSegments.Shrink(session, log, erasure.Dot.Seq, less);
-        if (!log.IsDisputed(erasure.Dot.Seq))
+        var kept = 0;
+        if (erasure.IsPartial)
         {
-            log.Tally = log.Tally.Less(payloads, less);
+            // A damaged entry loses the messages when it is repaired.
+            if (ReadIntact(session, number) is not { } entry
+                || (erasure.ApplyTo(entry) is var left && ReferenceEquals(left, entry)))
+            {
+                return false;
+            }
+
+            (form, kept) = (left.PayloadList.ToArray(), payloads);
         }
 
+        session.Run(
+            "UPDATE entries SET payloads = ?2, payload_count = ?5, size = size - ?3, "
+            + "checksum = (checksum & 4294967295) + ?4 WHERE number = ?1",
+            number, form, bytes - form.Length, SqlRowMapper.Crc(form) << 32, kept);
+        Shrink(session, log, seq, payloads - kept, bytes - form.Length);
         return true;
     }
 
@@ -64,15 +69,38 @@ internal static class SqlErasures
         session.Run("DELETE FROM tombstones WHERE log = ?1 AND seq = ?2", log.Number, seq);
         var changed = session.Change(
             "UPDATE entries SET payloads = ?4, payload_count = ?5, size = size + ?6, "
-            + "checksum = checksum & 4294967295 "
+            + "checksum = (checksum & 4294967295) + ?7 "
             + "WHERE log = ?1 AND seq = ?2 AND id = ?3 AND payload_count = 0",
-            log.Number, seq, entry.Id.Hash.ToArray(), entry.PayloadList, entry.PayloadCount, more);
+            log.Number, seq, entry.Id.Hash.ToArray(), entry.PayloadList, entry.PayloadCount, more,
+            SqlRowMapper.Checksum(entry) & ~4294967295);
         if (changed > 0)
         {
-            SqlSegments.Shrink(session, log, seq, -more);
-            log.Tally = log.IsDisputed(seq)
-                ? log.Tally
-                : log.Tally.Less(-entry.PayloadCount, -more);
+            Shrink(session, log, seq, -entry.PayloadCount, -more);
+        }
+    }
+
+    /// <summary>Counts what an entry has lost whose payloads are now in its row.</summary>
+    public static void Shrink(SqlSession session, SqlLog log, long seq, int payloads, long bytes)
+    {
+        session.Files?.Erase(log.Number, seq);
+        SqlSegments.Shrink(session, log, seq, bytes);
+        if (!log.IsDisputed(seq))
+        {
+            log.Tally = log.Tally.Less(payloads, bytes);
+        }
+    }
+
+    private static Entry? ReadIntact(SqlSession session, long number)
+    {
+        try
+        {
+            return session
+                .Rows($"SELECT {SqlRowMapper.EntryColumns} FROM entries WHERE number = ?1", number)
+                .Select(row => SqlRowMapper.Entry(row, 0, session.Files)).Single();
+        }
+        catch (DamagedRowException)
+        {
+            return null;
         }
     }
 

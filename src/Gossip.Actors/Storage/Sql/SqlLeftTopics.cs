@@ -234,6 +234,7 @@ internal static class SqlLeftTopics
             session.Run($"DELETE FROM {table} WHERE topic = ?1", topic.Number);
         }
 
+        SqlKeyIndex.Clear(session, topic.Number);
         if (topic.Position > 0)
         {
             var used = HighestPosition(session, topic);

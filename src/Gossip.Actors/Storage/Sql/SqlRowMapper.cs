@@ -118,7 +118,8 @@ internal static class SqlRowMapper
         var damage =
             !row.IsDBNull(column + 5) && row.GetInt64(column + 5) != Checksum(entry)
                 ? "its signature is wrong"
-            : !entry.IsErased && Hash.OfBytes(entry.PayloadList.Span) != entry.Header.PayloadHash
+            : entry is { IsErased: false, IsPartlyErased: false }
+                && Hash.OfBytes(entry.PayloadList.Span) != entry.Header.PayloadHash
                 ? "its messages do not match the signature"
             : null;
         return damage is null
@@ -131,7 +132,7 @@ internal static class SqlRowMapper
     /// those at each read would take a thousand times as long.
     /// </summary>
     public static long Checksum(Entry entry) => Crc(entry.SignedHeader.Signature.Span)
-        + (entry.IsErased ? Crc(entry.PayloadList.Span) << 32 : 0);
+        + (entry.IsErased || entry.IsPartlyErased ? Crc(entry.PayloadList.Span) << 32 : 0);
 
     /// <summary>CRC-32C.</summary>
     public static long Crc(ReadOnlySpan<byte> bytes)

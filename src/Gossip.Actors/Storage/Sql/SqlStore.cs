@@ -70,6 +70,8 @@ public abstract class SqlStore
 
     internal IOrderIndex Order => new SqlOrderIndex(_reads);
 
+    internal SqlKeyIndex KeyIndex => new(_reads, Writer);
+
     /// <summary>The files without which the store refuses writes; a node adds its own.</summary>
     internal FileWatch Watch { get; }
 

@@ -253,12 +253,24 @@ internal static class SqliteSchema
             low INTEGER NOT NULL, high INTEGER NOT NULL);
         """;
 
+    /// <summary>
+    /// See <see cref="SqlKeyIndex"/>. Entries can also be partly erased from this version on.
+    /// </summary>
+    private const string PartitionKeys = """
+        CREATE TABLE partition_keys(
+            topic INTEGER NOT NULL, run INTEGER NOT NULL, hash INTEGER NOT NULL,
+            position INTEGER NOT NULL, PRIMARY KEY(topic, run, hash, position)) WITHOUT ROWID;
+        CREATE TABLE partition_key_progress(
+            topic INTEGER PRIMARY KEY, position INTEGER NOT NULL, added INTEGER NOT NULL,
+            forgotten INTEGER NOT NULL);
+        """;
+
     public static readonly IReadOnlyList<string> Migrations =
     [
         First, Second, Third, Exclusions, Erasures, Retention, History, Checksums, Extents,
         KeyContents, AcknowledgedPayloads, PositionGaps, Tombstones, DeletedHeads,
         UnconfirmedKeys, ConsumerGroups, Tail, SegmentTimes, MessageIds, GroupAttempts,
-        ImpliedSlots, EntryAges,
+        ImpliedSlots, EntryAges, PartitionKeys,
     ];
 
     /// <summary>Whether the file is of a version with <see cref="PayloadFiles"/>.</summary>

@@ -82,7 +82,7 @@ internal sealed class TailAdmission(SqlSession session, SqlTopicCache topics, Ta
         {
             RecoveredKeys: [], Policies: [], Erasures: [], ErasuresDropped: [], Tombstones: [],
             Erased: [], Restored: [], DeletedHeads: [], Unconfirmed: null, OwnIncarnation: null,
-            Ages: null, PositionGap: null, LastMissed: null,
+            PartlyErased: [], Ages: null, PositionGap: null, LastMissed: null,
         };
 
     /// <summary>Whether the entries follow the heads, and only the heads change.</summary>

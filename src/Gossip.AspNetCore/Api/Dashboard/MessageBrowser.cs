@@ -69,8 +69,10 @@ internal sealed class MessageBrowser(TopicReader reader, long newest, PayloadFil
         var (count, bytes) = (0, 0L);
         await foreach (var delivered in entries)
         {
-            // An erased entry is shown as one row, so that it does not look like a gap.
-            Payload?[] payloads = delivered.IsErased ? [null] : [.. delivered.Payloads];
+            // What is erased is shown as a row, so that it does not look like a gap.
+            Payload?[] payloads = delivered.IsErased
+                ? [null]
+                : [.. delivered.Entry.PayloadsInPlace.Select(each => each.IsErased ? null : each)];
             for (var i = 0; i < payloads.Length; i++)
             {
                 var index = isBackward ? payloads.Length - 1 - i : i;

@@ -70,7 +70,7 @@ internal sealed class MessageRoutes(GossipNode node)
         var at = Place((string?)context.Request.RouteValues["at"]);
         var entry = await node.ReaderOf(RequestParameters.Topic(context))
             .FindAsync(at.Position, context.RequestAborted);
-        if (entry?.Payloads.ElementAtOrDefault(at.Index) is not { } payload)
+        if (entry?.PayloadsInPlace.ElementAtOrDefault(at.Index) is not { IsErased: false } payload)
         {
             throw ApiException.Missing("entry-unknown",
                 "This node does not have the message. It was erased, withdrawn or deleted.");

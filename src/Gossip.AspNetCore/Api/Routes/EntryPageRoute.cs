@@ -25,29 +25,17 @@ internal sealed class EntryPageRoute(GossipNode node)
     /// </summary>
     private static PageShape Shape(IncomingEntry[] entries, long after, ReadPolicy policy) => new(
         [
-            .. policy.Filter is null
-                ? entries.Select(entry => ResponseMapper.Shape(entry.Delivered, entry.Payloads))
-                : entries.Select(ShapeSelected)
-                    .Where(entry => entry.Payloads.Length > 0 || entry.Missed is not null),
+            .. entries
+                .Select(entry => ResponseMapper.Shape(
+                    entry.Delivered, entry.Payloads, policy.Filter is null ? null : entry.Includes))
+                .Where(entry => policy.Filter is null || entry.Payloads.Length > 0
+                    || entry.Missed is not null),
         ],
         entries is [.., var last] ? last.Position : after);
 
     private static PageShape Shape(
         IEnumerable<DeliveredEntry> entries, long after, ReadPolicy policy) =>
         Shape([.. entries.Select(new MessageSelection(policy).Select)], after, policy);
-
-    private static EntryShape ShapeSelected(IncomingEntry entry)
-    {
-        var whole = ResponseMapper.Shape(entry.Delivered, entry.Payloads);
-        int[] selected = [.. Enumerable.Range(0, entry.Payloads.Length).Where(entry.Includes)];
-        return whole with
-        {
-            Payloads = [.. selected.Select(index => whole.Payloads[index] with { Index = index })],
-            IdempotencyKeys = whole.IdempotencyKeys is { } keys
-                ? [.. selected.Select(index => keys[index])]
-                : null,
-        };
-    }
 
     private async Task<PageShape> ReadAsync(HttpContext context)
     {

@@ -148,7 +148,7 @@ internal sealed class StreamRoute(GossipNode node, ServerSentEventWriter pump, T
         IncomingEntry entry, ReadPosition after, bool reportsPassed = false)
     {
         var events = new StringBuilder();
-        var shape = ResponseMapper.Shape(entry.Delivered, entry.Payloads);
+        var shape = ResponseMapper.Shape(entry.Delivered, entry.Payloads, includes: _ => true);
         foreach (var item in ResponseMapper.Stream(shape)
             .Where(item => !after.Covers(item.Position, item.Index)))
         {

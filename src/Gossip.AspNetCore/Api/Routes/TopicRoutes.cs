@@ -32,6 +32,9 @@ internal sealed class TopicRoutes(GossipNode node, GossipOptions options, Func<b
         routes.MapPost("/topics/{name}/skip", Json(SkipAsync))
             .ReadsQuery("slot")
             .Needs(Scope.Admin);
+        routes.MapPost("/topics/{name}/erase", Json(EraseKeyAsync))
+            .ReadsQuery(PublishQuery.PartitionKey, "force")
+            .Needs(Scope.Admin);
         routes.MapGet("/entries/{id}", Json(FindAsync)).Needs(Scope.Read);
         routes.MapPost("/entries/{id}/erase", Json(EraseAsync)).ReadsQuery("force")
             .Needs(Scope.Admin);
@@ -135,9 +138,23 @@ internal sealed class TopicRoutes(GossipNode node, GossipOptions options, Func<b
     private async Task<ErasedShape> EraseAsync(HttpContext context)
     {
         RefuseWhenStopping();
-        var id = Id(context);
-        await node.EraseAsync(id, RequestParameters.Flag(context, "force"), CancellationToken.None);
-        return new(id.ToString(), true);
+        var (id, force) =
+            ((string)context.Request.RouteValues["id"]!, RequestParameters.Flag(context, "force"));
+        await (id.Contains(':', StringComparison.Ordinal)
+            ? node.EraseMessageAsync(id, force, CancellationToken.None)
+            : node.EraseAsync(Id(context), force, CancellationToken.None));
+        return new(id, true);
+    }
+
+    private async Task<KeyErasure> EraseKeyAsync(HttpContext context)
+    {
+        RefuseWhenStopping();
+        var topic = RequestParameters.Topic(context);
+        return context.Request.Query[PublishQuery.PartitionKey] is [{ Length: > 0 } key]
+            ? await node.EraseKeyAsync(
+                topic.Value, key, RequestParameters.Flag(context, "force"), CancellationToken.None)
+            : throw ApiException.Invalid(
+                "query-invalid", $"Give one {PublishQuery.PartitionKey} that is not empty.");
     }
 
     private static EntryId Id(HttpContext context)

@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
 using Gossip.Actors;
-using Gossip.Actors.Protocol;
 using Gossip.EntityFrameworkCore;
 using Microsoft.AspNetCore.SignalR;
 using Microsoft.Extensions.DependencyInjection;
@@ -34,8 +33,8 @@ internal sealed class SeatCalls(IServiceProvider services)
         {
             case ["publish", var topic, var number]:
                 return (await Publisher.PublishAsync(topic, ToMessage(number))).Id;
-            case ["erase", var message] when EntryId.TryParse(message.Split(':')[0], out var entry):
-                await Node.EraseAsync(entry);
+            case ["erase", var message]:
+                await Node.EraseMessageAsync(message);
                 return "";
             case ["publish", var topic, var number, var key]:
                 await Publisher.PublishAsync(

@@ -80,7 +80,7 @@ internal sealed class PrivateWriters(AccessFeature access)
             _erasures.TryAdd(entry, []);
         }
 
-        var error = await Calls.TryAsync(() => instance.Node.EraseAsync(entry));
+        var error = await Calls.TryAsync(() => instance.Node.EraseAsync(entry, force: true));
         instance.Note($"erased {message}: {error.Result()}");
         if (error is null && isAllowed)
         {

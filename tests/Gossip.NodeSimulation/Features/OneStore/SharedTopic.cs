@@ -70,7 +70,7 @@ internal sealed class SharedTopic(OneStoreFeature feature)
             }
 
             _mayBeErased.UnionWith(MarkersOf(one.Entry));
-            await instance.Node.EraseAsync(one.Entry.Id, instance.Stopping);
+            await instance.Node.EraseAsync(one.Entry.Id, force: true, instance.Stopping);
             _erased.Add(marker);
             World.Ledger.Count(Erased);
             if (!HasLostData && World.Copies.FindMarkers(instance.Store.Disk).Contains(marker))

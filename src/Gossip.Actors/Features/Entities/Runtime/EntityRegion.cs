@@ -145,7 +145,7 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState> : TopicActo
         {
             // Anybody can write that an entry is erased: it is, if the topic has erased it.
             if (await _host.Log.FindTargetAsync(erasure, stop).ConfigureAwait(true)
-                is { IsErased: true } erased)
+                is ({ IsErased: true } or { IsPartlyErased: true }) and var erased)
             {
                 Update(_replica.Erase(erased));
             }

@@ -48,8 +48,10 @@ internal sealed class EntityReplica<TCommand, TEvent, TState>(
         index.Checkpoints.NoteRead(log, entry);
         ReviewCheckpoints(); // The entry may show that older ones are gone.
 
-        // The erasure may have overtaken a copy of the entry that was read before it.
-        var isErased = entry.IsErased || index.FindErased(entry.Id.Hash.Prefix) is not null;
+        // The erasure may have overtaken a copy of the entry that was read before it. Events are
+        // erased only together, so that all nodes agree even if an author erases some of them.
+        var isErased = entry.IsErased || entry.IsPartlyErased
+            || index.FindErased(entry.Id.Hash.Prefix) is not null;
         var changed = isErased ? Erase(entry) : [];
         foreach (var (i, payload) in (isErased ? [] : entry.Payloads).Index())
         {

@@ -29,8 +29,9 @@ internal sealed class DeadLetters(
         }
 
         var source = new TopicRef(entry.Entry.SignedHeader.Topic, actor.Topic);
-        var payloads = entry.Payloads;
-        foreach (var i in index is { } only ? [only] : Enumerable.Range(0, payloads.Length))
+        var payloads = entry.Entry.PayloadsInPlace;
+        foreach (var i in Enumerable.Range(index ?? 0, index is null ? payloads.Length : 1)
+            .Where(i => !payloads[i].IsErased))
         {
             var id = MessageOrigin.IdOf(entry.Entry.Id, i);
             var options = new PublishOptions

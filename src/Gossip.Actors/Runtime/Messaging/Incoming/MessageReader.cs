@@ -83,7 +83,7 @@ internal sealed class MessageReader<T>(MessageTypes types)
     {
         if (!ReferenceEquals(entry, _entry))
         {
-            Open(topic, entry, entry.Payloads);
+            Open(topic, entry, entry.Entry.PayloadsInPlace);
         }
 
         var payload = _payloads[index];

@@ -71,6 +71,11 @@ internal static class DeadLetterFormat
     public static MessageReference? ReferenceIn(Payload letter) =>
         letter.HeaderOf(IdHeader) is { } id ? MessageReference.Parse(id) : null;
 
+    /// <summary>Returns that message, and its original if a retry has published it again.</summary>
+    public static IEnumerable<MessageReference> OriginalsOf(Payload letter) =>
+        new[] { ReferenceIn(letter), MessageReference.Parse(letter.HeaderOf(FirstIdHeader) ?? "") }
+            .OfType<MessageReference>().Distinct();
+
     /// <summary>
     /// Whether a message of a topic is a dead letter. One that was published to its original topic
     /// again, with all its headers, is an ordinary message there.

@@ -32,23 +32,28 @@ internal sealed class GroupTopicReader(IncomingPipeline incoming, DeliveryWaterm
     }
 
     /// <summary>
-    /// Whether an entry was erased or withdrawn since it was read, which may be long ago. The store
-    /// is asked only if something in the topic was.
+    /// Whether a message was erased or withdrawn since it was read, which may be long ago. The
+    /// store is asked only if something in the topic was.
     /// </summary>
     /// <exception cref="GossipException">store-…, stopped.</exception>
     public async ValueTask<bool> IsRemovedAsync(
-        TopicId topic, GroupEntry entry, CancellationToken stop)
+        TopicId topic, GroupEntry entry, int index, CancellationToken stop)
     {
         var removals = watermarks.RemovalsOf(topic);
-        if (entry.Removals != removals
-            && await incoming.ReaderOf(topic).FindAsync(entry.Position, stop)
-                .ConfigureAwait(false) is null or { IsErased: true })
+        if (entry.Removals != removals)
         {
-            return true;
+            var stored = await incoming.ReaderOf(topic).FindAsync(entry.Position, stop)
+                .ConfigureAwait(false);
+            if (stored is null or { IsErased: true })
+            {
+                return true;
+            }
+
+            entry.Erased = Erasure.Of(stored)?.Indexes;
+            entry.Removals = removals;
         }
 
-        entry.Removals = removals;
-        return false;
+        return entry.Erased?.Contains(index) == true;
     }
 
     /// <summary>Waits for an entry after a position, and returns the newest position.</summary>

@@ -91,8 +91,8 @@ internal sealed class CopyFinder(
                     places.Add(other.Entry, place);
                 }
 
-                if (place.Entry is { } held && (occurrence is null
-                    || OccurrenceId.Of(held.Payloads[other.Index]) == occurrence))
+                if (place.Entry is { } held && !held.HasErased(other.Index) && (occurrence is null
+                    || OccurrenceId.Of(held.PayloadsInPlace[other.Index]) == occurrence))
                 {
                     copies.Add((i, new(other.Dot, other.Index, place.Position)));
                 }

@@ -79,7 +79,7 @@ internal sealed class MessageSelection(
     public bool Includes(IncomingEntry entry, int index)
     {
         var payload = entry.Payloads[index];
-        return policy.Filter?.Matches(payload) != false
+        return !payload.IsErased && policy.Filter?.Matches(payload) != false
             && !(policy.HidesSnapshots && SnapshotPart.IsPart(payload))
             && !(policy.HidesGroupRetries
                 && payload.IsRepublishedIn(entry.Delivered.Entry.SignedHeader.Topic))

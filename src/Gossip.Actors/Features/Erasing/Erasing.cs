@@ -1,0 +1,185 @@
+using Gossip.Actors.Delayed;
+using Gossip.Actors.Protocol;
+
+namespace Gossip.Actors.Runtime;
+
+/// <summary>Erases what a caller names: an entry, a message, or all that has a key.</summary>
+internal sealed class Erasing
+{
+    /// <summary>The messages that an error names for each reason. It counts the others.</summary>
+    private const int NamedMax = 10;
+
+    /// <summary>How long other nodes get to erase their dead letters of erased messages.</summary>
+    private static readonly TimeSpan LetterWait = TimeSpan.FromSeconds(30);
+
+    private readonly NodeCore _node;
+    private readonly DelayedMessages _delayed;
+    private readonly MessageEraser _eraser;
+    private readonly LetterErasure _letters;
+
+    public Erasing(NodeCore node, DelayedMessages delayed)
+    {
+        (_node, _delayed) = (node, delayed);
+        Keys = new(node.Frame);
+        _eraser = new(node);
+        _letters = new(node.Frame, _eraser);
+        node.Frame.StartJobAt(StartStage.Intake, Keys.Job);
+        node.Frame.StartJobAt(StartStage.Intake, _letters.Job);
+    }
+
+    public KeyLookup Keys { get; }
+
+    /// <summary>Removes the messages with a key from the outboxes of the node's application.
+    /// </summary>
+    /// <returns>The number of those that were never published.</returns>
+    public Func<TopicName, string, CancellationToken, Task<int>> EraseRows { get; set; } =
+        (_, _, _) => Task.FromResult(0);
+
+    /// <param name="id">The entry.</param>
+    /// <param name="index">The message; null for all.</param>
+    /// <param name="force">Whether several messages, or writes of latest values, may go.</param>
+    /// <param name="stop">Cancels the wait.</param>
+    public async Task EraseAsync(EntryId id, int? index, bool force, CancellationToken stop)
+    {
+        var name = index is null ? $"entry {id}" : $"message {id}:{index}";
+        var entry = await _node.StoreAccess.AskAsync(store => store.FindAsync(id, stop))
+            .ConfigureAwait(false);
+        if (entry is null || index >= entry.Header.PayloadCount)
+        {
+            throw new GossipException(
+                GossipErrorCodes.EntryUnknown,
+                $"This node does not have {name}. Use a node that has it, or wait until it "
+                + "arrives.");
+        }
+
+        if (!EntryValidator.IsErasable(entry.Header))
+        {
+            throw new GossipException(
+                GossipErrorCodes.EraseRefused,
+                $"{entry.Dot} cannot be erased because it contains no published messages. It "
+                + "records a policy, an erasure or the end of a log, and other entries depend on "
+                + "it.");
+        }
+
+        var topic = entry.SignedHeader.Topic;
+        if (!_node.Topics.Has(topic))
+        {
+            throw new GossipException(
+                GossipErrorCodes.TopicUnknown,
+                $"This node has left the topic of {id}. Join the topic, and then erase the entry.");
+        }
+
+        var all = FoundMessages.In(entry, _ => true);
+        if (index is null && all.Indexes.Length > 1 && !force)
+        {
+            throw new GossipException(
+                GossipErrorCodes.ForceRequired,
+                $"The entry has {all.Indexes.Length} messages, which may have nothing to do with "
+                + $"each other. To erase one, give its id, such as {id}:{all.Indexes[0]}. To erase "
+                + "all of them, use --force, ?force=true or force: true.");
+        }
+
+        if (await _eraser
+            .EraseAsync(
+                new(topic, _node.Topics.NameOf(topic)),
+                [index is { } only ? all with { Indexes = [only] } : all], ValuesIf(force), stop)
+            .ConfigureAwait(false) is [var left])
+        {
+            throw new GossipException(
+                GossipErrorCodes.EraseRefused, $"The {name} cannot be erased. {left.Reason}");
+        }
+    }
+
+    /// <summary>Each step removes what could otherwise reach the place of a later one.</summary>
+    public async Task<KeyErasure> EraseKeyAsync(
+        TopicRef topic, string key, bool force, CancellationToken stop)
+    {
+        if (topic.Name.IsInMemory)
+        {
+            throw new GossipException(
+                GossipErrorCodes.TopicInMemory,
+                $"'{topic.Name}' is a memory topic, which cannot remember an erasure. Its messages "
+                + "expire by themselves, and a purge deletes them sooner.");
+        }
+
+        List<Unerased> left = [];
+        var waiting = await EraseRows(topic.Name, key, stop).ConfigureAwait(false)
+            + await _delayed.CancelKeyAsync(topic, key, stop).ConfigureAwait(false);
+        var companions = _node.Topics.CompanionsOf(topic.Id)
+            .ToLookup(each => GroupId.SourceOf(each.Name) is not null);
+        foreach (var schedules in companions[false].Where(each => !each.Name.IsInMemory))
+        {
+            await EraseInAsync(schedules, LatestWrites.Superseded).ConfigureAwait(false);
+        }
+
+        var messages = await EraseInAsync(topic, ValuesIf(force)).ConfigureAwait(false);
+        var letters = 0;
+        foreach (var each in companions[true])
+        {
+            letters += await EraseInAsync(each, LatestWrites.Refused).ConfigureAwait(false);
+        }
+
+        var result = new KeyErasure(topic.Name.Value, messages, waiting, letters);
+        return left.Count == 0 ? result : throw DescribeIncomplete(result, left);
+
+        async Task<int> EraseInAsync(TopicRef place, LatestWrites values)
+        {
+            await (_node.Seats?.CatchUp.CatchUpAsync(place.Id) ?? Task.CompletedTask)
+                .WaitAsync(stop).ConfigureAwait(false);
+            var found = await Keys.FindAsync(place, key, stop).ConfigureAwait(false);
+            var kept = await _eraser.EraseAsync(place, found, values, stop).ConfigureAwait(false);
+            if (kept.Count > 0 && GroupId.SourceOf(place.Name) is not null)
+            {
+                await WaitForAuthorsAsync(topic.Id, place, key, kept, stop).ConfigureAwait(false);
+            }
+
+            left.AddRange(kept);
+            return found.Sum(each => each.Indexes.Length)
+                - kept.Sum(each => each.Messages.Indexes.Length);
+        }
+    }
+
+    private static LatestWrites ValuesIf(bool force) =>
+        force ? LatestWrites.Forced : LatestWrites.Refused;
+
+    /// <summary>Takes letters off a list when the nodes that have written them erase them.
+    /// </summary>
+    private async Task WaitForAuthorsAsync(
+        TopicId source, TopicRef letters, string key, List<Unerased> kept, CancellationToken stop)
+    {
+        var due = (await _letters.FindAsync(source, letters.Id, 0, stop).ConfigureAwait(false))
+            .Select(letter => letter.Entry).ToHashSet();
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        var late = Task.Delay(LetterWait, _node.Context.Time, ended.Token);
+        while (true)
+        {
+            var moved = _node.Outputs.Watermarks.NextMove(letters.Id);
+            var stored = await Keys.FindAsync(letters, key, stop).ConfigureAwait(false);
+            kept.RemoveAll(each => !stored.Exists(letter => letter.Entry == each.Messages.Entry));
+            if (late.IsCompleted || !kept.Exists(each => due.Contains(each.Messages.Entry)))
+            {
+                await ended.CancelAsync().ConfigureAwait(false);
+                return;
+            }
+
+            await Task.WhenAny(moved, late).ConfigureAwait(false);
+        }
+    }
+
+    private GossipException DescribeIncomplete(KeyErasure result, List<Unerased> left)
+    {
+        var lines =
+            from each in left
+            from index in each.Messages.Indexes
+            group $"{each.Messages.Entry}:{index}" by (each.Topic, each.Reason) into ids
+            let more = ids.Count() - NamedMax
+            select $"\n{_node.Topics.MakeReadable($"In '{ids.Key.Topic}'")}, {ids.Count()}: "
+                + $"{ids.Key.Reason}{string.Concat(ids.Take(NamedMax).Select(id => $"\n  {id}"))}"
+                + (more > 0 ? $"\n  and {more} more" : "");
+        return new(
+            GossipErrorCodes.EraseIncomplete,
+            $"Some messages with this key remain. Erase the key again on the nodes that have "
+            + $"written them, or after you have removed the cause. This call has erased "
+            + $"{result}.{string.Concat(lines)}");
+    }
+}

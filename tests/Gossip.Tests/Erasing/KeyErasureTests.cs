@@ -1,0 +1,253 @@
+using System.Text;
+using Gossip.Actors;
+using Gossip.Actors.Protocol;
+using Gossip.Tests.Nodes;
+using static Gossip.Tests.Erasing.Customers;
+
+namespace Gossip.Tests.Erasing;
+
+/// <summary>Erasing messages and keys on nodes with disks.</summary>
+[Row("G57")]
+[Slow]
+public sealed class KeyErasureTests : IAsyncLifetime
+{
+    private readonly Cluster _cluster = new();
+
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    public async Task DisposeAsync() => await _cluster.DisposeAsync();
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(100_000)]
+    public async Task A_key_is_gone_from_all_disks_and_the_others_keep_their_places(int padding)
+    {
+        var shop = await StartAsync("shop");
+        var (online, offline) = (await StartAsync("online", shop), await StartAsync("off", shop));
+        var large = $"eve-{new string('x', padding)}";
+        var first = await PublishAsync(shop, "bob-1", "ann-secret-1", large, "ann-secret-2");
+        await PublishAsync(shop, "ann-secret-3");
+        var last = await PublishAsync(shop, "ann-secret-4", "bob-2");
+        await Cluster.ConvergeAsync(7, shop, online, offline);
+        await _cluster.StopAsync(offline);
+
+        Assert.Equal(new("news", 4, 0, 0), await shop.EraseKeyAsync(Topic, "ann"));
+
+        Assert.Equal(new("news", 0, 0, 0), await shop.EraseKeyAsync(Topic, "ann"));
+        GossipNode[] nodes =
+            [shop, online, await StartAsync("off", online), await StartAsync("new", online)];
+        foreach (var node in nodes)
+        {
+            await UntilStoredAsync(node, "bob-1", large, "bob-2");
+            Assert.Equal(
+                [first[0].Id, first[2].Id, last[1].Id], (await ReadAsync(node)).Select(m => m.Id));
+            Assert.Equal(["bob-1", large, "bob-2"], await Cluster.ReadAllAsync(node));
+        }
+
+        await Cluster.CompareAsync(online, peers: 3);
+        await AssertGoneAsync("ann-secret", nodes);
+    }
+
+    [Fact]
+    public async Task One_message_of_concurrent_callers_is_erased_without_the_others()
+    {
+        var node = await StartAsync("shop");
+        var receipts = await Task.WhenAll(
+            Enumerable.Range(0, 64).Select(i => node.PublishAsync(Topic, $"caller-{i}")));
+        var shared = receipts.GroupBy(receipt => receipt.Position.Position).MaxBy(g => g.Count())!
+            .ToList();
+        shared = shared.Count > 2 ? shared : [.. await PublishAsync(node, "a", "b", "c")];
+        var before = await ReadAsync(node);
+
+        var bare = await Assert.ThrowsAsync<GossipException>(
+            () => node.EraseAsync(EntryId.Parse(shared[0].Id.Split(':')[0])));
+        await Task.WhenAll(shared.Skip(1).Select(receipt => node.EraseMessageAsync(receipt.Id)));
+
+        Assert.Equal("force-required", bare.Code);
+        Assert.Equal(
+            before.Select(message => message.Id).Except(shared.Skip(1).Select(each => each.Id)),
+            (await ReadAsync(node)).Select(message => message.Id));
+        await node.EraseMessageAsync(shared[0].Id);
+        Assert.True((await node.FindAsync(MessageOrigin.EntryOf(shared[0].Id)!.Value))!.IsErased);
+    }
+
+    [Theory]
+    [InlineData("", "entry-invalid")]
+    [InlineData(":-1", "entry-invalid")]
+    [InlineData(":2", "entry-unknown")]
+    public async Task A_wrong_id_erases_nothing(string suffix, string code)
+    {
+        var node = await StartAsync("shop");
+        var id = (await PublishAsync(node, "ann-1", "bob-1"))[0].Id.Split(':')[0] + suffix;
+
+        var refusal = await Assert.ThrowsAsync<GossipException>(() => node.EraseMessageAsync(id));
+
+        Assert.Equal(code, refusal.Code);
+        Assert.Equal(2, (await ReadAsync(node)).Count);
+    }
+
+    [Fact]
+    public async Task The_messages_of_another_author_are_listed_and_the_call_fails()
+    {
+        var shop = await StartAsync("shop");
+        var other = await StartAsync("other", shop);
+        await PublishAsync(shop, "ann-1", "bob-1");
+        await UntilStoredAsync(other, "ann-1", "bob-1");
+        var foreign = await PublishAsync(other, "ann-2", "bob-2");
+        await Cluster.ConvergeAsync(4, shop, other);
+
+        var error = await Assert.ThrowsAsync<GossipException>(
+            () => shop.EraseKeyAsync(Topic, "ann"));
+
+        Assert.Equal("erase-incomplete", error.Code);
+        Assert.Contains(foreign[0].Id, error.Message, StringComparison.Ordinal);
+        Assert.Contains($"{other.Did}", error.Message, StringComparison.Ordinal);
+        await UntilStoredAsync(other, "bob-1", "ann-2", "bob-2");
+        Assert.Equal(1, (await other.EraseKeyAsync(Topic, "ann")).Messages);
+        await UntilStoredAsync(shop, "bob-1", "bob-2");
+    }
+
+    [Fact]
+    public async Task A_worker_passes_over_messages_that_are_erased_after_it_has_read_them()
+    {
+        var node = await StartAsync("shop");
+        await PublishAsync(node, "bob-1", "ann-1", "bob-2", "ann-2", "bob-3");
+        List<string> handled = [];
+
+        await using var worker = await node.Groups.JoinAsync<string>(
+            Topic, "billing",
+            async (message, stop) =>
+            {
+                handled.Add(message.Value);
+                if (handled.Count == 1)
+                {
+                    await node.EraseKeyAsync(Topic, "ann", cancellationToken: stop);
+                }
+            },
+            new() { MaxConcurrency = 1 });
+        await node.Groups.WaitUntilIdleAsync(Topic, "billing");
+
+        Assert.Equal(["bob-1", "bob-2", "bob-3"], handled.Where((m, i) => i > 0 || m[0] == 'b'));
+        Assert.Equal(0, (await node.Groups.FindAsync(Topic, "billing"))!.Lag);
+    }
+
+    [Fact]
+    public async Task A_reader_of_entries_that_resumes_inside_one_skips_no_message()
+    {
+        var node = await StartAsync("shop");
+        var position = (await PublishAsync(node, "ann-1", "bob-1", "bob-2"))[0].Position.Position;
+        var subscription = await node.SubscribeAsync(Cluster.Topic, "raw");
+        await subscription.ResetAsync(position, index: 1);
+        await node.EraseKeyAsync(Topic, "ann");
+
+        var entry = await subscription.ReadAsync().FirstAsync();
+
+        var next = entry.Payloads[subscription.AcknowledgedPayloads];
+        Assert.Equal("bob-2", Encoding.UTF8.GetString(next.Data.Span));
+    }
+
+    [Fact]
+    public async Task The_node_that_has_written_a_dead_letter_erases_it_with_its_message()
+    {
+        var shop = await StartAsync("shop");
+        var billing = await StartAsync("billing", shop);
+        await StartFailingAsync(billing);
+        await PublishAsync(shop, "ann-secret-bad", "bob-bad");
+        await UntilLettersAsync(shop, 2);
+
+        await Cluster.UntilAsync(IsErasedAsync, () => "A dead letter remains.");
+
+        await UntilLettersAsync(billing, 1);
+        var letter = await shop.Groups.ReadDeadLettersAsync(Topic, "billing").SingleAsync();
+        Assert.Equal("bob", letter.PartitionKey);
+        await AssertGoneAsync("ann-secret", shop, billing);
+
+        // On a slow machine, the call can give up before the other node has erased its letter.
+        async Task<bool> IsErasedAsync() =>
+            await Record.ExceptionAsync(() => shop.EraseKeyAsync(Topic, "ann")) is null;
+    }
+
+    [Fact]
+    public async Task A_node_that_was_offline_erases_its_dead_letters_when_it_returns()
+    {
+        var shop = await StartAsync("shop");
+        var billing = await StartAsync("billing", shop);
+        await StartFailingAsync(billing);
+        var receipts = await PublishAsync(shop, "ann-secret-bad", "bob-bad");
+        await UntilLettersAsync(shop, 2);
+        await _cluster.StopAsync(billing);
+
+        await shop.EraseMessageAsync(receipts[0].Id);
+        billing = await StartAsync("billing", shop);
+
+        await UntilLettersAsync(shop, 1);
+        await AssertGoneAsync("ann-secret", shop, billing);
+    }
+
+    [Fact]
+    public async Task A_dead_letter_whose_message_was_deleted_is_erased_by_its_key()
+    {
+        var node = await StartAsync("shop");
+        await StartFailingAsync(node);
+        await PublishAsync(node, "ann-secret-bad", "bob-bad");
+        await UntilLettersAsync(node, 2);
+        await node.Groups.WaitUntilIdleAsync(Topic, "billing");
+        await node.PurgeTopicAsync(Topic, force: true);
+
+        Assert.Equal(new("news", 0, 0, 1), await node.EraseKeyAsync(Topic, "ann"));
+
+        await UntilLettersAsync(node, 1);
+        await AssertGoneAsync("ann-secret", node);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Delayed_messages_are_canceled_and_erased_also_in_snapshots(bool hasSnapshot)
+    {
+        var node = await _cluster.StartAsync(
+            "shop", options => options with { Retention = Holds.HoldRig.Eager });
+        var later = new PublishOptions { Delay = TimeSpan.FromDays(1) };
+        await node.PublishAsync(
+            Topic, "ann-secret-fired",
+            new() { PartitionKey = "ann", Delay = TimeSpan.FromTicks(1) });
+        await UntilStoredAsync(node, "ann-secret-fired");
+        await node.PublishBatchAsync(Topic, [MessageOf("ann-secret-1"), MessageOf("bob-1")], later);
+        await node.PublishAsync(
+            Topic, "ann-secret-2", later with { PartitionKey = "ann", DelayKey = "reminder" });
+        var schedules = CompanionTopics.SchedulesOf(node.IdOf(Cluster.Topic));
+        if (hasSnapshot)
+        {
+            await node.Latest.Find(schedules.Id)!.SnapshotAsync(acceptGap: false, default);
+        }
+
+        var erased = await node.EraseKeyAsync(Topic, "ann");
+
+        Assert.Equal(1, erased.Messages);
+        Assert.InRange(erased.DelayedMessages, 2, 3);
+        var waiting = await node.DelayedMessages
+            .ListAsync(TopicRef.Public(Cluster.Topic), null, 9, default);
+        Assert.Equal("bob-1", Encoding.UTF8.GetString(Assert.Single(waiting).Message.Data.Span));
+        await Cluster.UntilAsync(
+            async () => (await node.ReadAsync(schedules.Name, 0, 99, default))
+                .All(each => each.Entry.PayloadList.Span.IndexOf("ann-secret"u8) < 0),
+            () => "A snapshot still has the text.");
+        await AssertGoneAsync("ann-secret", node);
+    }
+
+    private Task<GossipNode> StartAsync(string name, params GossipNode[] peers) =>
+        _cluster.StartAsync(name, null, peers);
+
+    private async Task AssertGoneAsync(string text, params GossipNode[] nodes)
+    {
+        foreach (var node in nodes)
+        {
+            await _cluster.StopAsync(node);
+        }
+
+        var files = Directory.GetFiles(_cluster.DirectoryOf(""), "*", SearchOption.AllDirectories)
+            .ToDictionary(file => file, file => File.ReadAllText(file, Encoding.Latin1));
+        Assert.Contains(files.Values, bytes => bytes.Contains("bob", StringComparison.Ordinal));
+        Assert.Empty(files.Keys.Where(f => files[f].Contains(text, StringComparison.Ordinal)));
+    }
+}

@@ -1,0 +1,128 @@
+using System.Collections.Immutable;
+using Gossip.Actors;
+using Gossip.Actors.Protocol;
+using Gossip.Actors.Storage;
+using Gossip.Tests.Nodes;
+using Gossip.Tests.Seats;
+using Gossip.Tests.Storage;
+using static Gossip.Tests.Erasing.Customers;
+
+namespace Gossip.Tests.Erasing;
+
+/// <summary>The index of partition keys, and erasures in a shared database.</summary>
+[Row("G57")]
+[Slow]
+public sealed class KeyIndexTests(PostgresServer server) : IClassFixture<PostgresServer>
+{
+    private const int Entries = 150;
+    private const int Others = 300;
+
+    private static readonly TopicRef News = TopicRef.Public(Cluster.Topic);
+
+    [Fact]
+    public async Task A_search_reads_the_entries_of_its_key_and_less_than_a_page_of_others()
+    {
+        await using var cluster = new Cluster();
+        var data = Directory.CreateDirectory(cluster.DirectoryOf("shop")).FullName;
+        await using var store = new CountingStore(await SqliteStore.OpenAsync(data, default));
+        var node = await cluster.StartAsync("shop", null, store);
+        await FillAsync(node);
+        await IndexAsync(node);
+        await PublishAsync(node, "ann-late", "bob-late");
+
+        store.Counts.Value = [];
+        var found = await node.Erasing.Keys.FindAsync(News, "ann", default);
+
+        Assert.Equal(
+            [(1, Others), (51, Others), (101, Others), (Entries + 1, 0)],
+            found.Select(each => ((int)each.Dot.Seq, Assert.Single(each.Indexes))));
+        Assert.InRange(store.Counts.Value.Sum(), 4, Entries / 4);
+        await cluster.StopAsync(node);
+    }
+
+    [StoreFact]
+    public async Task Instances_share_the_index_and_any_of_them_erases_for_the_others()
+    {
+        await using var shop = await Instances.CreateAsync(server);
+        var (one, other) = (await StartAsync(shop), await StartAsync(shop));
+        await FillAsync(one);
+        await Cluster.ConvergeAsync((Entries * Others) + 3, one, other);
+        await Task.WhenAll(IndexAsync(one), IndexAsync(other));
+        var progress = (long)(await shop.QueryAsync(
+            "SELECT position FROM gossip_seats.partition_key_progress"))!;
+        Assert.Equal((progress * Others) + 3, await CountRowsAsync(shop));
+        await PublishAsync(one, "ann-secret", "eve-secret", "bob-late");
+
+        var erased = await Task.WhenAll(
+            other.EraseKeyAsync(Topic, "ann"), one.EraseKeyAsync(Topic, "eve"));
+
+        Assert.Equal([4, 1], erased.Select(each => each.Messages));
+        var rest = await ReadAsync(await StartAsync(shop));
+        Assert.Equal(((Entries * Others) + 1, "bob-late"), (rest.Count, rest[^1].Value));
+        var dump = await shop.DumpAsync();
+        Assert.Contains(Convert.ToHexStringLower("bob-late"u8), dump, StringComparison.Ordinal);
+        Assert.DoesNotContain(Convert.ToHexStringLower("secret"u8), dump, StringComparison.Ordinal);
+    }
+
+    [StoreFact]
+    public async Task The_rows_of_deleted_entries_are_removed()
+    {
+        await using var shop = await Instances.CreateAsync(server);
+        var node = await StartAsync(shop);
+        await FillAsync(node);
+        await IndexAsync(node);
+        Assert.InRange(await CountRowsAsync(shop), 100 * Others, long.MaxValue);
+
+        await node.PurgeTopicAsync(Topic, force: true);
+
+        await Cluster.UntilAsync(
+            async () =>
+            {
+                await node.Erasing.Keys.Job.Run(default);
+                return await CountRowsAsync(shop) <= Others;
+            },
+            () => "The rows stay.");
+    }
+
+    private static Task<GossipNode> StartAsync(Instances shop) =>
+        shop.StartAsync(options => options with { Topics = [News] });
+
+    private static async Task<long> CountRowsAsync(Instances shop) =>
+        (long)(await shop.QueryAsync("SELECT count(*) FROM gossip_seats.partition_keys"))!;
+
+    /// <summary>Writes several pages of entries, and more keys than one run of the index has.
+    /// </summary>
+    private static async Task FillAsync(GossipNode node)
+    {
+        for (var entry = 0; entry < Entries; entry++)
+        {
+            await PublishAsync(
+                node,
+                Enumerable.Range(0, Others).Select(i => $"c{entry}x{i}-{new string('.', 100)}")
+                    .Concat(entry % 50 == 0 ? ["ann-secret"] : []));
+        }
+    }
+
+    private static Task IndexAsync(GossipNode node) => Cluster.UntilAsync(
+        async () =>
+        {
+            await node.Erasing.Keys.Job.Run(default);
+            return (await node.Erasing.Keys.IndexOf(News.Id)!.FindAsync(News.Id, 0, default))
+                .Through > Entries - 25;
+        },
+        () => "The index is behind.");
+
+    /// <summary>Counts the entries that the calls of one asynchronous flow read.</summary>
+    private sealed class CountingStore(IEntryStore inner) : DelegatingStore(inner)
+    {
+        public AsyncLocal<List<int>> Counts { get; } = new();
+
+        public override async Task<ImmutableArray<DeliveredEntry>> ReadDeliveredAsync(
+            TopicId topic, long after, int entriesMax, int bytesMax, CancellationToken stop)
+        {
+            var page = await base.ReadDeliveredAsync(topic, after, entriesMax, bytesMax, stop);
+            Counts.Value?.Add(page.Length);
+            return page;
+        }
+    }
+}
