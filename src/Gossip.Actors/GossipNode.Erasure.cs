@@ -26,7 +26,7 @@ public sealed partial class GossipNode
     /// erase-incomplete: it has erased all that it could, and lists the rest; topic-unknown,
     /// topic-in-memory, not-caught-up, write-refused, store-…, stopped.
     /// </exception>
-    public async Task<KeyErasure> EraseKeyAsync(
+    public async Task<KeyErasure> EraseAsync(
         string topic, string partitionKey, bool force = false,
         CancellationToken cancellationToken = default)
     {
@@ -42,12 +42,12 @@ public sealed partial class GossipNode
     /// is already erased.
     /// </summary>
     /// <param name="id">The <c>Id</c> of a message or of its receipt.</param>
-    /// <param name="force"><inheritdoc cref="EraseKeyAsync" path="/param[@name='force']"/></param>
+    /// <param name="force">Erases a message with the header <c>gossip-key</c> too.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <exception cref="GossipException">
     /// entry-invalid, entry-unknown, erase-refused, topic-unknown, write-refused, store-…, stopped.
     /// </exception>
-    public async Task EraseMessageAsync(
+    public async Task EraseAsync(
         string id, bool force = false, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(id);
@@ -72,8 +72,8 @@ public sealed partial class GossipNode
     /// <inheritdoc cref="EraseAsync(EntryId, CancellationToken)"/>
     /// <param name="id">The entry.</param>
     /// <param name="force">
-    /// Erases all messages of an entry that has several. It also has the effect that it has for
-    /// <see cref="EraseMessageAsync"/>.
+    /// Erases all messages of an entry that has several, and those with the header
+    /// <c>gossip-key</c>.
     /// </param>
     /// <param name="stop">Cancels the wait.</param>
     public Task EraseAsync(EntryId id, bool force, CancellationToken stop = default) =>

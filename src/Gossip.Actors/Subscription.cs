@@ -28,7 +28,6 @@ public sealed class Subscription : IDurableSubscription
     private volatile HandledSlots _handled = HandledSlots.None;
     private long _position;
     private volatile int _payloads;
-    private volatile int _erasedPayloads;
     private SubscriptionReaders.Lease? _lease;
     private CancellationToken _reading;
 
@@ -51,10 +50,10 @@ public sealed class Subscription : IDurableSubscription
 
     /// <summary>
     /// How many payloads of the entry at the next position are acknowledged too. <see
-    /// cref="ReadAsync"/> returns that entry whole, and the reader skips these payloads. If
-    /// some of its messages are erased, the reader may get others again.
+    /// cref="ReadAsync"/> returns that entry whole, and the reader skips these payloads.
+    /// Erased ones among them are empty.
     /// </summary>
-    public int AcknowledgedPayloads => Math.Max(0, _payloads - _erasedPayloads);
+    public int AcknowledgedPayloads => _payloads;
 
     private MessageOffset Offset => new(Position, _payloads);
 
@@ -81,8 +80,9 @@ public sealed class Subscription : IDurableSubscription
         {
             if (!_handled.Covers(entry))
             {
-                _erasedPayloads = Erasure.Of(entry.Entry)?.Indexes.Count ?? 0;
-                yield return entry;
+                yield return _payloads > 0 && entry.Position == Position + 1
+                    ? entry with { SkippedPlaces = _payloads }
+                    : entry;
             }
         }
     }

@@ -6,7 +6,7 @@ namespace Gossip.Actors;
 /// <param name="DelayedMessages">
 /// The number of messages that were still waiting, for their time or in an outbox.
 /// </param>
-/// <param name="DeadLetters">The number of dead letters of the topic's consumer groups.</param>
+/// <param name="DeadLetters">The number of dead letters of the topic's consumers.</param>
 public sealed record KeyErasure(string Topic, int Messages, int DelayedMessages, int DeadLetters)
 {
     /// <summary>Lists the numbers in words.</summary>

@@ -17,10 +17,7 @@ internal static class GossipStoreFile
 
     /// <summary>Tables whose rows peers bring back, or that are counted anew.</summary>
     private static readonly string[] Replaceable =
-    [
-        "entries", "extents", "segments", "late", "meta", "tail", "entry_ages", "clock_leaps",
-        "partition_keys", "partition_key_progress",
-    ];
+        ["entries", "extents", "segments", "late", "meta", "tail", "entry_ages", "clock_leaps"];
 
     /// <summary>What each topic holds; the node may run meanwhile.</summary>
     public static ImmutableArray<(TopicName Topic, StoreStatistics Statistics)> Count(
@@ -148,6 +145,11 @@ internal static class GossipStoreFile
         var salvage = new SqliteSalvage(from, to, progress, stop);
         to.Transact(salvage.Copy);
         SqliteSchema.Migrate(to, target, SqliteSchema.Migrations);
+        if (from.Scalar("PRAGMA user_version") is (long)SqliteSchema.PartlyErasedVersion)
+        {
+            to.MarkPartlyErased();
+        }
+
         salvage.Damaged.UnionWith(SqliteRecount.DamagedPolicies(to).Select(_ => "policies"));
         salvage.Damaged.UnionWith(SqliteRecount.DamagedTopics(to).Select(_ => "topics"));
         salvage.Damaged.UnionWith(

@@ -7,7 +7,13 @@ namespace Gossip.Actors.Storage;
 public sealed record DeliveredEntry(long Position, Entry Entry)
 {
     /// <inheritdoc cref="Entry.Payloads"/>
-    public ImmutableArray<Payload> Payloads => Entry.Payloads;
+    public ImmutableArray<Payload> Payloads => SkippedPlaces == 0
+        ? Entry.Payloads
+        : [.. Entry.PayloadsInPlace.Where((each, i) => i < SkippedPlaces || !each.IsErased)];
+
+    /// <summary>The reader skips so many payloads by their number, so erased ones must count.
+    /// </summary>
+    internal int SkippedPlaces { get; init; }
 
     /// <summary>Whether the payloads were erased; then there are none.</summary>
     public bool IsErased => Entry.IsErased;

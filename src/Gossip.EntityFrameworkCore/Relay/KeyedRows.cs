@@ -1,3 +1,4 @@
+using Gossip.Actors;
 using Gossip.Actors.Protocol;
 using Microsoft.EntityFrameworkCore;
 
@@ -19,15 +20,14 @@ internal sealed class KeyedRows(DbOutbox outbox, List<string> topics, string key
     /// row is left to the relay, and its message is then erased in the topic.
     /// </summary>
     /// <returns>The number of unpublished messages that were deleted.</returns>
+    /// <exception cref="GossipException">erase-incomplete.</exception>
     public async Task<int> EraseAsync(DbContext db, CancellationToken stop)
     {
         var (began, deleted) = (outbox.Time.GetTimestamp(), 0);
         var rows = await ReadAsync(db, stop).ConfigureAwait(false);
         while (rows.Count > 0)
         {
-            var isLate = outbox.Time.GetElapsedTime(began) > RelayWait;
-            var resting = rows.FindAll(
-                row => isLate || row.IsPublished || row.NotBefore > outbox.Clock.DueBy);
+            var resting = rows.FindAll(r => r.IsPublished || r.NotBefore > outbox.Clock.DueBy);
             await db.DeleteMessagesAsync([.. resting.Select(row => row.Id)], stop)
                 .ConfigureAwait(false);
             deleted += resting.Count(row => !row.IsPublished);
@@ -35,6 +35,16 @@ internal sealed class KeyedRows(DbOutbox outbox, List<string> topics, string key
             if (due.Count == 0)
             {
                 break;
+            }
+
+            if (outbox.Time.GetElapsedTime(began) > RelayWait)
+            {
+                await db.DeleteMessagesAsync([.. due], stop).ConfigureAwait(false);
+                throw new GossipException(
+                    GossipErrorCodes.EraseIncomplete,
+                    $"The outbox of {outbox.Name} has not published the due rows with this key "
+                    + $"({due.Count}). They are now deleted, but a relay that has read them may "
+                    + "still publish them. When the outbox works again, repeat the call.");
             }
 
             outbox.Commits.Wake([.. topics]);

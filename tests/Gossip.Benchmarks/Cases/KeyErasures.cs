@@ -63,7 +63,7 @@ internal sealed class KeyErasures : ICase
                 finds.Add(await TimeAsync(() => node.Erasing.Keys.FindAsync(topic, key, default)));
                 erasures.Add(await TimeAsync(async () =>
                 {
-                    if ((await node.EraseKeyAsync("orders", key)).Messages != PerKey)
+                    if ((await node.EraseAsync("orders", key)).Messages != PerKey)
                     {
                         throw new InvalidOperationException($"Messages of {key} were not found.");
                     }

@@ -64,8 +64,8 @@ public sealed class CustomerErasureTests(PostgresServer server)
             async () => await CountRowsAsync("\"NotBefore\" > 0") == 3, () => "A row is due.");
 
         var load = PlaceAsync(Rounds / 2, Rounds, Others);
-        var erased = await ordering.EraseKeyAsync("placed", "ann");
-        await payment.EraseKeyAsync("paid", "ann");
+        var erased = await ordering.EraseAsync("placed", "ann");
+        await payment.EraseAsync("paid", "ann");
         await load;
 
         Assert.Equal(((Rounds / 2) + 1, 2), (erased.Messages, erased.DelayedMessages));

@@ -40,6 +40,35 @@ public sealed class RollingUpgradeTests : IDisposable
     }
 
     [Theory]
+    [Row("G57")]
+    [WithRelease(Builds.LastRelease)]
+    public async Task A_part_of_an_entry_is_erased_only_after_an_absent_peer_is_upgraded(
+        string release)
+    {
+        using var old = await RunningBuild.StartAsync(release, DataOf(release));
+        using var first = await RunningBuild.StartAsync(Builds.Current, DataOf("new"), old);
+        var published = await first.SendAsync(
+            HttpMethod.Post, "/topics/news/entries", "{\"data\":\"a\"}\n{\"data\":\"b\"}",
+            "application/x-ndjson");
+        var erase = $"/entries/{published["receipts"]![0]!["id"]}/erase";
+        await old.ExpectAsync(RunningBuild.PublicTopic, ["a", "b"]);
+        await old.StopAsync();
+        await first.StopAsync();
+        using var current = await RunningBuild.StartAsync(Builds.Current, DataOf("new"));
+
+        var refusal = await Record.ExceptionAsync(() => current.PostAsync(erase));
+
+        Assert.Contains("runs release 0.6.0", refusal.Message, StringComparison.Ordinal);
+        using var upgraded =
+            await RunningBuild.StartAsync(Builds.Current, DataOf(release), current);
+        await current.ExpectEqualRoundAsync(upgraded);
+        await current.PostAsync(erase);
+        await upgraded.UntilAsync("the erasure", async () =>
+            (await upgraded.GetAsync("/topics/news/entries"))["entries"]![0]!["payloads"]!.AsArray()
+                .Select(payload => (string?)payload!["data"]).SequenceEqual(["b"]));
+    }
+
+    [Theory]
     [WithRelease(Builds.LastRelease, Builds.Current)]
     [WithRelease(Builds.Current, Builds.LastRelease)]
     public async Task Nodes_share_topics_and_an_MQTT_session_through_an_upgrade_and_its_rollback(

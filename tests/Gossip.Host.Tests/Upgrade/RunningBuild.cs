@@ -65,10 +65,11 @@ internal sealed class RunningBuild : IDisposable
     public async Task<JsonNode> PostAsync(string path, JsonObject? body = null) => await ReadAsync(
         body is null ? _http.PostAsync(path, null) : _http.PostAsJsonAsync(path, body));
 
-    public async Task<JsonNode> SendAsync(HttpMethod method, string path, string body = "")
+    public async Task<JsonNode> SendAsync(
+        HttpMethod method, string path, string body = "", string type = "text/plain")
     {
         using var request = new HttpRequestMessage(method, path);
-        request.Content = new StringContent(body);
+        request.Content = new StringContent(body, System.Text.Encoding.UTF8, type);
         return await ReadAsync(_http.SendAsync(request));
     }
 

@@ -1,6 +1,7 @@
 using System.Text;
 using Gossip.Actors;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Storage;
 using Gossip.Tests.Nodes;
 using static Gossip.Tests.Erasing.Customers;
 
@@ -31,9 +32,9 @@ public sealed class KeyErasureTests : IAsyncLifetime
         await Cluster.ConvergeAsync(7, shop, online, offline);
         await _cluster.StopAsync(offline);
 
-        Assert.Equal(new("news", 4, 0, 0), await shop.EraseKeyAsync(Topic, "ann"));
+        Assert.Equal(new("news", 4, 0, 0), await shop.EraseAsync(Topic, "ann"));
 
-        Assert.Equal(new("news", 0, 0, 0), await shop.EraseKeyAsync(Topic, "ann"));
+        Assert.Equal(new("news", 0, 0, 0), await shop.EraseAsync(Topic, "ann"));
         GossipNode[] nodes =
             [shop, online, await StartAsync("off", online), await StartAsync("new", online)];
         foreach (var node in nodes)
@@ -61,13 +62,13 @@ public sealed class KeyErasureTests : IAsyncLifetime
 
         var bare = await Assert.ThrowsAsync<GossipException>(
             () => node.EraseAsync(EntryId.Parse(shared[0].Id.Split(':')[0])));
-        await Task.WhenAll(shared.Skip(1).Select(receipt => node.EraseMessageAsync(receipt.Id)));
+        await Task.WhenAll(shared.Skip(1).Select(receipt => node.EraseAsync(receipt.Id)));
 
         Assert.Equal("force-required", bare.Code);
         Assert.Equal(
             before.Select(message => message.Id).Except(shared.Skip(1).Select(each => each.Id)),
             (await ReadAsync(node)).Select(message => message.Id));
-        await node.EraseMessageAsync(shared[0].Id);
+        await node.EraseAsync(shared[0].Id);
         Assert.True((await node.FindAsync(MessageOrigin.EntryOf(shared[0].Id)!.Value))!.IsErased);
     }
 
@@ -80,7 +81,7 @@ public sealed class KeyErasureTests : IAsyncLifetime
         var node = await StartAsync("shop");
         var id = (await PublishAsync(node, "ann-1", "bob-1"))[0].Id.Split(':')[0] + suffix;
 
-        var refusal = await Assert.ThrowsAsync<GossipException>(() => node.EraseMessageAsync(id));
+        var refusal = await Assert.ThrowsAsync<GossipException>(() => node.EraseAsync(id));
 
         Assert.Equal(code, refusal.Code);
         Assert.Equal(2, (await ReadAsync(node)).Count);
@@ -97,13 +98,13 @@ public sealed class KeyErasureTests : IAsyncLifetime
         await Cluster.ConvergeAsync(4, shop, other);
 
         var error = await Assert.ThrowsAsync<GossipException>(
-            () => shop.EraseKeyAsync(Topic, "ann"));
+            () => shop.EraseAsync(Topic, "ann"));
 
         Assert.Equal("erase-incomplete", error.Code);
         Assert.Contains(foreign[0].Id, error.Message, StringComparison.Ordinal);
         Assert.Contains($"{other.Did}", error.Message, StringComparison.Ordinal);
         await UntilStoredAsync(other, "bob-1", "ann-2", "bob-2");
-        Assert.Equal(1, (await other.EraseKeyAsync(Topic, "ann")).Messages);
+        Assert.Equal(1, (await other.EraseAsync(Topic, "ann")).Messages);
         await UntilStoredAsync(shop, "bob-1", "bob-2");
     }
 
@@ -121,7 +122,7 @@ public sealed class KeyErasureTests : IAsyncLifetime
                 handled.Add(message.Value);
                 if (handled.Count == 1)
                 {
-                    await node.EraseKeyAsync(Topic, "ann", cancellationToken: stop);
+                    await node.EraseAsync(Topic, "ann", cancellationToken: stop);
                 }
             },
             new() { MaxConcurrency = 1 });
@@ -138,11 +139,12 @@ public sealed class KeyErasureTests : IAsyncLifetime
         var position = (await PublishAsync(node, "ann-1", "bob-1", "bob-2"))[0].Position.Position;
         var subscription = await node.SubscribeAsync(Cluster.Topic, "raw");
         await subscription.ResetAsync(position, index: 1);
-        await node.EraseKeyAsync(Topic, "ann");
+        await node.EraseAsync(Topic, "ann");
 
+        var skipped = subscription.AcknowledgedPayloads;
         var entry = await subscription.ReadAsync().FirstAsync();
 
-        var next = entry.Payloads[subscription.AcknowledgedPayloads];
+        var next = entry.Payloads[skipped];
         Assert.Equal("bob-2", Encoding.UTF8.GetString(next.Data.Span));
     }
 
@@ -164,7 +166,7 @@ public sealed class KeyErasureTests : IAsyncLifetime
 
         // On a slow machine, the call can give up before the other node has erased its letter.
         async Task<bool> IsErasedAsync() =>
-            await Record.ExceptionAsync(() => shop.EraseKeyAsync(Topic, "ann")) is null;
+            await Record.ExceptionAsync(() => shop.EraseAsync(Topic, "ann")) is null;
     }
 
     [Fact]
@@ -177,7 +179,7 @@ public sealed class KeyErasureTests : IAsyncLifetime
         await UntilLettersAsync(shop, 2);
         await _cluster.StopAsync(billing);
 
-        await shop.EraseMessageAsync(receipts[0].Id);
+        await shop.EraseAsync(receipts[0].Id);
         billing = await StartAsync("billing", shop);
 
         await UntilLettersAsync(shop, 1);
@@ -194,7 +196,7 @@ public sealed class KeyErasureTests : IAsyncLifetime
         await node.Groups.WaitUntilIdleAsync(Topic, "billing");
         await node.PurgeTopicAsync(Topic, force: true);
 
-        Assert.Equal(new("news", 0, 0, 1), await node.EraseKeyAsync(Topic, "ann"));
+        Assert.Equal(new("news", 0, 0, 1), await node.EraseAsync(Topic, "ann"));
 
         await UntilLettersAsync(node, 1);
         await AssertGoneAsync("ann-secret", node);
@@ -221,7 +223,7 @@ public sealed class KeyErasureTests : IAsyncLifetime
             await node.Latest.Find(schedules.Id)!.SnapshotAsync(acceptGap: false, default);
         }
 
-        var erased = await node.EraseKeyAsync(Topic, "ann");
+        var erased = await node.EraseAsync(Topic, "ann");
 
         Assert.Equal(1, erased.Messages);
         Assert.InRange(erased.DelayedMessages, 2, 3);
@@ -233,6 +235,50 @@ public sealed class KeyErasureTests : IAsyncLifetime
                 .All(each => each.Entry.PayloadList.Span.IndexOf("ann-secret"u8) < 0),
             () => "A snapshot still has the text.");
         await AssertGoneAsync("ann-secret", node);
+    }
+
+    [Fact]
+    public async Task A_topic_actors_dead_letter_is_erased_but_not_the_other_messages_of_its_topic()
+    {
+        var node = await StartAsync("shop");
+        await node.AttachAsync(
+            Topic, "broken", () => new Broken(),
+            new() { OnFailure = FailurePolicy.DeadLetter("failed", TimeSpan.Zero) });
+        await node.PublishAsync("failed", "ann-elsewhere", new() { PartitionKey = "ann" });
+        await PublishAsync(node, "ann-secret", "bob-1");
+        await Cluster.UntilAsync(async () => (await ReadFailedAsync()).Count == 3, () => "None.");
+
+        await node.EraseAsync(Topic, "ann");
+
+        Assert.Equal(["ann-elsewhere", "bob-1"], await ReadFailedAsync());
+        await AssertGoneAsync("ann-secret", node);
+
+        async Task<List<string>> ReadFailedAsync() => await node
+            .SubscribeAsync<string>("failed", new() { StopAtEnd = true })
+            .Select(message => message.Value).ToListAsync();
+    }
+
+    [Fact]
+    public async Task A_store_keeps_the_version_of_the_last_release_until_it_is_partly_erased()
+    {
+        var node = await StartAsync("shop");
+        await PublishAsync(node, "eve-1");
+        await PublishAsync(node, "ann-1", "bob-1");
+        await node.EraseAsync(Topic, "eve");
+        Assert.Equal(22, ReadVersion());
+
+        await node.EraseAsync(Topic, "ann");
+
+        await _cluster.StopAsync(node);
+        await UntilStoredAsync(await StartAsync("shop"), "bob-1");
+        Assert.Equal(23, ReadVersion());
+
+        long ReadVersion()
+        {
+            using var session = SqliteSession.OpenReadOnly(
+                Path.Combine(_cluster.DirectoryOf("shop"), SqliteStore.FileName));
+            return (long)session.Scalar("PRAGMA user_version")!;
+        }
     }
 
     private Task<GossipNode> StartAsync(string name, params GossipNode[] peers) =>
@@ -249,5 +295,11 @@ public sealed class KeyErasureTests : IAsyncLifetime
             .ToDictionary(file => file, file => File.ReadAllText(file, Encoding.Latin1));
         Assert.Contains(files.Values, bytes => bytes.Contains("bob", StringComparison.Ordinal));
         Assert.Empty(files.Keys.Where(f => files[f].Contains(text, StringComparison.Ordinal)));
+    }
+
+    private sealed class Broken : TopicActor<string>
+    {
+        protected override Task OnMessageAsync(string message, CancellationToken stop) =>
+            throw new InvalidOperationException("It fails on purpose.");
     }
 }

@@ -54,7 +54,7 @@ public sealed class KeyIndexTests(PostgresServer server) : IClassFixture<Postgre
         await PublishAsync(one, "ann-secret", "eve-secret", "bob-late");
 
         var erased = await Task.WhenAll(
-            other.EraseKeyAsync(Topic, "ann"), one.EraseKeyAsync(Topic, "eve"));
+            other.EraseAsync(Topic, "ann"), one.EraseAsync(Topic, "eve"));
 
         Assert.Equal([4, 1], erased.Select(each => each.Messages));
         var rest = await ReadAsync(await StartAsync(shop));
@@ -82,6 +82,49 @@ public sealed class KeyIndexTests(PostgresServer server) : IClassFixture<Postgre
                 return await CountRowsAsync(shop) <= Others;
             },
             () => "The rows stay.");
+    }
+
+    [StoreFact]
+    public async Task A_database_of_one_node_is_indexed_and_gets_a_new_version_with_the_erasure()
+    {
+        await using var cluster = new Cluster();
+        var database = await server.CreateDatabaseAsync();
+        var node = await cluster.StartAsync("shop", o => o with { Database = database });
+        await FillAsync(node);
+        await IndexAsync(node);
+        Assert.Equal("13", await ReadVersionAsync());
+
+        Assert.Equal(3, (await node.EraseAsync(Topic, "ann")).Messages);
+
+        await cluster.StopAsync(node);
+        node = await cluster.StartAsync("shop", o => o with { Database = database });
+        Assert.Equal(Entries * Others, (await ReadAsync(node)).Count);
+        Assert.Equal("14", await ReadVersionAsync());
+
+        Task<object?> ReadVersionAsync() => PostgresServer.QueryAsync(
+            database, "SELECT value FROM gossip.meta WHERE key = 'schema'");
+    }
+
+    [Fact]
+    public async Task An_index_of_another_history_is_not_trusted()
+    {
+        await using var cluster = new Cluster();
+        var node = await cluster.StartAsync("shop", null);
+        await FillAsync(node);
+        await IndexAsync(node);
+        await cluster.StopAsync(node);
+        using (var session = SqliteSession.OpenWriter(
+            Path.Combine(cluster.DirectoryOf("shop"), SqliteStore.FileName)))
+        {
+            session.Execute(
+                "DELETE FROM partition_keys; UPDATE partition_key_progress SET history = x'00'");
+        }
+
+        node = await cluster.StartAsync("shop", null);
+
+        Assert.Equal(3, (await node.Erasing.Keys.FindAsync(News, "ann", default)).Count);
+        await IndexAsync(node);
+        Assert.Equal(3, (await node.Erasing.Keys.FindAsync(News, "ann", default)).Count);
     }
 
     private static Task<GossipNode> StartAsync(Instances shop) =>

@@ -195,6 +195,18 @@ public sealed class PartialErasureTests
         Assert.Single(Erasure.Of(HeldBy(reader)!)!.Parts);
     }
 
+    [Fact]
+    public void A_peer_that_repeats_a_statement_does_not_keep_another_out()
+    {
+        var (one, other) = (SignedBy(Author, _original, 0), SignedBy(Author, _original, 1));
+        var repeated = ErasedPart.Encode([.. Enumerable.Repeat(one.Parts[0], ErasedPart.Max)]);
+        var reader = Rig(5, 1, (one with { Signature = repeated }).ApplyTo(_original));
+
+        Pull(from: Rig(6, 2, other.ApplyTo(_original)), reader);
+
+        AssertErased([0, 1], reader);
+    }
+
     private static string TextOf(int index) => $"message <{index}>";
 
     private static ReplicaRig Rig(int key, int incarnation = 100, params Entry[] entries)

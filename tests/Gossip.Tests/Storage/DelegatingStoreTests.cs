@@ -94,7 +94,7 @@ public sealed class DelegatingStoreTests
         Assert.StartsWith(
             $"The custom store CommitCounter {Warning}: deduplication by message id, recovery of "
             + "publish keys after a restore, stored progress of consumer groups, leaving and "
-            + "purging topics, retention of single entries.",
+            + "purging topics, erasing a part of an entry, retention of single entries.",
             Assert.Single(warnings.With(Warning)),
             StringComparison.Ordinal);
     }

@@ -234,8 +234,8 @@ public sealed class TailTests : SqliteTestBase
     public void The_tail_knows_every_property_of_a_commit() => Assert.Equal(
         "Ages Arrived DeletedHeads DiskPart Elapsed Entries EqualityContract Erased Erasures "
         + "ErasuresDropped Floors Forgotten IsOwn IsRevision Keys LastMissed Logs NewSubscription "
-        + "Number OnlyFollows OwnIncarnation Placements Policies PositionGap RecoveredKeys "
-        + "Restored Revised Tombstones Topic Unconfirmed",
+        + "Number OnlyFollows OwnIncarnation PartlyErased Placements Policies PositionGap "
+        + "RecoveredKeys Restored Revised Tombstones Topic Unconfirmed",
         string.Join(' ', typeof(TopicCommit)
             .GetProperties(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic)
             .Select(property => property.Name).Order(StringComparer.Ordinal)));

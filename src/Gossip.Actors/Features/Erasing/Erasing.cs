@@ -22,7 +22,7 @@ internal sealed class Erasing
         (_node, _delayed) = (node, delayed);
         Keys = new(node.Frame);
         _eraser = new(node);
-        _letters = new(node.Frame, _eraser);
+        _letters = new(node.Frame, node.TopicActors, _eraser);
         node.Frame.StartJobAt(StartStage.Intake, Keys.Job);
         node.Frame.StartJobAt(StartStage.Intake, _letters.Job);
     }
@@ -105,30 +105,35 @@ internal sealed class Erasing
         List<Unerased> left = [];
         var waiting = await EraseRows(topic.Name, key, stop).ConfigureAwait(false)
             + await _delayed.CancelKeyAsync(topic, key, stop).ConfigureAwait(false);
-        var companions = _node.Topics.CompanionsOf(topic.Id)
-            .ToLookup(each => GroupId.SourceOf(each.Name) is not null);
-        foreach (var schedules in companions[false].Where(each => !each.Name.IsInMemory))
+        if (_node.Topics.Find(CompanionTopics.SchedulesOf(topic.Id).Name) is { } schedules)
         {
-            await EraseInAsync(schedules, LatestWrites.Superseded).ConfigureAwait(false);
+            await EraseInAsync(schedules, LatestWrites.Superseded, _ => true).ConfigureAwait(false);
         }
 
-        var messages = await EraseInAsync(topic, ValuesIf(force)).ConfigureAwait(false);
+        var messages = await EraseInAsync(topic, ValuesIf(force), _ => true).ConfigureAwait(false);
         var letters = 0;
-        foreach (var each in companions[true])
+        foreach (var place in _letters.ListTopicsOf(topic.Id).ToList())
         {
-            letters += await EraseInAsync(each, LatestWrites.Refused).ConfigureAwait(false);
+            // An actor's dead-letter topic can also have the messages of other topics.
+            var isOfGroup = GroupId.SourceOf(place.Name) is not null;
+            letters += await EraseInAsync(
+                    place, LatestWrites.Refused,
+                    letter => isOfGroup || DeadLetterFormat.IsLetterOf(topic.Name, letter),
+                    waits: true)
+                .ConfigureAwait(false);
         }
 
         var result = new KeyErasure(topic.Name.Value, messages, waiting, letters);
         return left.Count == 0 ? result : throw DescribeIncomplete(result, left);
 
-        async Task<int> EraseInAsync(TopicRef place, LatestWrites values)
+        async Task<int> EraseInAsync(
+            TopicRef place, LatestWrites values, Func<Payload, bool> selects, bool waits = false)
         {
             await (_node.Seats?.CatchUp.CatchUpAsync(place.Id) ?? Task.CompletedTask)
                 .WaitAsync(stop).ConfigureAwait(false);
-            var found = await Keys.FindAsync(place, key, stop).ConfigureAwait(false);
+            var found = await Keys.FindAsync(place, key, selects, stop).ConfigureAwait(false);
             var kept = await _eraser.EraseAsync(place, found, values, stop).ConfigureAwait(false);
-            if (kept.Count > 0 && GroupId.SourceOf(place.Name) is not null)
+            if (kept.Count > 0 && waits)
             {
                 await WaitForAuthorsAsync(topic.Id, place, key, kept, stop).ConfigureAwait(false);
             }
@@ -178,8 +183,8 @@ internal sealed class Erasing
                 + (more > 0 ? $"\n  and {more} more" : "");
         return new(
             GossipErrorCodes.EraseIncomplete,
-            $"Some messages with this key remain. Erase the key again on the nodes that have "
-            + $"written them, or after you have removed the cause. This call has erased "
+            "Some messages with this key remain. Erase the key again on the nodes that have "
+            + "written them, or after you have removed the cause. This call has erased "
             + $"{result}.{string.Concat(lines)}");
     }
 }

@@ -39,13 +39,19 @@ internal sealed class KeyLookup(NodeFrame frame)
     /// <summary>Returns the stored messages with a key, also withdrawn and undelivered ones.
     /// </summary>
     /// <exception cref="GossipException">store-…, stopped.</exception>
+    public Task<List<FoundMessages>> FindAsync(
+        TopicRef topic, string key, CancellationToken stop) =>
+        FindAsync(topic, key, _ => true, stop);
+
+    /// <summary>Returns those of the messages with a key that meet a condition.</summary>
     public async Task<List<FoundMessages>> FindAsync(
-        TopicRef topic, string key, CancellationToken stop)
+        TopicRef topic, string key, Func<Payload, bool> selects, CancellationToken stop)
     {
         var header = HeaderIn(topic.Name);
         return await frame.Storage.AskAsync(store => ReadCandidatesAsync(store, topic.Id, key, stop)
                 .Where(MayHaveKeys)
-                .Select(entry => FoundMessages.In(entry, each => each.HeaderOf(header) == key))
+                .Select(entry =>
+                    FoundMessages.In(entry, each => each.HeaderOf(header) == key && selects(each)))
                 .Where(found => found.Indexes.Length > 0).DistinctBy(found => found.Entry)
                 .ToListAsync(stop).AsTask())
             .ConfigureAwait(false);

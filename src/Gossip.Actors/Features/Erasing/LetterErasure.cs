@@ -1,3 +1,4 @@
+using System.Runtime.ExceptionServices;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Storage;
 
@@ -7,16 +8,19 @@ namespace Gossip.Actors.Runtime;
 /// Erases the dead letters of erased messages. Only the node that has written a letter can do that,
 /// so each node looks after its own, also if it was offline, or writes one after the erasure.
 /// </summary>
-internal sealed class LetterErasure(NodeFrame frame, MessageEraser eraser)
+internal sealed class LetterErasure(NodeFrame frame, TopicActors actors, MessageEraser eraser)
 {
     /// <summary>A check reads all tombstones of a topic, so many changes share one.</summary>
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
 
-    private Dictionary<TopicId, Checked> _checked = [];
+    private Dictionary<(TopicId Source, TopicId Letters), Checked> _checked = [];
 
     public Job Job => new("letter-erasure", "The node cannot erase dead letters", CheckAllAsync)
     {
         Area = ProblemArea.Topic,
+
+        // No change announces that a topic actor is attached.
+        Interval = TimeSpan.FromMinutes(1),
         NextChange = () => Task.WhenAny(
         [
             frame.Topics.NextJoin, frame.Outputs.Erasures.Next,
@@ -24,7 +28,9 @@ internal sealed class LetterErasure(NodeFrame frame, MessageEraser eraser)
         ]),
 
         // The store reports its own faults, and a topic can be left at any time.
-        IsExpected = e => e is StoreException or GossipException,
+        IsExpected = e => e is GossipException { Code: var code }
+            && (code == GossipErrorCodes.TopicUnknown
+                || code.StartsWith("store-", StringComparison.Ordinal)),
     };
 
     /// <summary>Finds the letters after a position whose messages are erased.</summary>
@@ -52,15 +58,29 @@ internal sealed class LetterErasure(NodeFrame frame, MessageEraser eraser)
             return all.Count == 0 ? [] : await ErasureReader.ReadAllAsync(store, source, stop)
                 .SelectMany(erasure => byOriginal[erasure.Entry]
                     .Where(each => erasure.Covers(each.Original.Index)).Select(each => each.Letter))
+                .GroupBy(letter => letter.Entry)
+                .Select(entry => entry.First() with
+                {
+                    Indexes = [.. entry.SelectMany(letter => letter.Indexes).Distinct()],
+                })
                 .ToListAsync(stop).ConfigureAwait(false);
         });
 
-    private IEnumerable<(TopicId Source, TopicRef Letters)> ListTopics() =>
-        from topic in frame.Topics.All
-        let source = GroupId.SourceOf(topic.Name)
-        where source is { } id && !topic.Name.IsInMemory && frame.Topics.Has(id)
-        where !frame.Topics.IsStopped(topic.Id)
-        select (source!.Value, topic);
+    /// <summary>Lists the dead-letter topics of a topic's groups, and of its actors on this node.
+    /// </summary>
+    public IEnumerable<TopicRef> ListTopicsOf(TopicId source) => actors.In(source)
+        .Select(actor => actor.Registration.Options.OnFailure.DeadLetterTopic)
+        .Select(name => name is { } given ? frame.Topics.Find(given) : null).OfType<TopicRef>()
+        .Union(frame.Topics.CompanionsOf(source).Where(t => GroupId.SourceOf(t.Name) is not null))
+        .Where(topic => !topic.Name.IsInMemory && !frame.Topics.IsStopped(topic.Id));
+
+    private List<(TopicId Source, TopicRef Letters)> ListTopics() =>
+    [
+        .. from source in frame.Topics.All.Select(topic => GroupId.SourceOf(topic.Name))
+               .OfType<TopicId>().Union(actors.Topics).Where(frame.Topics.Has)
+           from letters in ListTopicsOf(source)
+           select (source, letters),
+    ];
 
     private Task NextMoveOf(TopicId topic)
     {
@@ -75,43 +95,58 @@ internal sealed class LetterErasure(NodeFrame frame, MessageEraser eraser)
         }
     }
 
+    /// <summary>A topic that fails must not hold up the others.</summary>
     private async Task CheckAllAsync(CancellationToken stop)
     {
-        Dictionary<TopicId, Checked> all = [];
-        var hasRead = false;
-        foreach (var (source, letters) in ListTopics().ToList())
+        Dictionary<(TopicId, TopicId), Checked> all = [];
+        ExceptionDispatchInfo? failure = null;
+        foreach (var (source, letters) in ListTopics())
         {
-            var (removals, newest) =
-                (frame.Watermarks.RemovalsOf(source), frame.Watermarks.Of(letters.Id));
-            var before = _checked.GetValueOrDefault(letters.Id);
-            if (newest == 0)
+            try
             {
-                continue;
+                all[(source, letters.Id)] =
+                    await CheckAsync(source, letters, stop).ConfigureAwait(false);
             }
-
-            // Another erasure can concern any letter, and so can a topic that was joined again.
-            if (before?.Removals != removals || newest < before.Position)
+            catch (GossipException e)
             {
-                var logs = await frame.Storage
-                    .AskAsync(store => store.ErasedLogsAsync(source, stop)).ConfigureAwait(false);
-                before = new(removals, HasErasures: !logs.IsEmpty, Position: 0);
+                failure ??= ExceptionDispatchInfo.Capture(e);
             }
-
-            if (before.HasErasures && newest > before.Position)
-            {
-                var due = await FindAsync(source, letters.Id, before.Position, stop)
-                    .ConfigureAwait(false);
-                await eraser.EraseAsync(letters, due, LatestWrites.Refused, stop)
-                    .ConfigureAwait(false);
-                hasRead = true;
-            }
-
-            all[letters.Id] = before with { Position = newest };
         }
 
+        var hasRead = all.Except(_checked).Any(each => each.Value.HasErasures);
         _checked = all;
+        failure?.Throw();
         await Task.Delay(hasRead ? Pause : TimeSpan.Zero, frame.Node.Time, stop)
             .ConfigureAwait(false);
+    }
+
+    private async Task<Checked> CheckAsync(TopicId source, TopicRef letters, CancellationToken stop)
+    {
+        var (removals, newest) =
+            (frame.Watermarks.RemovalsOf(source), frame.Watermarks.Of(letters.Id));
+        var before = _checked.GetValueOrDefault((source, letters.Id));
+        if (newest == 0)
+        {
+            return new(Removals: -1, HasErasures: false, Position: 0);
+        }
+
+        // Another erasure can concern any letter, and so can a topic that was joined again.
+        if (before?.Removals != removals || newest < before.Position)
+        {
+            var logs = await frame.Storage.AskAsync(store => store.ErasedLogsAsync(source, stop))
+                .ConfigureAwait(false);
+            before = new(removals, HasErasures: !logs.IsEmpty, Position: 0);
+        }
+
+        if (before.HasErasures && newest > before.Position)
+        {
+            // What this node may not erase is left to the node that has written it.
+            var due = await FindAsync(source, letters.Id, before.Position, stop)
+                .ConfigureAwait(false);
+            await eraser.EraseAsync(letters, due, LatestWrites.Refused, stop).ConfigureAwait(false);
+        }
+
+        return before with { Position = newest };
     }
 
     /// <summary>How far a topic of letters is checked, as of its source's count of removals.

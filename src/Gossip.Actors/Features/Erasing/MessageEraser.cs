@@ -180,17 +180,27 @@ internal sealed class MessageEraser(NodeCore node)
     private string? FindPartRefusal(TopicRef topic, Entry entry)
     {
         const string Whole = "To erase all messages of the entry, use its id with --force.";
-        var (facts, readers) = (node.Outputs.Facts, node.Topics.ReportOf(topic.Id).Readers);
         return entry.Payloads.Any(payload => payload.HeaderOf(Payload.EntityHeader) is not null
                 || payload.HeaderOf(Payload.CheckpointHeader) is not null)
             ? $"Its entry has events of entities, which can be erased only together. {Whole}"
             : node.StoreAccess.Features.TopicRemoval is null
                 ? $"A custom store cannot erase a part of an entry. {Whole}"
-            : facts.Connected.Concat(facts.Absent)
-                .FirstOrDefault(peer => peer.Level <= 1 && readers.Allow(peer.Did)) is { } old
-                ? $"It shares its entry with other messages, and the peer {old.Did} runs release "
+            : FindFormerPeer(topic) is { } old
+                ? $"It shares its entry with other messages, and the peer {old} runs release "
                     + "0.6.0, which cannot erase a part of an entry. Upgrade or remove that peer."
             : null;
+    }
+
+    /// <summary>Finds a peer of release 0.6.0 that may read a topic, also one that is away.
+    /// </summary>
+    private Did? FindFormerPeer(TopicRef topic)
+    {
+        var (facts, now) = (node.Outputs.Facts, node.Context.Now.UnixMilliseconds);
+        var remembered = node.Outputs.PeerHistory.At(now).Where(peer => peer.Level <= 1
+            && peer.IsExpected(node.Topics.Invites(peer.Did), now) && !facts.IsVacant(peer.Did));
+        return facts.Connected.Concat(facts.Absent).Where(peer => peer.Level <= 1)
+            .Select(peer => peer.Did).Concat(remembered.Select(peer => peer.Did))
+            .FirstOrDefault(node.Topics.ReportOf(topic.Id).Readers.Allow);
     }
 }
 

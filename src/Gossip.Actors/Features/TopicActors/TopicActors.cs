@@ -214,6 +214,9 @@ internal sealed class TopicActors(TopicActorParts parts, ProgressRecords? record
         await done.Task.WaitAsync(stop).ConfigureAwait(false);
     }
 
+    /// <summary>The topic of each actor.</summary>
+    public IEnumerable<TopicId> Topics => _attached.Select(actor => actor.Value.Topic);
+
     public IEnumerable<TopicActorProgress> In(TopicId topic) =>
         _attached.Select(actor => actor.Value).Where(actor => actor.Topic == topic);
 

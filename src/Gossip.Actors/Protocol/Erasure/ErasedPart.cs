@@ -57,14 +57,14 @@ internal sealed record ErasedPart(ImmutableSortedSet<int> Indexes, Hash Rest)
     }
 
     /// <summary>
-    /// Returns the statements that erase what either list erases. That is the first list if the
-    /// second adds nothing, or if the result would have too many.
+    /// Returns the statements that erase what either list erases, without needless ones, with which
+    /// a peer could fill a list. Returns the first list if there would still be too many.
     /// </summary>
     public static ImmutableArray<ErasedPart> Merge(
         ImmutableArray<ErasedPart> known, ImmutableArray<ErasedPart> more)
     {
-        var merged = known;
-        foreach (var part in more)
+        ImmutableArray<ErasedPart> merged = [];
+        foreach (var part in known.Concat(more))
         {
             if (!part.Indexes.IsSubsetOf(merged.SelectMany(each => each.Indexes)))
             {

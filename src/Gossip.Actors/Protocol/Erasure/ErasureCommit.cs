@@ -132,8 +132,8 @@ internal sealed class ErasureCommit(
         [
             .. offered.Select(tombstone => (Erasure.Of(tombstone)!, tombstone.SignedHeader)),
             .. statements.Select(statement => statement.Erasure)
-                .Where(e => e.Entry == held && (header is null || e.Fits(header.Header)))
-                .Where(topic.Policy.Allows)
+                .Where(e => e.Entry == held && topic.Policy.Allows(e))
+                .Where(e => header is null || e.Fits(header.Header))
                 .Select(erasure => (erasure, header)),
         ];
         if (arriving is not null && Erasure.Of(arriving) is { } form)

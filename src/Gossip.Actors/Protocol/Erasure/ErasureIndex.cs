@@ -107,7 +107,7 @@ internal sealed class ErasureIndex
     {
         var statements = _recent.At(entry.Dot);
         return statements.Count == 0 ? entry : statements.Select(statement => statement.Erasure)
-            .Where(e => e.Entry == entry.Id && e.Fits(entry.Header) && _topic.Policy.Allows(e))
+            .Where(e => e.Entry == entry.Id && _topic.Policy.Allows(e) && e.Fits(entry.Header))
             .Aggregate(entry, (left, erasure) => left.IsErased ? left : erasure.ApplyTo(left));
     }
 

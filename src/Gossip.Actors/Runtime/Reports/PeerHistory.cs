@@ -72,7 +72,8 @@ internal sealed class PeerHistory
             foreach (var peer in connected.Reverse().DistinctBy(peer => peer.Did))
             {
                 // A peer can return with a new name before its old link has ended.
-                if (!before.Contains(peer.Did) || _peers[peer.Did].Name != peer.Name)
+                if (!before.Contains(peer.Did) || _peers[peer.Did].Name != peer.Name
+                    || _peers[peer.Did].Level != peer.Level)
                 {
                     Add(peer, now);
                 }
@@ -123,6 +124,7 @@ internal sealed class PeerHistory
                 peer.DialedAddress ?? _peers.GetValueOrDefault(peer.Did)?.DialedAddress ?? "",
             LastSeen = now,
             IsMember = peer.IsMember,
+            Level = peer.Level,
         });
     }
 

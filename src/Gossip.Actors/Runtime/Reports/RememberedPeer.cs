@@ -24,6 +24,10 @@ internal sealed record RememberedPeer(Did Did)
 
     public bool IsMember { get; init; }
 
+    /// <summary>Its last <see cref="ProtocolLimits.Level"/>; 0 if an earlier release has seen it.
+    /// </summary>
+    public uint Level { get; init; }
+
     /// <summary>Whether another node has come with its name or address while it was away.</summary>
     public bool IsReplaced { get; init; }
 

@@ -18,7 +18,8 @@ internal static class PostgresEnvironments
             address, (string)session.Scalar(CopyGuard.IdentifyInPostgres("?1"), "meta")!, records);
         if (choice == CopyChoice.Clear)
         {
-            var tables = PostgresSchema.TablesOf(PostgresSchema.Version).Except(["meta"]);
+            var tables = PostgresSchema.TablesOf(PostgresSchema.Version).Except(["meta"])
+                .Concat(SqlKeyIndex.Tables);
             session.Transact(() => session.Execute(
                 $"TRUNCATE {string.Join(", ", tables)}; DELETE FROM meta WHERE key <> 'schema'; "
                 + "DROP TABLE IF EXISTS gossip.journal, gossip.snapshot"));

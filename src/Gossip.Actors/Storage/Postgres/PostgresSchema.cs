@@ -11,6 +11,9 @@ internal static class PostgresSchema
     /// <summary>The schema that holds all tables, apart from the application's.</summary>
     public const string Name = "gossip";
 
+    /// <summary>The counterpart of <see cref="SqliteSchema.PartlyErasedVersion"/>.</summary>
+    public const int PartlyErasedVersion = 14;
+
     /// <summary>
     /// Names sort by their bytes, as in every store. Payloads are not compressed: that takes longer
     /// than all else.
@@ -167,21 +170,11 @@ internal static class PostgresSchema
             low bigint NOT NULL, high bigint NOT NULL);
         """;
 
-    /// <summary>See the migration of this name in <see cref="SqliteSchema"/>.</summary>
-    private const string PartitionKeys = """
-        CREATE TABLE partition_keys(
-            topic bigint NOT NULL, run bigint NOT NULL, hash bigint NOT NULL,
-            position bigint NOT NULL, PRIMARY KEY(topic, run, hash, position));
-        CREATE TABLE partition_key_progress(
-            topic bigint PRIMARY KEY, position bigint NOT NULL, added bigint NOT NULL,
-            forgotten bigint NOT NULL);
-        """;
-
     private static readonly string[] Migrations =
     [
         First, KeyContents, AcknowledgedPayloads, PositionGaps, Tombstones, DeletedHeads,
         UnconfirmedKeys, ConsumerGroups, SegmentTimes, MessageIds, GroupAttempts,
-        ImpliedSlots, EntryAges, PartitionKeys,
+        ImpliedSlots, EntryAges,
     ];
 
     /// <summary>The version that this release writes.</summary>
@@ -201,6 +194,13 @@ internal static class PostgresSchema
             version = VersionIn(session, database.Schema, database.Name);
             ThrowIfPartial(session, database, version);
             Upgrade(session, version);
+            if (!PostgresTables.Read(session, database.Schema).Parts
+                .IsSupersetOf(SqlKeyIndex.Tables))
+            {
+                session.Execute($"DROP TABLE IF EXISTS {string.Join(", ", SqlKeyIndex.Tables)}");
+                session.Execute(SqlKeyIndex.InPostgres);
+            }
+
             session.Execute(PostgresTables.AddReplicaIdentityToStore());
         });
         database.HasTables = true;
@@ -217,7 +217,10 @@ internal static class PostgresSchema
         }
 
         Array.ForEach(Migrations[version..], session.Execute);
-        session.SetMeta("schema", $"{Migrations.Length}");
+        if (session.GetMeta("schema") != $"{PartlyErasedVersion}")
+        {
+            session.SetMeta("schema", $"{Migrations.Length}");
+        }
     }
 
     /// <summary>Creates the tables of a version, without any rows.</summary>
@@ -235,8 +238,8 @@ internal static class PostgresSchema
             ? null
             : (string?)session.Scalar($"SELECT value FROM {schema}.meta WHERE key = 'schema'");
         var version = int.Parse(text ?? "0", CultureInfo.InvariantCulture);
-        return version <= Migrations.Length
-            ? version
+        return version <= PartlyErasedVersion
+            ? Math.Min(version, Migrations.Length)
             : throw StoreException.Newer(database, version, Migrations.Length);
     }
 

@@ -20,7 +20,7 @@ internal static class SharedSchema
 
     /// <summary>The version of <see cref="PostgresSchema"/> from which these tables derive.
     /// </summary>
-    private const int BaseVersion = 14;
+    private const int BaseVersion = 13;
 
     /// <summary>
     /// Restoring a backup from before the upgrade replaces the list of seats, and can leave these
@@ -58,6 +58,7 @@ internal static class SharedSchema
         CREATE TABLE run(
             is_only boolean PRIMARY KEY DEFAULT true, mark text NOT NULL, gap bigint NOT NULL);
         INSERT INTO run(mark, gap) VALUES(({RunMark}), 0);
+        {SqlKeyIndex.InPostgres}
         {TopicMarks.Definition}
         {SeatActors.Definition}
         CREATE TABLE retention_terms(

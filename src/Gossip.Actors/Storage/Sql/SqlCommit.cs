@@ -178,6 +178,12 @@ internal sealed class SqlCommit(SqlSession session, SqlTopicCache topics)
 
     private void Erase(SqlTopic topic, TopicCommit commit)
     {
+        if (commit.Erasures.Any(erasure => erasure.IsPartial)
+            || commit.Tombstones.Concat(commit.Restored).Any(entry => entry.IsPartlyErased))
+        {
+            session.MarkPartlyErased();
+        }
+
         foreach (var erasure in commit.Erasures)
         {
             SqlErasures.Keep(session, topic.Number, erasure);
@@ -204,7 +210,6 @@ internal sealed class SqlCommit(SqlSession session, SqlTopicCache topics)
         {
             session.Run(
                 "UPDATE topics SET taken_back = taken_back + 1 WHERE number = ?1", topic.Number);
-            SqlKeyIndex.Clear(session, topic.Number);
         }
 
         foreach (var erasure in commit.Erased.Concat(commit.PartlyErased))

@@ -4,7 +4,9 @@ namespace Gossip.Actors.Storage;
 
 /// <summary>
 /// The tables that find the positions of a partition key. They are filled after the commits, from
-/// the first position of a topic on, and may also list entries that are deleted or erased.
+/// the first position of a topic on, and may also list entries that are deleted or erased. They
+/// belong to no version of the schema, because they can be built again, and other releases ignore
+/// them.
 /// </summary>
 /// <remarks>
 /// Hashes are random, so in one sorted list each row would change another page. Sorted within runs
@@ -12,6 +14,25 @@ namespace Gossip.Actors.Storage;
 /// </remarks>
 internal sealed class SqlKeyIndex(SqlReaders reads, SqlWriter writer)
 {
+    public const string InPostgres = $"CREATE TABLE {Keys}; CREATE TABLE {Progresses};";
+
+    public const string InSqlite = $"CREATE TABLE IF NOT EXISTS {Keys} WITHOUT ROWID; "
+        + $"CREATE TABLE IF NOT EXISTS {Progresses} WITHOUT ROWID";
+
+    private const string Keys = """
+        partition_keys(
+            topic bigint NOT NULL, run bigint NOT NULL, hash bigint NOT NULL,
+            position bigint NOT NULL, PRIMARY KEY(topic, run, hash, position))
+        """;
+
+    /// <summary>The index is void when the topic has another history, or has taken back more.
+    /// </summary>
+    private const string Progresses = """
+        partition_key_progress(
+            topic bigint PRIMARY KEY, position bigint NOT NULL, added bigint NOT NULL,
+            history bytea NOT NULL, taken_back bigint NOT NULL, forgotten bigint NOT NULL)
+        """;
+
     /// <summary>A run takes about 200 pages.</summary>
     private const int RowsPerRun = 32 * 1024;
 
@@ -28,6 +49,8 @@ internal sealed class SqlKeyIndex(SqlReaders reads, SqlWriter writer)
             ", ",
             from row in Enumerable.Range(0, RowsPerInsert)
             select $"(?1, ?2, ?{3 + (2 * row)}, ?{4 + (2 * row)})");
+
+    public static IEnumerable<string> Tables => ["partition_keys", "partition_key_progress"];
 
     /// <summary>Makes the index of a topic begin again. Call it in a transaction.</summary>
     public static void Clear(SqlSession session, long topic)
@@ -79,9 +102,11 @@ internal sealed class SqlKeyIndex(SqlReaders reads, SqlWriter writer)
         CancellationToken stop) => writer.WriteBesideTailAsync(
         (session, _) => session.Transact(() =>
         {
-            session.InsertNew(
-                "partition_key_progress(topic, position, added, forgotten) VALUES(?1, 0, 0, ?2)",
-                [from.Topic, from.Forgotten]);
+            if (from.Position == 0)
+            {
+                Begin(session, from);
+            }
+
             var isNext = 0 < session.Change(
                 "UPDATE partition_key_progress SET position = ?3, added = added + ?4 "
                 + "WHERE topic = ?1 AND position = ?2",
@@ -119,6 +144,23 @@ internal sealed class SqlKeyIndex(SqlReaders reads, SqlWriter writer)
             (session, _) => session.Transact(() => session.Run(sql, progress.Topic, value)), stop);
     }
 
+    private static void Begin(SqlSession session, Progress empty)
+    {
+        object?[] stamp = [empty.Topic, empty.History, empty.TakenBack];
+        if (session.Scalar(
+            "SELECT 1 FROM partition_key_progress "
+            + "WHERE topic = ?1 AND (history <> ?2 OR taken_back <> ?3)",
+            stamp) is not null)
+        {
+            Clear(session, empty.Topic);
+        }
+
+        session.InsertNew(
+            "partition_key_progress(topic, history, taken_back, forgotten, position, added) "
+            + "VALUES(?1, ?2, ?3, ?4, 0, 0)",
+            [.. stamp, empty.Forgotten]);
+    }
+
     private static long? NextRun(SqlSession session, Progress progress, long first) =>
         first > progress.Added / RowsPerRun ? null : (long?)session.Scalar(
             "SELECT run FROM partition_keys WHERE topic = ?1 AND run >= ?2 ORDER BY run LIMIT 1",
@@ -128,13 +170,14 @@ internal sealed class SqlKeyIndex(SqlReaders reads, SqlWriter writer)
         .Rows(
             "SELECT t.number, coalesce(p.position, 0), coalesce(p.added, 0), t.forgotten, "
             + "p.added > 0 AND t.forgotten - p.forgotten > "
-            + "(SELECT coalesce(sum(entries), 0) FROM logs WHERE topic = t.number) "
-            + "FROM topics t LEFT JOIN partition_key_progress p ON p.topic = t.number "
+            + "(SELECT coalesce(sum(entries), 0) FROM logs WHERE topic = t.number), "
+            + "t.history, t.taken_back FROM topics t LEFT JOIN partition_key_progress p "
+            + "ON p.topic = t.number AND p.history = t.history AND p.taken_back = t.taken_back "
             + $"WHERE t.number = {SqlQueries.TopicNumber}",
             topic.Hash.ToArray())
         .Select(row => new Progress(
             row.GetInt64(0), row.GetInt64(1), row.GetInt64(2), row.GetInt64(3),
-            !row.IsDBNull(4) && row.GetBoolean(4)))
+            !row.IsDBNull(4) && row.GetBoolean(4), SqlRowMapper.Bytes(row, 5), row.GetInt64(6)))
         .FirstOrDefault();
 
     /// <param name="Topic">The number of the topic's row; 0 if there is none.</param>
@@ -142,6 +185,9 @@ internal sealed class SqlKeyIndex(SqlReaders reads, SqlWriter writer)
     /// <param name="Added">The number of rows that were ever added.</param>
     /// <param name="Forgotten">The number of entries that retention has ever deleted.</param>
     /// <param name="IsStale">Whether more entries are gone than left since it was cleaned.</param>
+    /// <param name="History">See <see cref="DeliveryHistory"/>.</param>
+    /// <param name="TakenBack">See <see cref="DeliveryHistory"/>.</param>
     internal readonly record struct Progress(
-        long Topic, long Position, long Added, long Forgotten, bool IsStale);
+        long Topic, long Position, long Added, long Forgotten, bool IsStale, byte[] History,
+        long TakenBack);
 }

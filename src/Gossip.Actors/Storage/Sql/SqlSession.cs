@@ -21,6 +21,11 @@ internal abstract class SqlSession : IDisposable
     /// </summary>
     public virtual string KeyStartsWith(string prefix) => $"{SeatRows.And}key LIKE '{prefix}%'";
 
+    /// <summary>Raises the version of a node's own store, in the open transaction.</summary>
+    public virtual void MarkPartlyErased() => Run(
+        $"UPDATE meta SET value = '{PostgresSchema.PartlyErasedVersion}' "
+        + $"WHERE {SeatRows.And}key = 'schema' AND value = '{PostgresSchema.Version}'");
+
     /// <summary>Runs statements once, without preparing them.</summary>
     public abstract void Execute(string sql);
 

@@ -70,7 +70,6 @@ internal sealed class SqliteRecount(SqliteSession session)
         session.Execute("DELETE FROM logs WHERE topic NOT IN (SELECT number FROM topics)");
         session.Execute("DELETE FROM entry_ages WHERE log NOT IN (SELECT number FROM logs)");
         session.Execute("DELETE FROM position_gaps WHERE topic NOT IN (SELECT number FROM topics)");
-        session.Execute("DELETE FROM partition_keys; DELETE FROM partition_key_progress");
 
         // A new topic can get the number of a deleted one, and must not inherit its progress.
         session.Execute(

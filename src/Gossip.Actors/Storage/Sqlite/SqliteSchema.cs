@@ -9,6 +9,13 @@ namespace Gossip.Actors.Storage;
 /// </summary>
 internal static class SqliteSchema
 {
+    /// <summary>
+    /// The tables of version 22, in which entries may be partly erased. A store gets this version
+    /// only with the first such erasure, so that release 0.6.0 can open it until then. It has no
+    /// migration, so the next one must lead to 24.
+    /// </summary>
+    public const int PartlyErasedVersion = 23;
+
     /// <summary>Application id in the file's header: "Goss".</summary>
     private const long ApplicationId = 0x476F7373;
 
@@ -253,24 +260,12 @@ internal static class SqliteSchema
             low INTEGER NOT NULL, high INTEGER NOT NULL);
         """;
 
-    /// <summary>
-    /// See <see cref="SqlKeyIndex"/>. Entries can also be partly erased from this version on.
-    /// </summary>
-    private const string PartitionKeys = """
-        CREATE TABLE partition_keys(
-            topic INTEGER NOT NULL, run INTEGER NOT NULL, hash INTEGER NOT NULL,
-            position INTEGER NOT NULL, PRIMARY KEY(topic, run, hash, position)) WITHOUT ROWID;
-        CREATE TABLE partition_key_progress(
-            topic INTEGER PRIMARY KEY, position INTEGER NOT NULL, added INTEGER NOT NULL,
-            forgotten INTEGER NOT NULL);
-        """;
-
     public static readonly IReadOnlyList<string> Migrations =
     [
         First, Second, Third, Exclusions, Erasures, Retention, History, Checksums, Extents,
         KeyContents, AcknowledgedPayloads, PositionGaps, Tombstones, DeletedHeads,
         UnconfirmedKeys, ConsumerGroups, Tail, SegmentTimes, MessageIds, GroupAttempts,
-        ImpliedSlots, EntryAges, PartitionKeys,
+        ImpliedSlots, EntryAges,
     ];
 
     /// <summary>Whether the file is of a version with <see cref="PayloadFiles"/>.</summary>
@@ -295,6 +290,7 @@ internal static class SqliteSchema
     public static int VersionOf(SqliteSession session, string file, int newest)
     {
         var version = Number(session, "PRAGMA user_version");
+        version -= version == PartlyErasedVersion && version > newest ? 1 : 0;
         if (version > newest)
         {
             throw StoreException.Newer(file, version, newest);

@@ -71,6 +71,9 @@ internal sealed class SqliteSession : SqlSession
     /// <summary>LIKE ignores case here, so it would read the whole table.</summary>
     public override string KeyStartsWith(string prefix) => $"key GLOB '{prefix}*'";
 
+    public override void MarkPartlyErased() =>
+        Execute($"PRAGMA user_version={SqliteSchema.PartlyErasedVersion}");
+
     public override void Execute(string sql)
     {
         using var command = _connection.CreateCommand();

@@ -63,6 +63,7 @@ public sealed class SqliteStore : SqlStore
             var found = CloneDetector.Look(file) with { HasRunBefore = hasRunBefore };
             session = SqliteSession.OpenWriter(file);
             var upgrade = SqliteSchema.Migrate(session, file, migrations);
+            session.Execute(SqlKeyIndex.InSqlite);
             var watch = new FileWatch();
             session.Files.Recover(watch);
             var detector = new CloneDetector(session, file);

@@ -141,7 +141,7 @@ internal sealed class TopicRoutes(GossipNode node, GossipOptions options, Func<b
         var (id, force) =
             ((string)context.Request.RouteValues["id"]!, RequestParameters.Flag(context, "force"));
         await (id.Contains(':', StringComparison.Ordinal)
-            ? node.EraseMessageAsync(id, force, CancellationToken.None)
+            ? node.EraseAsync(id, force, CancellationToken.None)
             : node.EraseAsync(Id(context), force, CancellationToken.None));
         return new(id, true);
     }
@@ -151,7 +151,7 @@ internal sealed class TopicRoutes(GossipNode node, GossipOptions options, Func<b
         RefuseWhenStopping();
         var topic = RequestParameters.Topic(context);
         return context.Request.Query[PublishQuery.PartitionKey] is [{ Length: > 0 } key]
-            ? await node.EraseKeyAsync(
+            ? await node.EraseAsync(
                 topic.Value, key, RequestParameters.Flag(context, "force"), CancellationToken.None)
             : throw ApiException.Invalid(
                 "query-invalid", $"Give one {PublishQuery.PartitionKey} that is not empty.");

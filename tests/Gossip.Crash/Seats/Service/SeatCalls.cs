@@ -34,7 +34,7 @@ internal sealed class SeatCalls(IServiceProvider services)
             case ["publish", var topic, var number]:
                 return (await Publisher.PublishAsync(topic, ToMessage(number))).Id;
             case ["erase", var message]:
-                await Node.EraseMessageAsync(message);
+                await Node.EraseAsync(message);
                 return "";
             case ["publish", var topic, var number, var key]:
                 await Publisher.PublishAsync(

@@ -94,7 +94,7 @@ internal sealed class ErasingFeature : Feature
         var own = _published.Where(m => KeyOf(m.Key) == key && m.Value.Author == instance.Node.Did)
             .Select(message => message.Key).ToList();
         var error = await Calls.TryAsync(
-            () => instance.Node.EraseKeyAsync(Name, key, cancellationToken: instance.Stopping));
+            () => instance.Node.EraseAsync(Name, key, cancellationToken: instance.Stopping));
         instance.Note($"erased {key}: {error.Result()}");
         if (error is null or { Code: GossipErrorCodes.EraseIncomplete })
         {

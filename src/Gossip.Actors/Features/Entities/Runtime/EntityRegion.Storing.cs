@@ -96,7 +96,7 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState>
         var text =
             $"{_host.Type}/{id} accepts no commands, because this node cannot read one of its "
             + $"events. {advice} If the event is invalid, erase it on the node that wrote it "
-            + $"({change.Author}) with: gossip erase --force {entry?.ToString() ?? "ENTRY-ID"}";
+            + $"({change.Author}) with: gossip erase {entry?.ToString() ?? "ENTRY-ID"}";
         return new(error is null
             ? new GossipException(GossipErrorCodes.EntityNewer, text)
             : new GossipException(GossipErrorCodes.EntityUnreadable, text));

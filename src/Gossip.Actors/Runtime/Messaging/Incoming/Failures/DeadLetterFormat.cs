@@ -83,6 +83,9 @@ internal static class DeadLetterFormat
     public static bool IsLetterIn(TopicName topic, Payload message) =>
         message.HeaderOf(TopicHeader) is { } source && source != topic.Value;
 
+    public static bool IsLetterOf(TopicName source, Payload message) =>
+        message.HeaderOf(TopicHeader) == source.Value;
+
     public static GroupDeadLetter Describe(
         MessageReference id, Message<ReadOnlyMemory<byte>> letter)
     {
