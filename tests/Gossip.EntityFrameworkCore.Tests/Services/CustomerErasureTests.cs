@@ -37,7 +37,7 @@ public sealed class CustomerErasureTests(PostgresServer server)
         _services.ForEach(service => service.Host.Dispose());
     }
 
-    [StoreFact]
+    [PostgresFact]
     public async Task One_call_for_each_topic_erases_a_customer_and_all_other_orders_finish()
     {
         var once = new ConsumerGroupOptions { MaxAttempts = 1 };

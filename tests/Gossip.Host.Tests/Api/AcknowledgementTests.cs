@@ -97,7 +97,7 @@ public sealed class AcknowledgementTests
         using var http = rig.Client();
         await PutAsync(http, "\"1.4\"");
         await rig.Node.EraseAsync(
-            (await rig.Node.ReadAsync(new("news"), 0, 1, default))[0].Entry.Id, default);
+            (await rig.Node.ReadAsync(new("news"), 0, 1, default))[0].Entry.Id, force: true);
 
         Assert.Equal("1.0", await FirstIdAsync(http, Stream));
         Assert.Equal((200, ""), await PutAsync(http, "\"1.5\""));

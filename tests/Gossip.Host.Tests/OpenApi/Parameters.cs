@@ -62,7 +62,7 @@ internal static class Parameters
         ["public"] = "Join the public topic, although an owned topic has this label.",
         ["force"] = "Proceed even if no connected peer or reader has some of the messages.",
         ["enableLatest force"] = "Proceed although the topic has messages without a key.",
-        ["eraseEntry id"] = "The id of an entry. For one message, add a colon and its index.",
+        ["eraseEntry {id}"] = "The id of an entry. For one message, add a colon and its index.",
         ["eraseEntry force"] =
             "Proceed although the entry has several messages, or one with the header gossip-key.",
         ["eraseKey partition-key"] = "The partition key to erase. It is required.",

@@ -17,7 +17,10 @@ public sealed class SqliteSchemaTests : SqliteTestBase
     public async Task A_migration_keeps_the_data_and_locks_older_versions_out()
     {
         await FillAsync(5);
-        await using (var store = Open([.. SqliteSchema.Migrations, "CREATE TABLE extra(x)"]))
+
+        // The version after the last migration is that of a partly erased store.
+        await using (var store =
+            Open([.. SqliteSchema.Migrations, "SELECT 1", "CREATE TABLE extra(x)"]))
         {
             Assert.Equal(5, (await store.LoadAsync(Topic, 1, Go)).Position);
         }

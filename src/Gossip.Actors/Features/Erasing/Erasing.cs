@@ -181,7 +181,7 @@ internal sealed class Erasing
             select $"\n{_node.Topics.MakeReadable($"In '{ids.Key.Topic}'")}, {ids.Count()}: "
                 + $"{ids.Key.Reason}{string.Concat(ids.Take(NamedMax).Select(id => $"\n  {id}"))}"
                 + (more > 0 ? $"\n  and {more} more" : "");
-        return new(
+        return new GossipException(
             GossipErrorCodes.EraseIncomplete,
             "Some messages with this key remain. Erase the key again on the nodes that have "
             + "written them, or after you have removed the cause. This call has erased "
