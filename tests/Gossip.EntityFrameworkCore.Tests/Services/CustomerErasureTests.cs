@@ -109,7 +109,7 @@ public sealed class CustomerErasureTests(PostgresServer server)
     private async Task<long> CountRowsAsync(string condition) => (long)(await PostgresServer
         .QueryAsync(
             _services[0].Database,
-            $"SELECT count(*) FROM \"GossipOutboxMessages\" WHERE {condition}"))!;
+            $"SELECT count(*) FROM \"GossipOutbox\" WHERE {condition}"))!;
 
     /// <summary>The orders of one transaction share an entry.</summary>
     private async Task PlaceAsync(int first, int end, string[] customers)
