@@ -16,6 +16,9 @@ internal static partial class Vocabulary
         .Select(seed => StoryGenerator.Unrestricted.Generate(seed))
         .Concat(Enumerable.Range(1, 40).Select(seed => StoryGenerator.Optional.Generate(seed)))
         .SelectMany(story => story.Steps.Select(step => step.Command).Concat(story.Features))
+
+        // The checks of random faults do not allow for it, so only saved stories have it.
+        .Append(Command.Parse("fleet hub-keep=10"))
         .SelectMany(command => command.Arguments.Append("").Select(a => (command.Name, ShapeOf(a))))
         .Distinct()
         .ToLookup(pair => pair.Name, pair => pair.Item2));

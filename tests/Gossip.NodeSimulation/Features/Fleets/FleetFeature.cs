@@ -6,7 +6,7 @@ namespace Gossip.NodeSimulation;
 /// <summary>
 /// A hub with sites. With the setting "values", each site has latest values. The last site is added
 /// only after the seconds in "late", so that a backup of the hub can lack it. With "keep",
-/// sites delete what they have sent.
+/// sites delete what they have sent. With "hub-keep", the hub has a general limit on age.
 /// </summary>
 internal sealed class FleetFeature : Feature
 {
@@ -42,6 +42,8 @@ internal sealed class FleetFeature : Feature
 
     /// <summary>A site does not ask again whether the hub still has a message.</summary>
     public bool SitesDelete => Settings.Has("keep") && !World.Story.LosesDisks();
+
+    public bool HubDeletes => Settings.Has("hub-keep");
 
     public bool HasOwnerLostDisk => World.Accidents.Include(FaultKinds.DiskLoss, Owner);
 
@@ -123,7 +125,13 @@ internal sealed class FleetFeature : Feature
             };
         }
 
-        options = options with { Preset = GossipPreset.Hub };
+        options = options with
+        {
+            Preset = GossipPreset.Hub,
+            Retention = HubDeletes
+                ? options.Retention with { Keep = Settings.Duration("hub-keep") }
+                : options.Retention,
+        };
         return Keys.Hub is [var first, var second]
             ? options with { JoinOffersFrom = [first], Fleet = new() { SecondHub = second } }
             : options;
@@ -206,13 +214,14 @@ internal sealed class FleetFeature : Feature
         Operator.TryRemedy(instance, problem) ? Task.CompletedTask : null;
 
     public override bool ExpectsProblem(Instance instance, NodeProblem problem) =>
-        problem.Code == NodeProblemCodes.SiteNotAdded && Settings.Has("late");
+        (problem.Code == NodeProblemCodes.SiteNotAdded && Settings.Has("late"))
+        || (problem.Code == NodeProblemCodes.RetentionHeld && HubDeletes);
 
     /// <summary>Sites connect before they are added, and a new reader misses what was deleted.
     /// </summary>
     public override bool ExpectsWarning(string name, string text) =>
         text.Contains("gossip fleet add", StringComparison.Ordinal)
-        || (name == "EntriesMissed" && Settings.Has("keep"));
+        || (name == "EntriesMissed" && (Settings.Has("keep") || HubDeletes));
 
     /// <summary>Takes a site away, and uses each of its topics from both ends meanwhile.</summary>
     private static void PlanAbsence(Planner plan, string verb, double at, int length)

@@ -89,7 +89,14 @@ internal sealed class FleetReaders(FleetFeature fleet)
     {
         var readers = _stored.Keys.Where(message.IsFor).Where(m => !MayMiss(m, message)).ToList();
         var lacking = readers.FindAll(machine => !_stored[machine].Contains(message.Marker)
-            && !(fleet.SitesDelete && _received.Contains((machine, message.Marker))));
+            && !(fleet.SitesDelete && _received.Contains((machine, message.Marker)))
+            && !(fleet.HubDeletes && !machine.IsSite));
+        if (fleet.HubDeletes && World.Now - message.SentAt > TimeSpan.FromDays(1)
+            && readers.Find(m => !m.IsSite && _stored[m].Contains(message.Marker)) is { } hub)
+        {
+            return [fleet.Describe("outlived", $"{hub} still has {message}.")];
+        }
+
         if (lacking.Count == 0)
         {
             return FindSkipped(message, readers);
