@@ -67,7 +67,9 @@ public sealed class PartialErasureTests
                     one.Announce(_original);
                     break;
                 default:
-                    one.Announce(Forge(HeldBy(other) ?? _original, dice));
+                    var forged = Forge(HeldBy(other) ?? _original, dice);
+                    one.Announce(forged);
+                    Assert.Null(HeldBy(Rig(9, 9, forged)));
                     break;
             }
 
