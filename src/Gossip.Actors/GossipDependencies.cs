@@ -1,3 +1,4 @@
+using System.Reflection;
 using Akka.Actor;
 using Gossip.Actors.Discovery;
 using Gossip.Actors.Keys;
@@ -80,6 +81,9 @@ public sealed record GossipDependencies
     /// </summary>
     internal string? HostName { get; init; }
 
+    /// <summary>Whether the node is part of a .NET host, and so one of its instances.</summary>
+    internal bool IsHosted { get; init; }
+
     /// <summary>Returns how long the host waits for its services to stop, if there is one.
     /// </summary>
     internal Func<ActorSystem, TimeSpan?> FindHostTime { get; init; } = _ => null;
@@ -110,4 +114,8 @@ public sealed record GossipDependencies
 
     /// <summary>The topics to which actors will be attached once the node has started.</summary>
     internal IReadOnlyList<string> ActorTopics { get; init; } = [];
+
+    /// <summary>Returns <see cref="GossipOptions.ApplicationName"/> or its default.</summary>
+    internal string? NameApplication(GossipOptions options) =>
+        options.ApplicationName ?? HostName ?? Assembly.GetEntryAssembly()?.GetName().Name;
 }

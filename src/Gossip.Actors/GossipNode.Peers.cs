@@ -76,4 +76,20 @@ public sealed partial class GossipNode
 
     internal bool HasCountedPeer(string topic) =>
         _node.Outputs.Facts.HasCountedPeer(IdOf(Resolve(topic).Name));
+
+    /// <summary>
+    /// Whether a connected peer counts as a copy of a topic, or is about to join it. A peer that
+    /// declines a topic does not say so, and is therefore expected only while the topic is new.
+    /// </summary>
+    internal bool ExpectsCopy(TopicName name)
+    {
+        var (facts, node, id) = (_node.Outputs.Facts, _node.Context, _node.Topics.Find(name)?.Id);
+        var holdings = id is null ? null : facts.HoldingsOf(id.Value);
+        var isNew = id is null || !facts.TopicStarts.TryGetValue(id.Value, out var start)
+            || node.Now.Elapsed - start.At < Options.Times.CatchUpTimeout;
+        return holdings?.HasCountedPeer == true
+            || (isNew && facts.FindFollowers(node.Self, name, Options.ScopeOf(name)).Any(peer =>
+                (!peer.HasNoDisk || node.Self.HasNoDisk)
+                && holdings?.Copies.Any(copy => copy.Did == peer.Did) != true));
+    }
 }

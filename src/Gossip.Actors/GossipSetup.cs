@@ -41,6 +41,12 @@ public sealed class GossipSetup : Setup, IAsyncDisposable
         Stages = stages;
         (Resources, Options, Parts, IsOwn, Clock) = (resources, options, parts, isOwn, clock);
         _end = new(() => resources.DisposeAsync().AsTask());
+        var isInMemory = StoreFeatures.Of(resources.Store).IsInMemory;
+
+        // Seats follow each other through their database, and copies could exhaust the memory.
+        var application = options.HasSeat || isInMemory ? null
+            : parts.IsHosted ? parts.NameApplication(options)
+            : options.ApplicationName;
         Self = new(
             resources.Signer.Self,
             RandomSource.NextNumber(),
@@ -50,7 +56,8 @@ public sealed class GossipSetup : Setup, IAsyncDisposable
                 : "")
         {
             Region = options.Region ?? "",
-            HasNoDisk = options.EphemeralDisk || StoreFeatures.Of(resources.Store).IsInMemory,
+            HasNoDisk = options.EphemeralDisk || isInMemory,
+            Application = application is null ? 0 : Buckets.HashOf(application),
         };
         Connections = new(
             resources.DialingTransport,

@@ -7,10 +7,11 @@ public sealed record DbOutboxOptions
 {
     /// <summary>
     /// Where every message must be stored before its row is deleted. A message can ask for more
-    /// peers. The default is this node's disk. While peers are missing, messages are still
-    /// published, and their rows stay in the table.
+    /// peers. While peers are missing, messages are still published, and their rows stay in the
+    /// table. By default, a node with a store of its own needs one peer while a peer that counts as
+    /// a copy is connected, and otherwise none.
     /// </summary>
-    public Acks Acks { get; init; } = Acks.Local;
+    public Acks? Acks { get; init; }
 
     /// <summary>
     /// How often the table is searched for rows that have become due or that another process has
@@ -44,6 +45,9 @@ public sealed record DbOutboxOptions
     /// node that holds a copy. <see cref="Timeout.InfiniteTimeSpan"/> keeps all records.
     /// </summary>
     public TimeSpan InboxRetention { get; init; } = TimeSpan.FromDays(30);
+
+    /// <summary>The peers that every message needs, even while none is connected.</summary>
+    internal int PeersMin => Acks?.PeerCount ?? 0;
 
     /// <summary>Lets a test treat its own time provider like a wrong system clock.</summary>
     internal bool ComparesAnyClock { get; init; }

@@ -1,4 +1,5 @@
 using Gossip.Actors;
+using Gossip.Actors.Packages;
 using Gossip.EntityFrameworkCore.Trials;
 using Gossip.Tests;
 using Gossip.Tests.Nodes;
@@ -102,6 +103,96 @@ public sealed class AcknowledgementTests(PostgresServer server) : DatabaseTests(
         await shop.StartAsync(WithPeer);
 
         await WaitForMarksAsync(shop, 1);
+    }
+
+    [Theory, On(Provider.Sqlite), On(Provider.Postgres)]
+    [Row("G57")]
+    public async Task A_row_stays_until_the_connected_instance_has_its_message(Provider provider)
+    {
+        await using var shop = await CreateShopAsync(provider);
+        await using var disk = await StallingStore.OpenAsync(shop.PathOf("disk"));
+        var (app, peer) = await StartBesideAsync(shop, disk, FastPolling);
+
+        // Neither instance has joined the second topic yet.
+        await app.SaveAsync("first", SameKey);
+        await app.SaveAsync("new", topic: "refunds");
+        await WaitForMarksAsync(shop, 2);
+        await app.SaveAsync("second", SameKey);
+        await WaitForMarksAsync(shop, 3);
+        await app.ReadAsync<string>(2);
+
+        disk.Release();
+        await shop.WaitForRowsAsync(0);
+        await app.DisposeAsync();
+        await AssertPublishedAsync(peer, "first", "second");
+        Assert.Equal("new", Assert.Single(await peer.ReadAsync<string>(1, "refunds")).Value);
+        await peer.DisposeAsync();
+    }
+
+    [Theory, On(Provider.Sqlite)]
+    [Row("G57")]
+    public async Task A_row_is_deleted_when_its_peer_is_gone_unless_it_demands_one(
+        Provider provider)
+    {
+        await using var shop = await CreateShopAsync(provider);
+        await using var disk = await StallingStore.OpenAsync(shop.PathOf("disk"));
+        var (app, peer) = await StartBesideAsync(shop, disk, FastPolling);
+        await app.SaveAsync("ordinary");
+        await app.SaveAsync("demanding", new() { Acks = Acks.Peers(1) });
+        await WaitForMarksAsync(shop, 2);
+
+        var stopping = peer.DisposeAsync();
+        await Cluster.UntilAsync(
+            () => Task.FromResult(app.Node.Status().PeersConnected == 0), () => "It stays.");
+        disk.Release();
+        await stopping;
+
+        await shop.WaitForRowsAsync(1);
+        await using var db = shop.Open();
+        Assert.Equal(1, (await db.Outbox.SingleAsync()).Peers);
+        await AssertPublishedAsync(app, "ordinary", "demanding");
+    }
+
+    [Theory, On(Provider.Sqlite), On(Provider.Postgres)]
+    [Row("G57")]
+    public async Task No_row_waits_with_local_acks_or_in_a_shared_database(Provider provider)
+    {
+        await using var shop = await CreateShopAsync(provider);
+        await using var disk = await StallingStore.OpenAsync(shop.PathOf("disk"));
+        var (app, peer) = provider == Provider.Postgres
+            ? await StartBesideAsync(shop, disk, FastPolling, shop.Connection)
+            : await StartBesideAsync(shop, disk, FastPolling with { Acks = Acks.Local });
+
+        await app.SaveAsync("first");
+
+        await shop.WaitForRowsAsync(0);
+        disk.Release();
+        await peer.DisposeAsync();
+    }
+
+    /// <summary>Starts an instance beside one that has this disk, and that relays no rows.
+    /// </summary>
+    private static async Task<(ShopInstance App, ShopInstance Peer)> StartBesideAsync(
+        Shop shop, StallingStore disk, DbOutboxOptions outbox, string? sharedDatabase = null)
+    {
+        var settings = new GossipOptions
+        {
+            MemberSecret = "c2VydmljZXMgc2hhcmUgdGhpcyBzZWNyZXQ=",
+            Times = RigDefaults.Times with { CatchUpTimeout = TimeSpan.FromMinutes(10) },
+        };
+        var peer = shop.Add(settings: settings, parts: new() { Store = disk });
+        var app = shop.Add(
+            outbox, onDisk: sharedDatabase is null,
+            settings: settings with
+            {
+                SharedDatabase = sharedDatabase,
+                Bootstrap = [peer.Node.Address!],
+            });
+        await app.StartAsync();
+        await Cluster.UntilAsync(
+            () => Task.FromResult(NodePeers.CanAcknowledge(app.Node, "orders")),
+            () => "No peer counts as a copy.");
+        return (app, peer);
     }
 
     private static async Task WaitForMarksAsync(Shop shop, int count)

@@ -4,4 +4,10 @@ namespace Gossip.Actors.Adapters;
 internal interface INodeSource
 {
     Task<GossipNode> WaitForNodeAsync();
+
+    /// <summary>Returns null for a publisher of the application's own, such as a fake.</summary>
+    static async Task<GossipNode?> FindAsync(IGossipPublisher publisher) =>
+        publisher is INodeSource source
+            ? await source.WaitForNodeAsync().ConfigureAwait(false)
+            : publisher as GossipNode;
 }

@@ -354,7 +354,7 @@ public sealed class GossipBuilder
         _untyped.ForEach(accept => accept(parts.Messages));
         return HostInspection.IsActive
             ? StandInNode.PartsFor(parts)
-            : parts with { ActorTopics = _actorTopics };
+            : parts with { ActorTopics = _actorTopics, IsHosted = true };
     }
 
     private static GossipDependencies Combine(GossipDependencies one, GossipDependencies other)

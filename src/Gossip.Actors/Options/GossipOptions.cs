@@ -99,8 +99,9 @@ public sealed record GossipOptions
 
     /// <summary>
     /// The service to which this instance's seat and its registered consumer groups belong. Only
-    /// instances with the same name take each other's seats, and share those groups. Null: the
-    /// application name of the host, or the entry assembly's name.
+    /// instances with the same name take each other's seats, and share those groups. With disks,
+    /// they replicate each other's public topics. Null: the application name of the host, or the
+    /// entry assembly's name; a node without a host then replicates only its own topics.
     /// </summary>
     public string? ApplicationName { get; init; }
 

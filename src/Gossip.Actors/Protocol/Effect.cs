@@ -221,7 +221,8 @@ internal abstract record Effect
     internal sealed record JoinSchedules(TopicId Topic) : Effect;
 
     /// <summary>Joins the topic of a <see cref="TopicOffer"/>.</summary>
-    internal sealed record JoinMemberTopic(TopicRef Topic, Did Sender) : Effect;
+    internal sealed record JoinMemberTopic(TopicRef Topic, Did Sender, LatestTerms? Latest)
+        : Effect;
 
     /// <summary>Passes a peer's requests and replies to this node's responders and callers.
     /// </summary>

@@ -98,6 +98,9 @@ internal abstract record GossipMessage
         /// <summary>Whether it wants <see cref="Subscribe.Offer"/> from cluster members.</summary>
         internal bool JoinsMemberTopics { get; init; }
 
+        /// <summary><see cref="LocalNode.Application"/>; only cluster members are told.</summary>
+        internal ulong Application { get; init; }
+
         /// <summary>The sender's wall clock in Unix milliseconds; 0 if not given.</summary>
         internal long Time { get; init; }
     }

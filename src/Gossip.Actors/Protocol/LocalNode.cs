@@ -11,6 +11,12 @@ public sealed record LocalNode(Did Did, ulong Instance, string Network, string L
     /// <summary>Whether the node's store is in memory, or on a disk that does not last.</summary>
     internal bool HasNoDisk { get; init; }
 
+    /// <summary>
+    /// The hash of the name of an application whose instances replicate each other's topics. It is
+    /// 0 without such a name, and for a store that is in memory or shared.
+    /// </summary>
+    internal ulong Application { get; init; }
+
     /// <summary>Whether both are in one region. Nodes without a region are in none.</summary>
     internal bool IsInRegion(string region) => region.Length > 0 && region == Region;
 }

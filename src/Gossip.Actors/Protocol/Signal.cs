@@ -132,6 +132,9 @@ internal abstract record Signal : Akka.Event.IDeadLetterSuppression
     {
         /// <summary>Whether it is enough that a peer has received a slot.</summary>
         public bool CountsEveryPeer { get; init; }
+
+        /// <summary>Replaces the peers by all instances of a service, also former ones.</summary>
+        public string? Service { get; init; }
     }
 
     /// <summary>Changes a topic's policy.</summary>
@@ -458,6 +461,9 @@ internal abstract record Signal : Akka.Event.IDeadLetterSuppression
     /// </summary>
     internal sealed record LimitsDeclared(TopicId Topic, TopicLimits Limits) : Signal;
 
+    /// <summary>Tells the sessions that a topic has new <see cref="LatestTerms"/>.</summary>
+    internal sealed record LatestEnabled(TopicId Topic) : Signal;
+
     /// <summary>A round found that the owner or a successor holds logs up to these slots.</summary>
     internal sealed record HeldByCustodian(TopicId Topic, ImmutableArray<Dot> Heads) : Signal;
 
@@ -539,6 +545,9 @@ internal abstract record Signal : Akka.Event.IDeadLetterSuppression
 
         /// <summary>Whether the peer is a cluster member.</summary>
         internal bool IsMember { get; init; }
+
+        /// <inheritdoc cref="Peer.ServiceName"/>
+        internal string? Service { get; init; }
 
         /// <summary>Whether the peer keeps the topic in the same rows as this node.</summary>
         internal bool SharesStore { get; init; }

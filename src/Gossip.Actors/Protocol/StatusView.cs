@@ -76,6 +76,9 @@ internal abstract record StatusView
         internal UncountedPeers Uncounted { get; init; } = UncountedPeers.None;
 
         internal bool HasCountedPeer { get; init; }
+
+        /// <summary>The other services that have replicated the topic in this run.</summary>
+        internal ImmutableHashSet<string> Services { get; init; } = [];
     }
 
     /// <summary>From anti-entropy: peers that are away for too long, or not yet equal.</summary>

@@ -17,6 +17,27 @@ internal static class LimitFormat
         }
         : null;
 
+    public static Proto.LatestTerms Encode(LatestTerms terms)
+    {
+        var encoded = new Proto.LatestTerms();
+        if (terms.Keep is { } keep)
+        {
+            encoded.KeepMs = (ulong)Math.Ceiling(keep.TotalMilliseconds);
+        }
+
+        if (terms.KeepBytes is { } bytes)
+        {
+            encoded.KeepBytes = (ulong)bytes;
+        }
+
+        if (terms.KeepDeletions is { } deletions)
+        {
+            encoded.KeepDeletionsMs = (ulong)Math.Ceiling(deletions.TotalMilliseconds);
+        }
+
+        return encoded;
+    }
+
     public static Proto.LastSlot Encode(Dot start) =>
         new() { Log = EntryFormat.Encode(start.Log), Seq = (ulong)start.Seq };
 
@@ -62,7 +83,13 @@ internal static class LimitFormat
 
     public static KeepBounds Decode(Proto.Limits? limits) => limits is null
         ? default
-        : new(
-            TimeSpan.FromMilliseconds((long)Math.Min(limits.KeepMs, EntryAge.Max)),
-            (long)Math.Min(limits.BytesMax, long.MaxValue));
+        : new(AgeOf(limits.KeepMs), (long)Math.Min(limits.BytesMax, long.MaxValue));
+
+    public static LatestTerms Decode(Proto.LatestTerms terms) => new(
+        terms.HasKeepMs ? AgeOf(terms.KeepMs) : null,
+        terms.HasKeepBytes ? (long)Math.Min(terms.KeepBytes, long.MaxValue) : null,
+        terms.HasKeepDeletionsMs ? AgeOf(terms.KeepDeletionsMs) : null);
+
+    private static TimeSpan AgeOf(ulong milliseconds) =>
+        TimeSpan.FromMilliseconds((long)Math.Min(milliseconds, EntryAge.Max));
 }

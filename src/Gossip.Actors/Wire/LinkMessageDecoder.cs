@@ -43,6 +43,7 @@ internal static class LinkMessageDecoder
             HasGroups = hello.HasGroups,
             HasNoDisk = hello.HasNoDisk,
             JoinsMemberTopics = hello.JoinsMemberTopics,
+            Application = hello.Application,
             Region = Text(hello.Region.Memory, ProtocolLimits.RegionBytesMax),
             Name = NodeName.Read(hello.Name.Span),
         };
@@ -112,6 +113,9 @@ internal static class LinkMessageDecoder
         return TopicName.Refusal(name) is null && TopicOffer.IsOffered(new(name))
             && subscribe.Scope <= (uint)TopicScope.Cluster
                 ? new(new(name), (TopicScope)subscribe.Scope)
+                {
+                    Latest = subscribe.Latest is { } terms ? LimitFormat.Decode(terms) : null,
+                }
                 : null;
     }
 

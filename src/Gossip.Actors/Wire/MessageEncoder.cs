@@ -94,6 +94,7 @@ internal static class MessageEncoder
                 Limits = LimitFormat.Encode(subscribe.Limits),
                 Name = ByteString.CopyFromUtf8(subscribe.Offer?.Name.Value ?? ""),
                 Scope = (uint)(subscribe.Offer?.Scope ?? TopicScope.Global),
+                Latest = subscribe.Offer?.Latest is { } terms ? LimitFormat.Encode(terms) : null,
             },
         },
         GossipMessage.Unsubscribe(var token) => new Proto.Frame
@@ -177,6 +178,7 @@ internal static class MessageEncoder
         HasGroups = hello.HasGroups,
         HasNoDisk = hello.HasNoDisk,
         JoinsMemberTopics = hello.JoinsMemberTopics,
+        Application = hello.Application,
         Region = ByteString.CopyFromUtf8(hello.Region),
         Name = ByteString.CopyFromUtf8(hello.Name ?? ""),
         Level = hello.Level,

@@ -12,16 +12,11 @@ namespace Gossip.EntityFrameworkCore;
 /// <param name="outbox">Has the options, and the node that writes latest values.</param>
 /// <param name="topic">The topic of all rows.</param>
 /// <param name="readAt">When the rows were read, in Unix milliseconds.</param>
-/// <param name="waitsForPeers">False if no peer could acknowledge a message.</param>
+/// <param name="waiting">Shows whether a wait for peers would be in vain.</param>
 internal sealed class BatchAttempt(
-    IGossipPublisher publisher, DbOutbox outbox, string topic, long readAt, bool waitsForPeers)
+    IGossipPublisher publisher, DbOutbox outbox, string topic, long readAt,
+    UnacknowledgedRows waiting)
 {
-    /// <summary>
-    /// The wait is short because the topic's next batch waits too. Slower peers lose nothing: the
-    /// next attempt finds the message by its id, and counts them.
-    /// </summary>
-    private static readonly TimeSpan AcksTimeout = TimeSpan.FromSeconds(2);
-
     private readonly HashSet<long?> _failedKeys = [];
 
     /// <summary>The rows that can be deleted.</summary>
@@ -39,7 +34,17 @@ internal sealed class BatchAttempt(
     public List<(OutboxMessage Row, string Error)> Failed { get; } = [];
 
     /// <summary>Whether an instance with other connections might have more success.</summary>
-    public bool SeemsCutOff => MissingAcks is not null && Acknowledged.Count == 0;
+    public bool SeemsCutOff => MissingAcks is not null && Acknowledged.Count == 0
+        && Unacknowledged.Exists(each => PeersOf(each.Row) > 0);
+
+    private bool NeedsCopy =>
+        outbox.Options.Acks is null && AvailableCopy.IsNeeded(outbox.Node, topic);
+
+    /// <summary>
+    /// The peers that a row needs even while none is connected. A job that has saved the row may
+    /// not have the options of the service.
+    /// </summary>
+    public int PeersOf(OutboxMessage row) => Math.Max(row.Peers, outbox.Options.PeersMin);
 
     /// <summary>Fails as a publish does for a topic of a fleet, for which a read would wait.
     /// </summary>
@@ -59,9 +64,12 @@ internal sealed class BatchAttempt(
         {
             var contents = rows.ConvertAll(row => RowVersions.Strip(RowContent.Parse(row.Headers)));
             List<LatestWrite> writes = [.. contents.Zip(rows, (c, row) => c.ToWrite(row.Data))];
-            var options = ChooseOptions(rows, contents);
+            var needsCopy = NeedsCopy;
+            var options = ChooseOptions(rows, contents, needsCopy);
             var receipts = await WriteAsync(rows, writes, options, stop).ConfigureAwait(false);
-            CheckReceipts(rows, writes, receipts);
+
+            // The peer can have left during the wait, as in every rolling deployment.
+            CheckReceipts(rows, writes, receipts, needsCopy && NeedsCopy);
         }
         catch (Exception e) when (IsCausedByMessage(e) && rows is [var row])
         {
@@ -84,20 +92,25 @@ internal sealed class BatchAttempt(
             or GossipErrorCodes.LatestVersionInvalid or GossipErrorCodes.LatestTopicConflict
             or GossipErrorCodes.ForceRequired;
 
-    /// <summary>A job that has saved the row may not have the options of the service.</summary>
-    private int PeersOf(OutboxMessage row) => Math.Max(row.Peers, outbox.Options.Acks.PeerCount);
-
-    private PublishOptions ChooseOptions(List<OutboxMessage> rows, List<RowContent> contents)
+    /// <summary>
+    /// The wait is short because the topic's next batch waits too. Slower peers lose nothing: the
+    /// next attempt finds the message by its id, and counts them.
+    /// </summary>
+    private PublishOptions ChooseOptions(
+        List<OutboxMessage> rows, List<RowContent> contents, bool needsCopy)
     {
-        var peers = waitsForPeers ? rows.Max(PeersOf) : 0;
+        // While the copy is late, only retries wait for it, so that new rows are not delayed.
+        var isRetry = rows.Exists(PublishedMark.IsOn);
+        var copies = needsCopy && (isRetry || !waiting.IsCopyLate) ? 1 : 0;
+        var peers = Math.Max(copies, waiting.LacksPeers ? 0 : rows.Max(PeersOf));
         var options = PacedPublishes.Relayed with
         {
             Acks = peers == 0 ? Acks.Local : Acks.Peers(peers),
-            AcksTimeout = AcksTimeout,
+            AcksTimeout = AvailableCopy.Timeout,
         };
 
         // A row can wait for a peer for longer than the window in which an id counts as a retry.
-        return rows.Exists(PublishedMark.IsOn) && contents.TrueForAll(each => each.HasRandomId)
+        return isRetry && contents.TrueForAll(each => each.HasRandomId)
             ? RepeatedPublishes.WithPermanentIds(options)
             : options;
     }
@@ -158,11 +171,12 @@ internal sealed class BatchAttempt(
     }
 
     private void CheckReceipts(
-        List<OutboxMessage> rows, List<LatestWrite> writes, IReadOnlyList<PublishReceipt> receipts)
+        List<OutboxMessage> rows, List<LatestWrite> writes, IReadOnlyList<PublishReceipt> receipts,
+        bool needsCopy)
     {
         foreach (var (row, write, receipt) in rows.Zip(writes, receipts))
         {
-            if (receipt.Holders.Count < PeersOf(row))
+            if (receipt.Holders.Count < Math.Max(PeersOf(row), needsCopy ? 1 : 0))
             {
                 Unacknowledged.Add((row, PublishedMark.Create(write.Version)));
             }

@@ -61,7 +61,7 @@ internal sealed class RelayService(
             return;
         }
 
-        if (outbox.Options.Acks == Acks.Local && NodeStore.HasEphemeralDisk(node))
+        if (outbox.Options.PeersMin == 0 && NodeStore.HasEphemeralDisk(node))
         {
             outbox.Logger.OnlyCopyIsEphemeral(outbox.Name);
         }

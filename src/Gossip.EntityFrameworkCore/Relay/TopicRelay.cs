@@ -192,7 +192,7 @@ internal sealed class TopicRelay
 
         rows = await _delayed.ResolveAsync(db, rows, stop).ConfigureAwait(false);
         var lacksPeers = _rows.Unacknowledged.LacksPeers;
-        var attempt = new BatchAttempt(_publisher, _outbox, _topic, readAt, !lacksPeers);
+        var attempt = new BatchAttempt(_publisher, _outbox, _topic, readAt, _rows.Unacknowledged);
         await _rowPublisher.PublishAsync(attempt, rows, stop).ConfigureAwait(false);
         _publishedAt = _outbox.Time.GetTimestamp();
         _published.Add(attempt, rows, state.OrderToken);

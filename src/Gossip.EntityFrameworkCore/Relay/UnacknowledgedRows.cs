@@ -14,6 +14,11 @@ namespace Gossip.EntityFrameworkCore;
 internal sealed class UnacknowledgedRows(DbOutbox outbox, string topic)
 {
     private readonly SortedSet<long> _ids = [];
+
+    /// <summary>Those that wait only for an <see cref="AvailableCopy"/>, while there is one.
+    /// </summary>
+    private readonly SortedSet<long> _undemanding = [];
+
     private long _nextId;
     private int _vainRetries;
     private long _retriedAt;
@@ -22,16 +27,27 @@ internal sealed class UnacknowledgedRows(DbOutbox outbox, string topic)
     public int Count => _ids.Count;
 
     /// <summary>Whether a wait for peers has failed, and another one would fail too.</summary>
-    public bool LacksPeers => Count > 0 && !NodePeers.CanAcknowledge(outbox.Node, topic);
+    public bool LacksPeers =>
+        Count > _undemanding.Count && !NodePeers.CanAcknowledge(outbox.Node, topic);
+
+    /// <summary>Whether a connected peer has failed to acknowledge a message in time.</summary>
+    public bool IsCopyLate => _undemanding.Count > 0;
 
     public bool Contains(long id) => _ids.Contains(id);
 
-    public void Forget(IEnumerable<long> ids) => _ids.ExceptWith(ids);
+    public void Forget(IEnumerable<long> ids)
+    {
+        foreach (var id in ids)
+        {
+            _ids.Remove(id);
+            _undemanding.Remove(id);
+        }
+    }
 
     /// <summary>Takes the outcome of an attempt, which the table must already have.</summary>
     public void Update(BatchAttempt attempt)
     {
-        if (Count == 0 && attempt.MissingAcks is { } reason)
+        if (Count == 0 && attempt.Unacknowledged.Count > 0 && attempt.MissingAcks is { } reason)
         {
             outbox.Logger.RowsUnacknowledged(outbox.Name, topic, reason);
         }
@@ -42,7 +58,9 @@ internal sealed class UnacknowledgedRows(DbOutbox outbox, string topic)
         }
 
         Forget(attempt.Acknowledged.Concat(attempt.Failed.Select(failed => failed.Row.Id)));
-        _ids.UnionWith(attempt.Unacknowledged.Select(waiting => waiting.Row.Id));
+        var rows = attempt.Unacknowledged.ConvertAll(waiting => waiting.Row);
+        _ids.UnionWith(rows.Select(row => row.Id));
+        _undemanding.UnionWith(rows.Where(row => attempt.PeersOf(row) == 0).Select(row => row.Id));
     }
 
     /// <summary>
@@ -51,7 +69,8 @@ internal sealed class UnacknowledgedRows(DbOutbox outbox, string topic)
     /// </summary>
     public List<long> ChooseRetries(int count)
     {
-        if (Count == 0 || LacksPeers)
+        var ids = LacksPeers ? _undemanding : _ids;
+        if (ids.Count == 0)
         {
             _vainRetries = 0;
             return [];
@@ -64,8 +83,8 @@ internal sealed class UnacknowledgedRows(DbOutbox outbox, string topic)
             return [];
         }
 
-        var first = _nextId > _ids.Max ? _ids.Min : _nextId;
-        List<long> chosen = [.. _ids.GetViewBetween(first, _ids.Max).Take(count)];
+        var first = _nextId > ids.Max ? ids.Min : _nextId;
+        List<long> chosen = [.. ids.GetViewBetween(first, ids.Max).Take(count)];
         (_nextId, _retriedAt) = (chosen[^1] + 1, outbox.Time.GetTimestamp());
         _vainRetries++;
         return chosen;

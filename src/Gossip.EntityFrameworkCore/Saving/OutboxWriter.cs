@@ -102,7 +102,7 @@ internal static class OutboxWriter
             KeyHash = orderKey is null || instructions.Cancels
                 ? null
                 : HashOf(isApart ? $"\0{orderKey}" : orderKey),
-            Peers = Math.Max(options.Acks.PeerCount, outbox.Options.Acks.PeerCount),
+            Peers = Math.Max(options.Acks.PeerCount, outbox.Options.PeersMin),
             DueAt = dueAt,
 
             // The relay must see a replacement before the row that it replaces is due.

@@ -8,9 +8,7 @@ namespace Gossip.Mqtt.Storage;
 internal sealed class ListenerTopic(
     ListenerContext context, ILatestValues<ReadOnlyMemory<byte>> values, PeerWatch peers)
 {
-    /// <summary>A peer that has failed unnoticed must not make clients time out.</summary>
-    private static readonly PublishOptions Briefly =
-        new() { Acks = Acks.Peers(1), AcksTimeout = TimeSpan.FromSeconds(2) };
+    private static readonly PublishOptions Briefly = AvailableCopy.Await(new());
 
     /// <summary>The node allows no longer wait.</summary>
     private static readonly PublishOptions Patiently =

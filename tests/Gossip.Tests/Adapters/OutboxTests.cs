@@ -18,6 +18,7 @@ using Gossip.Actors.Storage;
 using Gossip.Samples.Manual;
 using Gossip.Tests.Diagnosis;
 using Gossip.Tests.Nodes;
+using Gossip.Tests.Storage;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
@@ -185,6 +186,29 @@ public sealed class OutboxTests : IDisposable
         await new OutboxPublisher(next, Options(envelope => envelope.Event))
             .PublishAsync([At(1, "same"), At(2, "newest format")], false, default);
         Assert.Equal(["newest format"], (await Cluster.ReadAllAsync(next)).Skip(5));
+    }
+
+    [Theory]
+    [Row("G57")]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_batch_waits_briefly_for_a_connected_peer_unless_acks_are_set(bool isLocal)
+    {
+        await using var cluster = new Cluster();
+        await using var disk = await StallingStore.OpenAsync(cluster.DirectoryOf("disk"));
+        var node = await cluster.StartAsync("a", null);
+        var peer = await cluster.StartAsync("b", null, disk, node);
+        await Cluster.UntilAsync(
+            () => Task.FromResult(node.HasCountedPeer("news")), () => "There is no peer.");
+        var options = Options(e => e.Event) with { Acks = isLocal ? Acks.Local : null };
+        var publisher = new AcksRecorder(node);
+
+        await new OutboxPublisher(publisher, options).PublishAsync([At(1, "one")], false, default);
+
+        disk.Release();
+        await cluster.StopAsync(peer);
+        Assert.Equal([isLocal ? Acks.Local : Acks.Peers(1)], publisher.Asked);
+        Assert.Equal(["one"], await Cluster.ReadAllAsync(node));
     }
 
     [Fact]
@@ -555,5 +579,26 @@ public sealed class OutboxTests : IDisposable
         public override string PersistenceId { get; }
 
         public override Recovery Recovery => new(SnapshotSelectionCriteria.None);
+    }
+
+    private sealed class AcksRecorder(GossipNode node) : IGossipPublisher, INodeSource
+    {
+        public List<Acks> Asked { get; } = [];
+
+        public Task<GossipNode> WaitForNodeAsync() => Task.FromResult(node);
+
+        public Task<PublishReceipt> PublishAsync<T>(
+            string topic, T message, PublishOptions? options = null,
+            CancellationToken cancellationToken = default)
+            where T : notnull
+        {
+            Asked.Add(options!.Acks);
+            return node.PublishAsync(topic, message, options, cancellationToken);
+        }
+
+        public Task<IReadOnlyList<PublishReceipt>> PublishManyAsync<T>(
+            string topic, IEnumerable<T> messages, PublishOptions? options = null,
+            CancellationToken cancellationToken = default)
+            where T : notnull => throw new NotSupportedException();
     }
 }

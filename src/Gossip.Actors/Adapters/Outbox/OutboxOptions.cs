@@ -72,8 +72,10 @@ public sealed record OutboxOptions
     /// <summary>
     /// Who must hold a message before its event counts as published. With peers, no event is lost
     /// together with this node's disk, but the outbox waits while too few of them are reachable.
+    /// By default, a node with a store of its own waits up to 2 seconds for one peer, while a peer
+    /// that counts as a copy is connected.
     /// </summary>
-    public Acks Acks { get; init; } = Acks.Local;
+    public Acks? Acks { get; init; }
 
     /// <summary>
     /// The clock that measures <see cref="LateCommitWindow"/>. It is not the node's, because the

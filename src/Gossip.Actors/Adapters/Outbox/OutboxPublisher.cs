@@ -1,13 +1,17 @@
 using System.Globalization;
 using Akka.Persistence.Query;
+using Gossip.Actors.Packages;
 
 namespace Gossip.Actors.Adapters;
 
 /// <summary>Publishes batches of events so that a retry on any node adds no duplicates.</summary>
 internal sealed class OutboxPublisher(IGossipPublisher publisher, OutboxOptions options)
 {
-    private readonly PublishOptions _call =
-        new() { Acks = options.Acks, HasPermanentIds = true, IsPaced = true, IsRelayed = true };
+    private readonly PublishOptions _call = PacedPublishes.Relayed with
+    {
+        Acks = options.Acks ?? Acks.Local,
+        HasPermanentIds = true,
+    };
 
     /// <summary>Is called for each event of a batch when it is done, from any thread.</summary>
     public Action? EventDone { get; init; }
@@ -98,8 +102,7 @@ internal sealed class OutboxPublisher(IGossipPublisher publisher, OutboxOptions 
         try
         {
             var messages = events.ConvertAll(forms => forms[0]);
-            await publisher.PublishBatchAsync(options.Topic, messages, _call, stop)
-                .ConfigureAwait(false);
+            await WriteAsync(messages, _call, stop).ConfigureAwait(false);
             events.ForEach(_ => EventDone?.Invoke());
         }
         catch (GossipException e) when (IsConflict(e) || BatchPublisher.IsAboutMessage(e))
@@ -118,8 +121,7 @@ internal sealed class OutboxPublisher(IGossipPublisher publisher, OutboxOptions 
         {
             try
             {
-                await publisher.PublishBatchAsync(options.Topic, [form], _call, stop)
-                    .ConfigureAwait(false);
+                await WriteAsync([form], _call, stop).ConfigureAwait(false);
                 return;
             }
             catch (GossipException e) when (IsConflict(e))
@@ -132,7 +134,26 @@ internal sealed class OutboxPublisher(IGossipPublisher publisher, OutboxOptions 
         // harm.
         var withoutId = forms[0] with { MessageId = null };
         var call = _call with { HasPermanentIds = false };
-        await publisher.PublishBatchAsync(options.Topic, [withoutId], call, stop)
-            .ConfigureAwait(false);
+        await WriteAsync([withoutId], call, stop).ConfigureAwait(false);
+    }
+
+    private async Task WriteAsync(
+        List<OutgoingMessage> messages, PublishOptions call, CancellationToken stop)
+    {
+        var awaitsCopy = options.Acks is null
+            && await INodeSource.FindAsync(publisher).WaitAsync(stop).ConfigureAwait(false)
+                is { } node
+            && AvailableCopy.IsNeeded(node, options.Topic);
+        try
+        {
+            call = awaitsCopy ? AvailableCopy.Await(call) : call;
+            await publisher.PublishBatchAsync(options.Topic, messages, call, stop)
+                .ConfigureAwait(false);
+        }
+        catch (AcknowledgementException) when (awaitsCopy)
+        {
+            // The progress is one place, so a longer wait would hold up all later events. The
+            // journal still has these.
+        }
     }
 }

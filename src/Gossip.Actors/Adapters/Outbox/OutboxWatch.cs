@@ -72,10 +72,7 @@ internal sealed class OutboxWatch
         IActorRef supervisor, IGossipPublisher publisher, OutboxOptions options)
     {
         using var progress = _progress;
-        var node = publisher is INodeSource source
-            ? await source.WaitForNodeAsync().ConfigureAwait(false)
-            : publisher as GossipNode;
-        if (node is not null)
+        if (await INodeSource.FindAsync(publisher).ConfigureAwait(false) is { } node)
         {
             var topic = TopicText.Validate(options.Topic);
             node.ReaderWatch.Add(progress, topic, () => HasWork || IsQuerying || MayMissEvents);

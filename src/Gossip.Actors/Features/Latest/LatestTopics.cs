@@ -110,8 +110,12 @@ internal sealed class LatestTopics(LatestParts parts, Func<TopicName, bool> hasA
         stop);
 
     /// <summary>Frees the values of a topic, and ends its watchers.</summary>
-    public ValueTask CloseAsync(TopicId topic) =>
-        _open.TryRemove(topic, out var open) ? open.DisposeAsync() : default;
+    public ValueTask CloseAsync(TopicId topic)
+    {
+        var wasOpen = _open.TryRemove(topic, out var open);
+        parts.Facts.LatestTerms.TryRemove(topic, out _);
+        return wasOpen ? open!.DisposeAsync() : default;
+    }
 
     private static LatestOptions Merge(LatestOptions current, LatestOptions given) => new()
     {
@@ -122,10 +126,35 @@ internal sealed class LatestTopics(LatestParts parts, Func<TopicName, bool> hasA
 
     private void ExpireAll()
     {
-        foreach (var (_, topic) in _open)
+        foreach (var (id, topic) in _open)
         {
             topic.View.Expire();
             topic.LogMalformed();
+            TellInstances(id, topic);
+        }
+    }
+
+    /// <summary>Waits for the end of the check, which can take the choice back.</summary>
+    private void TellInstances(TopicId id, LatestTopic topic)
+    {
+        if (parts.Node.Self.Application == 0 || topic.Check.IsPending
+            || parts.Topics.FindJoined(id) is not { } joined || !TopicOffer.IsOffered(joined.Name))
+        {
+            return;
+        }
+
+        var (options, told) = (topic.Compactor.Options, parts.Facts.LatestTerms);
+        var terms = new LatestTerms(options.Keep, options.KeepBytes, options.KeepDeletions);
+        if (told.GetValueOrDefault(id) != terms)
+        {
+            told[id] = terms;
+            parts.Router.Tell(new Signal.LatestEnabled(id));
+        }
+
+        // The topic can have been closed since the check above.
+        if (Find(id) is null)
+        {
+            told.TryRemove(id, out _);
         }
     }
 

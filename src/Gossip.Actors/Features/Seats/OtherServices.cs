@@ -80,7 +80,7 @@ internal sealed class OtherServices(
         // The renewal of the seat reports a database that is unreachable.
         if (facts is { Outside: { } known, Seats: { } view } && !view.IsCutOff(node.Now.Elapsed))
         {
-            var today = view.List.ServerTime / TimeSpan.MillisecondsPerDay;
+            var today = OutsideContacts.DayOf(view.List.ServerTime);
             var changes = known.Plan(DescribeContacts(), today);
             var isOld = node.Now.Elapsed - _readAt >= ReadInterval;
             if (!changes.IsEmpty || (isOld && node.Options.HasSeatlessMembers))
@@ -115,9 +115,10 @@ internal sealed class OtherServices(
             select OutsideContacts.NameAnswer(address, peer: null);
         var shared =
             from topic in topics.All
-            where facts.HoldingsOf(topic.Id)?.Copies
-                .Any(copy => members.Any(member => member.Did == copy.Did)) == true
-            select OutsideContacts.NameTopic(topic.Id);
+            from member in members
+            where facts.HoldingsOf(topic.Id)?.Copies.Any(copy => copy.Did == member.Did) == true
+            from note in OutsideContacts.NameTopic(topic.Id, member.ServiceName)
+            select note;
         HashSet<string> seen =
             [.. members.Select(OutsideContacts.NameMember), .. answered, .. own, .. shared];
         if (facts.RemembersSeatlessMember && node.Now.Elapsed > node.Options.Times.RedialWait)

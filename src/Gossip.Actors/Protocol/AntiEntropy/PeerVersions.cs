@@ -62,6 +62,9 @@ internal sealed class PeerVersions(Did did, TopicVersions topic, OwnHeadHistory 
     /// <inheritdoc cref="Signal.Subscribed.IsMember"/>
     public bool IsMember { get; set; }
 
+    /// <summary><see cref="Peer.ServiceName"/>, if this node has a seat.</summary>
+    public string? Service { get; set; }
+
     public bool LacksRequiredDisk => HasNoDisk && topic.RequiresDisk;
 
     /// <summary>Whether this node may rely on the peer to keep what it holds.</summary>

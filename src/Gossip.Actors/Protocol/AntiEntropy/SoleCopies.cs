@@ -24,10 +24,7 @@ internal sealed record SoleCopies(
             return new([], []);
         }
 
-        var peers = topic.Peers.Values
-            .Where(peer => asked.CountsEveryPeer
-                || (asked.CountsPeersWithoutDisk ? !peer.KeepsLess : peer.CountsAsCopy))
-            .Where(peer => asked.Peers.Contains(peer.Did)).ToArray();
+        var peers = topic.Peers.Values.Where(peer => Counts(peer, asked)).ToArray();
         var found = ImmutableDictionary.CreateBuilder<LogId, IntervalSet>();
         foreach (var (log, digest) in topic.Rows)
         {
@@ -35,6 +32,11 @@ internal sealed record SoleCopies(
             if (asked.Among is { } among)
             {
                 slots = slots.Intersect(among.GetValueOrDefault(log, IntervalSet.Empty));
+            }
+
+            if (asked.Service is { } service && topic.Services is { } former)
+            {
+                slots = slots.Except(former.ClaimOf(service, log));
             }
 
             for (var i = 0; i < peers.Length && !slots.IsEmpty; i++)
@@ -53,4 +55,10 @@ internal sealed record SoleCopies(
             Uncounted = topic.Uncounted,
         };
     }
+
+    private static bool Counts(PeerVersions peer, Signal.FindSoleCopies asked) =>
+        asked.Service is not null
+            ? peer.Service == asked.Service
+            : asked.Peers.Contains(peer.Did) && (asked.CountsEveryPeer
+                || (asked.CountsPeersWithoutDisk ? !peer.KeepsLess : peer.CountsAsCopy));
 }

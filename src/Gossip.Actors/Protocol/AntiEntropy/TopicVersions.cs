@@ -57,6 +57,9 @@ internal sealed class TopicVersions(TopicId id, TopicName name, Did self)
 
     public OwnLogCopies OwnCopies { get; } = new(id);
 
+    /// <summary>Null until a node with a seat shares the topic with another service.</summary>
+    public ServiceCopies? Services { get; set; }
+
     /// <summary>Whether only peers with a disk count as copies.</summary>
     public bool RequiresDisk { get; set; }
 
@@ -274,9 +277,11 @@ internal sealed class TopicVersions(TopicId id, TopicName name, Did self)
             Copies = OfEachPeer(peer => peer.Backlog.Describe()),
             Uncounted = Uncounted,
             HasCountedPeer = HasPeer(peer => peer.CountsAsCopy),
+            Services = Services?.Met ?? [],
         };
         var isNews = _shown is null
             || _shown.Table != view.Table
+            || _shown.Services.Count != view.Services.Count
             || !_shown.Copies.SequenceEqual(view.Copies)
             || !_shown.Uncounted.HasSamePeers(view.Uncounted)
             || !_shown.Lags.SequenceEqual(view.Lags);

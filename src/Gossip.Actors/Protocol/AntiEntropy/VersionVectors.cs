@@ -86,6 +86,12 @@ internal sealed class VersionVectors(LocalNode self, GossipOptions options) : IS
                     peer.KeepsLess = subscribed.KeepsLess;
                     peer.HasNoDisk = subscribed.HasNoDisk;
                     peer.IsMember = subscribed.IsMember;
+                    if (IsSeat is not null && subscribed.Service is { } service)
+                    {
+                        peer.Service = service;
+                        (shared.Services ??= new()).Meet(service);
+                    }
+
                     UpdateDiskRequirement(shared, outbox);
                     TellHeld(link, shared, outbox);
                 }
@@ -425,6 +431,11 @@ internal sealed class VersionVectors(LocalNode self, GossipOptions options) : IS
         if (_topics.GetValueOrDefault(id) is { } topic
             && topic.Peers.TryGetValue(link, out var peer))
         {
+            if (peer.Service is { } service)
+            {
+                topic.Services?.Remember(service, peer, topic.Rows.Keys);
+            }
+
             peer.ForgetAll();
             TellHeld(link, topic, outbox);
             topic.Peers.Remove(link);

@@ -36,6 +36,13 @@ internal sealed record Peer(Did Did, ulong Instance, string ListenAddress, strin
 
     /// <summary>Whether it is a cluster member that joins the topics that it is offered.</summary>
     internal bool JoinsMemberTopics { get; init; }
+
+    /// <summary>
+    /// Names the service of a member outside this node's database. It is empty for all members with
+    /// disks, and null for any other peer.
+    /// </summary>
+    internal string? ServiceName =>
+        IsMember && !HasSeatHere && !HasNoDisk ? Service?.Application ?? "" : null;
 }
 
 /// <summary>An application in another database, whose instances can replace each other.</summary>

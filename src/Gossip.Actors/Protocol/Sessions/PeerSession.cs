@@ -67,6 +67,12 @@ internal sealed class PeerSession(
         init => _topics.RequestScopes = value;
     }
 
+    /// <inheritdoc cref="SharedTopics.LatestTerms"/>
+    internal IReadOnlyDictionary<TopicId, LatestTerms>? LatestTerms
+    {
+        init => _topics.LatestTerms = value;
+    }
+
     /// <summary>Reads whether two processes are connected with the peer's key.</summary>
     internal Func<bool> IsPeerKeyShared { get; init; } = () => false;
 
@@ -125,6 +131,9 @@ internal sealed class PeerSession(
             case Signal.TopicCarried carried:
                 Carry(carried, outbox);
                 break;
+            case Signal.LatestEnabled(var topic):
+                _topics.OfferLatest(topic, outbox);
+                break;
             case Signal.LinkClosed(_, var reason):
                 ShowEarlyClose(now, outbox);
                 End(reason, GoodbyeCode.None, outbox);
@@ -167,6 +176,7 @@ internal sealed class PeerSession(
         {
             Time = _clock.Send(now),
             HasGroups = SharesGroups,
+            Application = isMember ? self.Application : 0,
             ExchangesPeers = options.Discovery.Exchange && _guest is null,
         };
         _encoder.Say(hello, null, outbox);
@@ -366,6 +376,8 @@ internal sealed class PeerSession(
             return;
         }
 
+        _topics.IsOfApplication =
+            isMember && self.Application != 0 && hello.Application == self.Application;
         var peer = new Peer(hello.From, hello.Instance, hello.ListenAddress, dialedAddress)
         {
             ExchangesPeers = hello.ExchangesPeers && _guest is null,
@@ -377,7 +389,7 @@ internal sealed class PeerSession(
             HasSeatHere = HasSeatHere,
             Service = Service,
             HasNoDisk = hello.HasNoDisk,
-            JoinsMemberTopics = isMember && hello.JoinsMemberTopics,
+            JoinsMemberTopics = _topics.IsOfApplication || (isMember && hello.JoinsMemberTopics),
         };
         var established = new State.Established(peer, new(nonce, hello.Nonce));
         _state = established;
@@ -387,6 +399,7 @@ internal sealed class PeerSession(
         _topics.Locality = new(self.IsInRegion(hello.Region), isMember);
         _topics.HasGroups = hello.HasGroups && SharesGroups;
         _topics.HasNoDisk = hello.HasNoDisk;
+        _topics.Service = peer.ServiceName;
         _topics.JoinsMemberTopics = peer.JoinsMemberTopics;
         outbox.Tell(new Signal.PeerUp(link, peer));
         _topics.Open(peer.Did, established.Names, outbox);
@@ -500,11 +513,13 @@ internal sealed class PeerSession(
                 $"{proven.Tail}: it announced too many topics that this node has not joined"));
         }
 
-        if (said.Offer is { } offer && isMember && options.JoinsMemberTopics
-            && !_topics.Carries(offer.Topic.Id)
+        var latest = _topics.IsOfApplication ? said.Offer?.Latest : null;
+        if (said.Offer is { } offer
+            && (_topics.IsOfApplication || (isMember && options.JoinsMemberTopics))
+            && (latest is not null || !_topics.Carries(offer.Topic.Id))
             && offer.Suits(options.ScopeOf(offer.Name), _topics.Locality))
         {
-            outbox.Add(new Effect.JoinMemberTopic(offer.Topic, proven));
+            outbox.Add(new Effect.JoinMemberTopic(offer.Topic, proven, latest));
         }
 
         _topics.HearLimits(said, established.Names);

@@ -53,8 +53,19 @@ internal sealed class SharedTopics(Link link, bool isOutbound, int topicsMax)
     /// <inheritdoc cref="GossipMessage.Hello.HasNoDisk"/>
     public bool HasNoDisk { get; set; }
 
+    /// <inheritdoc cref="Peer.ServiceName"/>
+    public string? Service { get; set; }
+
     /// <inheritdoc cref="Peer.JoinsMemberTopics"/>
     public bool JoinsMemberTopics { get; set; }
+
+    /// <summary>Whether the peer is a member with the same <see cref="LocalNode.Application"/>.
+    /// </summary>
+    public bool IsOfApplication { get; set; }
+
+    /// <summary>The latest-value topics that the application's other instances are told of.
+    /// </summary>
+    public IReadOnlyDictionary<TopicId, LatestTerms>? LatestTerms { get; set; }
 
     /// <summary>The scopes of public topics whose requests are shared even if they are not carried.
     /// </summary>
@@ -217,6 +228,15 @@ internal sealed class SharedTopics(Link link, bool isOutbound, int topicsMax)
         if (_subscribed.Contains(topic))
         {
             Tell(topic, peer, true, outbox);
+        }
+    }
+
+    /// <summary>Names a topic again, now with its <see cref="TopicOffer.Latest"/>.</summary>
+    public void OfferLatest(TopicId topic, Outbox outbox)
+    {
+        if (IsOfApplication && _names?.Knows(topic) == true)
+        {
+            Subscribe(_carried[topic], _names, outbox);
         }
     }
 
@@ -443,7 +463,8 @@ internal sealed class SharedTopics(Link link, bool isOutbound, int topicsMax)
     {
         var message = Limits.Subscribe(names.TokenOf(carried.Topic), carried.Limits);
         var isOffered = JoinsMemberTopics && TopicOffer.IsOffered(carried.Name);
-        TopicOffer? offer = isOffered ? new(carried.Name, carried.Scope) : null;
+        var latest = IsOfApplication ? LatestTerms?.GetValueOrDefault(carried.Topic) : null;
+        TopicOffer? offer = isOffered ? new(carried.Name, carried.Scope) { Latest = latest } : null;
         Say(message with { Offer = offer }, names, outbox);
     }
 
@@ -460,6 +481,7 @@ internal sealed class SharedTopics(Link link, bool isOutbound, int topicsMax)
             IsOutbound = isOutbound,
             IsMember = Locality.IsMember,
             HasNoDisk = HasNoDisk,
+            Service = Service,
             KeepsLess = isSubscribed && _names is not null
                 && Limits.PeerKeepsLess(_names.TokenOf(topic), _carried[topic].Limits),
             RoundTrip = RoundTrip ?? TimeSpan.MaxValue,

@@ -28,11 +28,6 @@ internal sealed class AdministrationParts
         frame.Lifecycle.OnStart(
             StartStage.CatchUp,
             stop => KeyRotation.IsUnfinished ? KeyRotation.RunAsync(stop) : Task.CompletedTask);
-        if (node.Options.JoinsMemberTopics)
-        {
-            frame.Lifecycle.OnStart(
-                StartStage.Peers, () => Topics.FollowMembers(frame.Facts.OfferedTopics));
-        }
     }
 
     public ForgottenTopics Forgotten { get; }

@@ -80,14 +80,10 @@ internal sealed class TopicAdministration(
         }
     }
 
-    /// <summary>Joins the topics that cluster members offer, until the node stops.</summary>
-    public void FollowMembers(OfferedMemberTopics offers) => jobs.Start(new(
-        "member-topics", "The node cannot join the topics of its cluster members",
-        stop => JoinMemberTopicsAsync(offers, stop))
-    {
-        Area = ProblemArea.Topic,
-        NextChange = () => offers.NextOffer,
-    });
+    /// <summary>Joins a member's topic, unless this node has left it; true if it is new.</summary>
+    /// <exception cref="GossipException">topics-too-many, store-…, stopped.</exception>
+    public Task<bool> JoinMemberTopicAsync(TopicRef topic, CancellationToken stop) =>
+        topics.ChangeAsync(topic.Id, () => StoreMemberTopicAsync(topic, stop), stop);
 
     /// <summary>Lists a topic of this node's own key that a refused peer has shown.</summary>
     /// <exception cref="GossipException">store-…, stopped.</exception>
@@ -234,21 +230,6 @@ internal sealed class TopicAdministration(
             FirstFailure = failure,
             Finish = Job.Step(() => _retried.TryRemove(offer.Topic, out _)),
         });
-
-    /// <summary>An offer stays until it is settled, so a failure is followed by a retry.</summary>
-    private async Task JoinMemberTopicsAsync(OfferedMemberTopics offers, CancellationToken stop)
-    {
-        foreach (var (topic, sender) in offers.All)
-        {
-            if (await topics.ChangeAsync(topic.Id, () => StoreMemberTopicAsync(topic, stop), stop)
-                .ConfigureAwait(false))
-            {
-                OfferLog.ReportJoined(node, topic.Name, sender);
-            }
-
-            offers.Remove(topic);
-        }
-    }
 
     /// <summary>The label of an owned topic must not silently come to mean a public one.</summary>
     private async Task<bool> StoreMemberTopicAsync(TopicRef topic, CancellationToken stop) =>

@@ -127,6 +127,7 @@ internal sealed class ConnectionTable(NodeContext node, NodeFacts facts)
             Service = connection.ServiceSeat?.Service,
             OwnStage = () => facts.Stage,
             RequestScopes = facts.RequestScopes,
+            LatestTerms = facts.LatestTerms,
             IsPeerKeyShared = () => facts.SharedKeys.Contains(peer),
             IsRedialed = () => link.IsRedialed,
         });

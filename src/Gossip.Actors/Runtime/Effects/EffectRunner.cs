@@ -59,8 +59,8 @@ internal sealed class EffectRunner
             case Effect.JoinSchedules(var topic):
                 _facts.OfferedSchedules.Writer.TryWrite(topic);
                 return true;
-            case Effect.JoinMemberTopic(var topic, var sender):
-                _facts.OfferedTopics.Add(topic, sender);
+            case Effect.JoinMemberTopic offer:
+                _facts.OfferedTopics.Add(offer);
                 return true;
             case Effect.Credit(var link, var bytes):
                 _connections.GiveBack(link, bytes);

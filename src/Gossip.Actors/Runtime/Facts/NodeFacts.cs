@@ -37,6 +37,13 @@ internal sealed class NodeFacts
     /// </summary>
     public ConcurrentDictionary<TopicId, TopicScope> RequestScopes { get; } = new();
 
+    /// <inheritdoc cref="Protocol.SharedTopics.LatestTerms"/>
+    public ConcurrentDictionary<TopicId, LatestTerms> LatestTerms { get; } = new();
+
+    /// <summary>When each topic was started in this run, and what it had delivered then.</summary>
+    public ConcurrentDictionary<TopicId, (TimeSpan At, VectorClock? Delivered)> TopicStarts
+    { get; } = new();
+
     /// <summary>Has the topics in which the node catches up with the other seats.</summary>
     public ConcurrentDictionary<TopicId, SeatStage> SeatStages { get; } = new();
 
@@ -179,6 +186,14 @@ internal sealed class NodeFacts
     /// <summary>Whether a connected peer counts as a copy of a topic, and so can acknowledge.
     /// </summary>
     public bool HasCountedPeer(TopicId topic) => HoldingsOf(topic)?.HasCountedPeer == true;
+
+    /// <summary>Lists the connected members that are offered a topic, and usually join it.
+    /// </summary>
+    public IEnumerable<Peer> FindFollowers(LocalNode self, TopicName topic, TopicScope scope) =>
+        from peer in Connected
+        where peer.JoinsMemberTopics && TopicOffer.IsOffered(topic)
+        where new PeerLocality(self.IsInRegion(peer.Region), peer.IsMember).IsWithin(scope)
+        select peer;
 
     /// <summary>Keeps the facts that a state machine's report contains.</summary>
     public void Note(StatusView view)

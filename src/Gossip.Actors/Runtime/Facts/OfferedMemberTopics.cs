@@ -11,23 +11,25 @@ namespace Gossip.Actors.Runtime;
 /// </summary>
 internal sealed class OfferedMemberTopics
 {
-    private readonly ConcurrentDictionary<TopicRef, Did> _senders = new();
+    private readonly ConcurrentDictionary<TopicRef, Effect.JoinMemberTopic> _offers = new();
     private readonly Pulse _additions = new();
 
     /// <summary>Completes at the next offer. Take it before you look.</summary>
     public Task NextOffer => _additions.Next;
 
-    public IEnumerable<(TopicRef Topic, Did Sender)> All => _senders
-        .Select(offer => (Topic: offer.Key, Sender: offer.Value))
-        .OrderBy(offer => offer.Topic.Name.Value, StringComparer.Ordinal);
+    public IEnumerable<Effect.JoinMemberTopic> All =>
+        _offers.Values.OrderBy(offer => offer.Topic.Name.Value, StringComparer.Ordinal);
 
-    public void Add(TopicRef topic, Did sender)
+    public void Add(Effect.JoinMemberTopic offer)
     {
-        if (_senders.Count < WireLimits.TopicsMax && _senders.TryAdd(topic, sender))
+        if (_offers.Count < WireLimits.TopicsMax)
         {
+            _offers.AddOrUpdate(
+                offer.Topic, offer, (_, known) => offer.Latest is null ? known : offer);
             _additions.Beat();
         }
     }
 
-    public void Remove(TopicRef topic) => _senders.TryRemove(topic, out _);
+    /// <summary>Keeps an offer that has replaced this one meanwhile.</summary>
+    public void Remove(Effect.JoinMemberTopic offer) => _offers.TryRemove(new(offer.Topic, offer));
 }

@@ -56,6 +56,7 @@ internal sealed class NodeCore
         // The features.
         TopicActors = TopicActors.Build(frame, Messaging, topics, Conditions);
         Latest = LatestTopics.Build(frame, Conditions, Gates, publisher, TopicActors.AreIn);
+        MemberTopics.AddTo(frame, topics, Latest);
         Withdrawals = NodeWithdrawals.Build(
             frame, Messaging, topic => Latest.Find(topic)?.Compactor.Options.KeepDeletions);
         Trust = TrustService.Build(frame, publisher, topics, given.Trust);
@@ -77,6 +78,11 @@ internal sealed class NodeCore
             frame, resources.Listener, resources.DialingTransport, () => akka.IsMember, Messaging,
             Conditions, Administration.KeyRotation, damaged, TopicActors, Latest, Trust,
             Fleet.Unsent);
+        if (lease is not null)
+        {
+            StrandedMessages.AddTo(frame, lease.Registry);
+        }
+
         ShutdownHandover.AddTo(
             frame, setup.StoreLifetime, publisher, Tracing.Tracer, copies, expected, Groups);
         Lifecycle.OnStart(StartStage.Topics, StartStoredTopicsAsync);
@@ -217,6 +223,8 @@ internal sealed class NodeCore
         }
 
         await (_seatCatchUp?.AddAsync(topic, StartAsync) ?? StartAsync()).ConfigureAwait(false);
+        Frame.Facts.TopicStarts[topic.Id] =
+            (Context.Now.Elapsed, Frame.Facts.DeliveryOf(topic.Id)?.Clock);
         Trust.Notice(topic.Name);
 
         async Task StartAsync()

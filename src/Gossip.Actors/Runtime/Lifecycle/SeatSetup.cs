@@ -1,4 +1,3 @@
-using System.Reflection;
 using Gossip.Actors.Keys;
 using Gossip.Actors.Platform;
 using Gossip.Actors.Protocol;
@@ -78,8 +77,7 @@ internal static class SeatSetup
 
     private static SeatUser UserOf(GossipOptions options, GossipDependencies parts)
     {
-        var application = options.ApplicationName ?? parts.HostName
-            ?? Assembly.GetEntryAssembly()?.GetName().Name
+        var application = parts.NameApplication(options)
             ?? throw new GossipException(
                 "options-invalid", "The application has no name. Set application-name.");
         return new(options.Network, application, (long)RandomSource.NextNumber(), parts.Copies)

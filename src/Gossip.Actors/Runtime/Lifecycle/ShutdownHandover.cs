@@ -204,11 +204,8 @@ internal sealed class ShutdownHandover(
         var (name, awaited) = (topics.NameOf(topic), _awaited[topic]);
         return awaited.Peers.IsEmpty && !name.IsInMemory
             && topics.FindReport(CompanionTopics.SourceOf(name) ?? topic) is { } source
-            && TopicOffer.IsOffered(source.Name)
-            && facts.Connected.Any(peer => peer.JoinsMemberTopics
-                && !_stopping.Contains(peer.Did) && !awaited.Uncounted.Shorter.Contains(peer.Did)
-                && new PeerLocality(node.Self.IsInRegion(peer.Region), peer.IsMember)
-                    .IsWithin(source.Scope));
+            && facts.FindFollowers(node.Self, source.Name, source.Scope).Any(peer =>
+                !_stopping.Contains(peer.Did) && !awaited.Uncounted.Shorter.Contains(peer.Did));
     }
 
     private async Task CompareAsync(Did peer)

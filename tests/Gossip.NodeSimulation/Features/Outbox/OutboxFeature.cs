@@ -27,7 +27,7 @@ internal sealed class OutboxFeature : Feature
 
     public DbOutboxOptions Options => new()
     {
-        Acks = AcksOf(Settings),
+        Acks = AcksOf(Settings) is { PeerCount: > 0 } acks ? acks : null,
         HandoverTimeout = Settings.Has("handover") ? Settings.Duration("handover") : 60.Seconds(),
     };
 

@@ -35,7 +35,8 @@ internal sealed class RowDeletionWatch(OutboxFeature outbox, Instance instance)
         if (row.CanceledAt is null && !instance.HasLostSeat
             && !world.Accidents.Include(FaultKinds.DiskLoss, since: row.SavedAt))
         {
-            var peers = Math.Max(outbox.Options.Acks.PeerCount, outbox.AcksOf(row.Step).PeerCount);
+            var peers = Math.Max(
+                outbox.Options.Acks?.PeerCount ?? 0, outbox.AcksOf(row.Step).PeerCount);
             outbox.CheckReceipt(instance, row.Marker, peers);
         }
     }
