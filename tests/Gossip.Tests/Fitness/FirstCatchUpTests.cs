@@ -103,6 +103,30 @@ public sealed class FirstCatchUpTests : IAsyncLifetime
     }
 
     [Fact]
+    [Row("G57")]
+    public async Task An_empty_site_becomes_ready_beside_a_silent_hub()
+    {
+        var clock = new ShiftedClock();
+        await using var cluster = new Cluster { Time = _ => clock };
+        using var frozen = new TcpListener(IPAddress.Loopback, 0);
+        frozen.Start();
+        var site = await cluster.StartAsync("site", o => o with
+        {
+            MembersOnly = true,
+            MemberSecret = Convert.ToBase64String(SHA256.HashData([1])),
+            JoinOffersFrom = [Actors.Keys.P256Signer.Generate().Self],
+            Bootstrap = [$"{frozen.LocalEndpoint}"],
+            Times = Patient(o).Times with { HandshakeTimeout = TimeSpan.FromSeconds(1) },
+        });
+        await GroupRig.UntilAsync(
+            () => site.Peers().Any(peer => peer.IsOccupied), () => "no dial has failed");
+
+        clock.Skip(TimeSpan.FromHours(2));
+
+        await ReadyAsync(site);
+    }
+
+    [Fact]
     public async Task A_restart_remembers_whether_the_catch_up_has_ended()
     {
         var old = await StartHolderAsync();
