@@ -119,7 +119,9 @@ public sealed class HandoverTests(PostgresServer server) : DatabaseTests(server)
         await using var shop = await CreateShopAsync(Provider.Sqlite);
         var stopped = await shop.Add(onDisk: onDisk).StartAsync();
         var brief = new GossipTimeoutOptions { CatchUpTimeout = TimeSpan.FromSeconds(1) };
-        var next = shop.Add(Patient, settings: new() { Times = brief });
+
+        // With another name, it does not copy the topic, and so lacks the first message.
+        var next = shop.Add(Patient, settings: new() { Times = brief, ApplicationName = "next" });
         await next.ConnectAsync(stopped);
         await stopped.SaveAsync("1", topic: "audit");
         await shop.WaitForRowsAsync(0);
