@@ -1,6 +1,5 @@
 using Gossip.Actors.Keys;
 using Gossip.Actors.Protocol;
-using Gossip.Actors.Storage;
 
 namespace Gossip.Actors.Runtime;
 
