@@ -41,7 +41,7 @@ public sealed partial class GossipNode
     /// Erases one message, and leaves the others of its entry in their places. Does nothing if it
     /// is already erased.
     /// </summary>
-    /// <param name="id">The <c>Id</c> of a message or of its receipt.</param>
+    /// <param name="id">The <c>Id</c> of a message, or of a receipt without a due time.</param>
     /// <param name="force">Erases a message with the header <c>gossip-key</c> too.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <exception cref="GossipException">
@@ -53,7 +53,9 @@ public sealed partial class GossipNode
         ArgumentNullException.ThrowIfNull(id);
         var (entry, index) = MessageReference.Parse(id) ?? throw new GossipException(
             GossipErrorCodes.EntryInvalid,
-            $"'{id}' is not the id of a message. That is an entry's id, a colon and an index.");
+            $"'{id}' is not the id of a message. That is the 64 hexadecimal digits of its entry, "
+            + "a colon and an index. The receipt of a delayed message has another kind of id, so "
+            + "erase that message by its partition key.");
         await Erasing.EraseAsync(entry, index, force, cancellationToken).ConfigureAwait(false);
     }
 

@@ -4,7 +4,8 @@ namespace Gossip.Actors;
 /// <param name="Topic">The full name of the topic.</param>
 /// <param name="Messages">The number of messages in the topic.</param>
 /// <param name="DelayedMessages">
-/// The number of messages that were still waiting, for their time or in an outbox.
+/// The number of delayed messages, whether they were still waiting or not, and of messages that an
+/// outbox had not published.
 /// </param>
 /// <param name="DeadLetters">The number of dead letters of the topic's consumers.</param>
 public sealed record KeyErasure(string Topic, int Messages, int DelayedMessages, int DeadLetters)

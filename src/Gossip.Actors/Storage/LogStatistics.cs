@@ -12,7 +12,7 @@ internal readonly record struct LogStatistics(
         entries.Aggregate(default(LogStatistics), (sum, entry) => sum.Add(entry));
 
     public LogStatistics Add(Entry entry) => Add(
-        new LogStatistics(1, entry.PayloadCount, entry.Size, entry.Header.Time, entry.Header.Time));
+        new LogStatistics(1, entry.MessageCount, entry.Size, entry.Header.Time, entry.Header.Time));
 
     public LogStatistics Add(LogStatistics more) => more.Entries == 0 ? this : new(
         Entries + more.Entries,

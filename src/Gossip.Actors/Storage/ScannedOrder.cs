@@ -55,7 +55,7 @@ internal sealed class ScannedOrder(IEntryStore store) : IOrderIndex
             var after = Math.Max(0, position - 1 - distance);
             await ScanAsync(
                 topic, after, position,
-                d => found.Add(new(d.Position, d.Entry.PayloadCount, d.Entry.Size)), stop)
+                d => found.Add(new(d.Position, d.Entry.MessageCount, d.Entry.Size)), stop)
                 .ConfigureAwait(false);
             if (found.Count >= max || after == 0)
             {
@@ -83,7 +83,7 @@ internal sealed class ScannedOrder(IEntryStore store) : IOrderIndex
     }
 
     private static EntryCount CountOf(long number, Entry entry) =>
-        new(number, entry.PayloadCount, entry.Header.Time);
+        new(number, entry.MessageCount, entry.Header.Time);
 
     private async Task ScanAsync(
         TopicId topic, long after, long before, Action<DeliveredEntry> visit,

@@ -61,9 +61,11 @@ internal sealed class KeyedRows(DbOutbox outbox, List<string> topics, string key
     private async Task<List<Row>> ReadAsync(DbContext db, CancellationToken stop)
     {
         var (plain, delayed) = (OutboxWriter.HashOf(key), OutboxWriter.HashOf($"\0{key}"));
+#pragma warning disable CA1866 // Not all providers translate the overload for a character.
         var rows = db.Rows<OutboxMessage>()
             .Where(row => topics.Contains(row.Topic)
                 && (row.KeyHash == plain || row.KeyHash == delayed || row.Headers.StartsWith("[")))
+#pragma warning restore CA1866
             .Select(r => new { r.Id, r.Topic, r.NotBefore, r.Failures, r.LastError, r.Headers });
         List<Row> found = [];
         await foreach (var row in rows.AsAsyncEnumerable().WithCancellation(stop)

@@ -45,6 +45,7 @@ public sealed class KeyErasureTests : IAsyncLifetime
             Assert.Equal(["bob-1", large, "bob-2"], await Cluster.ReadAllAsync(node));
         }
 
+        await Cluster.ConvergeAsync(3, nodes);
         await Cluster.CompareAsync(online, peers: 3);
         await AssertGoneAsync("ann-secret", nodes);
     }
@@ -226,7 +227,7 @@ public sealed class KeyErasureTests : IAsyncLifetime
         var erased = await node.EraseAsync(Topic, "ann");
 
         Assert.Equal(1, erased.Messages);
-        Assert.InRange(erased.DelayedMessages, 2, 3);
+        Assert.InRange(erased.DelayedMessages, hasSnapshot ? 2 : 3, 3);
         var waiting = await node.DelayedMessages
             .ListAsync(TopicRef.Public(Cluster.Topic), null, 9, default);
         Assert.Equal("bob-1", Encoding.UTF8.GetString(Assert.Single(waiting).Message.Data.Span));
@@ -234,6 +235,72 @@ public sealed class KeyErasureTests : IAsyncLifetime
             async () => (await node.ReadAsync(schedules.Name, 0, 99, default))
                 .All(each => each.Entry.PayloadList.Span.IndexOf("ann-secret"u8) < 0),
             () => "A snapshot still has the text.");
+        await AssertGoneAsync("ann-secret", node);
+    }
+
+    [Theory]
+    [InlineData(1, "d")]
+    [InlineData(2, "b d")]
+    [InlineData(3, "a b d")]
+    public async Task The_last_messages_are_counted_without_erased_ones(int last, string expected)
+    {
+        var node = await StartAsync("shop");
+        await PublishAsync(node, "x", "a", "x", "b", "x", "d", "x");
+        await node.EraseAsync(Topic, "x");
+
+        var read = await node
+            .SubscribeAsync<string>(Topic, new() { Start = StartAt.Last(last), StopAtEnd = true })
+            .Select(message => message.Value).ToListAsync();
+
+        Assert.Equal(expected, string.Join(' ', read));
+    }
+
+    [Theory]
+    [InlineData(true, false)]
+    [InlineData(false, false)]
+    [InlineData(false, true)]
+    public async Task A_delayed_message_without_a_key_is_erased_by_either_of_its_ids(
+        bool isWaiting, bool isPublishedId)
+    {
+        var node = await StartAsync("shop");
+        var later = new PublishOptions { Delay = TimeSpan.FromDays(1), DelayKey = "other" };
+        await node.PublishAsync(Topic, "bob-1", later);
+        var delay = isWaiting ? later.Delay : TimeSpan.FromTicks(1);
+        await node.PublishAsync(Topic, "ann-secret", new() { Delay = delay });
+        await UntilStoredAsync(node, isWaiting ? [] : ["ann-secret"]);
+        var schedules = CompanionTopics.SchedulesOf(TopicRef.Public(Cluster.Topic).Id).Name;
+        var schedule = (await node.ReadAsync(schedules, 0, 2, default))[1].Entry.Id;
+
+        await node.EraseAsync(isPublishedId ? (await ReadAsync(node))[0].Id : $"{schedule}:0");
+
+        Assert.Empty(await ReadAsync(node));
+        var waiting = await node.DelayedMessages
+            .ListAsync(TopicRef.Public(Cluster.Topic), null, 9, default);
+        Assert.Equal("other", Assert.Single(waiting).Name);
+        await AssertGoneAsync("ann-secret", node);
+    }
+
+    [Fact]
+    public async Task A_damaged_entry_is_repaired_without_its_erased_message()
+    {
+        var node = await StartAsync("shop");
+        await PublishAsync(node, "ann-secret", "bob-1");
+        var whole = (await node.ReadAsync(Cluster.Topic, 0, 1, default))[0].Entry;
+        await node.EraseAsync(Topic, "ann");
+        await _cluster.StopAsync(node);
+        using (var session = SqliteSession.OpenWriter(
+            Path.Combine(_cluster.DirectoryOf("shop"), SqliteStore.FileName)))
+        {
+            session.Execute("UPDATE entries SET payloads = zeroblob(200) WHERE seq = 1");
+        }
+
+        await using (var store = await SqliteStore.OpenAsync(_cluster.DirectoryOf("shop"), default))
+        {
+            await store.RestoreAsync(whole, default);
+        }
+
+        node = await StartAsync("shop");
+        await UntilStoredAsync(node, "bob-1");
         await AssertGoneAsync("ann-secret", node);
     }
 
@@ -294,7 +361,7 @@ public sealed class KeyErasureTests : IAsyncLifetime
         var files = Directory.GetFiles(_cluster.DirectoryOf(""), "*", SearchOption.AllDirectories)
             .ToDictionary(file => file, file => File.ReadAllText(file, Encoding.Latin1));
         Assert.Contains(files.Values, bytes => bytes.Contains("bob", StringComparison.Ordinal));
-        Assert.Empty(files.Keys.Where(f => files[f].Contains(text, StringComparison.Ordinal)));
+        Assert.DoesNotContain(files.Keys, f => files[f].Contains(text, StringComparison.Ordinal));
     }
 
     private sealed class Broken : TopicActor<string>

@@ -36,7 +36,7 @@ public sealed class InstanceCopyTests
         static Task UntilCopiedAsync(GossipNode node) => Cluster.UntilAsync(
             async () => Has(node, Sales)
                 && await node.ReadAsync(new(Sales), 0, 9, default) is [_]
-                && (await node.DelayedMessages.ListAsync(new(Sales), null, 9, default)).Any(),
+                && (await node.DelayedMessages.ListAsync(new(Sales), null, 9, default)) is [_, ..],
             () => "The messages have no copy.");
     }
 

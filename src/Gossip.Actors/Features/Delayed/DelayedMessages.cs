@@ -138,17 +138,18 @@ internal sealed partial class DelayedMessages : IScheduleStore
     }
 
     /// <summary>
-    /// Cancels the messages with a partition key, and replaces the snapshots that contain any.
+    /// Cancels messages that are being erased, and replaces the snapshots that contain any.
     /// </summary>
-    /// <returns>The number of messages that were waiting.</returns>
-    public async Task<int> CancelKeyAsync(TopicRef topic, string key, CancellationToken stop)
+    /// <returns>The writes of those that were waiting.</returns>
+    public async Task<KeyedWrite[]> CancelAllAsync(
+        TopicRef topic, Func<KeyedWrite, bool> selects, CancellationToken stop)
     {
         if (await ReadAsync(topic, stop).ConfigureAwait(false) is not { } view)
         {
-            return 0;
+            return [];
         }
 
-        var waiting = Array.FindAll(view.ListWinners(), HasKey);
+        var waiting = view.ListWinners().Where(IsSelected).ToArray();
         var schedules = CompanionTopics.SchedulesOf(topic.Id);
         foreach (var some in waiting.Chunk(CancellationsPerWrite))
         {
@@ -160,14 +161,23 @@ internal sealed partial class DelayedMessages : IScheduleStore
             await WriteAsync(schedules, deletions).ConfigureAwait(false);
         }
 
-        if (view.HasInSnapshot(HasKey) && FindOpen(topic) is { } open)
+        if (view.HasInSnapshot(IsSelected) && FindOpen(topic) is { } open)
         {
             await open.SnapshotAsync(acceptGap: false, stop).ConfigureAwait(false);
         }
 
-        return waiting.Length;
+        return waiting;
 
-        bool HasKey(KeyedWrite write) => write.Content.HeaderOf(Schedule.KeyHeader) == key;
+        bool IsSelected(KeyedWrite write) => !write.IsDeletion && selects(write);
+    }
+
+    /// <summary>Finds the messages that were published with the id of a delayed one.</summary>
+    public async Task<IEnumerable<Receipt>> FindPublishedAsync(
+        TopicRef topic, string id, CancellationToken stop)
+    {
+        UInt128[] hashes = [IdentifiedMessage.HashOf(topic.Id, id)];
+        var found = await _published.FindAsync(topic, hashes, false, stop).ConfigureAwait(false);
+        return found[0].Select(message => message.Receipt);
     }
 
     /// <summary>Says whether a cancellation would now find a message that waits.</summary>

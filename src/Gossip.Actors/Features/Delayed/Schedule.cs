@@ -86,6 +86,10 @@ internal sealed class Schedule(LatestValue<ReadOnlyMemory<byte>> stored)
             OutgoingMessage.Of(message.Data) with { Headers = headers });
     }
 
+    /// <summary>Returns the message id in a write with a name.</summary>
+    public static string? MessageIdIn(string? name, Payload write) =>
+        write.HeaderOf(KeyedIdHeader) ?? name;
+
     public static string? KeyOf(Payload message) => message.HeaderOf(Payload.DelayKeyHeader);
 
     /// <summary>

@@ -48,8 +48,11 @@ internal sealed class Erasing
         {
             throw new GossipException(
                 GossipErrorCodes.EntryUnknown,
-                $"This node does not have {name}. Use a node that has it, or wait until it "
-                + "arrives.");
+                entry is null
+                    ? $"This node does not have {name}. Use a node that has it, or wait until it "
+                        + "arrives."
+                    : $"There is no {name}. The indexes in that entry are below "
+                        + $"{entry.Header.PayloadCount}.");
         }
 
         if (!EntryValidator.IsErasable(entry.Header))
@@ -79,14 +82,39 @@ internal sealed class Erasing
                 + "all of them, use --force, ?force=true or force: true.");
         }
 
-        if (await _eraser
-            .EraseAsync(
-                new(topic, _node.Topics.NameOf(topic)),
-                [index is { } only ? all with { Indexes = [only] } : all], ValuesIf(force), stop)
-            .ConfigureAwait(false) is [var left])
+        var place = new TopicRef(topic, _node.Topics.NameOf(topic));
+        var named = index is { } only ? all with { Indexes = [only] } : all;
+        var payloads = entry.PayloadsInPlace.Where((_, i) => named.Indexes.Contains(i)).ToList();
+        var scheduled = CompanionTopics.SourceOfSchedules(place.Name) is { } source
+            && _node.Topics.Has(source)
+            && payloads.TrueForAll(each => each.HeaderOf(Payload.DueHeader) is not null)
+                ? new TopicRef(source, _node.Topics.NameOf(source))
+                : (TopicRef?)null;
+
+        // Schedules go first, because only the message has the id by which a retry finds them.
+        List<Unerased> left = [];
+        foreach (var payload in payloads)
+        {
+            var messageId = scheduled is null
+                ? payload.HeaderOf(Payload.MessageIdHeader)
+                : Schedule.MessageIdIn(payload.HeaderOf(LatestHeaders.Key), payload);
+            left.AddRange(messageId is null ? [] : await EraseDelayedAsync(
+                    scheduled ?? place, messageId, payload, scheduled is not null, stop)
+                .ConfigureAwait(false));
+        }
+
+        if (scheduled is null)
+        {
+            left.AddRange(await _eraser.EraseAsync(place, [named], ValuesIf(force), stop)
+                .ConfigureAwait(false));
+        }
+
+        if (left is [.., var last])
         {
             throw new GossipException(
-                GossipErrorCodes.EraseRefused, $"The {name} cannot be erased. {left.Reason}");
+                GossipErrorCodes.EraseRefused,
+                $"The {(last.Topic == place.Name ? "" : "copy of the ")}{name} cannot be erased. "
+                + last.Reason);
         }
     }
 
@@ -103,13 +131,18 @@ internal sealed class Erasing
         }
 
         List<Unerased> left = [];
-        var waiting = await EraseRows(topic.Name, key, stop).ConfigureAwait(false)
-            + await _delayed.CancelKeyAsync(topic, key, stop).ConfigureAwait(false);
-        if (_node.Topics.Find(CompanionTopics.SchedulesOf(topic.Id).Name) is { } schedules)
-        {
-            await EraseInAsync(schedules, LatestWrites.Superseded, _ => true).ConfigureAwait(false);
-        }
+        var rows = await EraseRows(topic.Name, key, stop).ConfigureAwait(false);
+        var waiting = await _delayed
+            .CancelAllAsync(topic, write => write.Content.HeaderOf(Schedule.KeyHeader) == key, stop)
+            .ConfigureAwait(false);
+        HashSet<Dot> stored = [];
+        var delayed = SchedulesOf(topic) is { } schedules
+            ? await EraseInAsync(schedules, LatestWrites.Superseded, _ => true)
+                .ConfigureAwait(false)
+            : 0;
 
+        // Compaction has left the others only in a snapshot.
+        delayed += rows + waiting.Count(write => !stored.Contains(write.Dot));
         var messages = await EraseInAsync(topic, ValuesIf(force), _ => true).ConfigureAwait(false);
         var letters = 0;
         foreach (var place in _letters.ListTopicsOf(topic.Id).ToList())
@@ -123,7 +156,7 @@ internal sealed class Erasing
                 .ConfigureAwait(false);
         }
 
-        var result = new KeyErasure(topic.Name.Value, messages, waiting, letters);
+        var result = new KeyErasure(topic.Name.Value, messages, delayed, letters);
         return left.Count == 0 ? result : throw DescribeIncomplete(result, left);
 
         async Task<int> EraseInAsync(
@@ -138,6 +171,7 @@ internal sealed class Erasing
                 await WaitForAuthorsAsync(topic.Id, place, key, kept, stop).ConfigureAwait(false);
             }
 
+            stored.UnionWith(found.Select(each => each.Dot));
             left.AddRange(kept);
             return found.Sum(each => each.Indexes.Length)
                 - kept.Sum(each => each.Messages.Indexes.Length);
@@ -146,6 +180,48 @@ internal sealed class Erasing
 
     private static LatestWrites ValuesIf(bool force) =>
         force ? LatestWrites.Forced : LatestWrites.Refused;
+
+    private TopicRef? SchedulesOf(TopicRef topic) =>
+        _node.Topics.Find(CompanionTopics.SchedulesOf(topic.Id).Name);
+
+    /// <summary>
+    /// A delayed message is stored as a schedule, and again when it is published. Its id finds one
+    /// from the other, and its data tells it from another message that has used that id.
+    /// </summary>
+    private async Task<List<Unerased>> EraseDelayedAsync(
+        TopicRef topic, string id, Payload message, bool isSchedule, CancellationToken stop)
+    {
+        if (SchedulesOf(topic) is not { } schedules)
+        {
+            return [];
+        }
+
+        await _delayed.CancelAllAsync(topic, write => IsSame(write.Key, write.Content), stop)
+            .ConfigureAwait(false);
+        var writes = await Keys
+            .ScanAsync(schedules.Id, each => IsSame(each.HeaderOf(LatestHeaders.Key), each), stop)
+            .ConfigureAwait(false);
+        var left = await _eraser.EraseAsync(schedules, writes, LatestWrites.Superseded, stop)
+            .ConfigureAwait(false);
+        foreach (var receipt in isSchedule
+            ? await _delayed.FindPublishedAsync(topic, id, stop).ConfigureAwait(false)
+            : [])
+        {
+            if (await _node.StoreAccess.AskAsync(store => store.FindAsync(receipt.Entry, stop))
+                .ConfigureAwait(false) is { } entry)
+            {
+                var copy = FoundMessages.In(
+                    entry, each => IsSame(each.HeaderOf(Payload.MessageIdHeader), each));
+                left.AddRange(await _eraser.EraseAsync(topic, [copy], LatestWrites.Refused, stop)
+                    .ConfigureAwait(false));
+            }
+        }
+
+        return left;
+
+        bool IsSame(string? name, Payload other) => Schedule.MessageIdIn(name, other) == id
+            && !KeyedWrite.IsDeletionIn(other) && other.Data.Span.SequenceEqual(message.Data.Span);
+    }
 
     /// <summary>Takes letters off a list when the nodes that have written them erase them.
     /// </summary>
@@ -164,10 +240,19 @@ internal sealed class Erasing
             if (late.IsCompleted || !kept.Exists(each => due.Contains(each.Messages.Entry)))
             {
                 await ended.CancelAsync().ConfigureAwait(false);
-                return;
+                break;
             }
 
             await Task.WhenAny(moved, late).ConfigureAwait(false);
+        }
+
+        foreach (var (index, each) in kept.Index().ToList())
+        {
+            kept[index] = !due.Contains(each.Messages.Entry) ? each : each with
+            {
+                Reason = $"{each.Reason} It may be offline. It erases these dead letters by itself "
+                    + "when it learns that their messages are erased.",
+            };
         }
     }
 

@@ -29,7 +29,8 @@ internal sealed class KeyLookup(NodeFrame frame)
     /// <summary>What each topic had delivered and deleted when the job last looked at it.</summary>
     private Dictionary<TopicId, StatusView.Delivery> _seen = [];
 
-    public Job Job => new("key-index", "The node cannot index partition keys", IndexAllAsync)
+    public Job Job => new Job(
+        "key-index", "The node cannot index partition keys", IndexAllAsync)
     {
         Area = ProblemArea.Topic,
         FirstDelay = Interval,
@@ -44,18 +45,19 @@ internal sealed class KeyLookup(NodeFrame frame)
         FindAsync(topic, key, _ => true, stop);
 
     /// <summary>Returns those of the messages with a key that meet a condition.</summary>
-    public async Task<List<FoundMessages>> FindAsync(
+    public Task<List<FoundMessages>> FindAsync(
         TopicRef topic, string key, Func<Payload, bool> selects, CancellationToken stop)
     {
         var header = HeaderIn(topic.Name);
-        return await frame.Storage.AskAsync(store => ReadCandidatesAsync(store, topic.Id, key, stop)
-                .Where(MayHaveKeys)
-                .Select(entry =>
-                    FoundMessages.In(entry, each => each.HeaderOf(header) == key && selects(each)))
-                .Where(found => found.Indexes.Length > 0).DistinctBy(found => found.Entry)
-                .ToListAsync(stop).AsTask())
-            .ConfigureAwait(false);
+        return SelectAsync(
+            topic.Id, key, each => each.HeaderOf(header) == key && selects(each), stop);
     }
+
+    /// <summary>Reads a whole topic to find the messages that meet a condition.</summary>
+    /// <exception cref="GossipException">store-…, stopped.</exception>
+    public Task<List<FoundMessages>> ScanAsync(
+        TopicId topic, Func<Payload, bool> selects, CancellationToken stop) =>
+        SelectAsync(topic, key: null, selects, stop);
 
     /// <summary>Returns null if the topic is in memory or in a custom store.</summary>
     public SqlKeyIndex? IndexOf(TopicId topic) =>
@@ -70,8 +72,16 @@ internal sealed class KeyLookup(NodeFrame frame)
 
     private static long HashOf(string key) => unchecked((long)Buckets.HashOf(key));
 
+    private Task<List<FoundMessages>> SelectAsync(
+        TopicId topic, string? key, Func<Payload, bool> selects, CancellationToken stop) =>
+        frame.Storage.AskAsync(store => ReadCandidatesAsync(store, topic, key, stop)
+            .Where(entry => key is null || MayHaveKeys(entry))
+            .Select(entry => FoundMessages.In(entry, selects))
+            .Where(found => found.Indexes.Length > 0).DistinctBy(found => found.Entry)
+            .ToListAsync(stop).AsTask());
+
     private async IAsyncEnumerable<Entry> ReadCandidatesAsync(
-        IEntryStore store, TopicId topic, string key,
+        IEntryStore store, TopicId topic, string? key,
         [EnumeratorCancellation] CancellationToken stop)
     {
         // Entries without a position come first, because they may get one meanwhile.
@@ -88,7 +98,7 @@ internal sealed class KeyLookup(NodeFrame frame)
             }
         }
 
-        var (positions, through) = IndexOf(topic) is { } index
+        var (positions, through) = key is not null && IndexOf(topic) is { } index
             ? await index.FindAsync(topic, HashOf(key), stop).ConfigureAwait(false)
             : ([], 0);
         foreach (var position in positions)

@@ -15,7 +15,8 @@ internal sealed class LetterErasure(NodeFrame frame, TopicActors actors, Message
 
     private Dictionary<(TopicId Source, TopicId Letters), Checked> _checked = [];
 
-    public Job Job => new("letter-erasure", "The node cannot erase dead letters", CheckAllAsync)
+    public Job Job => new Job(
+        "letter-erasure", "The node cannot erase dead letters", CheckAllAsync)
     {
         Area = ProblemArea.Topic,
 

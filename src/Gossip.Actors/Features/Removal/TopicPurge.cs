@@ -117,7 +117,7 @@ internal sealed class TopicPurge(
             var kept = await storage
                 .AskAsync(store => store.ReadAsync(topic, log, last, 1, 1, stop))
                 .ConfigureAwait(false);
-            count += kept.Sum(entry => entry.PayloadCount);
+            count += kept.Sum(entry => entry.MessageCount);
         }
 
         return count;

@@ -169,6 +169,10 @@ public sealed record Entry(SignedHeader SignedHeader, ReadOnlyMemory<byte> Paylo
     /// </summary>
     public int PayloadCount => IsErased || Header.Erases ? 0 : Header.PayloadCount;
 
+    /// <summary>The number of messages that are not erased.</summary>
+    internal int MessageCount =>
+        PayloadCount - (IsPartlyErased ? Erasure.Of(this)!.Indexes.Count : 0);
+
     /// <summary>Whether its author has erased some of its messages.</summary>
     internal bool IsPartlyErased => Erasure.BeginsWithParts(PayloadList.Span);
 

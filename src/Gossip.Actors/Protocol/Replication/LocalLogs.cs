@@ -287,6 +287,7 @@ internal sealed class LocalLogs(
             call, "erase-refused",
             $"The author is {dot.Log.Author}. " + (erasure.IsPartial
                 ? "Only the author can erase a message that shares its entry with others."
+                : topic.Name.IsPublic ? "Only the author of an entry can erase it."
                 : "Only the author of an entry or the topic's owner can erase it.")));
     }
 

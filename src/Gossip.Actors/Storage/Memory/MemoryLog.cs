@@ -204,7 +204,7 @@ internal sealed class MemoryLog(LogId log, SegmentLength segmentLength)
         _segments[number] = _segments[number] with { Bytes = _segments[number].Bytes - less };
         if (!IsDisputed(seq))
         {
-            Tally = Tally.Less(entry.PayloadCount - changed.PayloadCount, less);
+            Tally = Tally.Less(entry.MessageCount - changed.MessageCount, less);
         }
 
         return (changed, PositionOf(seq));

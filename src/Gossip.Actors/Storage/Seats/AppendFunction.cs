@@ -230,7 +230,7 @@ internal static class AppendFunction
             List(steps, step => step.Dot.Seq),
             List(steps, step => (int)step.Placing),
             List(steps, step => (long)(step.Entry?.Size ?? 0)),
-            List(steps, step => (long)(step.Entry?.PayloadCount ?? 0)),
+            List(steps, step => (long)(step.Entry?.MessageCount ?? 0)),
             List(steps, step => step.Entry?.Header.Time ?? 0),
             List(steps, step => step.Entry is { } entry ? SqlRowMapper.Checksum(entry) : 0),
             List(steps, step => step.Entry?.Id.Hash.ToArray() ?? []),

@@ -166,7 +166,7 @@ internal sealed class SqlCommit(SqlSession session, SqlTopicCache topics)
             + "arrival, header, signature, payloads, checksum) "
             + "VALUES(?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?12, ?13, ?14)",
             topic.Number, log.Number, header.Seq, isDisputed ? -position : position,
-            entry.Id.Hash.ToArray(), header.Prev.Hash.ToArray(), entry.Size, entry.PayloadCount,
+            entry.Id.Hash.ToArray(), header.Prev.Hash.ToArray(), entry.Size, entry.MessageCount,
             header.Time, arrival, entry.SignedHeader.HeaderBytes, entry.SignedHeader.Signature,
             isInFile ? ReadOnlyMemory<byte>.Empty : entry.PayloadList,
             SqlRowMapper.Checksum(entry));

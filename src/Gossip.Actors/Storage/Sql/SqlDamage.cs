@@ -41,14 +41,16 @@ internal static class SqlDamage
         var entry = recorded is [{ IsPartial: true } part] && part.Entry == copy.Id
             ? part.ApplyTo(copy)
             : copy;
-        const string Row =
-            "log = ?1 AND seq = ?2 AND (id = ?3 OR header = ?4) AND payload_count = ?5";
-        object?[] key =
-            [log.Number, seq, entry.Id.Hash.ToArray(), signed.HeaderBytes, entry.PayloadCount];
+        const string Row = "log = ?1 AND seq = ?2 AND (id = ?3 OR header = ?4)";
+        object?[] key = [log.Number, seq, entry.Id.Hash.ToArray(), signed.HeaderBytes];
+        var (count, size) = session
+            .Rows($"SELECT payload_count, size FROM entries WHERE {Row}", key)
+            .Select(row => (row.GetInt32(0), row.GetInt64(1))).FirstOrDefault();
 
-        // Each node has its own form of a partly erased entry, so only its size may differ.
-        if (session.Scalar($"SELECT size FROM entries WHERE {Row}", key) is not long size
-            || (size != entry.Size && !entry.IsPartlyErased))
+        // A partial erasure cannot be applied to a damaged entry, and each node has its own form.
+        if (entry.IsPartlyErased
+            ? count < entry.MessageCount || size == 0
+            : count != entry.MessageCount || size != entry.Size)
         {
             return;
         }
@@ -56,18 +58,20 @@ internal static class SqlDamage
         session.Transact(() =>
         {
             session.Run(
-                "UPDATE entries SET id = ?3, header = ?4, signature = ?6, payloads = ?7, "
-                + $"checksum = ?8, size = ?9 WHERE {Row}",
+                "UPDATE entries SET id = ?3, header = ?4, signature = ?5, payloads = ?6, "
+                + $"checksum = ?7, size = ?8, payload_count = ?9 WHERE {Row}",
                 [
                     .. key, signed.Signature, entry.PayloadList, SqlRowMapper.Checksum(entry),
-                    entry.Size,
+                    entry.Size, entry.MessageCount,
                 ]);
             if (entry.IsPartlyErased)
             {
-                SqlErasures.Shrink(session, log, seq, payloads: 0, size - entry.Size);
+                var (fewer, less) = (count - entry.MessageCount, size - entry.Size);
+                SqlErasures.Shrink(session, log, seq, fewer, less);
                 session.Run(
-                    "UPDATE logs SET bytes = bytes - ?2 WHERE number = ?1",
-                    log.Number, log.IsDisputed(seq) ? 0 : size - entry.Size);
+                    "UPDATE logs SET payloads = payloads - ?2, bytes = bytes - ?3 "
+                    + "WHERE number = ?1 AND (closed_at IS NULL OR closed_at > ?4)",
+                    log.Number, fewer, less, seq);
             }
         });
     }

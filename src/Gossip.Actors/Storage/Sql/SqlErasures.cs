@@ -51,7 +51,7 @@ internal static class SqlErasures
                 return false;
             }
 
-            (form, kept) = (left.PayloadList.ToArray(), payloads);
+            (form, kept) = (left.PayloadList.ToArray(), left.MessageCount);
         }
 
         session.Run(
@@ -71,11 +71,11 @@ internal static class SqlErasures
             "UPDATE entries SET payloads = ?4, payload_count = ?5, size = size + ?6, "
             + "checksum = (checksum & 4294967295) + ?7 "
             + "WHERE log = ?1 AND seq = ?2 AND id = ?3 AND payload_count = 0",
-            log.Number, seq, entry.Id.Hash.ToArray(), entry.PayloadList, entry.PayloadCount, more,
+            log.Number, seq, entry.Id.Hash.ToArray(), entry.PayloadList, entry.MessageCount, more,
             SqlRowMapper.Checksum(entry) & ~4294967295);
         if (changed > 0)
         {
-            Shrink(session, log, seq, -entry.PayloadCount, -more);
+            Shrink(session, log, seq, -entry.MessageCount, -more);
         }
     }
 

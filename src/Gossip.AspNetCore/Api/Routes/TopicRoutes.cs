@@ -142,7 +142,8 @@ internal sealed class TopicRoutes(GossipNode node, GossipOptions options, Func<b
             ((string)context.Request.RouteValues["id"]!, RequestParameters.Flag(context, "force"));
         await (id.Contains(':', StringComparison.Ordinal)
             ? node.EraseAsync(id, force, CancellationToken.None)
-            : node.EraseAsync(Id(context), force, CancellationToken.None));
+            : node.EraseAsync(Id(context, " To erase in a topic, give a partition key."), force,
+                CancellationToken.None));
         return new(id, true);
     }
 
@@ -157,14 +158,14 @@ internal sealed class TopicRoutes(GossipNode node, GossipOptions options, Func<b
                 "query-invalid", $"Give one {PublishQuery.PartitionKey} that is not empty.");
     }
 
-    private static EntryId Id(HttpContext context)
+    private static EntryId Id(HttpContext context, string hint = "")
     {
         var text = (string)context.Request.RouteValues["id"]!;
         return EntryId.TryParse(text, out var id)
             ? id
             : throw ApiException.Invalid("entry-invalid",
                 $"The entry id '{text}' is invalid. It must have {2 * Hash.Bytes} lowercase "
-                + "hexadecimal digits.");
+                + $"hexadecimal digits.{hint}");
     }
 
     private async Task<EntryShape> FindAsync(HttpContext context)

@@ -97,7 +97,7 @@ internal sealed class AppendTwin(SqlSession session, TopicAppend append, long se
                 + "time, arrival, header, signature, payloads, checksum) "
                 + "VALUES(?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?12, ?13, ?14)",
                 append.Topic, step.Log, step.Seq, step.Position, entry.Id.Hash.ToArray(),
-                entry.Header.Prev.Hash.ToArray(), entry.Size, entry.PayloadCount, entry.Header.Time,
+                entry.Header.Prev.Hash.ToArray(), entry.Size, entry.MessageCount, entry.Header.Time,
                 now, entry.SignedHeader.HeaderBytes, entry.SignedHeader.Signature,
                 entry.PayloadList, SqlRowMapper.Checksum(entry));
         }
@@ -177,7 +177,7 @@ internal sealed class AppendTwin(SqlSession session, TopicAppend append, long se
                 + "bytes = bytes + ?3, newest = greatest(newest, ?4), "
                 + "oldest = CASE WHEN entries > 0 THEN least(oldest, ?4) ELSE ?4 END "
                 + "WHERE number = ?1",
-                number, entry.PayloadCount, entry.Size, entry.Header.Time);
+                number, entry.MessageCount, entry.Size, entry.Header.Time);
         }
     }
 

@@ -208,11 +208,20 @@ internal sealed class StartFinder(
                 (before, messages) = (entry.Position, messages - entry.Messages);
                 if (messages <= 0)
                 {
-                    return new(before - 1, -messages);
+                    // Erased messages do not count, but keep their places.
+                    var stored = messages == 0
+                        ? null
+                        : await reader.FindAsync(before, stop).ConfigureAwait(false);
+                    return new(before - 1, stored is { IsPartlyErased: true }
+                        ? FindPlace(stored, -messages)
+                        : -messages);
                 }
             }
         }
 
         return new(before - 1, 0);
+
+        static int FindPlace(Entry entry, int number) => entry.PayloadsInPlace.Index()
+            .Where(place => !place.Item.IsErased).ElementAtOrDefault(number).Index;
     }
 }
