@@ -39,6 +39,10 @@ internal static class NodeStore
     public static Task<Entry?> FindEntryAsync(
         GossipNode node, EntryId id, CancellationToken stop) => node.FindAsync(id, stop);
 
+    /// <summary>The messages of an entry by their indexes, with null for an erased one.</summary>
+    public static Payload?[] ListMessages(Entry entry) =>
+        [.. entry.PayloadsInPlace.Select(payload => payload.IsErased ? null : payload)];
+
     public static Task<long> CountEntriesAsync(
         GossipNode node, string topic, CancellationToken stop) =>
         node.CountAsync(new(topic), 0, stop);

@@ -264,9 +264,7 @@ internal sealed class SharedRelay(ListenerContext context, string topic)
 
         var payloads =
             await stored.ReadEntryAsync(context.Node, MessagesTopic, default).ConfigureAwait(false);
-        return payloads.ElementAtOrDefault(stored.Index) is { IsErased: false } payload
-            ? payload.Data
-            : (ReadOnlyMemory<byte>?)null;
+        return payloads.ElementAtOrDefault(stored.Index)?.Data;
     }
 
     private async Task<string> AskAsync(

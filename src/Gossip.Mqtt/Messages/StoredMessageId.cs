@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using System.Globalization;
 using Gossip.Actors;
 using Gossip.Actors.Packages;
@@ -20,12 +19,12 @@ internal readonly record struct StoredMessageId(EntryId Entry, int Index)
     /// Returns the messages of its entry, or none if the node does not have it in this topic. An id
     /// can come from another node, and must not reveal the messages of other topics.
     /// </summary>
-    public async Task<ImmutableArray<Payload>> ReadEntryAsync(
+    public async Task<Payload?[]> ReadEntryAsync(
         GossipNode node, string topic, CancellationToken stop)
     {
         var found = await NodeStore.FindEntryAsync(node, Entry, stop).ConfigureAwait(false);
         return found is not null && found.Header.Topic == NodeStore.FindTopic(node, topic)
-            ? found.PayloadsInPlace
+            ? NodeStore.ListMessages(found)
             : [];
     }
 }

@@ -72,7 +72,7 @@ internal sealed class ExchangeStore(
         StoredExchanges exchanges, TopicPlace start, ClientRights rights, CancellationToken stop)
     {
         var window = new OutboundWindow(exchanges.Block);
-        var entries = new Dictionary<EntryId, ImmutableArray<Payload>>();
+        var entries = new Dictionary<EntryId, Payload?[]>();
         foreach (var delivery in exchanges.Outbound)
         {
             var message = delivery.IsReceived
@@ -227,7 +227,7 @@ internal sealed class ExchangeStore(
     }
 
     private async Task<Publication?> FindMessageAsync(
-        StoredDelivery delivery, Dictionary<EntryId, ImmutableArray<Payload>> entries,
+        StoredDelivery delivery, Dictionary<EntryId, Payload?[]> entries,
         CancellationToken stop)
     {
         if (delivery.Copy is { } copy)
@@ -257,7 +257,7 @@ internal sealed class ExchangeStore(
                 .ReadEntryAsync(context.Node, topic.Values.Topic, stop).ConfigureAwait(false);
         }
 
-        return payloads.ElementAtOrDefault(id.Index) is { IsErased: false } payload
+        return payloads.ElementAtOrDefault(id.Index) is { } payload
             ? Publication.Of(payload, delivery.ExpiresAt)
             : null;
     }

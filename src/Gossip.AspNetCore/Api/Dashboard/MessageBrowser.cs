@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Gossip.Actors;
+using Gossip.Actors.Packages;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Runtime;
 using Gossip.Actors.Storage;
@@ -72,7 +73,7 @@ internal sealed class MessageBrowser(TopicReader reader, long newest, PayloadFil
             // What is erased is shown as a row, so that it does not look like a gap.
             Payload?[] payloads = delivered.IsErased
                 ? [null]
-                : [.. delivered.Entry.PayloadsInPlace.Select(each => each.IsErased ? null : each)];
+                : NodeStore.ListMessages(delivered.Entry);
             for (var i = 0; i < payloads.Length; i++)
             {
                 var index = isBackward ? payloads.Length - 1 - i : i;
