@@ -19,7 +19,9 @@ internal sealed class NodeServices
             core.Removal.Checks);
         Groups = new(node, frame.Node, frame.Storage, frame.Topics, core.Groups);
         Delayed = new(node, frame, core.Gates, topics, core.Messaging);
-        Erasing = new(core, Delayed);
+        var eraser = new MessageEraser(
+            frame, core.Messaging.Publisher, core.Latest, core.Seats?.Deletion);
+        Erasing = new(frame, eraser, core.TopicActors, Delayed, core.Seats?.CatchUp);
         Requests = new(node, frame, core.Fleet.Roster, topics, core.Messaging.Publisher);
         Checkpoints = new(node);
         frame.StartJobAt(StartStage.Intake, Checkpoints.Job);

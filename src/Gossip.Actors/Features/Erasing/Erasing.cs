@@ -12,19 +12,21 @@ internal sealed class Erasing
     /// <summary>How long other nodes get to erase their dead letters of erased messages.</summary>
     private static readonly TimeSpan LetterWait = TimeSpan.FromSeconds(30);
 
-    private readonly NodeCore _node;
+    private readonly NodeFrame _frame;
+    private readonly SeatCatchUp? _seats;
     private readonly DelayedMessages _delayed;
     private readonly MessageEraser _eraser;
     private readonly LetterErasure _letters;
 
-    public Erasing(NodeCore node, DelayedMessages delayed)
+    public Erasing(
+        NodeFrame frame, MessageEraser eraser, TopicActors actors, DelayedMessages delayed,
+        SeatCatchUp? seats)
     {
-        (_node, _delayed) = (node, delayed);
-        Keys = new(node.Frame);
-        _eraser = new(node);
-        _letters = new(node.Frame, node.TopicActors, _eraser);
-        node.Frame.StartJobAt(StartStage.Intake, Keys.Job);
-        node.Frame.StartJobAt(StartStage.Intake, _letters.Job);
+        (_frame, _eraser, _delayed, _seats) = (frame, eraser, delayed, seats);
+        Keys = new(frame);
+        _letters = new(frame, actors, eraser);
+        frame.StartJobAt(StartStage.Intake, Keys.Job);
+        frame.StartJobAt(StartStage.Intake, _letters.Job);
     }
 
     public KeyLookup Keys { get; }
@@ -42,7 +44,7 @@ internal sealed class Erasing
     public async Task EraseAsync(EntryId id, int? index, bool force, CancellationToken stop)
     {
         var name = index is null ? $"entry {id}" : $"message {id}:{index}";
-        var entry = await _node.StoreAccess.AskAsync(store => store.FindAsync(id, stop))
+        var entry = await _frame.Storage.AskAsync(store => store.FindAsync(id, stop))
             .ConfigureAwait(false);
         if (entry is null || index >= entry.Header.PayloadCount)
         {
@@ -65,7 +67,7 @@ internal sealed class Erasing
         }
 
         var topic = entry.SignedHeader.Topic;
-        if (!_node.Topics.Has(topic))
+        if (!_frame.Topics.Has(topic))
         {
             throw new GossipException(
                 GossipErrorCodes.TopicUnknown,
@@ -82,13 +84,13 @@ internal sealed class Erasing
                 + "all of them, use --force, ?force=true or force: true.");
         }
 
-        var place = new TopicRef(topic, _node.Topics.NameOf(topic));
+        var place = new TopicRef(topic, _frame.Topics.NameOf(topic));
         var named = index is { } only ? all with { Indexes = [only] } : all;
         var payloads = entry.PayloadsInPlace.Where((_, i) => named.Indexes.Contains(i)).ToList();
         var scheduled = CompanionTopics.SourceOfSchedules(place.Name) is { } source
-            && _node.Topics.Has(source)
+            && _frame.Topics.Has(source)
             && payloads.TrueForAll(each => each.HeaderOf(Payload.DueHeader) is not null)
-                ? new TopicRef(source, _node.Topics.NameOf(source))
+                ? new TopicRef(source, _frame.Topics.NameOf(source))
                 : (TopicRef?)null;
 
         // Schedules go first, because only the message has the id by which a retry finds them.
@@ -162,7 +164,7 @@ internal sealed class Erasing
         async Task<int> EraseInAsync(
             TopicRef place, LatestWrites values, Func<Payload, bool> selects, bool waits = false)
         {
-            await (_node.Seats?.CatchUp.CatchUpAsync(place.Id) ?? Task.CompletedTask)
+            await (_seats?.CatchUpAsync(place.Id) ?? Task.CompletedTask)
                 .WaitAsync(stop).ConfigureAwait(false);
             var found = await Keys.FindAsync(place, key, selects, stop).ConfigureAwait(false);
             var kept = await _eraser.EraseAsync(place, found, values, stop).ConfigureAwait(false);
@@ -182,7 +184,7 @@ internal sealed class Erasing
         force ? LatestWrites.Forced : LatestWrites.Refused;
 
     private TopicRef? SchedulesOf(TopicRef topic) =>
-        _node.Topics.Find(CompanionTopics.SchedulesOf(topic.Id).Name);
+        _frame.Topics.Find(CompanionTopics.SchedulesOf(topic.Id).Name);
 
     /// <summary>
     /// A delayed message is stored as a schedule, and again when it is published. Its id finds one
@@ -207,7 +209,7 @@ internal sealed class Erasing
             ? await _delayed.FindPublishedAsync(topic, id, stop).ConfigureAwait(false)
             : [])
         {
-            if (await _node.StoreAccess.AskAsync(store => store.FindAsync(receipt.Entry, stop))
+            if (await _frame.Storage.AskAsync(store => store.FindAsync(receipt.Entry, stop))
                 .ConfigureAwait(false) is { } entry)
             {
                 var copy = FoundMessages.In(
@@ -231,10 +233,10 @@ internal sealed class Erasing
         var due = (await _letters.FindAsync(source, letters.Id, 0, stop).ConfigureAwait(false))
             .Select(letter => letter.Entry).ToHashSet();
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        var late = Task.Delay(LetterWait, _node.Context.Time, ended.Token);
+        var late = Task.Delay(LetterWait, _frame.Node.Time, ended.Token);
         while (true)
         {
-            var moved = _node.Outputs.Watermarks.NextMove(letters.Id);
+            var moved = _frame.Outputs.Watermarks.NextMove(letters.Id);
             var stored = await Keys.FindAsync(letters, key, stop).ConfigureAwait(false);
             kept.RemoveAll(each => !stored.Exists(letter => letter.Entry == each.Messages.Entry));
             if (late.IsCompleted || !kept.Exists(each => due.Contains(each.Messages.Entry)))
@@ -263,7 +265,7 @@ internal sealed class Erasing
             from index in each.Messages.Indexes
             group $"{each.Messages.Entry}:{index}" by (each.Topic, each.Reason) into ids
             let more = ids.Count() - NamedMax
-            select $"\n{_node.Topics.MakeReadable($"In '{ids.Key.Topic}'")}, {ids.Count()}: "
+            select $"\n{_frame.Topics.MakeReadable($"In '{ids.Key.Topic}'")}, {ids.Count()}: "
                 + $"{ids.Key.Reason}{string.Concat(ids.Take(NamedMax).Select(id => $"\n  {id}"))}"
                 + (more > 0 ? $"\n  and {more} more" : "");
         return new GossipException(

@@ -6,7 +6,8 @@ namespace Gossip.Actors.Runtime;
 /// <summary>Decides whether messages may be erased, and signs and publishes their erasures.
 /// </summary>
 #pragma warning disable CA1001 // A semaphore without a wait handle holds no resources.
-internal sealed class MessageEraser(NodeCore node)
+internal sealed class MessageEraser(
+    NodeFrame frame, Publisher publisher, LatestTopics latest, SeatDeletion? seats)
 #pragma warning restore CA1001
 {
     /// <summary>So many erasures share a commit. Peers remember four times as many.</summary>
@@ -94,9 +95,9 @@ internal sealed class MessageEraser(NodeCore node)
 
             var (author, part) =
                 (entry.Dot.Log.Author, isWhole ? null : ErasedPart.Of(entry, wanted.Indexes));
-            if (node.Seats?.Deletion is { } seats && !keys.ContainsKey(author))
+            if (seats is not null && !keys.ContainsKey(author))
             {
-                keys[author] = node.StoreAccess.AskAsync(_ => seats.OpenKeyAsync(author, stop));
+                keys[author] = frame.Storage.AskAsync(_ => seats.OpenKeyAsync(author, stop));
             }
 
             var key = keys.TryGetValue(author, out var opening)
@@ -114,7 +115,7 @@ internal sealed class MessageEraser(NodeCore node)
             try
             {
                 var signal = await signing.ConfigureAwait(false);
-                await node.Messaging.Publisher
+                await publisher
                     .AskAsync(topic.Id, call => signal with { Call = call }, stop)
                     .ConfigureAwait(false);
                 return null;
@@ -131,7 +132,7 @@ internal sealed class MessageEraser(NodeCore node)
         TopicId topic, FoundMessages wanted, CancellationToken stop)
     {
         var (log, seq) = wanted.Dot;
-        var found = await node.StoreAccess
+        var found = await frame.Storage
             .AskAsync(store => store.ReadAsync(topic, log, new(seq, seq), 1, 1, stop))
             .ConfigureAwait(false);
         return found is [var entry] && entry.Id == wanted.Entry
@@ -152,7 +153,7 @@ internal sealed class MessageEraser(NodeCore node)
         var keyed = Array.FindAll(chosen, p => p.HeaderOf(LatestHeaders.Key) is not null);
         return values == LatestWrites.Superseded ? null
             : chosen.Any(SnapshotPart.IsPart)
-                || (keyed.Length > 0 && node.Latest.Find(topic.Id) is not null)
+                || (keyed.Length > 0 && latest.Find(topic.Id) is not null)
                 ? "It has keys or a snapshot of a latest-value topic. To remove a value, delete "
                     + "its key and force a snapshot."
             : values == LatestWrites.Refused && !keyed.All(
@@ -167,9 +168,9 @@ internal sealed class MessageEraser(NodeCore node)
     private async Task<string?> FindWholeRefusalAsync(
         TopicRef topic, Entry entry, CancellationToken stop)
     {
-        var policy = node.Outputs.Facts.Policies.Of(topic.Id);
-        return await node.StoreAccess
-            .AskAsync(store => node.Outputs.Holds.IsNeededAsync(entry, policy, store, stop))
+        var policy = frame.Facts.Policies.Of(topic.Id);
+        return await frame.Storage
+            .AskAsync(store => frame.Outputs.Holds.IsNeededAsync(entry, policy, store, stop))
             .ConfigureAwait(false)
             ? "It contains part of an entity checkpoint. Erase it after a later checkpoint has "
                 + "settled."
@@ -182,7 +183,7 @@ internal sealed class MessageEraser(NodeCore node)
         return entry.Payloads.Any(payload => payload.HeaderOf(Payload.EntityHeader) is not null
                 || payload.HeaderOf(Payload.CheckpointHeader) is not null)
             ? $"Its entry has events of entities, which can be erased only together. {Whole}"
-            : node.StoreAccess.Features.TopicRemoval is null
+            : frame.Storage.Features.TopicRemoval is null
                 ? $"A custom store cannot erase a part of an entry. {Whole}"
             : FindFormerPeer(topic) is { } old
                 ? $"It shares its entry with other messages, and the peer {old} runs release "
@@ -194,12 +195,12 @@ internal sealed class MessageEraser(NodeCore node)
     /// </summary>
     private Did? FindFormerPeer(TopicRef topic)
     {
-        var (facts, now) = (node.Outputs.Facts, node.Context.Now.UnixMilliseconds);
-        var remembered = node.Outputs.PeerHistory.At(now).Where(peer => peer.Level <= 1
-            && peer.IsExpected(node.Topics.Invites(peer.Did), now) && !facts.IsVacant(peer.Did));
+        var (facts, now) = (frame.Facts, frame.Node.Now.UnixMilliseconds);
+        var remembered = frame.Outputs.PeerHistory.At(now).Where(peer => peer.Level <= 1
+            && peer.IsExpected(frame.Topics.Invites(peer.Did), now) && !facts.IsVacant(peer.Did));
         return facts.Connected.Concat(facts.Absent).Where(peer => peer.Level <= 1)
             .Select(peer => peer.Did).Concat(remembered.Select(peer => peer.Did))
-            .FirstOrDefault(node.Topics.ReportOf(topic.Id).Readers.Allow);
+            .FirstOrDefault(frame.Topics.ReportOf(topic.Id).Readers.Allow);
     }
 }
 
