@@ -58,7 +58,7 @@ public sealed class RollingUpgradeTests : IDisposable
 
         var refusal = await Record.ExceptionAsync(() => current.PostAsync(erase));
 
-        Assert.Contains("runs release 0.6.0", refusal.Message, StringComparison.Ordinal);
+        Assert.Contains("runs release 0.6.0", refusal?.Message, StringComparison.Ordinal);
         using var upgraded =
             await RunningBuild.StartAsync(Builds.Current, DataOf(release), current);
         await current.ExpectEqualRoundAsync(upgraded);

@@ -197,7 +197,7 @@ internal sealed class MessageEraser(
     {
         var (facts, now) = (frame.Facts, frame.Node.Now.UnixMilliseconds);
         var remembered = frame.Outputs.PeerHistory.At(now).Where(peer => peer.Level <= 1
-            && peer.IsExpected(frame.Topics.Invites(peer.Did), now) && !facts.IsVacant(peer.Did));
+            && peer.MayReturn(frame.Topics.Invites(peer.Did), now) && !facts.IsVacant(peer.Did));
         return facts.Connected.Concat(facts.Absent).Where(peer => peer.Level <= 1)
             .Select(peer => peer.Did).Concat(remembered.Select(peer => peer.Did))
             .FirstOrDefault(frame.Topics.ReportOf(topic.Id).Readers.Allow);

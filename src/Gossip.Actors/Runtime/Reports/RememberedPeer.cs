@@ -38,10 +38,13 @@ internal sealed record RememberedPeer(Did Did)
         address.Length > 0 && (address == Address || address == DialedAddress);
 
     /// <summary>Whether operators still want to see the peer although it is away.</summary>
-    public bool IsExpected(bool isInvited, long now)
+    public bool IsExpected(bool isInvited, long now) =>
+        (isInvited || Name is not null) && MayReturn(isInvited, now);
+
+    public bool MayReturn(bool isInvited, long now)
     {
         var lifetime = Address.Length > 0 ? ListenerLifetime : DialerLifetime;
         var isRecent = now - LastSeen < lifetime.TotalMilliseconds;
-        return !IsRemoved && (isInvited || (Name is not null && !IsReplaced && isRecent));
+        return !IsRemoved && (isInvited || (!IsReplaced && isRecent));
     }
 }
