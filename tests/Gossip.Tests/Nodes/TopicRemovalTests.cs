@@ -60,6 +60,8 @@ public sealed class TopicRemovalTests : IDisposable
             (session, _) => session.Execute(
                 "INSERT INTO late VALUES(1, 2); INSERT INTO recovered_keys SELECT * FROM keys; "
                 + "INSERT INTO entry_ages SELECT log, seq, seq, 1, 1, NULL FROM entries; "
+                + "INSERT INTO partition_keys VALUES(1, 0, 7, 2); "
+                + "REPLACE INTO partition_key_progress VALUES(1, 2, 1, x'', 0, 0); "
                 + "INSERT INTO former_actors(topic, kind, name, position, taken_back, skipped) "
                 + "VALUES(1, 0, 'old', 1, 0, '')"),
             default);
