@@ -37,7 +37,8 @@ public abstract class BacklogSuite : IAsyncLifetime
         await ExpectAsync(MeasureAsync, 14_907, 31);
         await billing.ResetAsync(0);
         await ExpectAsync(MeasureAsync, 20_007, 41);
-        await node.EraseAsync((await node.ReadAsync(Cluster.Topic, 0, 1))[0].Entry.Id);
+        var oldest = (await node.ReadAsync(Cluster.Topic, 0, 1))[0].Entry;
+        await node.EraseAsync(oldest.Id, force: true);
         await ExpectAsync(MeasureAsync, 19_507, 40);
         await node.PurgeTopicAsync("news", force: true);
         await ExpectAsync(MeasureAsync, 0, 0);
