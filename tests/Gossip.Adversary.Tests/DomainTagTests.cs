@@ -19,6 +19,8 @@ public sealed partial class DomainTagTests
             + "compared on one link only, never signed, never stored"),
         ["Protocol/Replication/LogWriter.cs"] = (
             1, "the payloads' hash: a field of a header, whose id is tagged"),
+        ["Protocol/Erasure/PartlyErased.cs"] = (
+            1, "of one message: a part of the hash of the kept messages, which is tagged"),
         ["Protocol/Access/TopicCreation.cs"] = (1, "as in LogWriter.cs"),
         ["Protocol/KeyChanges/KeyRotationWriter.cs"] = (
             1, "as in LogWriter.cs: of an end, which has none"),

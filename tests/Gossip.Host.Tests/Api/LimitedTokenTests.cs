@@ -43,7 +43,7 @@ public sealed partial class LimitedTokenTests(LimitedTokenTests.Node node)
             // These make the node give up messages.
             $"DELETE {topic}", $"POST {topic}/purge", $"POST {topic}/accept-checkpoints",
             $"POST {topic}/latest/enable", $"POST {topic}/latest/snapshot",
-            $"POST {topic}/withdrawn/discard",
+            $"POST {topic}/withdrawn/discard", $"POST {topic}/erase",
 
             // This undoes the effect of a revocation.
             $"POST {topic}/withdrawn/republish",
