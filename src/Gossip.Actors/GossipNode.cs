@@ -56,6 +56,9 @@ public sealed partial class GossipNode : IAsyncDisposable
     /// <inheritdoc cref="NodeCore.Seats"/>
     internal SeatUpkeep? Seats => _node.Seats;
 
+    /// <inheritdoc cref="NodeCore.Viewer"/>
+    internal DatabaseViewer? Viewer => _node.Viewer;
+
     /// <inheritdoc cref="OutgoingPipeline.Order"/>
     internal KeyOrder? KeyOrder => _node.Messaging.Outgoing.Order;
 

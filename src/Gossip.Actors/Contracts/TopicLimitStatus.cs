@@ -12,6 +12,9 @@ public sealed record TopicLimitStatus
 {
     internal const string DefaultReason = "default";
 
+    /// <summary>The viewer of a database does not have the settings of its instances.</summary>
+    internal const string UnknownReason = "unknown";
+
     /// <summary>The longest age of an entry; null if there is no limit.</summary>
     public TimeSpan? Keep { get; init; }
 

@@ -9,6 +9,7 @@ namespace Gossip.AspNetCore.Contracts;
 [JsonSerializable(typeof(AccessShape))]
 [JsonSerializable(typeof(MomentShape))]
 [JsonSerializable(typeof(MqttShape))]
+[JsonSerializable(typeof(DatabaseShape))]
 [JsonSerializable(typeof(OutboxShape))]
 [JsonSerializable(typeof(RecurringShape))]
 [JsonSerializable(typeof(SelfShape))]

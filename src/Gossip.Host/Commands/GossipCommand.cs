@@ -118,6 +118,7 @@ internal static class GossipCommand
                 StatusCommand.Create(),
                 PeersCommand.Create(),
                 TopCommand.Create(time),
+                DashboardCommand.Create(time),
                 EventsCommand.Create(time),
                 LimitsCommand.Create(),
             ]),

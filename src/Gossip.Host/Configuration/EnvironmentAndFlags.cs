@@ -17,6 +17,7 @@ internal static partial class EnvironmentAndFlags
     [
         EnvironmentNames.Api, EnvironmentNames.Token, EnvironmentNames.TokenFile,
         EnvironmentNames.Authority, EnvironmentNames.Passphrase, EnvironmentNames.Config,
+        EnvironmentNames.Database,
     ];
 
     public static HoconNode.Object OfFlags(IEnumerable<Flag> flags)

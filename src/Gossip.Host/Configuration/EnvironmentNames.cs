@@ -9,6 +9,9 @@ internal static class EnvironmentNames
     public const string TokenFile = "GOSSIP_TOKEN_FILE";
     public const string Authority = "GOSSIP_CA";
 
+    /// <summary>The shared database that a command reads instead of asking a node.</summary>
+    public const string Database = "GOSSIP_API_DATABASE";
+
     /// <summary>The configuration file of a command that has no <c>--config</c>.</summary>
     public const string Config = "GOSSIP_CONFIG";
 

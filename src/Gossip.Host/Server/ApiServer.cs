@@ -77,6 +77,9 @@ internal sealed class ApiServer : IAsyncDisposable
 
     public ApiCertificate? Certificate { get; }
 
+    /// <summary>Null unless the node is the viewer of a database.</summary>
+    public ViewerAccess? Viewer { get; init; }
+
     public IReadOnlyList<Endpoint> Endpoints => _api.Endpoints;
 
     /// <summary>Starts listening; reports "not ready" until <see cref="Serve"/>.</summary>
@@ -144,7 +147,8 @@ internal sealed class ApiServer : IAsyncDisposable
             await WaitForRevocationsAsync(context.RequestAborted);
         }
 
-        await _authorization.Guard(context, next);
+        await _authorization.Guard(
+            context, Viewer is null ? next : request => Viewer.Guard(request, next));
     }
 
     private WebApplication Build(

@@ -18,7 +18,8 @@ public sealed class HelpTests
     private static readonly Option[] ConnectionOptions =
     [
         .. Commands.Single(found => found.Path == "gossip status").Command.Options
-            .Where(option => option.Name is "--api" or "--data" or "--token-file" or "--ca"),
+            .Where(option => option.Name is "--api" or "--data" or "--token-file" or "--ca"
+                or "--database" or "--database-file" or "--network"),
     ];
 
     private static IEnumerable<(string Path, Command Command)> Commands =>
@@ -89,7 +90,7 @@ public sealed class HelpTests
 
             ## Connection options
 
-            Commands that use a running node select it with these options.
+            Commands that use a running node or a shared database select it with these options.
 
             | Option | Meaning |
             |---|---|

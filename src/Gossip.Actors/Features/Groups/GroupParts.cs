@@ -51,6 +51,11 @@ internal sealed class GroupParts
 
     public GroupDirectory Directory { get; }
 
+    /// <summary>
+    /// Takes the place of the coordinator in the viewer of a database, which cannot know workers.
+    /// </summary>
+    public Func<GroupCall, Task>? StoreDecision { get; set; }
+
     public static GroupParts Build(
         NodeFrame frame, MessagingParts messaging, TopicAdministration administration,
         TopicConditions conditions, IPeerExpectations expectations, IPeerFloors peers,
@@ -101,8 +106,15 @@ internal sealed class GroupParts
 
     /// <summary>Calls the <see cref="GroupCoordinator"/>.</summary>
     /// <exception cref="GossipException">groups-too-many, topic-busy, stopped.</exception>
-    public Task<T> CallAsync<T>(Func<CallId, GroupCall> call) =>
-        _calls.CallAsync<T>(new MachineId.Groups(), call);
+    public Task<T> CallAsync<T>(Func<CallId, GroupCall> call) => StoreDecision is null
+        ? _calls.CallAsync<T>(new MachineId.Groups(), call)
+        : DecideAsync<T>(call(default));
+
+    private async Task<T> DecideAsync<T>(GroupCall call)
+    {
+        await StoreDecision!(call).ConfigureAwait(false);
+        return default!;
+    }
 
     private static async Task SendProgressAsync(NodeFrame frame, NodeStop stop)
     {

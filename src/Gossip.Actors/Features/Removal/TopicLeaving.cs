@@ -82,6 +82,17 @@ internal sealed class TopicLeaving(
     public Task DeleteLeftAsync(CancellationToken stop) =>
         storage.Features.TopicRemoval?.DeleteLeftAsync(stop) ?? Task.CompletedTask;
 
+    /// <summary>Forgets a topic that the store of a viewer no longer shows.</summary>
+    public Task DropAsync(TopicRef topic, CancellationToken stop) => topics.ChangeAsync(
+        topic.Id,
+        async () =>
+        {
+            await StopActorAsync(topic).ConfigureAwait(false);
+            await ForgetAsync(topic).ConfigureAwait(false);
+            return true;
+        },
+        stop);
+
     /// <summary>The topic has been left, so the call succeeds even if its data remains.</summary>
     private async Task TryDeleteLeftAsync()
     {

@@ -24,6 +24,18 @@ internal sealed class SeatGroups
         (_router, _calls, _reading) = (router, calls, new(ReadAsync));
     }
 
+    /// <summary>
+    /// Returns the states in the rows of several seats, without damaged ones. Progress counts only
+    /// in its epoch and the next, so the oldest epoch comes first.
+    /// </summary>
+    public static IEnumerable<(GroupId Group, GroupState State, long Seat)> Decode(
+        IEnumerable<(GroupId Group, byte[] State, long Seat)> rows) =>
+        from seat in rows.GroupBy(row => row.Seat, row => (row.Group, row.State))
+        from stored in GroupRows.DecodeAll(seat)
+        where stored.State is not null
+        orderby stored.State!.Epoch.Number
+        select (stored.Group, stored.State!, seat.Key);
+
     /// <summary>Merges the groups of a topic as they are at a moment after this call.</summary>
     /// <exception cref="StoreException">The database cannot be used.</exception>
     public async Task MergeAsync(TopicId topic)
@@ -39,12 +51,7 @@ internal sealed class SeatGroups
         IReadOnlyCollection<TopicId> topics)
     {
         var all = await _store.ReadOtherGroupsAsync(topics, default).ConfigureAwait(false);
-        var decoded =
-            from seat in all.GroupBy(row => row.Seat, row => (row.Group, row.State))
-            from stored in GroupRows.DecodeAll(seat)
-            where stored.State is not null
-            select (stored.Group, stored.State!);
-        return decoded.ToLookup(stored => stored.Group.Topic);
+        return Decode(all).ToLookup(row => row.Group.Topic, row => (row.Group, row.State));
     }
 
     private Task RestoreAsync(GroupId group, GroupState state)

@@ -53,7 +53,7 @@ internal sealed class SeatUpkeep(
         lifecycle.OnStart(StartStage.Store, stop => seats.BeginAsync(jobs, stop));
         lifecycle.OnStart(StartStage.Services, stop => seats.JoinTopicsAsync(jobs, stop));
         lifecycle.OnStart(StartStage.CatchUp, stop => seats.ConnectAsync(jobs, stop));
-        StorePoll.AddTo(frame, store);
+        StorePoll.AddTo(frame, store, catchUp.MergeGroupsAsync);
         seats.Deletion.AddToNode();
         return seats;
     }

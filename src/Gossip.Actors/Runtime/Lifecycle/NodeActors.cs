@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Remoting;
+using Gossip.Actors.Storage;
 
 namespace Gossip.Actors.Runtime;
 
@@ -54,7 +55,11 @@ internal sealed class NodeActors
         await StartAsync(new MachineId.Reputation()).ConfigureAwait(false);
         await StartAsync(new MachineId.VersionVectors()).ConfigureAwait(false);
         await StartAsync(new MachineId.AntiEntropy()).ConfigureAwait(false);
-        await StartAsync(new MachineId.Retention()).ConfigureAwait(false);
+        if (StoreFeatures.Of(_parts.Store).Database is not ViewerStore)
+        {
+            await StartAsync(new MachineId.Retention()).ConfigureAwait(false);
+        }
+
         await StartAsync(new MachineId.Groups()).ConfigureAwait(false);
         if (_parts.Node.Options.Discovery.Exchange)
         {

@@ -62,8 +62,10 @@ internal sealed class NodeCore
         Trust = TrustService.Build(frame, publisher, topics, given.Trust);
         Tracing = new(frame, peers, TopicActors);
         var copies = new PeerCopies(Context, frame.Facts, Topics, Tracing.Tracer, frame.Calls);
+        Viewer = resources.Store is ViewerStore viewed ? new(viewed, frame.Facts) : null;
         Groups = GroupParts.Build(
-            frame, Messaging, topics, Conditions, expected, copies, _seatCatchUp);
+            frame, Messaging, topics, Conditions, expected, (IPeerFloors?)Viewer ?? copies,
+            _seatCatchUp);
         Backlogs = new(StoreAccess, frame.Watermarks, frame.Facts, Context.Time);
         Fleet = new(frame, Administration, Latest, Backlogs);
         Removal = new(frame, topics, publisher, TopicActors, Groups, copies, Latest, Withdrawals);
@@ -71,6 +73,7 @@ internal sealed class NodeCore
         Seats = lease is null ? null : SeatUpkeep.Build(
             frame, lease, resources.SeatTransport, _seatCatchUp!, peers, topics, Removal.Leaving,
             Latest, Groups.Directory);
+        Viewer?.AddTo(frame, publisher, topics, Removal.Leaving, Groups, resources.Signer);
 
         // What covers all features. The handover and the sessions end before the groups' steps.
         HolderParts.AddTo(frame, Groups, TopicActors, Fleet.Roster);
@@ -151,6 +154,9 @@ internal sealed class NodeCore
 
     /// <summary>Null unless the node runs in a seat of a shared database.</summary>
     public SeatUpkeep? Seats { get; }
+
+    /// <summary>Null unless the node only shows a shared database.</summary>
+    public DatabaseViewer? Viewer { get; }
 
     public StatusParts Status { get; }
 

@@ -132,7 +132,7 @@ internal sealed class NodeResources : IAsyncDisposable
                     ? null
                     : new(directory.Path, PassphraseOf(options, parts), time),
                 store,
-                parts.Store is null,
+                parts.Store is null or ViewerStore,
                 transport,
                 options.Listen is { } address
                     ? await ListenAsync(transport, address, directory?.Path, isOwn, time, stop)

@@ -17,7 +17,10 @@ internal static class StartRefusals
     public static async Task<IReadOnlyList<string>> FindAsync(
         GossipOptions options, GossipDependencies parts, TimeProvider time, CancellationToken stop)
     {
-        var mistakes = LikelyMistakes.In(options, NetworkFileSystem.FormatOf).ToList();
+        // A viewer has the network that instances have run with.
+        var mistakes = parts.Store is ViewerStore
+            ? []
+            : LikelyMistakes.In(options, NetworkFileSystem.FormatOf).ToList();
         if (options.HasSeat && mistakes.Count > 0)
         {
             var (ofNetwork, ofApplication) =

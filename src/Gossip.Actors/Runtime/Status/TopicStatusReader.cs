@@ -34,6 +34,13 @@ internal sealed class TopicStatusReader(
         var statistics = await _figures.StatisticsAsync(id, delivery, stop).ConfigureAwait(false);
         var rows = topic?.Table ?? DigestTable.Empty;
         var fitness = conditions.LastReportOf(id);
+        var limits = storage.Features.Database is ViewerStore
+            ? new()
+            {
+                KeepReason = TopicLimitStatus.UnknownReason,
+                BytesMaxReason = TopicLimitStatus.UnknownReason,
+            }
+            : LimitReasons.Describe(name, topics.ReportOf(id).Limits);
         return new(
             name, id, _figures.Root(id, rows), statistics, delivery?.Position ?? 0,
             delivery?.Clock ?? VectorClock.Zero, [.. rows.Values], topic?.Lags ?? [],
@@ -44,7 +51,7 @@ internal sealed class TopicStatusReader(
             Lost = name.IsInMemory ? [] : delivery?.Lost ?? [],
             Condition = fitness.Condition,
             ConditionReason = conditions.Explain(id, fitness),
-            Limits = LimitReasons.Describe(name, topics.ReportOf(id).Limits) with
+            Limits = limits with
             {
                 ShorterPeers = topic?.Uncounted.Shorter ?? [],
                 PeersWithoutDisk = topic?.Uncounted.WithoutDisk ?? [],

@@ -54,6 +54,31 @@ internal sealed class PostgresSeatRegistry(
 
     private string IsHeld => $"id = ?1 AND number = ?2 AND holder = ?3 AND {IsOpenedList}";
 
+    /// <summary>Reads the seats of a network from the list that has this object id.</summary>
+    public static SeatList List(
+        SqlSession session, SharedDatabase database, string network, long list)
+    {
+        ImmutableArray<Seat> seats =
+        [
+            .. session.Rows(
+                $"SELECT {Columns} FROM {Seats} WHERE network = ?1 AND tableoid::bigint = ?2 "
+                + "ORDER BY id",
+                network, list).Select(SeatOf),
+        ];
+        var (uptime, now) = session.Rows(
+                "SELECT extract(epoch FROM clock_timestamp() - pg_postmaster_start_time())::float8,"
+                + $" {AppendFunction.Now}")
+            .Select(row => (row.GetDouble(0), row.GetInt64(1))).Single();
+
+        // What has interrupted this instance may have kept the others from renewing. A promoted
+        // standby, for example, has run for long.
+        var reachable = Math.Min(uptime, database.SinceInterruption?.TotalSeconds ?? uptime);
+        return new(seats, TimeSpan.FromSeconds(reachable), Seat.OneStoreFormat)
+        {
+            ServerTime = now,
+        };
+    }
+
     public Task<byte[]> OpenAsync(CancellationToken stop) => RunAsync(
         () =>
         {
@@ -215,28 +240,7 @@ internal sealed class PostgresSeatRegistry(
         };
 
     /// <summary>A list that was restored under this instance is empty for it.</summary>
-    private SeatList List()
-    {
-        ImmutableArray<Seat> seats =
-        [
-            .. Session.Rows(
-                $"SELECT {Columns} FROM {Seats} WHERE network = ?1 AND tableoid::bigint = ?2 "
-                + "ORDER BY id",
-                user.Network, _list).Select(SeatOf),
-        ];
-        var (uptime, now) = Session.Rows(
-                "SELECT extract(epoch FROM clock_timestamp() - pg_postmaster_start_time())::float8,"
-                + $" {AppendFunction.Now}")
-            .Select(row => (row.GetDouble(0), row.GetInt64(1))).Single();
-
-        // What has interrupted this instance may have kept the others from renewing. A promoted
-        // standby, for example, has run for long.
-        var reachable = Math.Min(uptime, database.SinceInterruption?.TotalSeconds ?? uptime);
-        return new(seats, TimeSpan.FromSeconds(reachable), Seat.OneStoreFormat)
-        {
-            ServerTime = now,
-        };
-    }
+    private SeatList List() => List(Session, database, user.Network, _list);
 
     /// <summary>
     /// Waits for the seat's running commit, and keeps later ones waiting until the transaction

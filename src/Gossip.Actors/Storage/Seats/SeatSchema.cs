@@ -119,6 +119,19 @@ internal static class SeatSchema
             $"CALL {Name}.check_seat({seat.Id}, {seat.Claim.Number}, {seat.Claim.Instance}, "
             + $"{list}, {connection.Scalar("SELECT pg_backend_pid()")})");
 
+    public static int? ReadVersion(SqlSession session) =>
+        session.Scalar($"SELECT max(version) FROM {Name}.format") as int?;
+
+    /// <exception cref="StoreException">This release cannot use a schema of that version.
+    /// </exception>
+    public static void ThrowIfNewer(int version, string database)
+    {
+        if (version > Version)
+        {
+            throw StoreException.Newer(database, version, Version);
+        }
+    }
+
     public static byte[]? ReadSecret(SqlSession session, string network) =>
         session.Scalar($"SELECT member_secret FROM {Name}.networks WHERE name = ?1", network)
             is string stored
@@ -190,13 +203,9 @@ internal static class SeatSchema
         }
 
         tables.ThrowUnlessComplete(ListParts, database, HowToGiveUp);
-        var version = session.Scalar($"SELECT max(version) FROM {Name}.format") as int?
+        var version = ReadVersion(session)
             ?? throw tables.DescribeIncomplete("its version", database, HowToGiveUp);
-        if (version > Version)
-        {
-            throw StoreException.Newer(database, version, Version);
-        }
-
+        ThrowIfNewer(version, database);
         if (isRestoring && !SeatPlaces.IsKnown(session, network))
         {
             throw PostgresTables.DescribeRestore(database);

@@ -66,6 +66,6 @@ internal class SharedDatabase(PostgresConnections connections, long instance)
         _ => base.Map(e),
     };
 
-    private StoreException Reword(Exception e, string advice) =>
+    protected StoreException Reword(Exception e, string advice) =>
         (PostgresErrors.Classify(e) with { Advice = advice }).ToException(Name, e);
 }

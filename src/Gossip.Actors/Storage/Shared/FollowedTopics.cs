@@ -34,8 +34,8 @@ internal sealed class FollowedTopics(SqlSession session, SqlTopicCache topics)
     /// <summary>A restore can bring back a count of changes, but not with the same revision.
     /// </summary>
     private static readonly string Versions =
-        $"SELECT j.id, (SELECT changes + revision FROM topics WHERE {Row("j.number")}) "
-        + $"FROM {SeatRows.Topics} j WHERE {SeatRows.And}true";
+        $"SELECT j.id, (SELECT changes + revision FROM topics WHERE {Row("j.number")}), "
+        + $"{SharedDecisions.Mark} FROM {SeatRows.Topics} j WHERE {SeatRows.And}true";
 
     private readonly ConcurrentDictionary<TopicId, TopicVersion> _followed = new();
     private readonly ConcurrentDictionary<Did, bool> _seats = new();
@@ -44,6 +44,9 @@ internal sealed class FollowedTopics(SqlSession session, SqlTopicCache topics)
         _followed.GetValueOrDefault(topic) ?? throw CommitValidator.TopicUnknown(topic);
 
     public IEnumerable<TopicVersion> All => _followed.Select(topic => topic.Value);
+
+    /// <summary>The <see cref="SharedDecisions.Mark"/> at the last search for changes.</summary>
+    public string? LastDecision { get; private set; }
 
     /// <summary>Reads the counters of a topic as they are now.</summary>
     public static TopicVersion ReadVersion(SqlSession session, long topic) => session
@@ -57,14 +60,22 @@ internal sealed class FollowedTopics(SqlSession session, SqlTopicCache topics)
     public long PositionOf(TopicId topic) => _followed.GetValueOrDefault(topic)?.Position ?? 0;
 
     /// <summary>Lists the loaded topics that have changed since they were followed.</summary>
-    public List<TopicId> FindChanged(SqlSession reader) =>
-    [
-        .. from row in reader.Rows(Versions)
-           let topic = new TopicId(SqlRowMapper.Id(row, 0).Hash)
-           where _followed.GetValueOrDefault(topic) is { } known
-               && known.Changes + known.Revision != row.GetInt64(1)
-           select topic,
-    ];
+    public List<TopicId> FindChanged(SqlSession reader)
+    {
+        List<TopicId> changed = [];
+        foreach (var row in reader.Rows(Versions))
+        {
+            var topic = new TopicId(SqlRowMapper.Id(row, 0).Hash);
+            LastDecision = row.IsDBNull(2) ? null : row.GetText(2);
+            if (_followed.GetValueOrDefault(topic) is { } known
+                && known.Changes + known.Revision != row.GetInt64(1))
+            {
+                changed.Add(topic);
+            }
+        }
+
+        return changed;
+    }
 
     /// <inheritdoc cref="SharedStore.IsApart"/>
     public bool IsApart(TopicId topic, Did seat) =>

@@ -5,7 +5,7 @@ namespace Gossip.Actors.Storage;
 
 /// <summary>What retention needs of a shared store: the ages of entries, and the seats' terms.
 /// </summary>
-internal sealed partial class SharedStore : IEntryAgeStore
+internal partial class SharedStore : IEntryAgeStore
 {
     public required StoreClock Clock { get; init; }
 

@@ -8,7 +8,7 @@ namespace Gossip.Actors.Storage;
 /// topic only as far as this node has followed it. Otherwise a handler could publish an answer
 /// whose clock lacks the question. See docs/internals/one-store.md.
 /// </summary>
-internal sealed partial class SharedStore : SqlStore, ITopicRemovalStore
+internal partial class SharedStore : SqlStore, ITopicRemovalStore
 {
     /// <summary>The key in <c>meta</c> of the run in which the seat was last used.</summary>
     private const string MarkKey = "run_mark";
@@ -18,7 +18,7 @@ internal sealed partial class SharedStore : SqlStore, ITopicRemovalStore
     private long _reloads;
     private int _runningLeaves;
 
-    private SharedStore(
+    private protected SharedStore(
         ISqlDatabase database, SqlSession writing, SharedRun run, string description,
         string? movedReason)
         : base(database, writing, new(), movedReason)
@@ -31,6 +31,12 @@ internal sealed partial class SharedStore : SqlStore, ITopicRemovalStore
     public override string Description { get; }
 
     public SharedSeat Own => _writing.Seat;
+
+    /// <summary>Whether it belongs to a viewer, whose writes the server refuses.</summary>
+    public virtual bool IsReadOnly => false;
+
+    /// <inheritdoc cref="FollowedTopics.LastDecision"/>
+    public string? LastDecision => Followed.LastDecision;
 
     /// <summary>Is told of a topic in which a caller has found an entry that is not followed yet.
     /// </summary>
@@ -76,7 +82,7 @@ internal sealed partial class SharedStore : SqlStore, ITopicRemovalStore
     /// code may continue on the store's own thread, and so must not block.
     /// </summary>
     /// <exception cref="StoreException">Nothing was written, or the outcome is unknown.</exception>
-    public async Task<StoreNews> ExchangeAsync(TopicCommit commit, long generation)
+    public virtual async Task<StoreNews> ExchangeAsync(TopicCommit commit, long generation)
     {
         Cache.Invalidate(commit);
         var before = Followed.PositionOf(commit.Topic);

@@ -34,9 +34,9 @@ internal static class SqlGroups
     [
         .. from ids in SqlRowLists.Of(topics.Select(id => new object?[] { id.Hash.ToArray() }))
            from row in session.Rows(
-               "SELECT t.id, g.name, g.state, g.seat FROM seat_topics t JOIN consumer_groups g "
-               + $"ON g.topic = t.number AND g.seat <> t.seat WHERE t.id IN ({ids.List}) "
-               + $"AND t.seat = ?{ids.Values.Length + 1}",
+               $"SELECT t.id, g.name, g.state, g.seat FROM {SeatRows.Topics} t "
+               + "JOIN consumer_groups g ON g.topic = t.number AND g.seat <> t.seat "
+               + $"WHERE t.id IN ({ids.List}) AND t.seat = ?{ids.Values.Length + 1}",
                [.. ids.Values, seat])
            let id = new GroupId(new(SqlRowMapper.Id(row, 0).Hash), row.GetText(1))
            select (id, SqlRowMapper.Bytes(row, 2), row.GetInt64(3)),

@@ -85,6 +85,11 @@ internal sealed class NodeLook(
             view.Set($"recurring/{message.Topic} {message.Id}", message, message.Topic);
         }
 
+        if (node.Viewer is { } viewer)
+        {
+            view.Set("database", DatabaseShape.Of(viewer));
+        }
+
         AddNamesTo(view);
         AddFleetTo(view);
         MqttFigures.AddTo(view, node);

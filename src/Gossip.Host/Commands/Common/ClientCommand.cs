@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Gossip.AspNetCore.Contracts;
 using Gossip.Host.Client;
 using Gossip.Host.Contracts;
 using Gossip.Host.Output;
@@ -15,12 +16,14 @@ internal static class ClientCommand
         client.AddTo(command);
         return command.Does(async (result, terminal, stop) =>
         {
+            await using var viewer = await client.StartViewerAsync(result, terminal, stop);
             using var node = client.Connect(result, terminal);
             var usesNames = WideOption.Read(result) is not null && !terminal.IsJson;
             var names = usesNames ? await node.ReadNamesAsync(stop) : null;
             return await action(new(result, node, terminal, client.Again(result), stop)
             {
                 ConnectTo = api => client.Connect(result, terminal, api),
+                Database = viewer?.Database,
                 Names = names is null ? ShortNames.None : new(names, terminal.IsWide),
             });
         });
@@ -58,6 +61,7 @@ internal static class ClientCommand
         client.AddTo(command);
         return command.Does(async (result, terminal, stop) =>
         {
+            await using var viewer = await client.StartViewerAsync(result, terminal, stop);
             using var output = new OutputPipe(stop);
             try
             {
@@ -85,6 +89,9 @@ internal sealed record ClientCall(
 {
     /// <summary>Connects to another node's API with the same credentials.</summary>
     public required Func<string, NodeClient> ConnectTo { get; init; }
+
+    /// <summary>Null unless the command reads a database instead of asking a node.</summary>
+    public DatabaseShape? Database { get; init; }
 
     public ShortNames Names { get; init; } = ShortNames.None;
 

@@ -1,8 +1,10 @@
 using System.CommandLine;
+using System.Security.Cryptography;
 using Gossip.Actors.Diagnostics;
 using Gossip.Host.Client;
 using Gossip.Host.Configuration;
 using Gossip.Host.Contracts;
+using Gossip.Host.Node;
 using Gossip.Host.Output;
 using static Gossip.Host.Commands.Inputs;
 
@@ -31,6 +33,11 @@ internal sealed class ClientOptions
         "A PEM file with the node's certificate or its issuer. Default: "
         + $"{EnvironmentNames.Authority}, or else the system's certificates.");
 
+    private readonly DatabaseOptions _database = new();
+
+    /// <summary>The viewer that answers in place of a node.</summary>
+    private ApiEndpoint? _viewer;
+
     /// <summary>Found once, so that a command that reconnects stays with its node.</summary>
     private string? _local;
 
@@ -41,6 +48,7 @@ internal sealed class ClientOptions
         command.Options.Add(_api);
         command.Options.Add(_data);
         AddCredentialsTo(command);
+        _database.AddTo(command);
     }
 
     public void AddCredentialsTo(Command command)
@@ -55,10 +63,48 @@ internal sealed class ClientOptions
             : result.GetValue(_data) is { } data ? ShellCommand.Option(_data.Name, $"{data}")
             : "")
         + (result.GetValue(_token) is { } token ? ShellCommand.Option(_token.Name, token) : "")
-        + (result.GetValue(_authority) is { } ca ? ShellCommand.Option(_authority.Name, ca) : "");
+        + (result.GetValue(_authority) is { } ca ? ShellCommand.Option(_authority.Name, ca) : "")
+        + _database.Again(result);
+
+    /// <summary>Starts a viewer for <see cref="Connect"/> if the options select a database.
+    /// </summary>
+    public async Task<ViewerServer?> StartViewerAsync(
+        ParseResult result, Terminal terminal, CancellationToken stop)
+    {
+        var nodeFlag = Given(result) is not null ? _api.Name
+            : result.GetValue(_data) is not null ? _data.Name
+            : null;
+        if (_database.Read(result, nodeFlag) is not { } connection)
+        {
+            return null;
+        }
+
+        if (EnvironmentNames.Read(EnvironmentNames.Api) is not null
+            && !_database.IsOnCommandLine(result))
+        {
+            throw CommandException.Usage(
+                $"Set either {EnvironmentNames.Api} or {EnvironmentNames.Database}.");
+        }
+
+        var settings = new ViewerSettings
+        {
+            Connection = connection,
+            Network = _database.NetworkOf(result),
+            Secret = RandomNumberGenerator.GetHexString(64),
+        };
+        var viewer = await ViewerServer.StartAsync(settings, terminal, TimeProvider.System, stop);
+        _viewer = new(viewer.Address, settings.Secret);
+        Array.ForEach(viewer.Database.Notes, terminal.Warn);
+        return viewer;
+    }
 
     public NodeClient Connect(ParseResult result, Terminal terminal, string? api = null)
     {
+        if (api is null && _viewer is not null)
+        {
+            return new(_viewer) { Warn = terminal.Warn };
+        }
+
         var file = result.GetValue(_token);
         var token = file is null ? ApiEndpoint.TokenOfEnvironment() : ApiEndpoint.ReadToken(file);
         var authority =

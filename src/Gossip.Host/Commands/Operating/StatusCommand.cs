@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Text.Json;
 using Gossip.Actors.Runtime;
 using Gossip.AspNetCore.Contracts;
 using Gossip.Host.Contracts;
@@ -16,7 +17,7 @@ internal static class StatusCommand
         return new Command("status",
             CommandHelp.Of(
                 "Shows a node's identity, readiness, problems and counters.",
-                "Exits with 1 if the node is not ready.",
+                "Exits with 1 if the node is not ready. For a database, it lists the instances.",
                 "gossip status"))
         {
             actors,
@@ -29,6 +30,12 @@ internal static class StatusCommand
                 return ExitCode.Done;
             }
 
+            if (call.Database is { } database)
+            {
+                Print(database, call.Terminal);
+                return ExitCode.Done;
+            }
+
             var version = call.Terminal.IsJson
                 ? null
                 : await call.Node.SendAsync<VersionShape>(
@@ -37,6 +44,20 @@ internal static class StatusCommand
                 new(HttpMethod.Get, "/status"), status => Print(status, version!, call));
             return status.NotReady.Length == 0 ? ExitCode.Done : ExitCode.Failed;
         });
+    }
+
+    private static void Print(DatabaseShape database, Terminal terminal)
+    {
+        if (terminal.IsJson)
+        {
+            terminal.Print(JsonSerializer.Serialize(database, DashboardJson.Shared.DatabaseShape));
+            return;
+        }
+
+        terminal.Print($"database {database.Name}\nnetwork  {database.Network}\n");
+        terminal.Table(
+            database.Seats, ("SEAT", seat => seat.Id), ("APPLICATION", seat => seat.Application),
+            ("STATE", seat => seat.State), ("ADDRESS", seat => seat.Address ?? "-"));
     }
 
     /// <summary>Prints actors below their parents, with waiting messages and faults.</summary>

@@ -46,8 +46,8 @@ internal static class TopicLimitsTable
 
     private static bool AreDefault(TopicLimitsShape limits) => limits is
     {
-        KeepReason: TopicLimitStatus.DefaultReason,
-        BytesMaxReason: TopicLimitStatus.DefaultReason,
+        KeepReason: TopicLimitStatus.DefaultReason or TopicLimitStatus.UnknownReason,
+        BytesMaxReason: TopicLimitStatus.DefaultReason or TopicLimitStatus.UnknownReason,
     };
 
     private static string? KeepOf(TopicLimitsShape limits) => limits.KeepSeconds > 0

@@ -32,7 +32,7 @@ internal static class TopicTables
             ("TOPIC", t => call.Names.Topic(t.Name)), (Wide("ROOT"), t => t.Root[..12]),
             ("ENTRIES", t => t.Entries), ("MESSAGES", t => t.Payloads), ("BYTES", t => t.Bytes),
             (Wide("LOGS"), t => t.Logs), (Unless("SCOPE", "global"), t => t.Scope),
-            ("LAG", t => LagOf(t, terminal)), (Unless("BLOCKED", "0"), t => t.Blocked.Length),
+            ("LAG", t => LagOf(t, call)), (Unless("BLOCKED", "0"), t => t.Blocked.Length),
             (Unless("FORKED", "0"), t => t.Closures.Count(closure => closure.Kind == "fork")),
             (Wide("ENDED"), t => t.Closures.Count(closure => closure.Kind != "fork")),
             ("CONDITION", t => t.Condition ?? "-"),
@@ -68,8 +68,8 @@ internal static class TopicTables
             : null;
 
     /// <summary>Scripts read the wide table, and expect a number there.</summary>
-    private static object LagOf(TopicShape topic, Terminal terminal) =>
-        topic.Lags.Length == 0 && !terminal.IsWide
+    private static object LagOf(TopicShape topic, ClientCall call) =>
+        topic.Lags.Length == 0 && (!call.Terminal.IsWide || call.Database is not null)
             ? "-"
             : topic.Lags.Select(lag => lag.Behind).DefaultIfEmpty().Max();
 

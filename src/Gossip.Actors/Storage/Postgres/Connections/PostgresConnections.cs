@@ -47,6 +47,9 @@ internal sealed class PostgresConnections(PostgresConnector connector, ILogger? 
     /// </summary>
     public bool HaveOwnSessions { get; init; } = true;
 
+    /// <summary>Whether a role that cannot write is accepted. A standby never is.</summary>
+    public bool MayBeReadOnly { get; init; }
+
     /// <summary>Why the server was left or cannot be reached, until it answers again.</summary>
     public string? Fault => _fault;
 
@@ -242,7 +245,7 @@ internal sealed class PostgresConnections(PostgresConnector connector, ILogger? 
     /// <summary>A standby would grant locks, and answer reads with the past.</summary>
     private void Accept(PostgresConnection connection, string server)
     {
-        if (server is Standby or ReadOnly)
+        if (server == Standby || (server == ReadOnly && !MayBeReadOnly))
         {
             connection.Abandon("its server does not accept writes");
             var state = server == Standby ? "is a standby" : "does not accept writes";

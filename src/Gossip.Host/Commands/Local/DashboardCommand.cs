@@ -1,0 +1,50 @@
+using System.CommandLine;
+using System.Net;
+using System.Text.Json.Nodes;
+using Gossip.Host.Configuration;
+using Gossip.Host.Contracts;
+using Gossip.Host.Node;
+using Gossip.Host.Output;
+using static Gossip.Host.Commands.Inputs;
+
+namespace Gossip.Host.Commands;
+
+/// <summary><c>gossip dashboard</c>: serves the dashboard for a shared database.</summary>
+internal static class DashboardCommand
+{
+    public static Command Create(TimeProvider time)
+    {
+        var database = new DatabaseOptions();
+        var port = Option("--port", "PORT", "The port on 127.0.0.1. 0 selects a free one.", 0)
+            .Check(number => number is < 0 or > IPEndPoint.MaxPort
+                ? $"--port must be from 0 to {IPEndPoint.MaxPort}."
+                : null);
+        var command = new Command("dashboard", CommandHelp.Of(
+            "Serves the dashboard for a service's shared database.",
+            "The service needs no HTTP API. Looking writes nothing to the database. The command "
+            + "runs until you press Ctrl+C. It answers only its own user and root on Linux, and "
+            + "anyone on this machine elsewhere.",
+            "gossip dashboard --database-file shop.connection"));
+        database.AddTo(command);
+        command.Add(port);
+        return command.Does(async (result, terminal, stop) =>
+        {
+            var settings = new ViewerSettings
+            {
+                Connection = database.Read(result, nodeFlag: null) ?? throw CommandException.Usage(
+                    "Specify the database with --database, --database-file or "
+                    + $"{EnvironmentNames.Database}. A running node serves its own dashboard, at "
+                    + "/dashboard/ of its HTTP API."),
+                Network = database.NetworkOf(result),
+                Port = result.GetValue(port),
+            };
+            await using var viewer = await ViewerServer.StartAsync(settings, terminal, time, stop);
+            var url = $"{viewer.Address}/dashboard/";
+            terminal.Print(terminal.IsJson
+                ? new JsonObject { ["dashboard"] = url }.ToJsonString()
+                : $"The dashboard of '{viewer.Database.Name}' is at {url}");
+            await Task.WhenAny(stop.AsTask());
+            return ExitCode.Done;
+        });
+    }
+}

@@ -1,0 +1,68 @@
+using System.Security.Cryptography;
+using System.Text;
+using Gossip.AspNetCore.Api;
+using Gossip.AspNetCore.Contracts;
+
+namespace Gossip.Host.Server;
+
+/// <summary>
+/// Refuses the routes that the viewer of a database would answer with its own state, or could not
+/// carry out. A new route is refused until it is listed here.
+/// </summary>
+/// <param name="secret">If it is not null, each request must have it as its token.</param>
+internal sealed class ViewerAccess(string? secret)
+{
+    public const string Refused = "node-required";
+
+    private const string Topic = "/topics/{name}";
+    private const string Delayed = Topic + "/delayed";
+
+    private static readonly string[] Reads =
+    [
+        "/", "/version", "/names", "/topics", Topic, $"{Topic}/entries", "/entries/{id}", Delayed,
+        "/groups", $"{Topic}/groups", "/find", "/search",
+    ];
+
+    /// <summary>Every read of a route that begins with one of these is admitted.</summary>
+    private static readonly string[] ReadPrefixes = ["/dashboard/", GroupRoutes.One];
+
+    private static readonly string[] Decisions =
+    [
+        "retry", "discard", "dead-letters/{message}/retry", "dead-letters/{message}/discard",
+        "failing/retry-now", "failing/give-up", "pause", "resume",
+    ];
+
+    public Task Guard(HttpContext context, RequestDelegate next)
+    {
+        var request = context.Request;
+        if (secret is not null && !CryptographicOperations.FixedTimeEquals(
+            Encoding.UTF8.GetBytes($"{request.Headers.Authorization}"),
+            Encoding.UTF8.GetBytes($"Bearer {secret}")))
+        {
+            throw new ApiException(StatusCodes.Status401Unauthorized, "token-needed",
+                "This port serves only the command that has opened it.");
+        }
+
+        var route = (context.GetEndpoint() as RouteEndpoint)?.RoutePattern.RawText;
+        if (route is not null && !Admits(request.Method, route))
+        {
+            throw new ApiException(StatusCodes.Status409Conflict, Refused,
+                $"{request.Method} {request.Path} needs a running node. A database shows only its "
+                + "topics, messages and consumer groups, and takes decisions about those groups. "
+                + "Use the HTTP API of an instance, with --api.");
+        }
+
+        if (route == Delayed)
+        {
+            context.Response.Headers[ApiNames.WarningHeader] =
+                "Delayed messages that wait in an application's outbox are not listed.";
+        }
+
+        return next(context);
+    }
+
+    private static bool Admits(string method, string route) => HttpMethods.IsGet(method)
+        ? Reads.Contains(route)
+            || ReadPrefixes.Any(prefix => route.StartsWith(prefix, StringComparison.Ordinal))
+        : HttpMethods.IsPost(method) && Decisions.Any(verb => route == $"{GroupRoutes.One}/{verb}");
+}
